@@ -1,6 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Checks a topology file against the state that the group's committed offsets describe.
- * shape.h defines shape, signature and version. */
+/*
+ * Checks an edited topology file against the job's stored state, so that no node silently loses or
+ * misreads its state. Each task describes its stateful nodes in the metadata of its committed
+ * offsets. The check fetches these offsets, ignores the outdated ones, and compares each described
+ * node with the node of that name in the file.
+ *
+ *   shape          a hash of the file's sub-topologies, their inputs and their stateful nodes
+ *   current shape  the latest shape that a committed offset names
+ *   signature      a number that stands for the meaning of a node's stored values
+ *   node entry     a node's name hash, its signature and whether it has state
+ *   verdict        the result for one node, such as new, kept or refused
+ */
 #include "engine/change/compatibility.h"
 
 #include "base/log.h"
@@ -30,7 +40,7 @@ struct check {
     struct job_shape current;
     bool incomplete; /* Some offset of an input does not tell what state its task has. */
     bool listed;
-    char **topics; /* All of the broker, once they are `listed`. */
+    char **topics; /* All topics of the broker, once they are `listed`. */
     size_t topic_count;
 };
 
@@ -127,6 +137,7 @@ static uint32_t reader_of(const struct check *check, const struct committed_offs
                                           : check->graph->topics[committed->topic].sub_topology;
 }
 
+/* Returns whether one task has committed both offsets. */
 static bool is_same_task(const struct committed_offset *committed,
                          const struct committed_offset *other)
 {
@@ -184,6 +195,7 @@ static struct bytes internal_name(const struct check *check, const char *topic, 
     return strcmp(name + size, suffix) == 0 ? (struct bytes){name, size} : (struct bytes){0};
 }
 
+/* Returns whether the offset names a stateful node that has no state yet. */
 static bool has_empty_node(const struct committed_offset *committed)
 {
     const char *text = committed->offset->metadata;
@@ -196,8 +208,9 @@ static bool has_empty_node(const struct committed_offset *committed)
 }
 
 /* Marks the offsets of repartitions whose records wait for a node that has no state yet. Such
-   records count as state, since they may have the layout of the node's signature, as partials do.
-   None is marked while an older release has committed too, because it may have written them. */
+   records count as state, since they may have the layout of the node's signature, as partial
+   aggregates do. None is marked while an older release has committed too, because it may have
+   written them. */
 static enum status find_unread(struct check *check, struct error *error)
 {
     struct arena *arena = &check->arena;
@@ -253,6 +266,7 @@ raise_verdict(struct node_change *change, enum change_verdict verdict, const cha
     }
 }
 
+/* Returns the sub-topology whose name has this hash, or NULL. */
 static const struct graph_sub_topology *find_sub_topology(const struct graph *graph, uint32_t hash)
 {
     for (uint32_t s = 0; s < graph->sub_topology_count; s++) {
@@ -387,7 +401,8 @@ static bool reaches_task(const struct graph *graph, const struct graph_sub_topol
 }
 
 /* Sets `lost_input` if the offset's task no longer reads any topic that its state was made from.
-   The self-check of recovery (R8) would find the same, but only after other tasks have run. */
+   Recovery compares state and offsets (R8) and would find the same, but only after other tasks have
+   run. */
 static void check_inputs(const struct check *check, const struct committed_offset *committed,
                          const struct topic_facts *topics)
 {
@@ -448,6 +463,7 @@ static void check_table(const struct check *check, uint32_t table, const struct 
     }
 }
 
+/* Calls check_table for each lookup input of a stateful node. */
 static void check_tables(const struct check *check)
 {
     const struct graph *graph = check->graph;

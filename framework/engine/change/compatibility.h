@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Compatibility check: finds what a topology file would do to the state that its application has,
- * and gives each stateful node a verdict. The check reads the group's committed offsets (shape.h),
- * writes nothing, and is safe beside a running job.
+ * Checks what an edited topology file would do to the job's stored state, before any record is
+ * processed. Each stateful node gets a verdict, such as kept or refused. The check reads the
+ * metadata of the group's committed offsets, writes nothing, and is safe beside a running job.
+ *
+ *   shape      a hash of the file's sub-topologies, their inputs and their stateful nodes
+ *   signature  a number that stands for the meaning of a node's stored values
  */
 #ifndef LEAT_ENGINE_COMPATIBILITY_H
 #define LEAT_ENGINE_COMPATIBILITY_H
@@ -30,7 +33,7 @@ struct node_change {
 struct compatibility {
     struct node_change *changes; /* The file's stateful nodes, and then those that are gone. */
     size_t change_count;
-    bool made;
+    bool made;               /* The check has run to its end. */
     bool same_shape;         /* The process may join a group that has members. */
     int64_t version;         /* The tasks commit the file's shape with it. */
     struct error lost_input; /* Set if a state has lost all of its inputs. */
@@ -59,6 +62,7 @@ void compatibility_refuse(struct compatibility *compatibility, const struct grap
 enum status compatibility_enforce(const struct compatibility *compatibility, struct error *error);
 /** Logs a warning for each state that is extended or unused, and each table that lacks rows. */
 void compatibility_warn(const struct compatibility *compatibility);
+/** Returns the word that users see for a verdict. */
 const char *compatibility_verdict_name(enum change_verdict verdict);
 
 #endif

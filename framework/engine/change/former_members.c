@@ -1,6 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Removes the static members that an earlier process of this instance has left in a group, which
- * forces a rebalance. Throughout, an `outlet` of NULL stands for the group of the workers. */
+/*
+ * Removes the static members (KIP-345) that an earlier process with the same instance name has left
+ * in a consumer group. A static member that returns gets its old partitions without a rebalance,
+ * which is wrong if the topics have changed. Joining under its id and then leaving forces one.
+ *
+ * The workers share one group, and each sink with a plugin has its own. Throughout, a `sink` of
+ * NULL stands for the group of the workers.
+ */
 #include "engine/change/former_members.h"
 
 #include "base/log.h"
@@ -9,18 +15,20 @@
 
 enum { JOIN_MS = 5000, POLL_MS = 10 };
 
-static const char *group_of(const struct graph *graph, const struct graph_outlet *outlet)
+static const char *group_of(const struct graph *graph, const struct graph_outlet *sink)
 {
-    return outlet == NULL ? graph->config->application
-                          : graph->config->sinks[graph->nodes[outlet->node].config_index].group;
+    return sink == NULL ? graph->config->application
+                        : graph->config->sinks[graph->nodes[sink->node].config_index].group;
 }
 
-static bool reads(const struct graph *graph, const struct graph_outlet *outlet, uint32_t topic)
+static bool subscribes_to(const struct graph *graph, const struct graph_outlet *sink,
+                          uint32_t topic)
 {
-    return outlet == NULL ? graph_is_input(&graph->topics[topic])
-                          : topic >= outlet->topic && topic < outlet->topic + outlet->topic_count;
+    return sink == NULL ? graph_is_input(&graph->topics[topic])
+                        : topic >= sink->topic && topic < sink->topic + sink->topic_count;
 }
 
+/* Polls once, and returns whether the consumer has received its assignment. */
 static bool is_assigned(struct consumer *consumer)
 {
     struct consumer_event event = {.kind = CONSUMER_NOTHING};
@@ -29,7 +37,8 @@ static bool is_assigned(struct consumer *consumer)
            event.kind == CONSUMER_ASSIGNED;
 }
 
-/* All members join before the first one leaves, or the rebalance would wait for the others. */
+/* Joins as each member, and then leaves. All members join before the first one leaves, or the
+   rebalance would wait for the others. */
 void former_members_evict(struct broker *broker, struct clock *clock,
                           struct consumer_options options, const struct broker_member *members,
                           size_t count)
@@ -57,15 +66,16 @@ void former_members_evict(struct broker *broker, struct clock *clock,
     }
 }
 
-static void evict_own(const struct former_members *former, const struct graph_outlet *outlet,
+/* Removes those of `members` that have this instance's name from the group. */
+static void evict_own(const struct former_members *former, const struct graph_outlet *sink,
                       const struct broker_member *members, size_t count)
 {
     const struct graph *graph = former->graph;
     AUTO_FREE const char **names =
         (const char **)memory_allocate(graph->topic_count * sizeof *names);
-    struct consumer_options options = {.group = group_of(graph, outlet), .topics = names};
+    struct consumer_options options = {.group = group_of(graph, sink), .topics = names};
     for (uint32_t t = 0; t < graph->topic_count; t++) {
-        if (reads(graph, outlet, t) && !former->topics->items[t].missing) {
+        if (subscribes_to(graph, sink, t) && !former->topics->items[t].missing) {
             names[options.topic_count++] = graph->topics[t].name;
         }
     }
@@ -104,14 +114,14 @@ static bool holds_lost_partition(const struct broker_member *members, size_t cou
 /* Returns whether the assigned partitions differ from those that the topics have. A group in a
    rebalance shows no assignment, and will assign all partitions anyway. */
 static bool has_stale_assignment(const struct former_members *former,
-                                 const struct graph_outlet *outlet,
+                                 const struct graph_outlet *sink,
                                  const struct broker_member *members, size_t count)
 {
     const struct graph *graph = former->graph;
     for (uint32_t t = 0; t < graph->topic_count; t++) {
         const char *topic = graph->topics[t].name;
         int32_t partitions = former->topics->items[t].partition_count;
-        if (reads(graph, outlet, t) &&
+        if (subscribes_to(graph, sink, t) &&
             (broker_members_lack(members, count, topic, partitions - 1) ||
              holds_lost_partition(members, count, topic, partitions))) {
             return true;
@@ -120,9 +130,10 @@ static bool has_stale_assignment(const struct former_members *former,
     return false;
 }
 
-static void remove_if_stale(const struct former_members *former, const struct graph_outlet *outlet)
+/* Removes this instance's former members if the group's assignment is out of date. */
+static void remove_if_stale(const struct former_members *former, const struct graph_outlet *sink)
 {
-    const char *group = group_of(former->graph, outlet);
+    const char *group = group_of(former->graph, sink);
     AUTO(arena_finish) struct arena arena;
     arena_init(&arena, 0);
     const struct broker_member *members = NULL;
@@ -130,11 +141,11 @@ static void remove_if_stale(const struct former_members *former, const struct gr
     struct error error;
     if (broker_group(former->broker, group, &arena, &members, &count, &error) != STATUS_OK) {
         log_debug("group", "%s", error.text);
-    } else if (has_stale_assignment(former, outlet, members, count)) {
+    } else if (has_stale_assignment(former, sink, members, count)) {
         log_info("group",
                  "a topic has other partitions: this instance's former members leave group=%s",
                  group);
-        evict_own(former, outlet, members, count);
+        evict_own(former, sink, members, count);
     }
 }
 

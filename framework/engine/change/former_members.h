@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Former members: the static members that an earlier process of this instance has left in a group.
+ * Removes *former members* from a consumer group: the static members (KIP-345) that an earlier
+ * process with the same instance name has left in it.
  *
  * A static member that returns causes no rebalance, and gets what it had. It is assigned neither a
  * topic that it did not read before (KAFKA-12759) nor partitions that were added meanwhile, and it
@@ -19,6 +20,7 @@ struct former_members {
     struct clock *clock;
 };
 
+/** Returns whether the member has the instance name of this process. */
 static inline bool former_member_is_own(const struct config *config,
                                         const struct broker_member *member)
 {

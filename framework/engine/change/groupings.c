@@ -1,6 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Refuses a change of `by` or `table` for a node that has state. A node's grouping is a number that
- * stands for these keys, and is committed with the offsets of its sources. */
+/*
+ * Refuses a topology file that groups the records of a stateful node differently than before, since
+ * the stored state would belong to other keys. A node's *grouping* is a hash of the settings `by`
+ * and `table` that apply to it, or 0 without any. It is committed in the offset metadata of the
+ * node's sources.
+ *
+ * The check has two steps. The offsets show whether the grouping differs. If so, the changelog
+ * topics are searched for state of the node, since a node without state may change freely. A
+ * *shape* (shape.h) tells which version of the file has committed an offset.
+ */
 #include "engine/change/groupings.h"
 
 #include "base/log.h"
@@ -12,7 +20,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { ANSWER_MS = 5000 };
+enum { POLL_TIMEOUT_MS = 5000 };
 
 static bool is_upstream_source(const struct graph *graph, const struct graph_topic *topic,
                                uint32_t node)
@@ -33,6 +41,7 @@ bool groupings_write(const struct graph *graph, const struct graph_topic *topic,
     return true;
 }
 
+/* Returns whether the node has a store and is written in the file, not added by Leat. */
 static bool is_checked(const struct graph *graph, uint32_t node)
 {
     return graph->nodes[node].has_store && !graph_is_part(graph, node);
@@ -161,6 +170,7 @@ static bool is_changelog(const char *topic, const char *application)
     return end != NULL && strcmp(end, "-changelog") == 0;
 }
 
+/* Returns whether a changelog record puts a value into a store of the node. */
 static bool is_state_of(const struct broker_record *record, const char *node)
 {
     const char *table = NULL;
@@ -178,7 +188,7 @@ static enum status search_partition(struct consumer *reader,
     TRY(consumer_assign(reader, partition, 1, error));
     while (!*found) {
         struct consumer_event event = {.kind = CONSUMER_NOTHING};
-        TRY(consumer_poll(reader, ANSWER_MS, &event, error));
+        TRY(consumer_poll(reader, POLL_TIMEOUT_MS, &event, error));
         if (event.kind == CONSUMER_END) {
             break;
         }
@@ -193,6 +203,7 @@ static enum status search_partition(struct consumer *reader,
     return STATUS_OK;
 }
 
+/* Reads the partitions of a changelog until it finds state of the node. */
 static enum status search_changelog(struct broker *broker, struct consumer *reader,
                                     const char *topic, const char *node, bool *found,
                                     struct error *error)

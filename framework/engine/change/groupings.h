@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Groupings: the check that `by` or `table` was not added, removed or changed in front of a node
- * that has state. The node would then begin empty in other tasks, or mix old and new groups.
+ * Refuses a topology file that groups the records of a stateful node differently than before. The
+ * settings `by` and `table` decide the keys of a node's state, and its *grouping* is a hash of
+ * them. After a change the node would begin empty in other tasks, or mix old and new groups.
  *
  * The offsets of each source hold the `grouping` (topology/graph.h) of its downstream nodes. They
- * cannot tell a node that had neither key from a node that is new, so the changelogs decide: they
- * are searched at the one start that finds a difference. The offsets also keep the groupings of the
- * nodes that were removed last, so that a rollback finds their state.
+ * cannot tell a node that had neither setting from a node that is new, so the changelogs decide:
+ * they are searched at the one start that finds a difference. The offsets also keep the groupings
+ * of the nodes that were removed last, so that a rollback finds their state.
  */
 #ifndef LEAT_ENGINE_GROUPINGS_H
 #define LEAT_ENGINE_GROUPINGS_H

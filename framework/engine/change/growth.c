@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Stops a commit if a source of a stateful task has gained partitions, since keys would then move
- * away from their state. */
+/*
+ * Stops a commit if a source topic of a stateful task has gained partitions, since keys would then
+ * move away from their state. Each commit requests the partition counts when it begins (growth_ask)
+ * and compares them just before it completes (growth_check), so the request overlaps its other
+ * work.
+ */
 #include "engine/change/growth.h"
 
 #include <inttypes.h>
@@ -81,6 +85,7 @@ void growth_destroy(struct growth *growth)
     free(growth);
 }
 
+/* Returns whether a task of the sub-topology takes part in the open transaction. */
 static bool is_in_transaction(const struct assignment *assignment, uint32_t sub_topology)
 {
     FOR_EACH_TASK (assigned, assignment) {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Growth: a source topic that gets more partitions while a stateful task reads it. Its keys then
+ * Detects a source topic that gets more partitions while a stateful task reads it. Its keys then
  * reach other partitions than their state, so nothing more may be committed. The fix is a
  * repartition with the source's old name and count, which keeps stores and changelog as they are.
  *
@@ -21,6 +21,7 @@ enum status growth_find(const struct environment *env, const struct graph_sub_to
 /** Returns whether the records of the input `topic` reach `repartition`. */
 bool growth_feeds_repartition(const struct graph *graph, uint32_t topic, uint32_t repartition);
 
+/** Creates the check of one worker. */
 struct growth *growth_create(struct environment *env);
 void growth_destroy(struct growth *growth);
 /** Requests the partition counts of the sources of the transaction's stateful tasks, and does not

@@ -1,6 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Computes the hash that tells versions of a topology file apart, and reads and writes the entries
- * of stateful nodes in offset metadata. shape.h defines the terms. */
+/*
+ * Computes the hash that tells versions of a topology file apart, and encodes what committed
+ * offsets say about each stateful node. With these, a process can find out at its start whether its
+ * file fits the stored state.
+ *
+ *   shape       a hash of the file's sub-topologies, their inputs and their stateful nodes
+ *   signature   a number that stands for the meaning of a node's stored values
+ *   node entry  a node's name hash, its signature and whether it has state, in offset metadata
+ */
 #include "engine/change/shape.h"
 
 #include "base/hash.h"
@@ -12,6 +19,7 @@ uint32_t shape_name_hash(const char *name)
     return hash_crc32c(0, name, strlen(name));
 }
 
+/* Continues a CRC with a number, in a byte order that is the same on every machine. */
 static uint32_t add_number(uint32_t hash, uint32_t number)
 {
     uint8_t bytes[4];

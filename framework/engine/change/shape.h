@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Shape: what tells the versions of a topology file apart. A group runs one shape at a time.
+ * Identifies the version of a topology file that a consumer group runs. Users edit the file between
+ * runs, and two versions that disagree about inputs or state must never run in one group. So each
+ * task describes its version in the metadata string of the offsets that it commits.
  *
  *   signature  a number that says what the stored values of a node mean (leat_declare_state)
  *   shape      a hash of each sub-topology's name, input topics, and stateful nodes with their
@@ -28,7 +30,8 @@ static inline bool shape_is_later(struct job_shape shape, struct job_shape other
     return shape.version != other.version ? shape.version > other.version : shape.hash > other.hash;
 }
 
-/** Whether a node, or a part of one, can have state. */
+/** Returns whether a node can have state. It may be a *part*: a node that Leat adds for a clause of
+ *  another node, such as `where`, under the same name. */
 static inline bool shape_is_stateful(const struct graph_node *node)
 {
     return node->kind == GRAPH_OPERATOR && (node->has_store || node->has_timers);

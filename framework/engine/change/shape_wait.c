@@ -1,6 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Keeps a process out of the group while other instances run another version of the topology
- * file. */
+/*
+ * Keeps a process out of the consumer group while other instances run another version of the
+ * topology file. In a rolling upgrade the versions would otherwise share partitions and state.
+ *
+ *   instance       one of the job's processes, known by a name that lasts across restarts
+ *   shape          a hash of the file's sub-topologies, their inputs and their stateful nodes
+ *   former member  a static group member that an earlier process of this instance has left
+ */
 #include "engine/change/shape_wait.h"
 
 #include "base/log.h"
@@ -14,7 +20,7 @@ enum {
     POLL_MS = 1000,
     RETRY_MS = 100,
     WARN_MS = 60000,
-    GRACE_MS = 5000 /* With until_end, the wait lasts so much longer than a session. */
+    MARGIN_MS = 5000 /* With --until-end, the wait ends this long after the session timeout. */
 };
 
 /* The members of the group at one moment. */
@@ -22,7 +28,7 @@ struct group_members {
     struct arena arena;
     const struct broker_member *members;
     size_t count;
-    size_t own; /* So many are former members of this instance. */
+    size_t own; /* The number of former members of this instance. */
 };
 
 static void group_members_finish(struct group_members *group)
@@ -35,6 +41,7 @@ static bool is_own(const struct shape_wait *wait, const struct broker_member *me
     return former_member_is_own(wait->program->config, member);
 }
 
+/* Fetches the group's members, and counts the former members among them. */
 static enum status list_members(const struct shape_wait *wait, struct group_members *group,
                                 struct error *error)
 {
@@ -99,7 +106,7 @@ static struct former_members former_of(const struct shape_wait *wait,
 
 /* ---- The wait ---- */
 
-struct waiting {
+struct wait_state {
     const struct shape_wait *wait;
     struct prepared_topics *topics;
     int64_t began_ms, warn_ms;
@@ -107,6 +114,7 @@ struct waiting {
     bool waited;      /* Time has passed since the last compatibility check. */
 };
 
+/* Sleeps, and fails with ERROR_STOPPED if the process is asked to stop meanwhile. */
 static enum status pause_for(const struct shape_wait *wait, int64_t ms, struct error *error)
 {
     return wait->pause(wait->self, ms)
@@ -116,7 +124,7 @@ static enum status pause_for(const struct shape_wait *wait, int64_t ms, struct e
 
 /* Shows the wait in the metrics and the log. With `until_end` it fails once the wait has lasted too
    long. */
-static enum status report_wait(struct waiting *waiting, const struct group_members *group,
+static enum status report_wait(struct wait_state *waiting, const struct group_members *group,
                                struct error *error)
 {
     const struct shape_wait *wait = waiting->wait;
@@ -126,8 +134,8 @@ static enum status report_wait(struct waiting *waiting, const struct group_membe
     if (wait->metrics != NULL) {
         metrics_set_waiting(wait->metrics, instances);
     }
-    if (wait->until_end &&
-        now_ms - waiting->began_ms >= wait->program->config->broker.session_timeout_ms + GRACE_MS) {
+    if (wait->until_end && now_ms - waiting->began_ms >=
+                               wait->program->config->broker.session_timeout_ms + MARGIN_MS) {
         return error_set(error, STATUS_FATAL, ERROR_NOT_OWNER,
                          "another version of the file runs as %s: stop it first. Nothing was "
                          "processed.",
@@ -143,7 +151,7 @@ static enum status report_wait(struct waiting *waiting, const struct group_membe
 
 /* Sets `may_join` if the group is empty or runs this shape. Otherwise it waits a second and
    compares the shapes again. */
-static enum status poll_group(struct waiting *waiting, bool *may_join, struct error *error)
+static enum status poll_group(struct wait_state *waiting, bool *may_join, struct error *error)
 {
     const struct shape_wait *wait = waiting->wait;
     struct compatibility *compatibility = &waiting->topics->compatibility;
@@ -171,7 +179,7 @@ static enum status poll_group(struct waiting *waiting, bool *may_join, struct er
 
 /* Polls the group until the process may join. An outage of the broker does not end a wait that may
    last for hours. */
-static enum status wait_to_join(struct waiting *waiting, struct error *error)
+static enum status wait_to_join(struct wait_state *waiting, struct error *error)
 {
     const struct shape_wait *wait = waiting->wait;
     for (bool may_join = wait->program->graph->sub_topology_count == 0; !may_join;) {
@@ -189,7 +197,7 @@ static enum status wait_to_join(struct waiting *waiting, struct error *error)
 /* Checks the file, waits until the process may join, and creates the topics. The last instance may
    commit and leave between the check and the poll, so a changed file is always checked again
    afterwards. */
-static enum status try_start(struct waiting *waiting, struct error *error)
+static enum status try_start(struct wait_state *waiting, struct error *error)
 {
     const struct shape_wait *wait = waiting->wait;
     struct prepared_topics *topics = waiting->topics;
@@ -208,7 +216,7 @@ enum status shape_wait_and_prepare(const struct shape_wait *wait, struct prepare
                                    struct error *error)
 {
     int64_t connect_ms = wait->program->config->broker.connect_timeout_ms;
-    struct waiting waiting = {wait, topics, clock_monotonic_ms(wait->clock), INT64_MIN};
+    struct wait_state waiting = {wait, topics, clock_monotonic_ms(wait->clock), INT64_MIN};
     int64_t until_ms = waiting.began_ms + connect_ms;
     enum status status = try_start(&waiting, error);
     while (status == STATUS_RETRY && error->code != ERROR_STOPPED) {

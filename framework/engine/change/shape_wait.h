@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Shape wait: takes a process from its topology file to the point where its workers may join the
- * group. The file's compatibility is checked first. If its shape is not the current one (shape.h),
- * the process waits until the group is empty or that shape has become current, and checks again.
- * Only then are topics created. If only this instance's former members are left in the group, they
- * are removed (former_members.h).
+ * Delays the start of a process while other instances of the job run an incompatible version of the
+ * topology file. Versions are compared by *shape*, a hash of the file's inputs and stateful nodes.
+ *
+ * The file is first checked against the stored state. If the latest committed offsets name another
+ * shape, the process waits until the consumer group is empty or commits the file's shape, and
+ * checks again. Only then are topics created. Static members that an earlier process of this
+ * instance has left behind are removed, if no others remain (former_members.h).
  */
 #ifndef LEAT_ENGINE_SHAPE_WAIT_H
 #define LEAT_ENGINE_SHAPE_WAIT_H
@@ -18,7 +20,7 @@ struct shape_wait {
     struct metrics *metrics; /* It shows how many instances are waited for; may be NULL. */
     bool until_end;          /* The wait is limited, and the ends of the sources are noted. */
     enum continue_from continue_from;
-    /** Sleeps so long. False ends the wait, with STATUS_RETRY/ERROR_STOPPED. */
+    /** Sleeps for `ms`. Returning false ends the wait, with STATUS_RETRY/ERROR_STOPPED. */
     bool (*pause)(void *self, int64_t ms);
     void *self;
 };

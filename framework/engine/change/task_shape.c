@@ -1,6 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reads and writes the entries of a task's offset metadata that tell which version of the topology
- * file ran it, and stops a task that meets another version. shape.h defines the terms. */
+/*
+ * Reads and writes the entries of a task's offset metadata that tell which version of the topology
+ * file ran it. A task that finds a later version stops. This catches two versions that have both
+ * passed the check at their start, and have then met in one consumer group.
+ *
+ *   shape       a hash of the file's sub-topologies, their inputs and their stateful nodes
+ *   version     a counter that rises whenever the group changes its shape
+ *   signature   a number that stands for the meaning of a node's stored values
+ *   task entry  the hash of the sub-topology's name, and whether all node entries fitted
+ *   node entry  a node's name hash, its signature and whether it has state
+ *   part        a node that Leat adds for a clause of a node, such as `where`, under the same name
+ */
 #include "engine/change/task_shape.h"
 
 #include "engine/change/growth.h"
@@ -153,7 +163,7 @@ static enum status describe_node(struct task *task, const struct graph_node *nod
 }
 
 /* Returns whether the node is the first stateful one of its name in the task. */
-static bool has_entry(const struct task *task, const struct graph_node *node)
+static bool gets_entry(const struct task *task, const struct graph_node *node)
 {
     return shape_is_stateful(node) &&
            shape_find_node(task->program->graph, task->sub, node->name_hash) == node;
@@ -171,7 +181,7 @@ enum status task_shape_changes_signature(struct assigned_task *assigned, bool *c
         for (size_t n = 0; n < own->entry_count; n++) {
             entry = own->entries[n].name_hash == node->name_hash ? own->entries[n] : entry;
         }
-        if (has_entry(task, node) &&
+        if (gets_entry(task, node) &&
             entry.signature != shape_signature(own->env->graph, node)->value) {
             TRY(describe_node(task, node, &entry, error));
             *changes = entry.has_state;
@@ -188,7 +198,7 @@ static enum status write_entries(struct assigned_task *assigned, char *metadata,
     const struct task_shape *own = assigned->shape;
     for (size_t i = 0; i < task->instance_count && *fits; i++) {
         struct node_entry entry;
-        if (has_entry(task, task->instances[i].graph_node)) {
+        if (gets_entry(task, task->instances[i].graph_node)) {
             TRY(describe_node(task, task->instances[i].graph_node, &entry, error));
             *fits = shape_add_entry(metadata, entry);
         }

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Task shape: the entries in a task's offset metadata that tell which version of the file ran it.
- * They give the job's shape (shape.h), the task's sub-topology, and each stateful node's signature.
- * A task reads them with its committed offsets, and writes them with each commit.
+ * Records in a task's offset metadata which version of the topology file ran the task, and checks
+ * that when the task is assigned. The entries give the file's shape, the task's sub-topology, and
+ * each stateful node's signature.
+ *
+ *   shape      a hash of the file's sub-topologies, their inputs and their stateful nodes
+ *   signature  a number that stands for the meaning of a node's stored values
  *
  * The state of a node that the file no longer has stays in the changelog, so the task carries its
  * entry on. That holds also for a task that has no stateful node left.
@@ -20,8 +23,8 @@ void task_shape_destroy(struct task_shape *shape);
  *  have met in the group: STATUS_FATAL, and the process leaves the group. */
 enum status task_shape_read(struct assigned_task *assigned, const struct broker_offset *offsets,
                             struct error *error);
-/** Finds whether the task's first commit, its claim (R10), gives a signature to state that had
- *  another one, or none. */
+/** Finds whether the task's first commit after its assignment (R10) gives a signature to state that
+ *  had another one, or none. */
 enum status task_shape_changes_signature(struct assigned_task *assigned, bool *changes,
                                          struct error *error);
 /** Returns the shape that the task commits. */
