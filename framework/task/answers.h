@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Answers: calls the function that an operator has given to leat_prepare, and keeps what it says of
- * each record until `process` gets that record. look_ahead.h finds the records.
+ * Lets an operator do slow work, such as HTTP requests, for many records in one call. It registers
+ * a function with leat_prepare, which gets a batch of upcoming records and gives an *answer* for
+ * each. This module calls the function, and caches each answer until `process` gets the record.
+ * look_ahead.h finds the records.
  *
  *   lane   where records come from: an input of the task, by its position, or the node's sorter
  *   turn   one record of a lane, named by its offset or by its number in the sorter. On its way it
@@ -24,7 +26,8 @@ struct turn {
     int64_t id;
 };
 
-/** The id of a turn in an input. The records of a pack share an offset, and differ in `number`. */
+/** Returns the id of a turn in an input. Records that were packed into one Kafka record share an
+ *  offset, and differ in `number`. */
 static inline int64_t answers_turn_id(int64_t offset, uint32_t number)
 {
     return offset ^ (int64_t)number << 48;
@@ -35,19 +38,19 @@ static inline uint32_t answers_sorter_lane(const struct task *task)
     return task->sub->input_count;
 }
 
-/** The host's side of leat_prepare and leat_prepared. */
+/** These implement leat_prepare and leat_prepared. */
 leat_status answers_declare(leat_context *context, leat_prepare_fn *prepare, size_t most);
 leat_bytes answers_prepared(leat_context *context);
 /** Forgets the batches of one lane in all nodes of the task. */
 void answers_drop(struct task *task, uint32_t lane);
-/** As the operator has declared it; 0 if it does not prepare. */
+/** Returns the largest batch that the operator takes, or 0 if it has not called leat_prepare. */
 size_t answers_most(const struct instance *instance);
 
 /* ---- Making a batch, between two work items ---- */
 
-/** Whether the batch of the lane has this turn. It forgets the turns before it. */
+/** Returns whether the batch of the lane has this turn. It forgets the turns before it. */
 bool answers_reach(struct instance *instance, struct turn turn);
-/** Whether the turn that answers_reach has found will abort its transaction. */
+/** Returns whether the turn that answers_reach has found will abort its transaction. */
 bool answers_will_abort(const struct instance *instance, uint32_t lane);
 
 /** Begins an empty batch in place of that of the lane. */
@@ -58,9 +61,9 @@ void answers_add(struct instance *instance, uint32_t lane, const leat_record *re
 void answers_take_back(struct instance *instance, uint32_t lane);
 /** Ends that turn, and returns how many records the batch has. */
 size_t answers_end_turn(struct instance *instance, struct turn turn);
-/** Whether some records of the batch have not been given to the operator yet. */
+/** Returns whether some records of the batch have not been given to the operator yet. */
 bool answers_are_missing(const struct instance *instance, uint32_t lane);
-/** Gives it the next of them, at most `most`. A failure aborts the transaction. */
+/** Calls the operator with up to `most` of those records. A failure aborts the transaction. */
 enum status answers_fetch(struct instance *instance, uint32_t lane, size_t most, int64_t wall_ms,
                           struct error *error);
 
@@ -68,7 +71,7 @@ enum status answers_fetch(struct instance *instance, uint32_t lane, size_t most,
  *  the record has no answer yet. */
 bool answers_preview(struct instance *instance, struct turn turn, const leat_record *record,
                      leat_status *returned);
-/** The next preview may be of an earlier turn. */
+/** Makes answers_preview start again at the first record that is not processed yet. */
 void answers_rewind_preview(struct instance *instance, uint32_t lane);
 
 #endif

@@ -1,4 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Host functions for an operator that watches the duration of its callbacks from another thread.
+ * They give it the job's `callback_timeout`, a way to log, and whether the process is stopping.
+ */
 #include "task/call_limit.h"
 
 #include "base/log.h"
@@ -19,6 +23,7 @@ static void warn(const char *text)
     log_warn("task", "%s", text);
 }
 
+/* Returns whether SIGINT or SIGTERM has arrived, even if no thread has handled it yet. */
 static bool is_stopping(void)
 {
     sigset_t pending;

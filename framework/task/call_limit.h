@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Call limit: the host's side of record/extensions/call_limit.h. */
+/*
+ * Host functions for an operator that interrupts its own callbacks when they run too long, as the
+ * Python operators do. record/extensions/call_limit.h is the operator's side.
+ */
 #ifndef LEAT_TASK_CALL_LIMIT_H
 #define LEAT_TASK_CALL_LIMIT_H
 
@@ -7,7 +10,7 @@
 
 extern const struct leat_call_limit call_limit_extension;
 
-/** A signal has asked the process to stop. */
+/** Records that a signal has asked the process to stop. */
 void call_limit_note_stop(void);
 
 #endif

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Changes: the keys that the running transaction changed in the stores of a task, each with its
- * newest value. There is one entry for each key.
+ * The set of keys that the running transaction has changed in the stores of a task, each with its
+ * newest value. The commit sends one changelog record for each key, however often it was written.
+ *
+ * A value is *deferred* while it is only in this set, and the store still has an older one.
  */
 #ifndef LEAT_TASK_CHANGES_H
 #define LEAT_TASK_CHANGES_H
@@ -11,7 +13,7 @@
 
 struct change {
     struct bytes key, value; /* in the arena; value.data NULL = removed */
-    struct bytes before;     /* the committed value; noted only while the store lags */
+    struct bytes before;     /* the committed value, if earlier transactions are not flushed yet */
     size_t capacity;         /* of the value's memory */
     uint64_t hash;
     uint32_t table;
@@ -31,17 +33,20 @@ struct changes {
 
 void changes_init(struct changes *changes);
 void changes_finish(struct changes *changes);
+/** Empties the set, and keeps its memory for the next transaction. */
 void changes_reset(struct changes *changes);
-/** The entry of a key, made when new (then not dirty, value null). Index, since items may move. */
+/** Returns the index of the key's entry. A new key gets an entry that is not dirty and has a null
+ *  value. It is an index because the entries may move. */
 size_t changes_at(struct changes *changes, uint32_t table, struct bytes key);
 /** Copies the value (data NULL = removed) and sets `dirty`. */
 void changes_set(struct changes *changes, size_t index, struct bytes value, bool dirty);
+/** Marks the value of an entry as deferred, or as written to the store. */
 void changes_defer(struct changes *changes, size_t index, bool deferred);
-/** The value of a key whose entry is deferred. For any other key its data are NULL. */
+/** Returns the value of a key whose entry is deferred. For any other key its data are NULL. */
 struct bytes changes_find_deferred(const struct changes *changes, uint32_t table, struct bytes key);
 
-/** Whether the changelog needs the entry. It does not for a key that has come and gone, as most
- *  timers do under a backlog. */
+/** Returns whether the changelog needs the entry. It does not for a key that has come and gone, as
+ *  most timers do under a backlog. */
 static inline bool change_is_logged(const struct change *change)
 {
     return change->dirty && !(change->was_absent && change->value.data == NULL);

@@ -1,5 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Merges the partial aggregates that a transaction sends with one key to one repartition. */
+/*
+ * Merges the records that a transaction sends with one key to one repartition topic, so that the
+ * aggregate downstream reads and writes the key's state once for all of them. A merged record is
+ * held until the commit, until it is large, or until a record of its key comes that cannot be
+ * merged.
+ *
+ *   partials     a value that lists items, each with what the aggregate needs of one record. Two
+ *                are merged by appending the items.
+ *   record time  the largest timestamp in a record's source partition, up to that record
+ */
 #include "task/combiner.h"
 
 #include "record/extensions/partials.h"
@@ -11,9 +20,9 @@
 
 enum { VALUE_LIMIT = 32 * 1024 }; /* A combined record is sent when it has this size. */
 
-/* It has the smallest timestamp and record time of its items. No item was late by its own record
-   time, so none is by that one. The first item need not have it: a task may have several inputs,
-   and a repartition mixes the times of its writers. */
+/* A merged record. It has the smallest timestamp and record time of its items. No item was late by
+   its own record time, so none is by that one. The first item need not have it: a task may have
+   several inputs, and a repartition mixes the times of its writers. */
 struct combined {
     struct task_output output;
     size_t capacity; /* of the value's memory */
@@ -56,7 +65,8 @@ void combiner_clear(struct combiner *combiner)
     }
 }
 
-static size_t number_of(struct combiner *combiner, const struct task_output *output)
+/* Returns the number of the output's topic and key, and assigns one if they are new. */
+static size_t key_number(struct combiner *combiner, const struct task_output *output)
 {
     size_t count = combiner->keys.count;
     const struct bytes key = {output->record.key.data, output->record.key.size};
@@ -72,6 +82,7 @@ static size_t number_of(struct combiner *combiner, const struct task_output *out
     return number;
 }
 
+/* Appends bytes to the value of a merged record. */
 static void append(struct arena *arena, struct combined *combined, const char *data, size_t size)
 {
     leat_bytes *value = &combined->output.record.value;
@@ -84,6 +95,7 @@ static void append(struct arena *arena, struct combined *combined, const char *d
     value->size += size;
 }
 
+/* Adds the items of an output to the merged record of its key, or begins that record. */
 static void add_partials(struct combiner *combiner, size_t number, const struct task_output *output)
 {
     struct arena *arena = &combiner->keys.arena;
@@ -108,8 +120,8 @@ static void add_partials(struct combiner *combiner, size_t number, const struct 
 }
 
 /* Inserts the combined record of that number before `*link`. Returns the link after it. */
-static struct task_output **release(struct combiner *combiner, size_t number,
-                                    struct task_output **link)
+static struct task_output **emit_combined(struct combiner *combiner, size_t number,
+                                          struct task_output **link)
 {
     struct combined *combined = combiner->open[number];
     if (combined == NULL) {
@@ -129,16 +141,16 @@ size_t combiner_absorb(struct combiner *combiner, struct task_output **outputs)
         bool keyed =
             combiner->graph->topics[output->topic].takes_partials && output->record.key.size > 0;
         if (keyed && partials_kind_of(output->record.value) == PARTIALS_COMBINABLE) {
-            size_t number = number_of(combiner, output);
+            size_t number = key_number(combiner, output);
             add_partials(combiner, number, output);
             *link = output->next;
             if (combiner->open[number]->output.record.value.size >= VALUE_LIMIT) {
-                link = release(combiner, number, link);
+                link = emit_combined(combiner, number, link);
             }
             continue;
         }
         if (keyed && combiner->keys.count > 0) {
-            (void)release(combiner, number_of(combiner, output), link);
+            (void)emit_combined(combiner, key_number(combiner, output), link);
         }
         link = &output->next;
     }
@@ -150,7 +162,7 @@ struct task_output *combiner_drain(struct combiner *combiner)
     struct task_output *outputs = NULL;
     struct task_output **link = &outputs;
     for (size_t number = 0; number < combiner->keys.count; number++) {
-        link = release(combiner, number, link);
+        link = emit_combined(combiner, number, link);
     }
     return outputs;
 }

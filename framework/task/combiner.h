@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Combiner: makes one record of the partials (record/extensions/partials.h) that a task sends with
- * one key to one repartition in a transaction. The node after the repartition then reads and
- * writes the key's state once for many records, and the broker has fewer to carry.
+ * Merges the records that a task sends with one key to one repartition topic in a transaction. It
+ * does so for *partials* (record/extensions/partials.h): records that are reduced to what an
+ * aggregate needs of them. The aggregate then reads and writes the key's state once for many
+ * records, and the broker has fewer to carry.
  *
  * Invariants
  *  - It takes only the outputs of records and timers that have succeeded, so nothing is undone.
@@ -18,9 +19,10 @@
 struct combiner;
 struct task_output;
 
-/** NULL if the sub-topology writes no repartition that takes partials. */
+/** Creates a combiner. Returns NULL if the sub-topology writes no repartition that takes
+ *  partials. */
 struct combiner *combiner_create(const struct graph *graph, uint32_t sub_topology);
-/** Takes NULL, as does combiner_clear. */
+/** Frees the combiner. NULL is allowed, as in combiner_clear. */
 void combiner_destroy(struct combiner *combiner);
 /** Forgets all that it holds. */
 void combiner_clear(struct combiner *combiner);
@@ -28,7 +30,8 @@ void combiner_clear(struct combiner *combiner);
 /** Takes the partials out of a list of outputs, and puts into it what cannot wait any longer.
  *  Returns the bytes of memory that it has taken for that. */
 size_t combiner_absorb(struct combiner *combiner, struct task_output **outputs);
-/** The list of all that it holds. The outputs are valid until combiner_clear. */
+/** Returns all held records as a list, for the commit to send. The outputs are valid until
+ *  combiner_clear. */
 struct task_output *combiner_drain(struct combiner *combiner);
 
 #endif

@@ -16,7 +16,7 @@
 
 _Thread_local const struct task *crash_task;
 static atomic_int watched_process; /* A child that a callback has forked may exit as it likes. */
-static atomic_bool runs_jobs;      /* It is no test of a user, whose threads may exit too. */
+static atomic_bool runs_jobs;      /* False in a user's test program, whose threads may exit. */
 
 enum { CALLED_EXIT = 0 }; /* in place of a signal */
 
@@ -42,6 +42,7 @@ struct line {
     size_t size;
 };
 
+/* Appends as much of the text as fits. */
 static void add(struct line *line, const char *text)
 {
     size_t size = strlen(text);
@@ -70,6 +71,7 @@ static void add_signal(struct line *line, int number)
     }
 }
 
+/* Appends the topic, partition and offset of the record being processed. */
 static void add_record(struct line *line, const struct task *task)
 {
     add(line, " at topic ");
@@ -150,6 +152,8 @@ void crash_foreign_thread(const char *node, const char *call)
     end_with(&line);
 }
 
+/* Runs at exit. If a plugin has called `exit`, it says so and changes the status to 1, so that the
+   job does not seem to have succeeded. */
 static void report_exit(void)
 {
     struct line line = {.size = 0};
@@ -165,6 +169,7 @@ static void report_exit(void)
     }
 }
 
+/* Registers report_exit once. */
 static void watch_exit(void)
 {
     if (atomic_exchange(&watched_process, getpid()) == 0) {
@@ -172,6 +177,7 @@ static void watch_exit(void)
     }
 }
 
+/* Writes the report, and then lets the signal take its default action. */
 static void report_signal(int number, siginfo_t *info, void *context)
 {
     struct line line = {.size = 0};

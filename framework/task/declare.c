@@ -1,5 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Checks and records the calls by which an operator describes itself in init. */
+/*
+ * Implements the leat_declare_ functions, by which an operator describes its ports, its state and
+ * its use of time in init. Every init has its arguments checked. The dry run also records them.
+ *
+ *   dry run    a call of init and close on empty stores, while the job is loaded
+ *   plan       what Leat derives from all declarations, such as where to sort or repartition
+ *   part       a node that Leat adds for a clause of a node, such as `where`, under the same name
+ *   signature  a number that stands for the meaning of a node's stored values
+ */
 #include "task/declare.h"
 
 #include "base/bytes.h"
@@ -166,6 +174,7 @@ void declare_reader(leat_context *context,
     }
 }
 
+/* Records which parts the operator wants the plan to add to its node. */
 static void ask_for_parts(leat_context *context, uint32_t flags, int64_t order_ms)
 {
     struct declared *declared = declared_of(context, "leat_declare_parts");
@@ -175,7 +184,8 @@ static void ask_for_parts(leat_context *context, uint32_t flags, int64_t order_m
     }
 }
 
-static void advise(leat_context *context, const char *text)
+/* Records a warning that only `topology check` prints. */
+static void keep_advice(leat_context *context, const char *text)
 {
     struct declared *declared = declared_of(context, "leat_advise");
     if (declared != NULL) {
@@ -183,6 +193,7 @@ static void advise(leat_context *context, const char *text)
     }
 }
 
+/* Returns whether the node's records may come over several paths and are not sorted. */
 static bool is_mixed(leat_context *context)
 {
     const struct instance *instance = context->instance;
@@ -193,6 +204,7 @@ static bool is_mixed(leat_context *context)
            !graph_has_one_path(task->program->graph, instance->node, task->partitions);
 }
 
+/* Counts a record as filtered in the node's metrics. */
 static void count_filtered(leat_context *context)
 {
     const struct instance *instance = context->instance;
@@ -201,7 +213,7 @@ static void count_filtered(leat_context *context)
     }
 }
 
-const struct leat_parts declare_parts = {ask_for_parts, advise, is_mixed, count_filtered};
+const struct leat_parts declare_parts = {ask_for_parts, keep_advice, is_mixed, count_filtered};
 
 static void keep_timer_roles(leat_context *context, const struct leat_timer_roles *roles)
 {
@@ -211,6 +223,7 @@ static void keep_timer_roles(leat_context *context, const struct leat_timer_role
 
 const struct leat_timer_roles_extension declare_timer_roles = {keep_timer_roles};
 
+/* Records a field that the operator uses, and how. */
 static void keep_field(leat_context *context, enum leat_field_use use, const char *name,
                        const char *text)
 {
@@ -223,6 +236,7 @@ static void keep_field(leat_context *context, enum leat_field_use use, const cha
     }
 }
 
+/* Records that an output passes the fields of the input on. */
 static void pass_fields(leat_context *context, uint32_t output)
 {
     struct declared *declared = declared_of(context, "leat_declare_passes_fields");

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Declare: the calls by which an operator describes itself in init. They are checked in every init,
- * and recorded in program->declaring if that is set.
+ * Implements the leat_declare_ functions of leat/operator.h, by which an operator describes its
+ * ports, its state and its use of time in init. Every init has its calls checked. They are
+ * recorded, in program->declaring, only in the dry run from which Leat plans the job (dry_run.h).
  */
 #ifndef LEAT_TASK_DECLARE_H
 #define LEAT_TASK_DECLARE_H
@@ -19,7 +20,7 @@ void declare_reader(leat_context *context,
 void declare_state(leat_context *context, uint32_t signature, const uint32_t *older,
                    uint32_t older_count);
 
-/** The extension LEAT_PARTS. */
+/** Further declarations, for shipped operators only: see record/extensions/. */
 extern const struct leat_parts declare_parts;
 extern const struct leat_fields declare_fields;
 extern const struct leat_timer_roles_extension declare_timer_roles;

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Calls init and close of one operator on empty stores, to check its parameters and to learn what
- * it declares. */
+/*
+ * Calls init and close of one operator on empty stores, in a task that has only this node. That
+ * checks its parameters before any record is read. It also collects what the operator declares in
+ * init about its ports, state and use of time, from which Leat plans the job.
+ */
 #include "task/dry_run.h"
 
 #include "base/bytes.h"

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Dry run: calls init and close of one operator on empty stores, as if it were the whole topology.
- * That is how a program learns what the operator declares, and what it refuses of its parameters.
+ * That is how Leat learns, before any record is read, what the operator declares about itself and
+ * whether it accepts its parameters.
  */
 #ifndef LEAT_TASK_DRY_RUN_H
 #define LEAT_TASK_DRY_RUN_H
@@ -11,15 +12,15 @@
 /* `index` is one of config->operators, whose plugin and parameters the program has. Both functions
    report a failed init as STATUS_BAD_CONFIG, at its place in the file. */
 
-/** The operator's log lines and warnings are written. */
+/** Checks that init accepts the parameters. The operator's log lines and warnings are written. */
 enum status dry_run_check(const struct program *program, size_t index, struct error *error);
-/** Fills `declared` anew, also after a failure, and drops what the operator logs or warns of. A
- *  plugin of an ABI without declarations is not called. */
+/** Collects the operator's declarations. It fills `declared` anew, also after a failure, and drops
+ *  what the operator logs or warns of. A plugin of an ABI without declarations is not called. */
 enum status dry_run_learn(const struct program *program, size_t index, struct declared *declared,
                           struct error *error);
 /** Fills `declared` anew with what the descriptor alone says. */
 void dry_run_describe(const struct program *program, size_t index, struct declared *declared);
-/** Frees what these two have made. Takes a zeroed struct. */
+/** Frees the contents of `declared`, which may also be all zero. */
 void dry_run_forget(struct declared *declared);
 
 /** A task that has the operator as its node 0, and no store. It must not be moved. */
@@ -35,7 +36,8 @@ struct dry_run {
     struct meters meters;
 };
 
-/** `declared` becomes program->declaring of the task, and may be NULL. No instance is open yet. */
+/** Builds such a task. `declared` becomes program->declaring of the task, and may be NULL. No
+ *  instance is open yet. */
 void dry_run_init(struct dry_run *dry_run, const struct program *program, size_t index,
                   struct declared *declared);
 void dry_run_finish(struct dry_run *dry_run);

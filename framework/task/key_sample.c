@@ -1,5 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Samples the keys that a task uses in a node, so that a key which two tasks use can be found. */
+/*
+ * Samples the keys that one task uses in one stateful node. If two tasks use the same key, the
+ * input is not partitioned by that key and its state is split. engine/key_guard.h compares the
+ * samples to find that.
+ *
+ * A sample holds every key whose hash is at most a limit, so all tasks choose the same keys. The
+ * limit falls whenever the sample is full. Only the task's thread, the *owner*, changes a sample.
+ */
 #include "task/key_sample.h"
 
 #include "base/status.h"
@@ -101,6 +108,7 @@ static void end_change(struct key_sample *sample)
     pthread_mutex_unlock(&sample->lock);
 }
 
+/* Lowers the limit by a quarter, and drops the keys whose hash exceeds it. */
 static void lower_limit(struct key_sample *sample)
 {
     size_t count = sample->count;
@@ -115,6 +123,7 @@ static void lower_limit(struct key_sample *sample)
     }
 }
 
+/* Adds a key at its free slot, and lowers the limit if the sample is then full. */
 static void insert(struct key_sample *sample, uint16_t *slot, const struct sampled_key *key)
 {
     ensure(*slot == 0 && sample->count < KEY_SAMPLE_CAPACITY);
@@ -144,7 +153,7 @@ void key_sample_reset(struct key_sample *sample, bool timed)
 
 /* ---- Uses of keys ---- */
 
-static bool follows(const struct key_sample *sample, leat_bytes key, int partitioner)
+static bool maps_to_own_partition(const struct key_sample *sample, leat_bytes key, int partitioner)
 {
     return leat_key_partition((enum leat_partitioner)partitioner, key, sample->partition_count) ==
            sample->partition;
@@ -155,24 +164,26 @@ bool key_sample_follows(const struct key_sample *sample, const struct sampled_ke
 {
     return key->size > KEY_SAMPLE_PREFIX
                ? (key->follows >> partitioner & 1) != 0
-               : follows(sample, (leat_bytes){key->prefix, key->size}, (int)partitioner);
+               : maps_to_own_partition(sample, (leat_bytes){key->prefix, key->size},
+                                       (int)partitioner);
 }
 
+/* Adds a new key. Only a prefix of a long key is kept, so the partitioners are applied now. */
 static void add_key(struct key_sample *sample, uint16_t *slot, leat_bytes key,
                     struct sampled_key *added)
 {
     added->size = key.size < UINT32_MAX ? (uint32_t)key.size : UINT32_MAX;
     memcpy(added->prefix, key.data, key.size < KEY_SAMPLE_PREFIX ? key.size : KEY_SAMPLE_PREFIX);
     for (int p = 0; key.size > KEY_SAMPLE_PREFIX && leat_partitioner_names[p] != NULL; p++) {
-        added->follows |= (uint16_t)((unsigned)follows(sample, key, p) << p);
+        added->follows |= (uint16_t)((unsigned)maps_to_own_partition(sample, key, p) << p);
     }
     insert(sample, slot, added);
 }
 
-/* Does the rare work of key_sample_add. It is not inlined, so that the common path saves no
+/* Adds a sampled key, or updates its last use. It is not inlined, so that the common path saves no
    registers. */
-__attribute__((noinline)) static void change(struct key_sample *sample, leat_bytes key,
-                                             leat_key_use use, uint32_t input, int64_t time_ms)
+__attribute__((noinline)) static void record_use(struct key_sample *sample, leat_bytes key,
+                                                 leat_key_use use, uint32_t input, int64_t time_ms)
 {
     if (use < LEAT_KEY_STATE || use > LEAT_KEY_MISSED) {
         return;
@@ -210,7 +221,7 @@ void key_sample_add(struct key_sample *sample, leat_bytes key, leat_key_use use,
     }
     uint16_t slot = *find_slot(sample, hash);
     if (slot == 0 || sample->keys[slot - 1].use != use || sample->timed) {
-        change(sample, key, use, input, time_ms);
+        record_use(sample, key, use, input, time_ms);
     }
 }
 

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Key sample: the keys with the smallest hashes that one task has used in one node. Every task
- * chooses by the same hash, so a key that two tasks share is in both samples or in neither, unless
- * one of them has seen far more keys. engine/key_guard.h compares the samples.
+ * Samples keys, to detect input that is not partitioned by the key of a node's state. A sample has
+ * the keys with the smallest hashes that one task has used in one node. Every task chooses by the
+ * same hash, so a key that two tasks share is in both samples or in neither, unless one of them has
+ * seen far more keys. engine/key_guard.h compares the samples.
  *
  * A sample holds every key whose hash is at most its limit. When it is full, the limit falls by a
  * quarter. So it has the 1,024 smallest hashes and some more, and nothing needs to be sorted.
@@ -33,7 +34,7 @@ struct sampled_key {
 struct key_sample;
 
 struct key_sample *key_sample_create(int32_t partition, int32_t partition_count);
-/** Takes NULL. */
+/** Frees the object. NULL is allowed. */
 void key_sample_destroy(struct key_sample *sample);
 
 /* ---- The owner ---- */
@@ -45,18 +46,19 @@ void key_sample_add(struct key_sample *sample, leat_bytes key, leat_key_use use,
                     int64_t time_ms);
 /** Appends the keys, in the byte order of this machine. */
 void key_sample_encode(const struct key_sample *sample, struct buffer *out);
-/** Fills an empty sample, with or without the keys that were missed. False, and the sample stays
- * empty, if `encoded` is malformed. */
+/** Fills an empty sample, with or without the keys whose lookup found nothing. False, and the
+ *  sample stays empty, if `encoded` is malformed. */
 bool key_sample_decode(struct key_sample *sample, struct bytes encoded, bool with_misses);
 
 /* ---- Any thread ---- */
 
-/** A number that grows with every change. */
+/** Returns a number that grows with every change. */
 uint64_t key_sample_version(const struct key_sample *sample);
-/** The keys stay as they are until key_sample_unlock. */
+/** Locks the sample and returns its keys. They stay as they are until key_sample_unlock. */
 const struct sampled_key *key_sample_lock(struct key_sample *sample, size_t *count);
 void key_sample_unlock(struct key_sample *sample);
-/** Whether the partitioner would have written this key of the sample to the sample's partition. */
+/** Returns whether the partitioner would have written this key of the sample to the sample's
+ *  partition. */
 bool key_sample_follows(const struct key_sample *sample, const struct sampled_key *key,
                         enum leat_partitioner partitioner);
 

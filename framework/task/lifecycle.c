@@ -1,5 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Lifecycle: makes and destroys a task, attaches its store, and opens and closes its instances. */
+/*
+ * Creates and destroys a task, attaches its state store, and calls init and close of its operators.
+ *
+ *   task      one partition of a sub-topology, as in Kafka Streams
+ *   instance  the operator of one node, as one task runs it
+ *   table     a named key space in the task's store: one for each store of an operator, and some
+ *             for Leat itself
+ *   plan      what Leat has derived from the operators' declarations when it loaded the job
+ */
 #include "base/try.h"
 #include "task/crash.h"
 #include "task/shared.h"
@@ -17,14 +25,15 @@ enum { TASK_ARENA_KEEP = 1 << 20 };
 
 /* ---- Making ---- */
 
-/* Whether a node can only forward a record or drop it. The half of a node passes its records on
-   later. */
+/* Returns whether a node can only forward a record or drop it. That does not hold for the helper
+   nodes of an aggregate, which pass their records on later. */
 static bool keeps_nothing(const struct graph_node *node, const struct config_operator *config)
 {
     return node->output_count > 0 && !node->has_store && !node->has_timers &&
            !config_part_is_half(config->part);
 }
 
+/* Creates a closed instance for each operator node, and names the tables of its stores. */
 static void task_make_instances(struct task *task)
 {
     const struct program *program = task->program;
@@ -164,6 +173,7 @@ void task_detach_store(struct task *task)
     }
 }
 
+/* Finds whether the instance has a record that waits to be sorted, a stored key or a timer. */
 static enum status find_state(struct instance *instance, bool *found, struct error *error)
 {
     const struct task *task = instance->task;
@@ -186,6 +196,7 @@ enum status task_has_state(struct instance *instance, bool *has_state, struct er
 
 /* ---- Instances ---- */
 
+/* Returns whether init has declared the use of time that the plan relies on. */
 static bool declares_as_planned(const struct instance *instance)
 {
     const struct program *program = instance->task->program;

@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Loans: the memory that the host lends to one callback: copies of what it reads from its stores
- * (*views*), and in a test also its scratch memory and the bytes of its record.
+ * Manages the memory that an operator may use only until its callback returns. Each such block is a
+ * *loan*. Most loans are *views*: the keys and values that the callback reads from a store. They
+ * are copies, because a write may move the store's own memory. An operator that uses no view after
+ * a write declares LEAT_NODE_SHORT_VIEWS, and saves the copying.
  *
- * In a task with `exact_loans`, each loan is a malloc of its exact size, which is overwritten and
- * freed when it expires. A sanitizer then sees every access beyond its end or its life.
+ * The test driver sets `exact_loans`. Scratch memory and the record's bytes are then loans too, and
+ * each loan is a malloc of its exact size, which is overwritten and freed when it expires. A
+ * sanitizer then sees every access beyond its end or its life.
  */
 #include "task/task.h"
 
@@ -23,7 +26,7 @@ struct exact_loan {
 
 /* Allocates exactly this many bytes. Unlike memory_allocate, this leaves the bytes undefined for
    Valgrind, and adds none to 0. */
-static void *take_exactly(size_t size)
+static void *allocate_exactly(size_t size)
 {
     void *memory = malloc(size); /* NOLINT(clang-analyzer-optin.portability.UnixAPI) */
     return memory != NULL ? memory : memory_resize(NULL, size + 1);
@@ -33,7 +36,8 @@ leat_bytes loans_copy(leat_bytes bytes)
 {
     return bytes.data == NULL
                ? (leat_bytes){0}
-               : (leat_bytes){memcpy(take_exactly(bytes.size), bytes.data, bytes.size), bytes.size};
+               : (leat_bytes){memcpy(allocate_exactly(bytes.size), bytes.data, bytes.size),
+                              bytes.size};
 }
 
 /* Frees a copy. The bytes are overwritten, so that a test without a sanitizer fails too. A plain
@@ -46,6 +50,7 @@ void loans_free(leat_bytes copy)
     }
 }
 
+/* Adds allocated bytes to a list of loans, which frees them when they expire. */
 static struct exact_loan *lend(struct loans *loans, struct exact_loan **list, uint32_t table,
                                leat_bytes bytes)
 {
@@ -58,7 +63,7 @@ static struct exact_loan *lend(struct loans *loans, struct exact_loan **list, ui
 
 void *loans_exact(struct instance *instance, size_t size)
 {
-    void *memory = take_exactly(size);
+    void *memory = allocate_exactly(size);
     (void)lend(&instance->loans, &instance->loans.exact, 0, (leat_bytes){memory, size});
     return memory;
 }
@@ -135,8 +140,9 @@ void loans_close(struct instance *instance)
 
 /* ---- Views ---- */
 
-/* Whether a view that needs so many more bytes outlasts writes. If so, the bytes are counted. */
-static bool lasts(struct instance *instance, size_t size)
+/* Counts `size` bytes towards the callback's limit on copies. Returns false if no copy is to be
+   made, because the operator needs none or the limit is reached. */
+static bool reserve_copy(struct instance *instance, size_t size)
 {
     struct loans *loans = &instance->loans;
     if ((instance->flags & LEAT_NODE_SHORT_VIEWS) != 0) {
@@ -161,7 +167,7 @@ static bool lasts(struct instance *instance, size_t size)
 leat_bytes loans_view(struct instance *instance, uint32_t table, leat_bytes value)
 {
     struct loans *loans = &instance->loans;
-    bool lasting = lasts(instance, value.size);
+    bool lasting = reserve_copy(instance, value.size);
     if (instance->task->exact_loans) {
         return lend(loans, lasting ? &loans->exact : &loans->exact_short, table, loans_copy(value))
             ->bytes;
@@ -170,9 +176,9 @@ leat_bytes loans_view(struct instance *instance, uint32_t table, leat_bytes valu
                    : value;
 }
 
-/* The capacity that `view` needs for these bytes, or 0 if it has enough. It doubles, so that a scan
-   over growing values stays within a few times the largest. */
-static size_t growth(const struct cursor_view *view, leat_bytes bytes)
+/* Returns the capacity that `view` needs for these bytes, or 0 if it has enough. It doubles, so
+   that a scan over growing values stays within a few times the largest. */
+static size_t needed_capacity(const struct cursor_view *view, leat_bytes bytes)
 {
     if (view->memory != NULL && bytes.size <= view->capacity) {
         return 0;
@@ -180,17 +186,19 @@ static size_t growth(const struct cursor_view *view, leat_bytes bytes)
     return bytes.size > 2 * view->capacity ? bytes.size : 2 * view->capacity + 1;
 }
 
-static void replace(struct cursor_view *view, struct arena *arena, leat_bytes *bytes)
+/* Copies the bytes into the cursor's reusable buffer, and points `bytes` at the copy. */
+static void copy_to_view(struct cursor_view *view, struct arena *arena, leat_bytes *bytes)
 {
-    size_t capacity = growth(view, *bytes);
+    size_t capacity = needed_capacity(view, *bytes);
     if (capacity > 0) {
         *view = (struct cursor_view){arena_take(arena, capacity), capacity, NULL};
     }
     bytes->data = memcpy(view->memory, bytes->data, bytes->size);
 }
 
-static void replace_exactly(leat_cursor *cursor, struct cursor_view *view, bool lasting,
-                            leat_bytes *bytes)
+/* Does the same in a test: frees the cursor's previous copy, and allocates a new one. */
+static void copy_to_exact_view(leat_cursor *cursor, struct cursor_view *view, bool lasting,
+                               leat_bytes *bytes)
 {
     struct loans *loans = &cursor->instance->loans;
     *bytes = loans_copy(*bytes);
@@ -208,13 +216,14 @@ void loans_view_entry(leat_cursor *cursor, leat_bytes *key, leat_bytes *value)
     struct instance *instance = cursor->instance;
     struct cursor_views *views = &cursor->views;
     if (cursor->task->exact_loans) {
-        replace_exactly(cursor, &views->key, true, key);
-        replace_exactly(cursor, &views->value,
-                        lasts(instance, views->value.exact == NULL ? value->size : 0), value);
+        copy_to_exact_view(cursor, &views->key, true, key);
+        copy_to_exact_view(cursor, &views->value,
+                           reserve_copy(instance, views->value.exact == NULL ? value->size : 0),
+                           value);
         return;
     }
-    replace(&views->key, &cursor->task->arena, key);
-    if (lasts(instance, growth(&views->value, *value))) {
-        replace(&views->value, &instance->loans.copies, value);
+    copy_to_view(&views->key, &cursor->task->arena, key);
+    if (reserve_copy(instance, needed_capacity(&views->value, *value))) {
+        copy_to_view(&views->value, &instance->loans.copies, value);
     }
 }

@@ -1,5 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Finds the records that a node with leat_prepare will get next, and adds them to its batch. */
+/*
+ * Finds the records that a node is about to get, so that its operator can do slow work, such as
+ * HTTP requests, for all of them in one call (leat_prepare). Input records that are fetched but not
+ * yet processed are run through the pure nodes upstream, and what arrives joins the node's batch.
+ * If the node has a sorter, the batch is read from there.
+ *
+ *   target     the node whose operator has called leat_prepare
+ *   pure node  a node without side effects, which may thus see a record twice
+ *   turn       one input record, which may become no record for the target, or several
+ *   answer     the result of leat_prepare for one record
+ *   sorter     a buffer that puts a node's records in order of time
+ */
 #include "task/look_ahead.h"
 
 #include "base/try.h"
@@ -16,18 +27,20 @@ struct look {
 
 /* ---- Through pure nodes ---- */
 
-static bool is_on_the_way(const struct instance *instance, const struct instance *target)
+static bool is_pure_upstream(const struct instance *instance, const struct instance *target)
 {
     const struct graph *graph = target->task->program->graph;
     return instance != NULL && graph_is_pure(instance->graph_node) &&
            graph_reaches(graph, instance->node, target->node, GRAPH_IN_TASK);
 }
 
-static bool is_entry(struct instance *target, const struct graph_edge *edge)
+/* Returns whether the edge gives its records straight to the target, and not to its sorter. */
+static bool enters_target(struct instance *target, const struct graph_edge *edge)
 {
     return edge->node == target->node && !task_sorter_takes(target, edge);
 }
 
+/* Returns whether records of `from` reach the target through pure nodes alone. */
 static bool leads_to(struct instance *target, const struct graph_node *from)
 {
     for (uint32_t o = 0; o < from->output_count; o++) {
@@ -35,8 +48,8 @@ static bool leads_to(struct instance *target, const struct graph_node *from)
             const struct graph_edge *edge = &from->outputs[o].edges[e];
             const struct instance *next = target->task->by_node[edge->node];
             if (next == target
-                    ? is_entry(target, edge)
-                    : is_on_the_way(next, target) && leads_to(target, next->graph_node)) {
+                    ? enters_target(target, edge)
+                    : is_pure_upstream(next, target) && leads_to(target, next->graph_node)) {
                 return true;
             }
         }
@@ -44,7 +57,7 @@ static bool leads_to(struct instance *target, const struct graph_node *from)
     return false;
 }
 
-static const struct graph_node *reader_of(const struct task *task, uint32_t input)
+static const struct graph_node *input_node(const struct task *task, uint32_t input)
 {
     const struct graph *graph = task->program->graph;
     return &graph->nodes[graph->topics[task->sub->inputs[input]].node];
@@ -52,9 +65,11 @@ static const struct graph_node *reader_of(const struct task *task, uint32_t inpu
 
 bool look_ahead_leads_to(struct instance *target, uint32_t input)
 {
-    return leads_to(target, reader_of(target->task, input));
+    return leads_to(target, input_node(target->task, input));
 }
 
+/* Calls `process` of a pure node. If the node needs an answer itself and has none yet, the
+   look-ahead is blocked. */
 static void run_pure(struct instance *instance, const leat_record *record)
 {
     struct look *look = instance->task->work->look;
@@ -71,6 +86,7 @@ static void run_pure(struct instance *instance, const leat_record *record)
     (void)task_leave(instance, returned);
 }
 
+/* Passes a record on towards the target, and adds it to the batch when it arrives. */
 static void deliver(struct task *task, const struct graph_output *output, const leat_record *record)
 {
     struct instance *target = task->work->look->target;
@@ -80,9 +96,9 @@ static void deliver(struct task *task, const struct graph_output *output, const 
         struct instance *next = task->by_node[edge->node];
         leat_record given = *record;
         given.input = edge->input;
-        if (is_entry(target, edge)) {
+        if (enters_target(target, edge)) {
             answers_add(target, task->work->look->turn.lane, &given);
-        } else if (next != target && is_on_the_way(next, target)) {
+        } else if (next != target && is_pure_upstream(next, target)) {
             run_pure(next, &given);
         }
     }
@@ -93,7 +109,7 @@ leat_status look_ahead_forward(struct instance *instance, uint32_t output,
 {
     struct task *task = instance->task;
     if (output >= instance->graph_node->output_count) {
-        return LEAT_ERR_FATAL; /* It is told why in the record's turn. */
+        return LEAT_ERR_FATAL; /* The error is reported when the record is really processed. */
     }
     leat_record passed = *record;
     passed.timestamp_ms = record->timestamp_ms == 0 ? instance->time_ms : record->timestamp_ms;
@@ -116,7 +132,7 @@ void look_ahead_begin(struct instance *target, uint32_t input)
 }
 
 /* Runs a record through the pure nodes, to see what the target will get. Any failure is forgotten,
-   since it has changed nothing and comes again in the record's turn. */
+   since it has changed nothing and comes again when the record is really processed. */
 static void run_record(struct task *task, struct look *look, const leat_record *record)
 {
     ensure(task->abort_reason == STATUS_OK);
@@ -125,7 +141,7 @@ static void run_record(struct task *task, struct look *look, const leat_record *
     task->work->origin = record;
     task->shared.value = record->value;
     task->shared.picks.scanned = NULL;
-    deliver(task, &reader_of(task, look->turn.lane)->outputs[0], record);
+    deliver(task, &input_node(task, look->turn.lane)->outputs[0], record);
     task->shared.value = (leat_bytes){0};
     task->work->look = NULL;
     meters_end_unit(task->meters, false);

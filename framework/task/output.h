@@ -1,5 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Output: a record that a task has staged for a topic. The caller of the task sends it. */
+/*
+ * A record that a task has produced for a topic. The task only collects such records in a list. Its
+ * caller sends them once the input record has succeeded in all nodes, so a failure sends nothing.
+ *
+ * A *timed* topic is a repartition with windows or timers downstream. Its records also carry the
+ * event time that their source had reached, and may carry their place in the job's order
+ * (time/sort_key.h).
+ */
 #ifndef LEAT_TASK_OUTPUT_H
 #define LEAT_TASK_OUTPUT_H
 

@@ -1,5 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Program load: loads the plugins, and takes the job through the steps of its plan (plan.h). */
+/*
+ * Turns a parsed topology file into a *program*, from which tasks can be created. It loads each
+ * operator's plugin, checks its parameters, and collects its declarations in a dry run. It then
+ * adds the parts that these call for, builds the graph and the plan, and loads the plugins of the
+ * sinks.
+ *
+ *   dry run  a call of init and close on empty stores, while the job is loaded
+ *   part     a node that Leat adds for a clause of a node, such as `where`, under the same name
+ *   plan     what Leat derives from all declarations, such as where to sort or repartition
+ */
 #include "base/bytes.h"
 #include "base/try.h"
 #include "task/dry_run.h"
@@ -9,8 +18,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* What the file says of a plugin: of an operator, or of the outlet of a sink. */
-struct user {
+/* An operator or a sink, as the file describes it. Operators are numbered first, then sinks. */
+struct plugin_node {
     const char *use;
     const struct named_value *params;
     size_t param_count;
@@ -18,48 +27,51 @@ struct user {
     enum plugin_kind kind;
 };
 
-static size_t user_count(const struct config *config)
+static size_t plugin_node_count(const struct config *config)
 {
     return config->operator_count + config->sink_count;
 }
 
-static struct user user_of(const struct config *config, size_t index)
+static struct plugin_node plugin_node_at(const struct config *config, size_t index)
 {
-    ensure(index < user_count(config));
+    ensure(index < plugin_node_count(config));
     if (index < config->operator_count) {
         const struct config_operator *node = &config->operators[index];
-        return (struct user){node->use, node->params, node->param_count, node->place,
-                             PLUGIN_OPERATOR};
+        return (struct plugin_node){node->use, node->params, node->param_count, node->place,
+                                    PLUGIN_OPERATOR};
     }
     const struct config_sink *sink = &config->sinks[index - config->operator_count];
-    return (struct user){sink->use, sink->params, sink->param_count, sink->place, PLUGIN_OUTLET};
+    return (struct plugin_node){sink->use, sink->params, sink->param_count, sink->place,
+                                PLUGIN_OUTLET};
 }
 
-static enum status refuse_use(const struct user *user, struct error *error, const char *text)
+/* Reports an error at the "use" key of the node. */
+static enum status refuse_use(const struct plugin_node *node, struct error *error, const char *text)
 {
-    char *path = memory_format("%s.use", user->place->path);
-    const struct place place = {user->place->source, user->place->line, path};
+    char *path = memory_format("%s.use", node->place->path);
+    const struct place place = {node->place->source, node->place->line, path};
     (void)place_error(&place, error, "%s", text);
     free(path);
     return STATUS_BAD_CONFIG;
 }
 
-/* Whether the plugin is one that its user can have. */
+/* Fails if an operator is used as a sink or the reverse, or if a sink plugin cannot give the
+   configured delivery guarantee. */
 static enum status check_kind(const struct config *config, size_t index,
                               const struct plugin *plugin, struct error *error)
 {
-    struct user user = user_of(config, index);
+    struct plugin_node node = plugin_node_at(config, index);
     char text[400];
-    if (plugin->kind != user.kind) {
+    if (plugin->kind != node.kind) {
         (void)snprintf(
             text, sizeof text,
-            user.kind == PLUGIN_OUTLET
+            node.kind == PLUGIN_OUTLET
                 ? "expected a sink plugin, found the operator \"%s\"; name it in operators"
                 : "expected an operator, found the sink plugin \"%s\"; name it in sinks",
             plugin->descriptor.name);
-        return refuse_use(&user, error, text);
+        return refuse_use(&node, error, text);
     }
-    if (user.kind != PLUGIN_OUTLET) {
+    if (node.kind != PLUGIN_OUTLET) {
         return STATUS_OK;
     }
     enum config_delivery delivery = config->sinks[index - config->operator_count].delivery;
@@ -71,14 +83,14 @@ static enum status check_kind(const struct config *config, size_t index,
                        "drop a repetition, so it cannot write exactly once or at most once; set "
                        "\"delivery\" to \"at_least_once\"",
                        plugin->descriptor.name);
-        return refuse_use(&user, error, text);
+        return refuse_use(&node, error, text);
     }
     if (intents && delivery == CONFIG_AT_MOST_ONCE) {
         (void)snprintf(text, sizeof text,
                        "\"%s\" repeats each batch until it is written, so \"delivery\" cannot be "
                        "\"at_most_once\"; leave it out, or set it to \"at_least_once\"",
                        plugin->descriptor.name);
-        return refuse_use(&user, error, text);
+        return refuse_use(&node, error, text);
     }
     if (!intents && (plugin->outlet.flags & LEAT_OUTLET_POSITIONS) == 0 &&
         delivery == CONFIG_EXACTLY_ONCE) {
@@ -86,30 +98,30 @@ static enum status check_kind(const struct config *config, size_t index,
                        "\"%s\" cannot write exactly once, for it keeps no positions; set "
                        "\"delivery\" to \"at_least_once\" or \"at_most_once\"",
                        plugin->descriptor.name);
-        return refuse_use(&user, error, text);
+        return refuse_use(&node, error, text);
     }
     return STATUS_OK;
 }
 
-/* Loads the plugin of user `index`, or shares one that was loaded from the same file. */
+/* Loads the plugin of node `index`, or shares one that was loaded from the same file. */
 static enum status load_plugin(struct program *program, size_t index, struct error *error)
 {
     const struct config *config = program->config;
-    struct user user = user_of(config, index);
+    struct plugin_node node = plugin_node_at(config, index);
     const struct plugin_path path = {config->operator_directories,
                                      config->operator_directory_count};
-    if (user.use == NULL) {
+    if (node.use == NULL) {
         return STATUS_OK; /* refused already, or a topic */
     }
     struct plugin *plugin = NULL;
     for (size_t i = 0; i < index && plugin == NULL; i++) {
-        const char *use = user_of(config, i).use;
-        plugin = use != NULL && strcmp(use, user.use) == 0 ? program->plugins[i] : NULL;
+        const char *use = plugin_node_at(config, i).use;
+        plugin = use != NULL && strcmp(use, node.use) == 0 ? program->plugins[i] : NULL;
     }
     if (plugin == NULL) {
-        enum status status = plugin_load(user.use, &path, &plugin, error);
+        enum status status = plugin_load(node.use, &path, &plugin, error);
         if (status != STATUS_OK) {
-            return refuse_use(&user, error, error->text);
+            return refuse_use(&node, error, error->text);
         }
         for (size_t i = 0; i < index; i++) {
             if (program->plugins[i] != NULL &&
@@ -126,12 +138,12 @@ static enum status load_plugin(struct program *program, size_t index, struct err
 
 static enum status check_parameters(struct program *program, size_t index, struct error *error)
 {
-    struct user user = user_of(program->config, index);
-    if (program->plugins[index] == NULL || (user.params == NULL && user.param_count > 0)) {
+    struct plugin_node node = plugin_node_at(program->config, index);
+    if (program->plugins[index] == NULL || (node.params == NULL && node.param_count > 0)) {
         return STATUS_OK; /* the plugin or its parameters were refused already */
     }
     parameters_destroy(program->parameters[index]);
-    const struct parameters_given given = {user.params, user.param_count, user.place,
+    const struct parameters_given given = {node.params, node.param_count, node.place,
                                            program->config->mistakes};
     return parameters_check(program->plugins[index], &given, &program->parameters[index], error);
 }
@@ -145,6 +157,7 @@ static const char **port_names(const leat_port *ports, uint32_t count)
     return names;
 }
 
+/* Returns, for each input, whether the operator wants it read before the others. */
 static const bool *first_inputs(const struct plugin *plugin)
 {
     bool *first = memory_allocate(plugin->input_count * sizeof *first);
@@ -154,10 +167,11 @@ static const bool *first_inputs(const struct plugin *plugin)
     return first;
 }
 
+/* Builds the graph anew from the configuration and the ports of the plugins. */
 static enum status build_graph(struct program *program, struct error *error)
 {
     size_t count = program->config->operator_count;
-    struct graph_shape *shapes = memory_allocate((count + 1) * sizeof *shapes);
+    struct graph_shape *operators = memory_allocate((count + 1) * sizeof *operators);
     const char ***names = memory_allocate((2 * count + 1) * sizeof *names);
     for (size_t i = 0; i < count; i++) {
         const struct plugin *plugin = program->plugins[i];
@@ -166,7 +180,7 @@ static enum status build_graph(struct program *program, struct error *error)
         }
         names[2 * i] = port_names(plugin->inputs, plugin->input_count);
         names[2 * i + 1] = port_names(plugin->outputs, plugin->output_count);
-        shapes[i] = (struct graph_shape){
+        operators[i] = (struct graph_shape){
             .inputs = names[2 * i],
             .input_count = plugin->input_count,
             .first = first_inputs(plugin),
@@ -177,15 +191,15 @@ static enum status build_graph(struct program *program, struct error *error)
         };
     }
     graph_destroy(program->graph);
-    enum status status = graph_build(program->config, shapes, &program->graph, error);
+    enum status status = graph_build(program->config, operators, &program->graph, error);
     for (size_t i = 0; i < count; i++) {
-        free((void *)(uintptr_t)shapes[i].first);
+        free((void *)(uintptr_t)operators[i].first);
     }
     for (size_t i = 0; i < 2 * count; i++) {
         free(names[i]);
     }
     free(names);
-    free(shapes);
+    free(operators);
     return status;
 }
 
@@ -199,7 +213,8 @@ struct loading {
 /* Records an operator's declarations in a dry run. An init that fails here fails again in its task,
    which knows what to do about it. But an error in an expression is one of the file, so every
    command reports it with its line. Where errors are collected, program_check does that. */
-static enum status learn(const struct loading *loading, size_t index, struct error *error)
+static enum status collect_declarations(const struct loading *loading, size_t index,
+                                        struct error *error)
 {
     const struct config_operator *node = &loading->config->operators[index];
     if (loading->program->parameters[index] == NULL) {
@@ -215,6 +230,7 @@ static enum status learn(const struct loading *loading, size_t index, struct err
     return status;
 }
 
+/* Takes the plugin's defaults for the commit settings that the file leaves out. */
 static void take_commit_defaults(struct config_sink *sink, const leat_outlet *outlet)
 {
     if (!sink->commit.interval_given && outlet->commit_interval_ms > 0) {
@@ -228,8 +244,9 @@ static void take_commit_defaults(struct config_sink *sink, const leat_outlet *ou
     }
 }
 
-/* Loads the users from `first` to before `end`. */
-static enum status load_users(const struct loading *loading, size_t first, size_t end,
+/* Loads the plugin, checks the parameters and collects the declarations of each node from `first`
+   to before `end`. */
+static enum status load_nodes(const struct loading *loading, size_t first, size_t end,
                               struct error *error)
 {
     struct program *program = loading->program;
@@ -245,12 +262,14 @@ static enum status load_users(const struct loading *loading, size_t first, size_
                                  &program->plugins[i]->outlet);
         }
         status = status == STATUS_OK ? check_parameters(program, i, error) : status;
-        status = status == STATUS_OK && is_operator ? learn(loading, i, error) : status;
+        status =
+            status == STATUS_OK && is_operator ? collect_declarations(loading, i, error) : status;
         TRY(error_collect(config->mistakes, status, error));
     }
     return STATUS_OK;
 }
 
+/* Adds and loads the parts. A node that gains parameters by this is checked again. */
 static enum status add_parts(const struct loading *loading, struct error *error)
 {
     struct config *config = loading->config;
@@ -263,10 +282,10 @@ static enum status add_parts(const struct loading *loading, struct error *error)
     for (size_t i = 0; i < count; i++) {
         if (config->operators[i].param_count > param_counts[i]) {
             TRY(check_parameters(loading->program, i, error));
-            TRY(learn(loading, i, error));
+            TRY(collect_declarations(loading, i, error));
         }
     }
-    return load_users(loading, count, config->operator_count, error);
+    return load_nodes(loading, count, config->operator_count, error);
 }
 
 static enum status make_plan(const struct loading *loading, struct error *error)
@@ -286,18 +305,18 @@ static enum status load_all(const struct loading *loading, struct error *error)
 {
     struct program *program = loading->program;
     struct config *config = loading->config;
-    TRY(load_users(loading, 0, config->operator_count, error));
+    TRY(load_nodes(loading, 0, config->operator_count, error));
     TRY(add_parts(loading, error));
     TRY(make_plan(loading, error));
     size_t count = config->operator_count;
     if (error_count(config->mistakes) == 0 &&
         plan_add_partials(config, program->graph, loading->declared)) {
-        TRY(load_users(loading, count, config->operator_count, error));
+        TRY(load_nodes(loading, count, config->operator_count, error));
         TRY(make_plan(loading, error));
     }
     program->late = program->graph == NULL ? NULL : late_create(program->graph);
     program->time_planned = true;
-    return load_users(loading, config->operator_count, user_count(config), error);
+    return load_nodes(loading, config->operator_count, plugin_node_count(config), error);
 }
 
 static void forget_all(struct declared *declared, size_t count)
@@ -346,7 +365,7 @@ enum status program_check(const struct program *program, struct error *error)
 {
     const struct config *config = program->config;
     for (size_t i = 0; i < config->operator_count; i++) {
-        /* A half has the parameters of its node, and so the same errors. */
+        /* A helper node of an aggregate has the parameters of that node, and so the same errors. */
         if (program->parameters[i] != NULL && !config_part_is_half(config->operators[i].part)) {
             TRY(error_collect(config->mistakes, dry_run_check(program, i, error), error));
         }
@@ -398,7 +417,7 @@ void program_destroy(struct program *program)
     if (program == NULL) {
         return;
     }
-    size_t count = user_count(program->config);
+    size_t count = plugin_node_count(program->config);
     shared_destroy(program->shared);
     plan_destroy(program->plan);
     graph_destroy(program->graph);

@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Runs an operator's read callback on a store, so that its state can be queried as rows. */
+/*
+ * Answers queries of a node's state. Only the operator knows the layout of its stores, so its read
+ * callback (leat_declare_reader) turns them into rows. The callback runs in a separate task of one
+ * node, built as for a dry run (dry_run.h), which is given the store for the time of one query.
+ */
 #include "task/reader.h"
 
 #include "base/clock.h"

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Reader: an instance of one node that processes nothing, and only runs the callback of
- * leat_declare_reader on stores that others write. What it logs is dropped, since that could hold
- * rows. One thread at a time may use it.
+ * Answers queries of a node's state. Only the operator knows the layout of its stores, so it
+ * registers a callback (leat_declare_reader) that turns them into rows. A *reader* is a separate
+ * instance of the operator that runs only this callback, on stores that others write. What it logs
+ * is dropped, since that could hold rows. One thread at a time may use it.
  */
 #ifndef LEAT_TASK_READER_H
 #define LEAT_TASK_READER_H
@@ -12,6 +13,7 @@
 
 struct reader;
 
+/** One query: a range of keys in the store of one partition. */
 struct reading {
     struct store *store; /* read_only */
     int32_t partition;
@@ -22,9 +24,9 @@ struct reading {
     void *self;
 };
 
-/** `node` must be readable. Its init runs with the first reading. */
+/** Creates a reader for a node that has such a callback. Its init runs with the first query. */
 struct reader *reader_create(const struct program *program, uint32_t node);
-/** Takes NULL. */
+/** Frees the object. NULL is allowed. */
 void reader_destroy(struct reader *reader);
 
 /** Gives the rows in byte order of their keys. An error is that of the operator or of the store, or

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Renew: after a work item is undone, an instance that wrote to a store in it may remember what the
- * store has forgotten. So it is closed and initialised again, and reads what the undo has left.
+ * Closes operators and initialises them again after a record or timer has failed. The store writes
+ * of that *work item* are undone, but an operator may have cached them in its own memory. A new
+ * init makes it read what the store really holds.
  *
- * The undo list tells who wrote, so a work item that succeeds pays nothing for this.
+ * Only operators that wrote are renewed. The undo list tells which did, so a work item that
+ * succeeds pays nothing for this.
  */
 #include "base/clock.h"
 #include "task/shared.h"
@@ -14,6 +16,7 @@
 
 enum { RENEWS_SINCE = 4 /* the ABI that has LEAT_NODE_NO_CACHE */, WARN_AFTER_US = 1000000 };
 
+/* Returns whether the failed work item wrote to a store of the instance. */
 static bool has_written(const struct instance *instance)
 {
     bool written = false;
@@ -44,6 +47,7 @@ static enum status renew(struct instance *instance, struct error *error)
     return STATUS_OK;
 }
 
+/* Adds up the time that the node's renewals take, and warns when it reaches a second. */
 static void note_time(const struct instance *instance, int64_t took_us)
 {
     const struct program *program = instance->task->program;

@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Looks up and caches the topics that sinks with `topic_by` write to. */
+/*
+ * Caches topic metadata for sinks with `topic_by`, which choose a topic for each record. A *route*
+ * is one such topic. Topics that do not exist are remembered too, for a second, so that a series of
+ * records for one does not cost a request each.
+ */
 #include "task/routes.h"
 
 #include "record/utf8.h"
@@ -30,7 +34,7 @@ struct routes {
     struct arena arena;
     struct known *known; /* in order of sink and name */
     size_t count;
-    struct absent *absent; /* NULL until a topic is */
+    struct absent *absent; /* A ring; NULL until a topic is found missing. */
     size_t next_absent;
 };
 
@@ -63,6 +67,7 @@ static int compare(const struct known *known, const struct config_sink *sink, st
     return known->sink != sink ? (known->sink < sink ? -1 : 1) : bytes_compare(known->name, name);
 }
 
+/* Returns the index at which the route is, or would be inserted. */
 static size_t lower_bound(const struct routes *routes, const struct config_sink *sink,
                           struct bytes name)
 {
@@ -78,6 +83,7 @@ static size_t lower_bound(const struct routes *routes, const struct config_sink 
     return low;
 }
 
+/* Asks the broker for the topic, unless it was found missing within the last second. */
 static enum status ask_once_a_second(struct routes *routes, struct route *route, int64_t wall_ms,
                                      struct error *error)
 {
@@ -106,6 +112,7 @@ static enum status refuse(struct bytes name, const char *why, struct error *erro
                      leat_utf8_excerpt(name.data, name.size).text, why);
 }
 
+/* Checks that the sink may write the topic and that it exists, and inserts its route at `at`. */
 static enum status add_route(struct routes *routes, size_t at, const struct config_sink *sink,
                              struct bytes name, int64_t wall_ms, struct error *error)
 {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Routes: the topics that the records of sinks with `topic_by` have chosen. The broker is asked for
- * each when a record first goes there. The tasks of a worker share them.
+ * A cache of topic metadata for sinks with `topic_by`, which choose a topic for each record. A
+ * *route* is one such topic. The broker is asked when a record first goes there. The tasks of a
+ * worker share the cache.
  */
 #ifndef LEAT_TASK_ROUTES_H
 #define LEAT_TASK_ROUTES_H
@@ -20,14 +21,15 @@ typedef enum status routes_ask(void *self, struct route *route, struct error *er
 
 struct routes;
 
-/** Without `ask`, each topic exists and has one partition. */
+/** Creates an empty cache. Without `ask`, each topic exists and has one partition. */
 struct routes *routes_create(const struct config *config, routes_ask *ask, void *self);
-/** Takes NULL. */
+/** Frees the object. NULL is allowed. */
 void routes_destroy(struct routes *routes);
-/** Ends all routes. The broker is asked again. */
+/** Empties the cache, so that the broker is asked again. */
 void routes_forget(struct routes *routes);
-/** The route lives until routes_forget. STATUS_BAD_RECORD if the record may not choose that name,
- *  or if there is no such topic. Other errors are those of `ask`. */
+/** Finds the route to the topic `name`. The route lives until routes_forget. STATUS_BAD_RECORD if
+ *  the record may not choose that name, or if there is no such topic. Other errors are those of
+ *  `ask`. */
 enum status routes_find(struct routes *routes, const struct config_sink *sink, struct bytes name,
                         int64_t wall_ms, const struct route **route, struct error *error);
 

@@ -1,5 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Holds what all instances of a node share in one process, such as the object of leat_shared. */
+/*
+ * Holds what the tasks of one process share for each node, under one mutex for each node. Chiefly
+ * that is the object of leat_shared: something costly, such as a loaded model, that the first init
+ * makes and all others use. It also keeps resolved paths, the result of the node's dry run
+ * (dry_run.h), and the time spent initialising the node again after failed records (renew.c).
+ */
 #include "task/shared.h"
 
 #include "base/bytes.h"

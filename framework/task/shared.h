@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Shared: what all instances of a node have in common in one process: the object of leat_shared,
- * the texts of leat_param_path, how the plan's init ended, and the time that renewing them has
- * taken. Any thread.
+ * Holds what the tasks of one process share for each node: the object of leat_shared, the paths of
+ * leat_param_path, the result of the node's dry run (dry_run.h), and the time spent initialising it
+ * again after failed records (renew.c). Any thread may call these functions.
  *
  * A node is named by its index in config->operators, since a dry run has a graph of its own.
  */
@@ -26,10 +26,12 @@ void *shared_object(struct shared *shared, size_t node, leat_context *context,
 /** Joins a relative path to a directory. The text lives until shared_destroy. */
 const char *shared_path(struct shared *shared, size_t node, const char *directory,
                         const char *path);
-/** Notes how far the plan's init came, and why it failed; NULL: it did not. No task exists yet. */
+/** Records how many declarations init made in the dry run, and why it failed, or NULL. Call it
+ *  before any task exists. */
 void shared_note_dry_run(struct shared *shared, size_t node, uint32_t declarations,
                          const char *why);
-/** Why that init failed, if it did so before it had made so many declarations; else NULL. */
+/** Returns why the dry run failed if it made fewer than `declarations`, and else NULL. The job was
+ *  then planned without some of them. */
 const char *shared_dry_run_failure(const struct shared *shared, size_t node, uint32_t declarations);
 /** Adds to the time that the node's instances have spent in renewals, and returns the sum. */
 int64_t shared_add_renewal_us(struct shared *shared, size_t node, int64_t took_us);

@@ -1,5 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reads, checks and writes the format number that tells the layout of each store's data. */
+/*
+ * Reads, checks and writes the *format* of each store: the number that its operator gives to the
+ * layout of the data. It is kept in the task's FORMAT_TABLE, so that an upgraded operator does not
+ * misread old data. An operator may declare that it also reads older formats, and then raises the
+ * stored number itself.
+ */
 #include "task/store_format.h"
 
 #include "task/declare.h"
@@ -20,7 +25,8 @@ enum status store_format_read(const struct task *task, const struct task_table *
 }
 
 /* Returns whether the operator can read a stored format. It looks at the flags of both the instance
-   and the graph: recovery asks before any init, and the graph of a reader has no flags. */
+   and the graph: recovery asks before any init, and the graph that a state query uses (reader.h)
+   has no flags. */
 bool store_format_fits(const struct task *task, const struct task_table *table, uint32_t format)
 {
     for (size_t i = 0; format < table->format && i < task->instance_count; i++) {

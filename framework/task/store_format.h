@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Store format: the number of the layout that a store's data have. FORMAT_TABLE maps "NODE/STORE"
- * to 4 bytes, and no entry means format 0.
+ * Records which layout the data of each store have, so that an upgraded operator does not misread
+ * them. The operator numbers its layouts, and that number is the *format*. The task's FORMAT_TABLE
+ * maps "NODE/STORE" to it in 4 bytes, and no entry means format 0.
  */
 #ifndef LEAT_TASK_STORE_FORMAT_H
 #define LEAT_TASK_STORE_FORMAT_H
@@ -14,7 +15,7 @@ extern const struct leat_store_format store_format_extension;
 /** Finds the format of a table's data. A failure is that of the store. */
 enum status store_format_read(const struct task *task, const struct task_table *table,
                               uint32_t *format, struct error *error);
-/** Whether the operator of a table reads data of this format. */
+/** Returns whether the operator of a table reads data of this format. */
 bool store_format_fits(const struct task *task, const struct task_table *table, uint32_t format);
 /** Notes the format that the operator declares for a table as that of its data. */
 enum status store_format_write(struct task *task, const struct task_table *table,

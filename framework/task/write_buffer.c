@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Calls the operators that buffer state writes in memory: after each record or timer to keep or
- * drop its writes, and before a commit to flush them. */
+/*
+ * Supports operators that keep state writes in their own memory, so that many writes become one.
+ * Leat cannot undo or commit what it does not see, so it calls them: `settle` after each record or
+ * timer, to keep or drop its writes, and `flush` before a commit.
+ */
 #include "task/write_buffer.h"
 #include "task/work.h"
 
+/* Registers the operator's two callbacks. Operators call it in init. */
 static void declare_buffer(leat_context *context, const struct leat_write_buffer *buffer)
 {
     struct instance *instance = context->instance;
@@ -12,6 +16,7 @@ static void declare_buffer(leat_context *context, const struct leat_write_buffer
     instance->task->has_buffers = true;
 }
 
+/* Returns the count of records that the task's operators index in memory, under one limit. */
 static size_t *find_indexed(leat_context *context)
 {
     return &context->instance->task->indexed;

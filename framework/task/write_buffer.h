@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Write buffer: the host's side of record/extensions/write_buffer.h. */
+/*
+ * Supports operators that keep state writes in their own memory until the commit, so that many
+ * writes become one. record/extensions/write_buffer.h is the operator's side.
+ */
 #ifndef LEAT_TASK_WRITE_BUFFER_H
 #define LEAT_TASK_WRITE_BUFFER_H
 

@@ -1,5 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Implements `--close-windows`: moves each node's watermark from one pending result to the next. */
+/*
+ * Implements `--close-windows`. When the input is complete, no record will move the watermark past
+ * the last windows. So each node's watermark is moved from one pending result to the next, and its
+ * timers fire as usual. A node is *closed* once it has no pending result. Upstream nodes are closed
+ * first, so that their results are not late downstream.
+ */
 #include "task/time/closing.h"
 
 #include "task/time/sorting.h"

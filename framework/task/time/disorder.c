@@ -1,5 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Finds records that reach a node out of their order of time, and warns of them. */
+/*
+ * Warns if the records of a key reach a node out of their order of time, since the node's results
+ * depend on that order. Each record is compared with the last one of its key, in a fixed table
+ * where keys may displace each other. The warning names the setting that would have sorted the
+ * record.
+ */
 #include "task/time/disorder.h"
 
 #include "base/bounds.h"
@@ -21,7 +26,7 @@ struct disorder {
     const struct graph_node *node;
     struct warnings *warnings;
     int64_t passed_ms;
-    bool warned_back, warned_equal;
+    bool warned_out_of_order, warned_equal;
     struct last_record keys[KEYS];
 };
 
@@ -44,8 +49,10 @@ static const char *source_name(const struct graph *graph, struct sort_source sou
     return known ? graph->nodes[graph->topics[source.topic].node].name : "?";
 }
 
-static void warn_back(const struct disorder *disorder, const struct last_record *last,
-                      const struct last_record *now, int64_t time_ms, int64_t missed_ms)
+/* Warns of a record that is older than the last one of its key. `missed_ms` is how far the node's
+   sorter had already gone past the record, or -1. */
+static void warn_out_of_order(const struct disorder *disorder, const struct last_record *last,
+                              const struct last_record *now, int64_t time_ms, int64_t missed_ms)
 {
     const char *source = source_name(disorder->graph, now->source);
     int64_t behind_ms = larger(time_ms, last->timestamp_ms) - now->timestamp_ms;
@@ -75,6 +82,7 @@ static void warn_back(const struct disorder *disorder, const struct last_record 
     buffer_finish(&why);
 }
 
+/* Warns that two records of a key have one timestamp, and come from different partitions. */
 static void warn_equal(const struct disorder *disorder, const struct last_record *now)
 {
     warnings_once(
@@ -108,20 +116,20 @@ bool disorder_take(struct disorder *disorder, const leat_record *record, const s
     if (last.hash != now.hash || last.timestamp_ms < now.timestamp_ms) {
         return false;
     }
-    bool apart =
+    bool other_partition =
         last.source.topic != now.source.topic || last.source.partition != now.source.partition;
     if (last.timestamp_ms == now.timestamp_ms) {
-        if (apart && !disorder->warned_equal && last.value_hash != now.value_hash) {
+        if (other_partition && !disorder->warned_equal && last.value_hash != now.value_hash) {
             disorder->warned_equal = true;
             warn_equal(disorder, &now);
         }
         return false;
     }
-    bool back = (apart || disorder->node->disorder.in_partition) &&
+    bool back = (other_partition || disorder->node->disorder.in_partition) &&
                 last.timestamp_ms - now.timestamp_ms > disorder->node->disorder.tolerated_ms;
-    if (back && !disorder->warned_back) {
-        disorder->warned_back = true;
-        warn_back(disorder, &last, &now, time_ms, missed_ms);
+    if (back && !disorder->warned_out_of_order) {
+        disorder->warned_out_of_order = true;
+        warn_out_of_order(disorder, &last, &now, time_ms, missed_ms);
     }
     return back;
 }

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Grace: keeps the watermark that a node sees from falling when its extra grace grows, by an
- * upgrade or a changed file. Closed windows would otherwise open again, and be reported twice.
+ * Keeps closed windows closed when a node's *extra grace* grows. That is a delay which Leat
+ * subtracts from the node's watermark, so that it waits for upstream results. An upgrade or an
+ * edited file can raise it. The watermark would then fall, and windows would open again and be
+ * reported twice. So the watermark that was reached is stored as a lower bound.
  *
  * FORMAT_TABLE maps "=grace/NODE" to the extra grace and the lower bound of that watermark, 8
  * bytes each. No entry means 0 for both.
@@ -19,7 +21,7 @@ static char *key_of(const struct instance *instance)
 }
 
 /* Sets the lower bound of the instance, and says whether its entry is still right. */
-static enum status load(struct instance *instance, bool *same, struct error *error)
+static enum status load_bound(struct instance *instance, bool *same, struct error *error)
 {
     const struct task *task = instance->task;
     struct store_table *table = task->tables[FORMAT_TABLE].table;
@@ -45,14 +47,15 @@ static enum status load(struct instance *instance, bool *same, struct error *err
 enum status task_read_grace(struct instance *instance, struct error *error)
 {
     bool same = false;
-    return load(instance, &same, error);
+    return load_bound(instance, &same, error);
 }
 
-static enum status settle(struct instance *instance, struct error *error)
+/* Loads the instance's lower bound, and writes its entry if that has changed. */
+static enum status update_entry(struct instance *instance, struct error *error)
 {
     struct task *task = instance->task;
     bool same = false;
-    if (load(instance, &same, error) != STATUS_OK) {
+    if (load_bound(instance, &same, error) != STATUS_OK) {
         return task_store_failed(task, error);
     }
     if (same) {
@@ -70,7 +73,7 @@ enum status task_settle_grace(struct task *task, struct error *error)
     for (size_t i = 0; i < task->instance_count; i++) {
         struct instance *instance = &task->instances[i];
         if (node_times_is_saved(instance->graph_node) && instance->config->owner == NULL) {
-            TRY(settle(instance, error));
+            TRY(update_entry(instance, error));
         }
     }
     return STATUS_OK;

@@ -1,20 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Idle tables: how long a lookup waits for a table whose source is idle
- * (docs/internals/protocol.md, S11). Open windows and timers upstream of such a table may still add
- * rows. So records wait from the time of the first of these on, and a table without any holds no
- * record back.
+ * Decides how long a join waits for its lookup table while the table's source is idle. Open windows
+ * and timers upstream of the table may still add rows to it. So the join's records wait from the
+ * time of the first such result on, and do not wait if there is none (S11 in
+ * docs/internals/protocol.md).
  */
 #ifndef LEAT_TASK_IDLE_TABLES_H
 #define LEAT_TASK_IDLE_TABLES_H
 
 #include "task/task.h"
 
-/** When the task's first result is due that can reach `target`: the lookup table of a join, or a
- *  repartition upstream of such a table. It is at least 0, and INT64_MAX if there is none. Only
- *  these results count, or a join that feeds another's table would wait for its own records. */
+/** Returns when the task's first result is due that can reach `target`: the lookup table of a join,
+ *  or a repartition upstream of such a table. It is at least 0, and INT64_MAX if there is none.
+ *  Only these results count, or a join that feeds another's table would wait for its own
+ *  records. */
 int64_t task_first_due_for(struct task *task, uint32_t target);
-/** Whether task_first_due_for takes the node. */
+/** Returns whether the node is a valid `target` of task_first_due_for. */
 static inline bool is_due_target(const struct graph_node *node)
 {
     return node->kind == GRAPH_REPARTITION ? node->limits : node->waiting.table.while_idle;

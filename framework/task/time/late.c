@@ -1,6 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Collects how late the records of each node were, and writes the warnings about late records and
- * about results that still wait. */
+/*
+ * Warns of records that came too late for their window or join, and of results that still wait at
+ * the end of a run. All tasks of a process report here, through atomics, so that a warning can name
+ * the setting that would have sufficed for all records.
+ *
+ *   grace        the setting for how long a window takes records after its end
+ *   order        the setting for how much disorder within a partition is sorted out
+ *   sorter       a buffer that puts a node's records in order of time
+ *   record time  the largest timestamp in a record's source partition, up to that record
+ */
 #include "task/time/late.h"
 
 #include "base/bytes.h"
@@ -38,6 +46,7 @@ void late_destroy(struct late *late)
     free(late);
 }
 
+/* Raises an atomic maximum to `value`. */
 static void raise_to(atomic_llong *largest, int64_t value)
 {
     long long seen = atomic_load(largest);
@@ -57,6 +66,8 @@ static bool is_first(atomic_bool *seen)
     return !atomic_load_explicit(seen, memory_order_relaxed) && !atomic_exchange(seen, true);
 }
 
+/* Returns whether the node's records reach, within its task, a repartition with windows or timers
+   downstream. */
 static bool reaches_timed_repartition(const struct graph *graph, uint32_t node)
 {
     bool reaches = false;

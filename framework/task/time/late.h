@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Late: what a process knows of the late records of each node, and the warnings about them and
- * about windows that stay open. The counts are in the meters, which hold committed work only.
+ * Warns of records that came too late for their window or join, and of results that still wait at
+ * the end of a run. All tasks of a process report here, so that a warning can name the `grace` or
+ * `order` that would have sufficed for all records. The counts come from the metrics, which hold
+ * committed work only.
+ *
+ * Any thread may call these functions, except late_warn.
  */
 #ifndef LEAT_TASK_LATE_H
 #define LEAT_TASK_LATE_H
@@ -12,42 +16,44 @@
 struct late;
 
 struct late *late_create(const struct graph *graph);
-/** Takes NULL. */
+/** Frees the object. NULL is allowed. */
 void late_destroy(struct late *late);
 
-/** Any thread. A record came `lateness_ms` after its time, and needed that grace. */
+/** Records that a record came `lateness_ms` after its time, and would have needed `grace_ms`. */
 void late_note(struct late *late, uint32_t node, int64_t lateness_ms, int64_t grace_ms);
-/** Any thread. The node has made a timestamp older, and no watermark follows that. */
+/** Records that the node has made a timestamp older, which no watermark follows. */
 void late_note_backdating(struct late *late, uint32_t node);
 
-/** Any thread. A timer has forwarded a timestamp with a longer delay than its output declares. */
+/** Warns once that a timer has forwarded a timestamp with a longer delay than its output
+ *  declares. */
 void late_warn_delay(struct late *late, struct warnings *warnings, uint32_t node,
                      const struct graph_output *output, int64_t delay_ms);
-/** Any thread. A record counts although it needed that grace, and its node has less. */
+/** Warns once that a record was accepted although it needed more grace than its node has. */
 void late_warn_backlog(struct late *late, struct warnings *warnings, uint32_t node,
                        int64_t grace_ms);
 
-/** Any thread. Returns the largest watermark that a task of the process has noted for the node. */
+/** Records a task's watermark of the node, and returns the largest one of all tasks so far. */
 int64_t late_note_watermark(struct late *late, uint32_t node, int64_t watermark);
-/** A quiet partition has kept a result of the node for a minute, while other tasks are past it. */
+/** Warns that a partition without new records has held a result back for a minute, while other
+ *  tasks are past its time. */
 void late_warn_quiet(struct warnings *warnings, const struct graph_node *node, uint32_t input_count,
                      int32_t partition);
-/** Any thread. A run to the end leaves so many records in a sorter of the node. */
+/** Adds to the records that still wait to be sorted at the end of a run. */
 void late_note_waiting(struct late *late, uint32_t node, int64_t count);
+/** Warns of those records, if there are any. */
 void late_warn_waiting(struct late *late, uint32_t node);
 
-/** Any thread. A sorter has a record that needed this `order`. `warned`: it has warned of disorder.
- */
+/** Records the `order` that a record would have needed, and whether it caused a warning. */
 void late_note_disorder(struct late *late, uint32_t node, int64_t order_ms, bool warned);
 
 struct late_counts {
     int64_t dropped, partial; /* since the process began */
 };
 
-/** One thread. Warns of new late records at once, then once a minute, and at the `end`. */
+/** Warns of new late records at once, then once a minute, and at the `end`. */
 void late_warn(struct late *late, uint32_t node, struct late_counts counts, int64_t now_ms,
                bool end);
-/** Whether to warn of the timers that a node has left at the end of a run. */
+/** Returns whether to warn of the timers that a node has left at the end of a run. */
 bool late_wants_timers(const struct graph_node *node);
 /** Warns of windows and timers that are left at the end of a run. `timers` are of event time. */
 void late_warn_open(const struct graph_node *node, int64_t timers, int64_t wall_timers);

@@ -1,6 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Computes the watermark of each node of a task from the times of its inputs. node_times.h defines
- * the terms. */
+/*
+ * Computes the watermark of each node of a task. It is the smallest time of the clocks that the
+ * node follows, leaving out idle ones, or the largest if all are idle. A node is also raised to the
+ * watermark of timed nodes downstream, since its results would otherwise be late there. A join is
+ * held back while its lookup table may still get rows.
+ *
+ *   clock        the largest timestamp seen on one input, or after a node that assigns new ones
+ *   timed node   a node that has timers or sorts its records, or a repartition upstream of one
+ *   fired time   the watermark, held back to just before the timers that are still due
+ *   record time  the largest timestamp in a record's source partition, up to that record
+ */
 #include "task/time/node_times.h"
 
 #include "base/bounds.h"
@@ -25,11 +34,11 @@ struct time_clock {
 struct time_node {
     int64_t watermark, fired;
     int64_t committed_fired;
-    int64_t pull;          /* how far it and timed nodes downstream have come by their own clocks */
-    int64_t stream_pull;   /* the same, for upstream nodes that do not lead to its lookup tables */
-    int64_t advanced_ms;   /* `idle_advance` has counted the wall clock up to here */
-    int64_t lag_ms;        /* as in the graph */
-    int64_t idle_table_ms; /* of a join: see graph_idle_table_time */
+    int64_t downstream_ms;        /* the time that its upstream nodes are raised to */
+    int64_t downstream_stream_ms; /* the same, for those that feed none of its lookup tables */
+    int64_t advanced_ms;          /* `idle_advance` has counted the wall clock up to here */
+    int64_t lag_ms;               /* as in the graph */
+    int64_t idle_table_ms;        /* of a join: see graph_idle_table_time */
     bool tables_closed;
 };
 
@@ -150,7 +159,7 @@ static const struct time_input *input_of(const struct node_times *times, uint32_
 
 /* Cuts a time to that of the clock's input. An assigned time is never ahead of its source: a due
    date must not close windows. */
-static int64_t limited(const struct node_times *times, uint32_t clock, int64_t time)
+static int64_t cap_at_input(const struct node_times *times, uint32_t clock, int64_t time)
 {
     uint32_t input = times->sub->clocks[clock].input;
     return times->inputs[input].unlimited ? time : smaller(time, times->clocks[input].time);
@@ -159,9 +168,10 @@ static int64_t limited(const struct node_times *times, uint32_t clock, int64_t t
 static int64_t clock_time(const void *opaque, const struct graph_follow *follow)
 {
     const struct node_times *times = opaque;
-    return limited(times, follow->clock, times->clocks[follow->clock].time);
+    return cap_at_input(times, follow->clock, times->clocks[follow->clock].time);
 }
 
+/* Returns when the first result upstream of an idle input is due, or NO_TIME if it is not idle. */
 static int64_t first_due_upstream(const void *opaque, const struct graph_follow *follow)
 {
     const struct time_input *input = input_of(opaque, follow->clock);
@@ -179,6 +189,7 @@ bool node_times_pass_idle_table(struct node_times *times, uint32_t join, int64_t
     return changes;
 }
 
+/* Returns the time up to which a join's lookup table is complete, by one of its clocks. */
 static int64_t limiting_time(const void *opaque, const struct graph_follow *follow)
 {
     const struct node_times *times = opaque;
@@ -187,6 +198,7 @@ static int64_t limiting_time(const void *opaque, const struct graph_follow *foll
     return time != NO_TIME && times->knows_idle_tables ? larger(time, join->idle_table_ms) : time;
 }
 
+/* Returns the latest watermark that lookup tables allow the node, or INT64_MAX. */
 static int64_t table_limit(const struct node_times *times, const struct graph_node *node)
 {
     return node->limited ? graph_table_limit(node, limiting_time, times) : INT64_MAX;
@@ -214,7 +226,7 @@ static inline int64_t time_of_clocks(const struct node_times *times, const struc
     int64_t hold = table_limit(times, node);
     for (uint32_t i = 0; i < node->follow_count; i++) {
         uint32_t clock = node->follows[i].clock;
-        int64_t time = limited(times, clock, times->clocks[clock].time);
+        int64_t time = cap_at_input(times, clock, times->clocks[clock].time);
         int64_t busy = input_of(times, clock)->idle ? INT64_MAX : time;
         if (node->follows[i].holds || (node->follows[i].table && !tables)) {
             hold = smaller(hold, busy - node->follows[i].lag_ms);
@@ -227,21 +239,23 @@ static inline int64_t time_of_clocks(const struct node_times *times, const struc
 }
 
 /* Returns how far the timed nodes downstream of an operator have come. */
-static int64_t pull_of_readers(const struct node_times *times, const struct graph_node *node)
+static int64_t downstream_time(const struct node_times *times, const struct graph_node *node)
 {
-    int64_t pull = NO_TIME;
+    int64_t downstream_ms = NO_TIME;
     for (uint32_t o = 0; o < node->output_count; o++) {
         for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
             const struct graph_edge *edge = &node->outputs[o].edges[e];
             if (edge->counts) {
                 const struct time_node *reader = &times->nodes[edge->node];
-                pull = larger(pull, edge->lookup ? reader->pull : reader->stream_pull);
+                downstream_ms = larger(downstream_ms, edge->lookup ? reader->downstream_ms
+                                                                   : reader->downstream_stream_ms);
             }
         }
     }
-    return pull;
+    return downstream_ms;
 }
 
+/* Notes that a timed node has a new time to commit. */
 static void note_moved(struct node_times *times, uint32_t index)
 {
     const struct graph_node *node = &times->graph->nodes[index];
@@ -266,12 +280,14 @@ void node_times_update(struct node_times *times)
         uint32_t index = times->sub->nodes[i - 1];
         const struct graph_node *node = &times->graph->nodes[index];
         if (node->kind == GRAPH_OPERATOR || node->timed) {
-            int64_t pull = node->kind == GRAPH_OPERATOR ? pull_of_readers(times, node) : NO_TIME;
-            int64_t time = larger(time_of_clocks(times, node, true), pull);
+            int64_t downstream_ms =
+                node->kind == GRAPH_OPERATOR ? downstream_time(times, node) : NO_TIME;
+            int64_t time = larger(time_of_clocks(times, node, true), downstream_ms);
             struct time_node *own = &times->nodes[index];
-            own->pull = own->stream_pull = node->pulls ? time : pull;
+            own->downstream_ms = own->downstream_stream_ms = node->pulls ? time : downstream_ms;
             if (node->time_use.lookups != 0 && node->pulls && !node->time_use.expires) {
-                own->stream_pull = larger(time_of_clocks(times, node, false), pull);
+                own->downstream_stream_ms =
+                    larger(time_of_clocks(times, node, false), downstream_ms);
             }
             raise_watermark(times, index, time);
         }
@@ -393,7 +409,7 @@ struct record_time node_times_assign(struct node_times *times, uint32_t node, in
         struct time_clock *clock = &times->clocks[i];
         if (planned->assigner == node && planned->input == times->taken_input) {
             clock->assigning = larger(clock->assigning, before.counts ? timestamp_ms : NO_TIME);
-            before.ms = limited(times, i, larger(clock->time, clock->assigning));
+            before.ms = cap_at_input(times, i, larger(clock->time, clock->assigning));
         }
     }
     return before;

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Node times: the event time of each node of one task. The engine and the testing driver say how
- * far the inputs are and which are idle; the rules that follow from that are here alone.
+ * Keeps the event time of each node of one task. The caller reports how far the inputs are and
+ * which are idle, and this module alone derives the watermarks. A *clock* is the largest timestamp
+ * seen on one input, or after a node that assigns new timestamps. A node is *timed* if it has
+ * timers or sorts its records, and a repartition is timed if such a node is downstream.
  *
  *   watermark    of a node: the smallest time of the clocks that it follows (graph_time.c), idle
  *                ones aside; if all are idle, the largest. Its timers are due by it.
@@ -32,10 +34,10 @@ struct record_time {
 
 struct node_times;
 
-/** Every input is idle, and nothing has a time. */
+/** Creates the times of a task. Every input is idle, and nothing has a time. */
 struct node_times *node_times_create(const struct graph *graph, uint32_t sub_topology);
 void node_times_destroy(struct node_times *times);
-/** Both are of the same sub-topology. */
+/** Copies all times. Both must be of the same sub-topology. */
 void node_times_copy(struct node_times *to, const struct node_times *from);
 
 /* ---- Inputs. Watermarks follow them in node_times_update. ---- */
@@ -46,17 +48,20 @@ bool node_times_take_record(struct node_times *times, uint32_t input, struct rec
 /** Raises the time of a timed repartition to the watermark of its writers. */
 void node_times_raise_input(struct node_times *times, uint32_t input, int64_t time);
 void node_times_set_idle(struct node_times *times, uint32_t input, bool idle);
-/** When the first result is due upstream of an idle repartition, or INT64_MAX. */
+/** Sets when the first result is due upstream of an idle repartition, or INT64_MAX. */
 void node_times_set_first_due(struct node_times *times, uint32_t input, int64_t due_ms);
-/** From now on the time of this input does not limit the times that are assigned after it. */
+/** Lets timestamps that nodes assign run ahead of this input's own time from now on. */
 void node_times_lift_limit(struct node_times *times, uint32_t input);
-/** For `idle_advance`: no record has come since then. INT64_MAX: records are coming. */
+/** Sets since when the input has had no record, for `idle_advance`. INT64_MAX means that records
+ *  are coming. */
 void node_times_set_quiet(struct node_times *times, uint32_t input, int64_t since_ms);
 
-/* ---- Watermarks. Who raises one looks for due timers afterwards. ---- */
+/* ---- Watermarks. After raising one, the caller looks for due timers. ---- */
 
+/** Computes all watermarks from the clocks. */
 void node_times_update(struct node_times *times);
-/** `idle_advance`: the watermark goes on with the clock, once its inputs were quiet for wait_ms. */
+/** Moves the watermark on with the wall clock, once the node's inputs have had no record for
+ *  `wait_ms`. This implements `idle_advance`. */
 void node_times_advance_quiet(struct node_times *times, uint32_t node, int64_t now_ms,
                               int64_t wait_ms);
 /** Raises the watermark of this node to close it, and of the nodes that rely on its order. */
@@ -66,27 +71,28 @@ void node_times_close(struct node_times *times, uint32_t node, int64_t time);
 bool node_times_set_tables_closed(struct node_times *times, uint32_t node, bool closed);
 /** Lets a join pass its idle table up to the first result that is due upstream of it.
  *  `first_due_ms` is that of the task's own nodes. Call it for all joins of the task in a row; it
- *  holds until the next record. Returns whether it is news. */
+ *  holds until the next record. Returns whether anything has changed. */
 bool node_times_pass_idle_table(struct node_times *times, uint32_t join, int64_t first_due_ms);
-/** Whether an idle table may still have rows for the times beyond the node's watermark. */
+/** Returns whether an idle table may still have rows for the times beyond the node's watermark. */
 bool node_times_is_limited(const struct node_times *times, uint32_t node);
-/** Every timer has fired whose time plus the lag of its node is before `due`.
- *  INT64_MAX: none is due. */
+/** Raises the fired times, given that every timer has fired whose time plus the lag of its node is
+ *  before `due`. INT64_MAX: none is due. */
 void node_times_fire_until(struct node_times *times, int64_t due);
 
 int64_t node_times_watermark(const struct node_times *times, uint32_t node);
 int64_t node_times_fired(const struct node_times *times, uint32_t node);
-/** Whether every input that the node follows is idle. */
+/** Returns whether every input that the node follows is idle. */
 bool node_times_idle(const struct node_times *times, uint32_t node);
 
 /* ---- The record or timer that runs ---- */
 
 /** Begins the record that was taken last, when no timer is due. */
 struct record_time node_times_begin_record(struct node_times *times);
-/** The input of the record that was taken last. A released record sets its own for a while. */
+/** Returns the input of the record that was taken last. A released record sets its own for a
+ *  while. */
 uint32_t node_times_input(const struct node_times *times);
 void node_times_set_input(struct node_times *times, uint32_t input);
-/** The record time after a node that assigns this timestamp. */
+/** Returns the record time after a node that assigns this timestamp. */
 struct record_time node_times_assign(struct node_times *times, uint32_t node, int64_t timestamp_ms,
                                      struct record_time before);
 /** Keeps what was assigned, or forgets it if the record failed. */
@@ -96,16 +102,18 @@ void node_times_end_assign(struct node_times *times, bool clean);
 
 enum node_times_moved { MOVED_NOTHING, MOVED_NODE, MOVED_REPARTITION };
 
-/** What has moved beyond the last committed times: a timed node, or also a timed repartition. */
+/** Returns what has moved beyond the last committed times: a timed node, or also a timed
+ *  repartition. */
 enum node_times_moved node_times_moved(const struct node_times *times);
+/** Notes that the present times are being committed. */
 void node_times_committing(struct node_times *times);
-/** The largest timestamp of a clock, without the limit of its source. */
+/** Returns the largest timestamp of a clock, without the limit of its source. */
 int64_t node_times_clock(const struct node_times *times, uint32_t clock);
-/** The smallest time of the inputs that the task has. */
+/** Returns the smallest time of the inputs that the task has. */
 int64_t node_times_least_input(const struct node_times *times);
-/** Also says that the task has the input of that clock, and that it is not idle. */
+/** Sets a clock to its committed time, and marks its input as assigned and not idle. */
 void node_times_restore_clock(struct node_times *times, uint32_t clock, int64_t time);
-/** Whether the watermark of the node is committed with the state. */
+/** Returns whether the watermark of the node is committed with the state. */
 bool node_times_is_saved(const struct graph_node *node);
 /** Goes back to the fired time of the committed offsets. A saved node keeps its times until
  * node_times_restore_watermark. */

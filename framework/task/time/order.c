@@ -1,5 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Decides which sort key the results of a callback carry. order.h gives the rules. */
+/*
+ * Decides which sort key the results of an operator's callback carry, so that nodes downstream get
+ * them in the same order in every run. A result has the key of the record or timer that caused it.
+ * But if the node gets its records in order, no result has a smaller key than an earlier one.
+ *
+ *   sort key  a time, and bytes that break ties (sort_key.h)
+ *   last key  the key of a node's latest results. It is stored, so a restart changes no order.
+ *   sorter    a buffer that releases a node's records in the order of their sort keys
+ *   rank      the position of a node in topological order
+ */
 #include "task/time/order.h"
 
 #include "base/try.h"
@@ -55,6 +64,7 @@ const struct sort_key *order_key(const struct order *order)
     return order->current;
 }
 
+/* Makes `key` the node's last key, if it is later. */
 static void raise_last(struct node_order *node, const struct sort_key *key)
 {
     if (sort_key_is_before(&node->last, key)) {

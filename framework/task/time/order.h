@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Order: decides which sort key (sort_key.h) the results of a callback carry.
+ * Decides which sort key the results of an operator's callback carry. A *sort key* (sort_key.h) is
+ * a place in the job's order, which is the same in every run. A *sorter* downstream (sorting.h)
+ * buffers records and releases them in that order.
  *
  *  1. A result has the key of the record or timer that caused it.
  *  2. A node that gets its records in order never goes back. Its callback takes the larger of that
@@ -24,7 +26,7 @@ struct order;
 /** Makes the order of one task. No node has a last key yet. Release it with free. */
 struct order *order_create(const struct graph *graph, uint32_t sub_topology, int32_t partition);
 
-/** The key of what is forwarded now. */
+/** Returns the key of what is forwarded now. */
 const struct sort_key *order_key(const struct order *order);
 
 /** Keeps the encoded key that a repartition has carried with the next record, or null. The view
@@ -45,6 +47,7 @@ void order_note_timer_result(struct order *order, uint32_t node);
 const struct sort_key *order_enter(struct order *order, uint32_t node, bool in_turn);
 /** Gives the key the time that a node assigns, until order_leave. */
 const struct sort_key *order_assign(struct order *order, uint32_t node, int64_t time_ms);
+/** Restores the key that order_enter or order_assign has returned. */
 void order_leave(struct order *order, const struct sort_key *outer);
 
 /** Reads a stored last key, whose entry begins with 00. False: the entry is damaged. */

@@ -1,5 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Makes, encodes and compares the keys that order the records, timers and ticks of a job. */
+/*
+ * Makes, encodes and compares sort keys. They put the records and timers of a job in one order that
+ * does not depend on how partitions are fetched, so that every run gives the same results.
+ *
+ * Keys compare by time, then by *origin*, then by the task's input. The origin is a string of
+ * big-endian fields: topic, partition and offset for a record; node, id and key for a timer. A
+ * negative time means that there is no key.
+ */
 #include "task/time/sort_key.h"
 
 #include <string.h>

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Sort key: the place of a record, timer or tick in the one order of a job, which is the same in
- * every run. Results carry the key of what caused them, up to a sorter. Only this module makes and
- * compares keys.
+ * A *sort key* is the place of a record, a timer or a periodic timer (*tick*) in the order of a
+ * job, which is the same in every run. Results carry the key of what caused them, up to the node
+ * that sorts by it (sorting.h). Only this module makes and compares keys.
  *
- *   sort time  the record time of a source record, or the time just before that of a timer or tick
+ *   sort time  the largest timestamp in a record's source partition up to that record, or the time
+ *              just before that of a timer or tick
  *   origin     breaks ties. Records come first, by topic, partition and offset. Timers and ticks
  *              follow as they fire: by node from upstream to downstream, ticks last, then by id and
  *              key. docs/internals/stored-formats.md has the bytes.
@@ -61,7 +62,7 @@ void sort_key_of_view(struct sort_key *key, struct sort_key_view view);
 struct sort_key_view sort_key_view(const struct sort_key *key);
 /** Compares two keys, as memcmp does. */
 int sort_key_compare(struct sort_key_view one, struct sort_key_view other);
-/** Whether `key` comes first. A missing key is before every key. */
+/** Returns whether `key` comes first. A missing key is before every key. */
 bool sort_key_is_before(const struct sort_key *key, const struct sort_key *other);
 /** Finds the source of a record's key. False: the key is that of a timer, or there is none. */
 bool sort_key_source(const struct sort_key *key, struct sort_source *source);

@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Keeps the periodic timers (ticks) of one operator instance, and finds the next one to fire. */
+/*
+ * Keeps the periodic timers (*ticks*) that one operator has set with leat_schedule, and finds the
+ * next one to fire. A tick goes by the watermark (LEAT_STREAM_TIME) or by the wall clock. Ticks are
+ * in memory only. If several intervals have passed, a tick fires once, with the newest time.
+ */
 #include "task/time/ticks.h"
 
 #include "base/bytes.h"
@@ -45,8 +49,9 @@ static int64_t firing_time(const struct tick *tick, int64_t now_ms)
                                   : now_ms - (now_ms - tick->next_ms) % tick->interval_ms;
 }
 
-/* Orders a tick of stream time by the time with which it fires, or it would move the time past
-   earlier timers. One of wall time goes by how long it has waited, so that none starves. */
+/* Finds the next tick. It orders one of event time by the time with which it fires, or it would
+   move the time past earlier timers. One of wall time goes by how long it has waited, so that none
+   starves. */
 struct tick *ticks_next(struct ticks *ticks, leat_time_kind kind, int64_t now_ms, int64_t *time_ms)
 {
     struct tick *next = NULL;

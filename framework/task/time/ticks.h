@@ -15,13 +15,14 @@ struct tick;
  *  `now_ms`, or if that is negative, from the first call of ticks_next. */
 void ticks_add(struct ticks **ticks, leat_time_kind kind, uint32_t id, int64_t interval_ms,
                int64_t now_ms);
-/** Whether there is a periodic timer of this kind. Takes NULL. */
+/** Returns whether there is a periodic timer of this kind. Takes NULL. */
 bool ticks_have(const struct ticks *ticks, leat_time_kind kind);
 /** Finds the tick that fires next, or NULL. It is due unless its `*time_ms` is after `now_ms`. */
 struct tick *ticks_next(struct ticks *ticks, leat_time_kind kind, int64_t now_ms, int64_t *time_ms);
 
 /** Returns a due tick as its callback gets it. It stays due until tick_pass. */
 leat_timer tick_begin(struct tick *tick, int64_t now_ms);
+/** Moves the tick on to its next time. */
 void tick_pass(struct tick *tick);
 
 #endif

@@ -1,6 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Sets, finds, counts and fires the durable timers of a task, which are keys of TIMER_TABLE.
- * timer.h gives the layout of a key, and defines a step. */
+/*
+ * Sets, finds, counts and removes the timers of a task's operators. Each timer is a key in the
+ * store's TIMER_TABLE, so it is committed and restored with the state. Memory holds a lower bound
+ * of each operator's next timer, which saves most searches. scheduler.c calls the operators.
+ *
+ *   identity  the stored key: kind of time, time, node name, NUL, id, null mark, user's key
+ *   instance  the operator of one node, as one task runs it
+ *   role      a special meaning that an operator has declared for one of its timer ids
+ *   step      a timer that a firing timer sets for its own time, to go on with long work
+ *   tick      a periodic timer, which is kept in memory only
+ */
 #include "task/time/timer.h"
 #include "task/work.h"
 
@@ -73,6 +82,8 @@ _Static_assert(STORE_KEY_LIMIT >= TASK_KEY_LIMIT + TIMER_HEAD_SIZE + TIMER_NAME_
                "every key fits");
 _Static_assert((LEAT_STREAM_TIME | LEAT_WALL_TIME) < TIMER_TICK, "a tick is told from a timer");
 
+/* Writes the kind and time that begin a key. The sign bit is flipped, so that byte order is numeric
+   order. */
 static void timer_head(uint8_t *at, leat_time_kind kind, int64_t time_ms)
 {
     ensure(kind >= 0 && kind <= (LEAT_WALL_TIME | TIMER_TICK));
@@ -130,6 +141,7 @@ struct instance *timer_parse(struct task *task, struct bytes stored, leat_timer 
 
 /* ---- Setting ---- */
 
+/* Fails if the operator has no timer callback, the kind is unknown, or the key is too long. */
 static enum status timer_check(struct instance *instance, leat_time_kind kind, leat_bytes key)
 {
     ensure(instance->phase == INSTANCE_CALLBACK);
