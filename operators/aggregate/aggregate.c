@@ -7,6 +7,7 @@
 #include "aggregate/windows/pane_closing.h"
 #include "aggregate/windows/sliding.h"
 #include "base/stored.h"
+#include "base/try.h"
 #include "declarations.h"
 #include "reader.h"
 #include "record/extensions/store_format.h"
@@ -66,12 +67,9 @@ static leat_status running_open(leat_context *ctx, struct aggregate *aggregate)
 {
     aggregate->sum = strcmp(leat_param_string(ctx, "function"), "sum") == 0;
     leat_declare_state(ctx, aggregate->sum ? SIGNATURE_SUM : SIGNATURE_COUNT, NULL, 0);
-    leat_status status = parameters_check_window(ctx);
-    if (status != LEAT_OK) {
-        return status;
-    }
-    status = numbers_open(&aggregate->numbers, ctx, "sum", NULL);
-    return status == LEAT_OK ? leat_store_open(ctx, "state", &aggregate->state) : status;
+    TRY(parameters_check_window(ctx));
+    TRY(numbers_open(&aggregate->numbers, ctx, "sum", NULL));
+    return leat_store_open(ctx, "state", &aggregate->state);
 }
 
 /* The signature refuses this change, but an older release has left none. */
@@ -180,15 +178,12 @@ static leat_status add_decimal(struct numbers *numbers, leat_context *ctx, leat_
 static leat_status running_process(struct aggregate *aggregate, leat_context *ctx,
                                    const leat_record *record)
 {
-    leat_status status = stored_check_key(ctx, record->key, "aggregate" STORED_WORKS_PER_KEY);
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(stored_check_key(ctx, record->key, "aggregate" STORED_WORKS_PER_KEY));
     if (aggregate->sum && record->value.data == NULL) {
         return totals_refuse_null(ctx);
     }
     leat_bytes before, more = aggregate->sum ? record->value : (leat_bytes){0}; /* null adds 1 */
-    status = leat_get(aggregate->state, record->key, &before);
+    leat_status status = leat_get(aggregate->state, record->key, &before);
     if (status == LEAT_NOT_FOUND) {
         before = (leat_bytes){0};
     } else if (status != LEAT_OK) {
@@ -202,10 +197,7 @@ static leat_status running_process(struct aggregate *aggregate, leat_context *ct
             return status;
         }
     }
-    status = leat_put(aggregate->state, record->key, out.value);
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(leat_put(aggregate->state, record->key, out.value));
     return results_forward(aggregate->windows.results, ctx, &out, 0, before.data == NULL);
 }
 

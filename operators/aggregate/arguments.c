@@ -2,6 +2,7 @@
 #include "arguments.h"
 
 #include "base/fields.h"
+#include "base/try.h"
 #include "base/unchanged.h"
 #include "record/json.h"
 #include "sql_base/expressions.h"
@@ -269,10 +270,7 @@ static leat_status compute(struct arguments *arguments, leat_context *ctx, size_
     field->kind = LEAT_JSON_ABSENT;
     if (argument->kind != ARGUMENT_CONDITION && arguments->object) {
         const leat_json_field *found = NULL;
-        leat_status status = expressions_field(arguments->expressions, argument->name, &found);
-        if (status != LEAT_OK) {
-            return status;
-        }
+        TRY(expressions_field(arguments->expressions, argument->name, &found));
         field->kind = found->kind;
         field->text = found->text;
         field->escaped = found->escaped;
@@ -326,10 +324,7 @@ leat_status arguments_get(struct arguments *arguments, leat_context *ctx, size_t
         return LEAT_OK;
     }
     if (arguments->expressions != NULL && !argument->known) {
-        leat_status status = compute(arguments, ctx, index);
-        if (status != LEAT_OK) {
-            return status;
-        }
+        TRY(compute(arguments, ctx, index));
         argument->known = true;
     }
     if (!argument->watch.settled && argument->kind == ARGUMENT_FIELD) {

@@ -4,6 +4,7 @@
 #include "aggregate/functions/functions.h"
 #include "aggregate/functions/list_cache.h"
 #include "base/fields.h"
+#include "base/try.h"
 #include "parameters.h"
 #include "syntax.h"
 
@@ -280,10 +281,7 @@ static leat_status add_column(leat_context *ctx, struct columns *columns, const 
     columns->count++;
     memcpy(column->text, text, size);
     column->limit = (size_t)leat_param_int(ctx, "list_limit");
-    leat_status status = read_column(ctx, columns, text, column);
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(read_column(ctx, columns, text, column));
     const struct function *function = column->function;
     if ((function->traits & RANKS) != 0 && columns->ranking != NULL) {
         return refuse(ctx, text,
@@ -365,10 +363,7 @@ leat_status columns_open(leat_context *ctx, struct columns *columns)
         return leat_fail(ctx, LEAT_ERR_FATAL, "`list_limit` is %" PRId64 "; expected 1 or more",
                          limit);
     }
-    leat_status status = add_columns(ctx, columns, count);
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(add_columns(ctx, columns, count));
     columns->shown = columns->count;
     if (columns->table) {
         columns->column[columns->count++] = (struct column){

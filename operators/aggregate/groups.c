@@ -4,6 +4,7 @@
 #include "groups.h"
 
 #include "base/stored.h"
+#include "base/try.h"
 
 leat_status group_load(struct group *group, const struct windows *windows, leat_context *ctx,
                        leat_bytes key, bool copies)
@@ -87,10 +88,7 @@ leat_status group_result(const struct group *group, leat_bytes *result)
     }
     if (counts_values) {
         const struct entries entries = windows_entries(group->windows, ctx, group->key);
-        leat_status status = entries_finish(&entries, totals, &(int64_t){GROUP_TIME}, 1);
-        if (status != LEAT_OK) {
-            return status;
-        }
+        TRY(entries_finish(&entries, totals, &(int64_t){GROUP_TIME}, 1));
     }
     *result = totals_result(ctx, columns, totals, (leat_bytes){"", 0});
     return LEAT_OK;

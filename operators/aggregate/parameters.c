@@ -2,6 +2,7 @@
 #include "parameters.h"
 
 #include "aggregate/windows/months.h"
+#include "base/try.h"
 
 #include <string.h>
 
@@ -184,15 +185,12 @@ leat_status parameters_check_window(leat_context *ctx)
 {
     enum window_kind kind = parameters_window(ctx);
     const char *mistake = mistake_of_mode(ctx, kind);
-    leat_status status = mistake == NULL ? check_durations(ctx, kind) : LEAT_OK;
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(mistake == NULL ? check_durations(ctx, kind) : LEAT_OK);
     mistake = mistake == NULL ? mistake_of_calendar(ctx, kind) : mistake;
     if (mistake != NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "%s", mistake);
     }
     const char *step = kind == WINDOW_HOPPING ? "advance" : "size";
-    status = check_multiple(ctx, "size", step, OVERLAP_LIMIT);
-    return status == LEAT_OK ? check_multiple(ctx, "fill", step, FILL_LIMIT) : status;
+    TRY(check_multiple(ctx, "size", step, OVERLAP_LIMIT));
+    return check_multiple(ctx, "fill", step, FILL_LIMIT);
 }

@@ -5,6 +5,7 @@
 
 #include "aggregate/windows/sliding.h"
 #include "base/stored.h"
+#include "base/try.h"
 #include "groups.h"
 
 static leat_bytes bound_of(leat_context *ctx, leat_bytes key)
@@ -49,11 +50,9 @@ static leat_status read_running(const struct windows *windows, const struct expi
         return status;
     }
     struct total *totals = totals_none(ctx, &windows->columns);
-    status = leat_get(windows->store, stored_key, &value);
-    if (status == LEAT_OK) {
-        status = windows_add(windows, ctx, value, totals);
-    }
-    return status == LEAT_OK ? windows_forward(windows, ctx, row, 0, 0, totals, true) : status;
+    TRY(leat_get(windows->store, stored_key, &value));
+    TRY(windows_add(windows, ctx, value, totals));
+    return windows_forward(windows, ctx, row, 0, 0, totals, true);
 }
 
 static leat_status read_group(const struct windows *windows, leat_context *ctx, leat_record row)
@@ -67,8 +66,8 @@ static leat_status read_group(const struct windows *windows, leat_context *ctx, 
     if (status != LEAT_OK || !open) {
         return status;
     }
-    status = group_result(&group, &row.value);
-    return status == LEAT_OK ? leat_forward(ctx, 0, &row) : status;
+    TRY(group_result(&group, &row.value));
+    return leat_forward(ctx, 0, &row);
 }
 
 static leat_status read_key(const struct windows *windows, const struct expiry *expiry,

@@ -2,6 +2,7 @@
 #include "tables.h"
 
 #include "base/stored.h"
+#include "base/try.h"
 #include "base/unchanged.h"
 #include "equality.h"
 #include "groups.h"
@@ -102,10 +103,7 @@ static leat_status send_changes(leat_context *ctx, const leat_record *record, co
         equality_compare(old->group, new->group) == 0) {
         return send_change(ctx, *record, new->group, old->totals, new->totals);
     }
-    leat_status status = send_change(ctx, *record, old->group, old->totals, none);
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(send_change(ctx, *record, old->group, old->totals, none));
     return send_change(ctx, *record, new->group, none, new->totals);
 }
 
@@ -117,10 +115,7 @@ static leat_status replace_row(const struct windows *windows, leat_context *ctx,
         return leat_remove(windows->store, record->key);
     }
     row->group = record->key;
-    leat_status status = grouped ? take_group(ctx, record, &row->group) : LEAT_OK;
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(grouped ? take_group(ctx, record, &row->group) : LEAT_OK);
     row->group = row->group.data == NULL ? old->group : row->group;
     if (row->group.data == NULL) {
         leat_bytes note = unchanged_note(record);
@@ -138,18 +133,9 @@ leat_status tables_process_row(const struct windows *windows, leat_context *ctx,
 {
     leat_record change = *record;
     struct row old, new = {{0}};
-    leat_status status = stored_check_key(ctx, record->key, "it names the row of a table");
-    if (status != LEAT_OK) {
-        return status;
-    }
-    status = load_row(windows, ctx, record->key, &old);
-    if (status != LEAT_OK) {
-        return status;
-    }
-    status = replace_row(windows, ctx, &change, grouped, &old, &new);
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(stored_check_key(ctx, record->key, "it names the row of a table"));
+    TRY(load_row(windows, ctx, record->key, &old));
+    TRY(replace_row(windows, ctx, &change, grouped, &old, &new));
     if (unchanged_note(&change).data != NULL) { /* A result lacks nothing. */
         unchanged_set_note(ctx, &change, (leat_bytes){0});
     }
@@ -163,14 +149,9 @@ leat_status tables_check_state(leat_context *ctx, bool table)
     leat_store *other = NULL;
     leat_cursor *cursor = NULL;
     leat_bytes key, value;
-    leat_status status = leat_store_open(ctx, table ? "state" : "windows", &other);
-    if (status == LEAT_OK) {
-        status = leat_scan(other, (leat_bytes){0}, (leat_bytes){0}, 0, &cursor);
-    }
-    if (status != LEAT_OK) {
-        return status;
-    }
-    status = leat_next(cursor, &key, &value);
+    TRY(leat_store_open(ctx, table ? "state" : "windows", &other));
+    TRY(leat_scan(other, (leat_bytes){0}, (leat_bytes){0}, 0, &cursor));
+    leat_status status = leat_next(cursor, &key, &value);
     bool changed = status == LEAT_OK && (table || windows_time(key) == GROUP_TIME);
     leat_cursor_close(cursor);
     if (changed) {
@@ -186,8 +167,8 @@ leat_status tables_check_state(leat_context *ctx, bool table)
 static leat_status apply_row(struct group *group, leat_bytes *change, bool adds)
 {
     struct total *row = totals_none(group->ctx, &group->windows->columns);
-    leat_status status = windows_load(group->windows, group->ctx, change, row);
-    return status == LEAT_OK ? group_change(group, row, adds) : status;
+    TRY(windows_load(group->windows, group->ctx, change, row));
+    return group_change(group, row, adds);
 }
 
 static leat_status apply(struct group *group, leat_bytes change)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "expiry.h"
 
+#include "base/try.h"
 #include "stored.h"
 
 #include <stdlib.h>
@@ -120,10 +121,8 @@ static leat_status put_with_timer(const struct expiry *expiry, leat_context *ctx
                                   int64_t time_ms)
 {
     const struct entry entry = {time_ms, time_ms + expiry->ttl_ms};
-    leat_status status = put_entry(expiry, key, entry);
-    return status == LEAT_OK
-               ? leat_timer_set(ctx, LEAT_STREAM_TIME, EXPIRY_TIMER_CHECK, entry.timer_ms, key)
-               : status;
+    TRY(put_entry(expiry, key, entry));
+    return leat_timer_set(ctx, LEAT_STREAM_TIME, EXPIRY_TIMER_CHECK, entry.timer_ms, key);
 }
 
 static leat_status remove_entry(const struct expiry *expiry, leat_bytes key)
@@ -187,10 +186,7 @@ static leat_status put_start(const struct expiry *expiry, leat_context *ctx)
 static leat_status settle(struct expiry *expiry, leat_context *ctx)
 {
     int64_t start_ms = NO_TIME;
-    leat_status status = load_start(expiry, &start_ms);
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(load_start(expiry, &start_ms));
     if ((start_ms != NO_TIME) == (expiry->ttl_ms > 0)) {
         expiry->settled = expiry->offset != expiry->written_offset;
         expiry->active = expiry->ttl_ms > 0 || !expiry->settled;
@@ -215,17 +211,14 @@ static leat_status renew(const struct expiry *expiry, leat_context *ctx, leat_by
                          struct entry entry, int64_t time_ms, int64_t *expired_ms)
 {
     int64_t now = now_of(ctx), start_ms = NO_TIME;
-    leat_status status = load_start(expiry, &start_ms);
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(load_start(expiry, &start_ms));
     int64_t before = larger(entry.time_ms, start_ms);
     *expired_ms = before + expiry->ttl_ms <= now ? before + expiry->ttl_ms : EXPIRY_ALIVE;
     entry.time_ms = larger(before, round_up(expiry, time_ms));
     if (has_timer_in_time(expiry, entry)) {
         return put_entry(expiry, key, entry);
     }
-    status = cancel_timer(ctx, key, entry); /* It is from a longer ttl. */
+    leat_status status = cancel_timer(ctx, key, entry); /* It is from a longer ttl. */
     return status == LEAT_OK ? put_with_timer(expiry, ctx, key, entry.time_ms) : status;
 }
 
@@ -239,10 +232,7 @@ leat_status expiry_touch(struct expiry *expiry, leat_context *ctx, leat_bytes ke
         return LEAT_OK;
     }
     struct entry entry;
-    leat_status status = load_entry(expiry, key, &entry);
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(load_entry(expiry, key, &entry));
     if (entry.time_ms >= now && has_timer_in_time(expiry, entry)) {
         remember(expiry, slot, key, entry);
         return LEAT_OK;
@@ -283,18 +273,16 @@ leat_status expiry_check(const struct expiry *expiry, leat_context *ctx, leat_by
                          int64_t *expired_ms)
 {
     struct entry entry;
-    leat_status status = load_entry(expiry, key, &entry);
-    return status == LEAT_OK ? judge(expiry, ctx, entry, expired_ms) : status;
+    TRY(load_entry(expiry, key, &entry));
+    return judge(expiry, ctx, entry, expired_ms);
 }
 
 leat_status expiry_forget(const struct expiry *expiry, leat_context *ctx, leat_bytes key)
 {
     struct entry entry;
-    leat_status status = load_entry(expiry, key, &entry);
-    if (status == LEAT_OK) {
-        status = cancel_timer(ctx, key, entry);
-    }
-    return status == LEAT_OK ? remove_entry(expiry, key) : status;
+    TRY(load_entry(expiry, key, &entry));
+    TRY(cancel_timer(ctx, key, entry));
+    return remove_entry(expiry, key);
 }
 
 /* ---- Timers ---- */
@@ -326,10 +314,7 @@ static leat_status check(const struct expiry *expiry, leat_context *ctx, const l
                          int64_t start_ms, bool *expires)
 {
     struct entry entry;
-    leat_status status = load_entry(expiry, timer->key, &entry);
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(load_entry(expiry, timer->key, &entry));
     int64_t time_ms = larger(entry.time_ms, start_ms);
     *expires = time_ms + expiry->ttl_ms <= timer->time_ms;
     return *expires ? remove_entry(expiry, timer->key)

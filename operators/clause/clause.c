@@ -211,10 +211,7 @@ static leat_status compute_key(const struct clause *clause, leat_context *ctx, l
     leat_bytes *items = leat_scratch(ctx, clause->by_count * sizeof *items);
     bool has_null = false;
     for (size_t i = 0; i < clause->by_count; i++) {
-        leat_status status = expressions_get(clause->expressions, i, &items[i]);
-        if (status != LEAT_OK) {
-            return status;
-        }
+        TRY(expressions_get(clause->expressions, i, &items[i]));
         if (!clause->by_settled[i]) {
             observe_item(clause, ctx, i, items[i].data == NULL);
         }
@@ -249,10 +246,7 @@ static leat_status forward_with_group(const struct clause *clause, leat_context 
     bool stays =
         row->header_count > 0 && expressions_are_unchanged(clause->expressions, clause->by_count);
     leat_bytes group = stays ? (leat_bytes){0} : row->key;
-    leat_status status = stays ? LEAT_OK : compute_key(clause, ctx, &group);
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(stays ? LEAT_OK : compute_key(clause, ctx, &group));
     return forward_with_header(ctx, row, (leat_header){"leat.group", group});
 }
 
@@ -261,8 +255,8 @@ static leat_status forward_with_topic(const struct clause *clause, leat_context 
                                       leat_record *record)
 {
     leat_header topic = {"leat.topic"};
-    leat_status status = expressions_get(clause->expressions, 0, &topic.value);
-    return status == LEAT_OK ? forward_with_header(ctx, record, topic) : status;
+    TRY(expressions_get(clause->expressions, 0, &topic.value));
+    return forward_with_header(ctx, record, topic);
 }
 
 static leat_status clause_process(void *self, leat_context *ctx, const leat_record *record)
@@ -297,8 +291,8 @@ static leat_status clause_process(void *self, leat_context *ctx, const leat_reco
         database_bind(&clause->database, ctx, record);
         return statement_forward(&clause->select, ctx, record, &count);
     }
-    leat_status status = clause->group_header ? LEAT_OK : compute_key(clause, ctx, &out.key);
-    return status == LEAT_OK ? leat_forward(ctx, 0, &out) : status;
+    TRY(clause->group_header ? LEAT_OK : compute_key(clause, ctx, &out.key));
+    return leat_forward(ctx, 0, &out);
 }
 
 static const leat_param params[] = {

@@ -228,8 +228,8 @@ static leat_status distinct_process(void *self, leat_context *ctx, const leat_re
     if (status != LEAT_NOT_FOUND) {
         return status;
     }
-    status = leat_put(distinct->seen, identity, (leat_bytes){"", 0});
-    return status == LEAT_OK ? pass(distinct, ctx, record) : status;
+    TRY(leat_put(distinct->seen, identity, (leat_bytes){"", 0}));
+    return pass(distinct, ctx, record);
 }
 
 static const leat_param params[] = {

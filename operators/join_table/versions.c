@@ -2,6 +2,7 @@
 #include "versions.h"
 
 #include "base/joined.h"
+#include "base/try.h"
 
 enum { TIME_SIZE = 8, KEY_END_SIZE = 2, NONE = -1 };
 
@@ -63,8 +64,8 @@ static leat_status adopt_row(const struct versions *versions, leat_context *ctx,
     if (status != LEAT_OK || row.data == NULL) {
         return status;
     }
-    status = leat_put(versions->store, place_of(ctx, key, 0), row);
-    return status == LEAT_OK ? leat_remove(versions->table, key) : status;
+    TRY(leat_put(versions->store, place_of(ctx, key, 0), row));
+    return leat_remove(versions->table, key);
 }
 
 static int64_t expiry_of(const struct versions *versions, leat_bytes place)
@@ -83,22 +84,14 @@ leat_status versions_put(const struct versions *versions, leat_context *ctx,
     leat_bytes key = record->key, place = place_of(ctx, key, record->timestamp_ms);
     bool removes = record->value.data == NULL;
     struct version before, after;
-    leat_status status = stored_check_key(ctx, place, "");
-    if (status == LEAT_OK) {
-        status = adopt_row(versions, ctx, key);
-    }
-    if (status == LEAT_OK) {
-        status = find(versions, ctx, place_of(ctx, key, 0), place, LEAT_REVERSE, false, &before);
-    }
-    if (status == LEAT_OK) {
-        status = find(versions, ctx, place_of(ctx, key, record->timestamp_ms + 1),
-                      place_of(ctx, key, INT64_MAX), 0, false, &after);
-    }
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(stored_check_key(ctx, place, ""));
+    TRY(adopt_row(versions, ctx, key));
+    TRY(find(versions, ctx, place_of(ctx, key, 0), place, LEAT_REVERSE, false, &before));
+    TRY(find(versions, ctx, place_of(ctx, key, record->timestamp_ms + 1),
+             place_of(ctx, key, INT64_MAX), 0, false, &after));
     *newest = after.time_ms == NONE;
-    status = leat_put(versions->store, place, removes ? (leat_bytes){"", 0} : record->value);
+    leat_status status =
+        leat_put(versions->store, place, removes ? (leat_bytes){"", 0} : record->value);
     if (status == LEAT_OK && (removes || before.time_ms != NONE)) {
         status = set_timer(versions, ctx, place);
     }

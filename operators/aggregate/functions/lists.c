@@ -2,6 +2,7 @@
 #include "lists.h"
 
 #include "aggregate/equality.h"
+#include "base/try.h"
 #include "list_cache.h"
 #include "sorted.h"
 
@@ -102,10 +103,7 @@ leat_status list_finish(const struct call *call, struct values *values)
     size_t room = call->column->limit;
     leat_bytes order = {"", 0};
     while (left > 0) {
-        leat_status status = values_next(values);
-        if (status != LEAT_OK) {
-            return status;
-        }
+        TRY(values_next(values));
         leat_bytes before = order, json = sorted_read_json(call->ctx, values->value, &order);
         if (distinct && equality_compare(before, order) == 0) {
             left--; /* It is another spelling of the last item. */

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "pane_merge.h"
 
+#include "base/try.h"
+
 #include <stdlib.h>
 
 /* With this much, the search that each refill needs is small beside the entries. */
@@ -46,8 +48,8 @@ static leat_status scan_from(struct scan *scan, leat_store *store, leat_bytes st
 {
     leat_cursor_close(scan->cursor);
     scan->cursor = NULL;
-    leat_status status = leat_scan(store, stored_key, (leat_bytes){0}, 0, &scan->cursor);
-    return status == LEAT_OK ? scan_next(scan) : status;
+    TRY(leat_scan(store, stored_key, (leat_bytes){0}, 0, &scan->cursor));
+    return scan_next(scan);
 }
 
 static leat_status append(struct pane_run *run, leat_context *ctx, leat_bytes key, leat_bytes value)
@@ -196,10 +198,7 @@ leat_status pane_merge_next(struct pane_merge *merge, leat_context *ctx)
     size_t least = SIZE_MAX;
     for (size_t i = 0; i < merge->run_count; i++) {
         struct pane_run *run = &merge->runs[i];
-        leat_status status = run->taken ? drop_first(merge, ctx, run) : LEAT_OK;
-        if (status != LEAT_OK) {
-            return status;
-        }
+        TRY(run->taken ? drop_first(merge, ctx, run) : LEAT_OK);
         if (run->at < run->size &&
             (least == SIZE_MAX || compare_runs(run, &merge->runs[least]) < 0)) {
             least = i;

@@ -4,6 +4,7 @@
 
 #include "aggregate/equality.h"
 #include "aggregate/functions/ranks.h"
+#include "base/try.h"
 #include "pane_closing.h"
 #include "pane_merge.h"
 
@@ -130,11 +131,8 @@ static leat_status begin_pane(const struct windows *windows, leat_context *ctx, 
                               int64_t start, leat_bytes *stored, bool *late)
 {
     bool found = false;
-    leat_status status = closing_find_old(windows, ctx, key, &found);
-    status = status == LEAT_OK ? closing_add_pane(windows, ctx, start, late) : status;
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(closing_find_old(windows, ctx, key, &found));
+    TRY(closing_add_pane(windows, ctx, start, late));
     return found ? leat_get(windows->panes, pane_key(ctx, pane_time(start), key), stored)
                  : LEAT_NOT_FOUND;
 }

@@ -4,6 +4,7 @@
  * session that has grown still has its first timer, which then sets itself anew.
  */
 #include "base/stored.h"
+#include "base/try.h"
 #include "windows.h"
 
 enum { TOUCHED = 2 /* sessions that a record can join, since they lie apart */ };
@@ -59,8 +60,8 @@ static leat_status merge_values(const struct windows *windows, leat_context *ctx
 {
     const struct entries entries = windows_entries(windows, ctx, key);
     struct total *other = totals_none(ctx, &windows->columns);
-    leat_status status = windows_load(windows, ctx, &value, other);
-    return status == LEAT_OK ? entries_merge(&entries, totals, other) : status;
+    TRY(windows_load(windows, ctx, &value, other));
+    return entries_merge(&entries, totals, other);
 }
 
 /* Adds up what is joined, in order of time, and removes what now has an earlier start. */
@@ -99,10 +100,7 @@ static leat_status update(const struct windows *windows, leat_context *ctx,
         if (joined->starts[i] == joined->start) {
             continue;
         }
-        leat_status status = results_withdraw(windows->results, ctx, record, joined->starts[i]);
-        if (status != LEAT_OK) {
-            return status;
-        }
+        TRY(results_withdraw(windows->results, ctx, record, joined->starts[i]));
     }
     return windows_forward(windows, ctx, *record, joined->start, joined->last + 1, totals,
                            begins(joined));

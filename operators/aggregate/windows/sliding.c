@@ -2,6 +2,7 @@
 #include "sliding.h"
 
 #include "base/stored.h"
+#include "base/try.h"
 
 /* When this timer has fired, a record is late unless it is more than `size` after the last one. */
 static leat_status set_timer(const struct group *group)
@@ -52,33 +53,23 @@ static leat_status append(struct group *group, struct total *row, int64_t time)
     stored_put(end, (uint64_t)time, sizeof end);
     total_append(ctx, &stored, (leat_bytes){end, sizeof end});
     group->last_time = time;
-    leat_status status =
-        leat_put(windows->store, windows_key(ctx, group->key, group->next++), stored.text);
-    return status == LEAT_OK ? group_change(group, row, true) : status;
+    TRY(leat_put(windows->store, windows_key(ctx, group->key, group->next++), stored.text));
+    return group_change(group, row, true);
 }
 
 static leat_status slide(struct group *group, struct arrivals *arrivals, int64_t time)
 {
     const struct windows *windows = group->windows;
     leat_record result = *arrivals->record;
-    leat_status status = arrivals_take(arrivals, group->ctx, &windows->columns, windows->one);
-    if (status == LEAT_OK) {
-        status = evict(group, time - windows->size);
+    TRY(arrivals_take(arrivals, group->ctx, &windows->columns, windows->one));
+    TRY(evict(group, time - windows->size));
+    TRY(append(group, windows->one, time));
+    TRY(group_result(group, &result.value));
+    TRY(group_store(group, false));
+    if (group->first) {
+        TRY(set_timer(group));
     }
-    if (status == LEAT_OK) {
-        status = append(group, windows->one, time);
-    }
-    if (status == LEAT_OK) {
-        status = group_result(group, &result.value);
-    }
-    if (status == LEAT_OK) {
-        status = group_store(group, false);
-    }
-    if (status == LEAT_OK && group->first) {
-        status = set_timer(group);
-    }
-    return status == LEAT_OK ? results_forward(windows->results, group->ctx, &result, 0, true)
-                             : status;
+    return results_forward(windows->results, group->ctx, &result, 0, true);
 }
 
 leat_status sliding_process(const struct windows *windows, leat_context *ctx,
@@ -86,13 +77,8 @@ leat_status sliding_process(const struct windows *windows, leat_context *ctx,
 {
     const leat_record *record = arrivals->record;
     struct group group;
-    leat_status status = windows_check_record(windows, ctx, record);
-    if (status == LEAT_OK) {
-        status = group_load(&group, windows, ctx, record->key, true);
-    }
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(windows_check_record(windows, ctx, record));
+    TRY(group_load(&group, windows, ctx, record->key, true));
     /* The sorter's delay has been taken off the watermark, so no record may be behind that. */
     int64_t now = leat_stream_time(ctx), time = record->timestamp_ms;
     now = now > group.last_time ? now : group.last_time;
@@ -114,8 +100,8 @@ leat_status sliding_timer(const struct windows *windows, leat_context *ctx, cons
     if (group.last_time + windows->size >= timer->time_ms) {
         return set_timer(&group);
     }
-    status = evict(&group, group.last_time);
-    return status == LEAT_OK ? group_store(&group, true) : status;
+    TRY(evict(&group, group.last_time));
+    return group_store(&group, true);
 }
 
 leat_status sliding_prepare_read(struct group *group, bool *open)
@@ -123,7 +109,6 @@ leat_status sliding_prepare_read(struct group *group, bool *open)
     const struct windows *windows = group->windows;
     leat_bytes stored;
     *open = leat_stream_time(group->ctx) <= group->last_time + windows->size;
-    leat_status status =
-        leat_get(windows->store, windows_key(group->ctx, group->key, group->oldest), &stored);
-    return status == LEAT_OK ? note_oldest(group, stored) : status;
+    TRY(leat_get(windows->store, windows_key(group->ctx, group->key, group->oldest), &stored));
+    return note_oldest(group, stored);
 }

@@ -3,6 +3,7 @@
 
 #include "aggregate/functions/ranks.h"
 #include "base/stored.h"
+#include "base/try.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -310,17 +311,16 @@ leat_status windows_add(const struct windows *windows, leat_context *ctx, leat_b
                         struct total *totals)
 {
     size_t count = 0;
-    leat_status status = windows_take_hash(windows, ctx, &value, &count);
-    return status == LEAT_OK ? totals_add_stored(ctx, &windows->columns, count, totals, value)
-                             : status;
+    TRY(windows_take_hash(windows, ctx, &value, &count));
+    return totals_add_stored(ctx, &windows->columns, count, totals, value);
 }
 
 leat_status windows_load(const struct windows *windows, leat_context *ctx, leat_bytes *value,
                          struct total *totals)
 {
     size_t count = 0;
-    leat_status status = windows_take_hash(windows, ctx, value, &count);
-    return status == LEAT_OK ? totals_load(ctx, &windows->columns, count, value, totals) : status;
+    TRY(windows_take_hash(windows, ctx, value, &count));
+    return totals_load(ctx, &windows->columns, count, value, totals);
 }
 
 leat_status windows_add_record(const struct windows *windows, leat_context *ctx,

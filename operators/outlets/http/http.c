@@ -168,8 +168,8 @@ static leat_status send_record(struct outlet *outlet, leat_context *ctx, const l
     request.deadline_ms = deadline_ms;
     request.answer_limit = MULTI_STATUS_LIMIT;
     request.once = true;
-    status = web_send(&outlet->transfer, ctx, &request);
-    return status == LEAT_OK ? judge(outlet, ctx, record, deletes) : status;
+    TRY(web_send(&outlet->transfer, ctx, &request));
+    return judge(outlet, ctx, record, deletes);
 }
 
 static leat_status write_batch(void *self, leat_context *ctx, leat_batch *batch)

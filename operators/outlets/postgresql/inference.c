@@ -3,6 +3,8 @@
  * cast. */
 #include "inference.h"
 
+#include "base/try.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -152,10 +154,7 @@ static leat_status infer(struct inference *inference, struct session *session, l
     if (status != LEAT_OK) {
         return status == LEAT_ERR_RETRY ? status : explain(session, ctx, statement);
     }
-    status = statement_check_count(statement, ctx, (size_t)PQnparams(session->last));
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(statement_check_count(statement, ctx, (size_t)PQnparams(session->last)));
     for (size_t i = 0; i < inference->count; i++) {
         inference->types[i].oid = PQparamtype(session->last, (int)i);
         inference->flexible = inference->flexible || is_flexible(inference, i);

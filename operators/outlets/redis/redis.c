@@ -511,15 +511,12 @@ static leat_status write_run(struct outlet *outlet, leat_context *ctx, struct ru
     /* After NOSCRIPT and MOVED nothing has run. */
     for (int tries = 0; tries < REDIRECTS; tries++) {
         redisReply *reply = NULL;
-        leat_status status = wire_ask(&outlet->node->wire, ctx, parts, count, &reply);
-        if (status != LEAT_OK) {
-            return status;
-        }
+        TRY(wire_ask(&outlet->node->wire, ctx, parts, count, &reply));
         bool forgotten = is_error(reply, "NOSCRIPT");
         bool moved = is_error(reply, "MOVED ");
-        status = forgotten ? load_script(outlet, ctx)
-                 : moved   ? follow(outlet, ctx, reply->str)
-                           : read_answer(outlet, ctx, reply, run);
+        leat_status status = forgotten ? load_script(outlet, ctx)
+                             : moved   ? follow(outlet, ctx, reply->str)
+                                       : read_answer(outlet, ctx, reply, run);
         freeReplyObject(reply);
         if (status != LEAT_OK || (!forgotten && !moved)) {
             return status;

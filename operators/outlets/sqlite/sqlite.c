@@ -138,11 +138,8 @@ static leat_status prepare_statement(struct outlet *outlet, leat_context *ctx, i
     if (outlet->compiled[kind] == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "\"%s\" is empty", statement->name);
     }
-    status = statement_check_count(statement, ctx,
-                                   (size_t)sqlite3_bind_parameter_count(outlet->compiled[kind]));
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(statement_check_count(statement, ctx,
+                              (size_t)sqlite3_bind_parameter_count(outlet->compiled[kind])));
     outlet->forms[kind] = calloc(statement->query.count + 1, sizeof(enum number_form));
     if (outlet->forms[kind] == NULL) {
         return leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");
