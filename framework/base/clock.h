@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Clock: the seam through which the engine learns of time and waits for it.
+ * Clock: the interface through which the engine learns of time and waits for it.
  *
  * Durations come from the monotonic clock, timestamps from the wall clock. clock_sleep may wait
  * (and in the simulator switch to another instance); reading does not. The caller holds no lock, no

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Random: the seam for everything the engine draws. A small deterministic generator; the same seed
- * gives the same sequence on every machine. Not for secrets.
+ * Random: the interface for everything the engine draws. A small deterministic generator; the same
+ * seed gives the same sequence on every machine. Not for secrets.
  */
 #ifndef LEAT_BASE_RANDOM_H
 #define LEAT_BASE_RANDOM_H

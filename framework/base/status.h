@@ -4,7 +4,7 @@
  *
  * A status says what to do next; it is set once, where librdkafka, LMDB or the system answers, and
  * passed on unchanged. The error carries the same status, a code that names the cause, and a text
- * that names the place and the remedy. Either return an error or log it, never both.
+ * that names the place and the fix. Either return an error or log it, never both.
  */
 #ifndef LEAT_BASE_STATUS_H
 #define LEAT_BASE_STATUS_H
@@ -70,7 +70,7 @@ enum status error_set_at(struct error *error, const char *file, int line, enum s
 enum status error_prefix(struct error *error, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
-/** Errors that are told together: the mistakes of a file. Begins as {0}; its owner frees
+/** Errors that are told together: the errors of a file. Begins as {0}; its owner frees
  * `items`. */
 struct error_list {
     struct error *items;

@@ -30,7 +30,8 @@ struct difference {
 
 /* ---- Topics ---- */
 
-/* What a case can name as `kind`: topics, and sinks that outlets write; each name once. Free it. */
+/* What a case can name as `kind`: topics, and sinks that sink plugins write; each name once. Free
+   it. */
 static const char **list_names(const struct graph *graph, enum case_kind kind, size_t *count)
 {
     const char **names =

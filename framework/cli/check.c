@@ -4,7 +4,7 @@
  * with their parameters; with --online also what the broker says about the topics, with warnings
  * (advice.h), and what databases say about the statements of sinks, and what the file does to the
  * job's state (engine/change/compatibility.h). Creates nothing.
- * It tells all mistakes at once, in order of lines, but none that only follows from another.
+ * It tells all errors at once, in order of lines, but none that only follows from another.
  */
 #include "admin/online_check.h"
 #include "base/bytes.h"
@@ -147,7 +147,7 @@ static bool print_good(const struct command_line *line, const struct program *pr
     return passes;
 }
 
-/* One mistake and the line that it stands on. */
+/* One error and the line that it stands on. */
 struct mistake {
     const char *text;
     long line; /* 0: not of the file but of the command line */
@@ -206,7 +206,7 @@ static int print_mistakes(const struct command_line *line, const struct error_li
     return EXIT_USAGE;
 }
 
-/* A refusal that is no mistake of the file keeps the exit code that `run` has for it. */
+/* A refusal that is no error of the file keeps the exit code that `run` has for it. */
 static int print_failure(const struct command_line *line, struct error *error,
                          const struct compatibility *compatibility)
 {

@@ -70,7 +70,7 @@ bool command_json(const struct command_line *line);
 /** Loads argument `index` as the topology file with --broker and --set applied. */
 enum status command_config(const struct command_line *line, size_t index, struct config **config,
                            struct error *error);
-/** The same with all mistakes of the file put into `mistakes`: see config_load. */
+/** The same with all errors of the file put into `mistakes`: see config_load. */
 enum status command_config_mistakes(const struct command_line *line, size_t index,
                                     struct error_list *mistakes, struct config **config,
                                     struct error *error);

@@ -390,7 +390,7 @@ static json_t *describe_part(const struct program *program, const struct graph_s
     return object;
 }
 
-/* ---- Sinks that outlets write: they belong to no sub-topology ---- */
+/* ---- Sinks that sink plugins write: they belong to no sub-topology ---- */
 
 static json_t *describe_reads(const struct graph *graph, const struct graph_outlet *outlet,
                               struct buffer *text)

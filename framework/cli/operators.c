@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Operators: the catalogue, with outlets, told by the descriptors alone. No topology file is read,
- * so it knows LEAT_OPERATOR_PATH and the installed directory, not the file's operator_directories.
+ * Operators: the catalogue, with sink plugins, told by the descriptors alone. No topology file is
+ * read, so it knows LEAT_OPERATOR_PATH and the installed directory, not the file's
+ * operator_directories.
  */
 #include "base/bytes.h"
 #include "cli/cli.h"
@@ -49,7 +50,7 @@ static json_t *ports_json(const leat_port *ports, uint32_t count)
     return list;
 }
 
-/* What an operator has and an outlet has not. */
+/* What an operator has and a sink plugin has not. */
 static void add_operator(json_t *object, const struct plugin *plugin)
 {
     json_t *stores = json_array();

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Outlets: the writers of all sinks that an outlet writes, as companions of a run. */
+/* Outlets: the writers of all sinks that a sink plugin writes, as companions of a run. */
 #ifndef LEAT_CLI_OUTLETS_H
 #define LEAT_CLI_OUTLETS_H
 

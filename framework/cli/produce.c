@@ -3,7 +3,7 @@
  * Command produce: writes the records of files or of stdin to a topic. Knows the broker only by
  * broker.h.
  *
- * Named files are read twice: the first pass checks all of them, so a mistake in the last line
+ * Named files are read twice: the first pass checks all of them, so an error in the last line
  * leaves the topic untouched. Stdin is written as it comes, and what was read is acknowledged
  * whenever no more input waits. With --transactional, stdin gets the first pass too, because an
  * open transaction must not wait for its input. With --sort there is one pass, which checks the

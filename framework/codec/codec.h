@@ -75,7 +75,7 @@ enum status codec_error(const struct codec *codec, const struct format *format, 
 void *codec_state(struct codec *codec, const struct format *format, size_t size,
                   void (*finish)(void *state));
 
-/** The `encode` of a format with `encode_value`. Data that is no JSON is taken as a string. */
+/** The `encode` of a format with `encode_value`. Data that is not JSON is taken as a string. */
 bool encode_by_type(struct walk *walk, const struct format *format, leat_bytes data);
 /** Fails the walk unless the data is JSON. */
 bool encode_open_json(struct walk *walk, leat_bytes data, leat_json_field *value);

@@ -93,7 +93,7 @@ bool encode_by_type(struct walk *walk, const struct format *format, leat_bytes d
         return true;
     }
     /* The text "true" may have come from the string of a union that has no boolean. An object
-       that does not fit is not taken for text, as that would hide the mistake. */
+       that does not fit is not taken for text, as that would hide the error. */
     if (type->kind != TYPE_UNION || walk->exceeded || value.kind == LEAT_JSON_OBJECT ||
         value.kind == LEAT_JSON_ARRAY) {
         return false;

@@ -67,7 +67,7 @@ static void read_digits(leat_bytes number, struct digits *digits)
     }
 }
 
-/* A cell such as 007 is no JSON number, so it has stayed text. */
+/* A cell such as 007 is not a JSON number, so it has stayed text. */
 static bool is_padded_number(leat_bytes cell)
 {
     const char *text = cell.data;

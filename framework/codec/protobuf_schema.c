@@ -331,7 +331,7 @@ static enum status link_pending(struct linker *linker)
 }
 
 /* An Any may hold each message of the imports. The file does not depend on them, so it is no
-   mistake if they cannot be linked. */
+   error if they cannot be linked. */
 static void link_for_any(struct linker *linker)
 {
     const struct schema *schema = linker->compiler->schema;

@@ -121,7 +121,7 @@ void json_members(const leat_json_field *object, leat_json_field *members, size_
 void json_compact(struct buffer *out, const leat_json_field *value);
 
 struct type *type_create(struct schema *schema, enum type_kind kind);
-/** Copies a text, with a NUL behind it. */
+/** Copies a text, with a NUL after it. */
 const char *schema_copy(struct schema *schema, leat_bytes text);
 /** Copies the text of a JSON string. Returns NULL for another value, or if it holds a NUL. */
 const char *schema_string(struct schema *schema, const leat_json_field *value);

@@ -39,7 +39,7 @@ struct walk {
 
 void walk_begin(struct walk *walk, size_t input_size);
 void walk_finish(struct walk *walk);
-/** Makes a bad record of the path and the reason. */
+/** Makes a failed record of the path and the reason. */
 enum status walk_error(const struct walk *walk, struct error *error);
 
 /* These all return false. */

@@ -41,8 +41,8 @@ struct guarded_node {
     bool has_allowed;
     uint64_t allowed_hash;
     /* A missed row counts only if it is still missing after its task has caught up again. */
-    bool has_suspect;
-    struct shared_key suspect;
+    bool has_candidate;
+    struct shared_key candidate;
     int64_t suspected_us;
 };
 
@@ -56,7 +56,7 @@ struct key_guard {
 
 /* ---- What the topology says ---- */
 
-/* Behind a repartition to all partitions, every task has every record until a join takes them. */
+/* After a repartition to all partitions, every task has every record until a join takes them. */
 static void find_sampled(struct key_guard *guard)
 {
     const struct program *program = guard->program;
@@ -198,7 +198,7 @@ static bool within(int64_t a_ms, int64_t b_ms, int64_t ttl_ms)
     return apart < (uint64_t)ttl_ms;
 }
 
-/* A false stop has no cure, so two keys count as one only if this second hash agrees too. */
+/* A false stop has no fix, so two keys count as one only if this second hash agrees too. */
 static uint32_t checksum_of(const struct sampled_key *key)
 {
     return hash_crc32c(key->size, key->prefix,
@@ -298,12 +298,12 @@ static bool find_final_miss(const struct guarded_node *node, const struct holder
 static bool find_lasting_miss(struct guarded_node *node, const struct holders *holders,
                               int64_t now_us, struct shared_key *shared)
 {
-    if (node->has_suspect &&
-        find_miss(node, node->suspect.partition, holders, &node->suspect.key, shared)) {
+    if (node->has_candidate &&
+        find_miss(node, node->candidate.partition, holders, &node->candidate.key, shared)) {
         return node->tasks[shared->partition].caught_up_us >=
                node->suspected_us + KEY_GUARD_INTERVAL_US / 2;
     }
-    node->has_suspect = find_final_miss(node, holders, COMPARE_COMPLETE, &node->suspect);
+    node->has_candidate = find_final_miss(node, holders, COMPARE_COMPLETE, &node->candidate);
     node->suspected_us = now_us;
     return false;
 }
@@ -385,7 +385,7 @@ static void describe(const struct guarded_node *node, const struct shared_key *s
     const struct sampled_key *key = &shared->key;
     bool cut = key->size > KEY_SAMPLE_PREFIX;
     struct leat_excerpt shown = leat_utf8_excerpt(key->prefix, cut ? KEY_SAMPLE_PREFIX : key->size);
-    /* An error has 512 bytes, and the cure at its end must fit. */
+    /* An error has 512 bytes, and the fix at its end must fit. */
     cut = cut || strlen(shown.text) > 64;
     buffer_format(text, "key \"%.64s%s\" ", shown.text, cut ? "..." : "");
     bool missed = key->use == LEAT_KEY_MISSED;
@@ -396,15 +396,15 @@ static void describe(const struct guarded_node *node, const struct shared_key *s
                   shared->partition, shared->other);
     buffer_append_text(text, "; earlier results may be partial");
     append_hint(node, text);
-    /* The store of a table's rows comes before what "by" regroups. */
-    const char *cure = node->is_part ? "Put a repartition in front of the node"
-                       : is_join(node)
-                           ? "Regroup each input by this key, with \"by\" or a repartition"
-                           : "Regroup the node by this key, with \"by\" or a repartition";
+    /* The store of a table's rows comes before what "by" repartitions. */
+    const char *fix = node->is_part ? "Put a repartition in front of the node"
+                      : is_join(node)
+                          ? "Regroup each input by this key, with \"by\" or a repartition"
+                          : "Regroup the node by this key, with \"by\" or a repartition";
     buffer_format(text,
                   ". %s%s, then run topology reset FILE --to beginning --execute. If this is on "
                   "purpose, set \"per_partition\": true",
-                  cure, missed ? ", or give the table \"partition\": \"all\"" : "");
+                  fix, missed ? ", or give the table \"partition\": \"all\"" : "");
 }
 
 static void report(struct key_guard *guard, struct guarded_node *node,
@@ -438,7 +438,7 @@ static bool compare_node(struct key_guard *guard, struct guarded_node *node,
     for (int32_t p = 0; p < node->task_count; p++) {
         version += node->tasks[p].sample != NULL ? key_sample_version(node->tasks[p].sample) : 0;
     }
-    if (node->warned || (version == node->compared_version && !node->has_suspect)) {
+    if (node->warned || (version == node->compared_version && !node->has_candidate)) {
         return false;
     }
     node->compared_version = version;

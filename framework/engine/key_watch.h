@@ -27,7 +27,7 @@ void key_watch_destroy(struct key_watch *watch);
 /** After the task's instances were opened. `sequence` is that of the state before its claim. */
 enum status key_watch_start(struct key_watch *watch, const char *directory, uint64_t sequence,
                             struct error *error);
-/** In a unit of the transaction that empties the state: drops marks, files and samples. */
+/** In a work item of the transaction that empties the state: drops marks, files and samples. */
 enum status key_watch_forget(struct key_watch *watch, const char *directory, struct error *error);
 /** Before the commit of a transaction that the task is part of: writes the marks that are new. */
 enum status key_watch_mark(struct key_watch *watch, struct error *error);

@@ -36,7 +36,7 @@ void metadata_write_reset(char text[BROKER_METADATA_SIZE], struct job_shape shap
     (void)metadata_add(text, METADATA_SHAPE, shape.hash, shape.version);
 }
 
-/* Reads " 12" or " -" and moves on behind it. False: it is neither. */
+/* Reads " 12" or " -" and moves on after it. False: it is neither. */
 static bool read_number(const char **text, int64_t *number)
 {
     ensure(**text == ' ');

@@ -136,7 +136,7 @@ static void update_age(struct entry *entry)
     }
 }
 
-/* A store that lags far is judged by every other sample, so its age is too high and never too
+/* A store that lags far is measured by every other sample, so its age is too high and never too
    low. */
 static void add_sample(struct entry *entry, struct sample sample)
 {

@@ -20,7 +20,7 @@ struct prepared_topics {
     struct compatibility compatibility;
 };
 
-/** Checks the topics and judges the file. STATUS_FATAL with ERROR_NO_TOPIC (and the command that
+/** Checks the topics and the file. STATUS_FATAL with ERROR_NO_TOPIC (and the command that
  *  creates it) or ERROR_MISMATCH, or the refusal of compatibility_enforce. `topics` begins as {0}
  *  or as an earlier call has left it, and is to be finished in any case. */
 enum status prepare_survey(const struct program *program, struct broker *broker,

@@ -295,7 +295,7 @@ static bool has_store_to_mend(const struct worker *worker)
 
 /* What a failure calls for: STATUS_ABORT, STATUS_REOPEN to replace the producer too, or
    STATUS_FATAL to end the run. The status says that, but for the causes named here: the worker
-   can mend the first two, and would meet the others again after any recovery. */
+   can fix the first two, and would meet the others again after any recovery. */
 static enum status classify(const struct worker *worker, const struct error *cause)
 {
     switch (cause->code) {

@@ -19,7 +19,7 @@
 #include "engine/environment.h"
 
 /** Runs until a stop is requested, until the end of the input (until_end), or until a failure that
- * recovery cannot mend. The code is ERROR_FENCED or ERROR_FENCED_INSTANCE if the worker gave up
+ * recovery cannot fix. The code is ERROR_FENCED or ERROR_FENCED_INSTANCE if the worker gave up
  * because another process uses its name. */
 enum status worker_run(const struct worker_options *options, struct error *error);
 

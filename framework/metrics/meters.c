@@ -23,15 +23,15 @@ void meters_finish(struct meters *meters)
     free(meters->committed);
     free(meters->open);
     free(meters->names);
-    free(meters->unit);
+    free(meters->work);
     *meters = (struct meters){0};
 }
 
-void meters_grow_unit(struct meters *meters)
+void meters_grow_work(struct meters *meters)
 {
-    ensure(meters->unit_count == meters->unit_capacity);
-    meters->unit_capacity = meters->unit_capacity == 0 ? 64 : meters->unit_capacity * 2;
-    meters->unit = memory_resize(meters->unit, meters->unit_capacity * sizeof *meters->unit);
+    ensure(meters->work_count == meters->work_capacity);
+    meters->work_capacity = meters->work_capacity == 0 ? 64 : meters->work_capacity * 2;
+    meters->work = memory_resize(meters->work, meters->work_capacity * sizeof *meters->work);
 }
 
 uint32_t meters_find(const struct meters *meters, uint32_t node, const char *name)
@@ -66,15 +66,15 @@ uint32_t meters_name(struct meters *meters, uint32_t node, const char *name)
 
 void meters_end_unit(struct meters *meters, bool clean)
 {
-    for (size_t i = 0; clean && i < meters->unit_count; i++) {
-        meters->open[meters->unit[i].slot] += meters->unit[i].delta;
+    for (size_t i = 0; clean && i < meters->work_count; i++) {
+        meters->open[meters->work[i].slot] += meters->work[i].delta;
     }
-    meters->unit_count = 0;
+    meters->work_count = 0;
 }
 
 void meters_commit(struct meters *meters)
 {
-    ensure(meters->unit_count == 0);
+    ensure(meters->work_count == 0);
     for (uint32_t i = 0; i < meters->slot_count; i++) {
         if (meters->open[i] != 0) {
             meters_publish(meters, i, meters->open[i]);
@@ -85,7 +85,7 @@ void meters_commit(struct meters *meters)
 
 void meters_abort(struct meters *meters)
 {
-    meters->unit_count = 0;
+    meters->work_count = 0;
     memset(meters->open, 0, meters->slot_count * sizeof *meters->open);
 }
 

@@ -3,8 +3,9 @@
  * Meters: what a thread counts in each node, and what operators count by name (leat_count). One
  * thread writes, any thread reads.
  *
- * Readers see committed work only. A *unit* is the processing of one record or timer (task/task.h).
- * Its counts wait until it has succeeded, and then until its transaction is committed.
+ * Readers see committed work only. A *work item* is the processing of one record or timer
+ * (task/task.h). Its counts wait until it has succeeded, and then until its transaction is
+ * committed.
  */
 #ifndef LEAT_METRICS_METERS_H
 #define LEAT_METRICS_METERS_H
@@ -68,8 +69,8 @@ struct meters {
     atomic_size_t name_count;
     atomic_int busy;
 
-    struct counted *unit; /* what the running unit has counted */
-    size_t unit_count, unit_capacity;
+    struct counted *work; /* what the running work item has counted */
+    size_t work_count, work_capacity;
 };
 
 void meters_init(struct meters *meters, uint32_t node_count);
@@ -77,14 +78,14 @@ void meters_finish(struct meters *meters);
 
 /* ---- The writer's thread only ---- */
 
-void meters_grow_unit(struct meters *meters);
-/** Counts in the running unit. */
+void meters_grow_work(struct meters *meters);
+/** Counts in the running work item. */
 static inline void meters_add(struct meters *meters, uint32_t slot, int64_t delta)
 {
-    if (meters->unit_count == meters->unit_capacity) {
-        meters_grow_unit(meters);
+    if (meters->work_count == meters->work_capacity) {
+        meters_grow_work(meters);
     }
-    meters->unit[meters->unit_count++] = (struct counted){slot, delta};
+    meters->work[meters->work_count++] = (struct counted){slot, delta};
 }
 static inline uint32_t meter_slot(uint32_t node, enum meter meter)
 {
@@ -92,9 +93,9 @@ static inline uint32_t meter_slot(uint32_t node, enum meter meter)
 }
 /** The slot of a named counter, which is added on its first use. */
 uint32_t meters_name(struct meters *meters, uint32_t node, const char *name);
-/** Ends the running unit. Its counts join the transaction only if it is `clean`. */
+/** Ends the running work item. Its counts join the transaction only if it is `clean`. */
 void meters_end_unit(struct meters *meters, bool clean);
-/** Counts in the running transaction, whatever becomes of the unit. */
+/** Counts in the running transaction, whatever becomes of the work item. */
 static inline void meters_count(struct meters *meters, uint32_t slot, int64_t delta)
 {
     meters->open[slot] += delta;

@@ -208,7 +208,7 @@ static enum status moved(const struct input *input, struct error *error)
 }
 
 /* As `has_time` in struct source_reading. Later records do not count, so that each try of a batch
-   judges a record alike. */
+   treats a record alike. */
 static bool has_time_before(const struct input *input, int64_t offset)
 {
     return input->had_time || input->first_timed < offset;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Outlet: one instance of an outlet plugin: the leat_context that it sees, and its calls with the
+ * Outlet: one instance of a sink plugin: the leat_context that it sees, and its calls with the
  * statuses and errors of the framework. One thread.
  */
 #ifndef LEAT_OUTLET_OUTLET_H
@@ -23,7 +23,7 @@ struct outlet_options {
     enum config_delivery delivery;
     enum graph_pattern_feed pattern_feed;
     struct clock *clock;
-    /** Adds to a count of the outlet; NULL = nobody counts. */
+    /** Adds to a count of the sink plugin; NULL = nobody counts. */
     void (*count)(void *opaque, const char *name, int64_t delta);
     /** Only for `check --online`: hears, in UTF-8, why the plugin has not checked its service. */
     void (*unchecked)(void *opaque, const char *sink, const char *why);
@@ -54,7 +54,7 @@ enum status outlet_open(const struct outlet_options *options, struct outlet **ou
                         struct error *error);
 /** Takes NULL. */
 void outlet_close(struct outlet *outlet);
-/** Returns the wording that the plugin has declared, or NULL. It outlives the outlet. */
+/** Returns the wording that the plugin has declared, or NULL. It outlives the sink plugin. */
 const struct leat_sink_advice *outlet_advice(const struct outlet *outlet);
 
 /** Fills offset (-1 = none is stored) and hash. */

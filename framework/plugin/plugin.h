@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Plugin: a loaded operator or outlet and its descriptor, checked and copied into this host's
+ * Plugin: a loaded operator or sink plugin and its descriptor, checked and copied into this host's
  * layout.
  *
  * Invariants: `descriptor` is zero-filled beyond what the plugin's own struct_size covers; the
  * arrays are copies in this host's strides, so they may be indexed; what the entry function
  * returned is never read again. A plugin is not unloaded while a callback can run; once loaded it
- * is read-only: any thread. Errors are STATUS_BAD_CONFIG and name the file and the remedy.
+ * is read-only: any thread. Errors are STATUS_BAD_CONFIG and name the file and the fix.
  */
 #ifndef LEAT_PLUGIN_PLUGIN_H
 #define LEAT_PLUGIN_PLUGIN_H
@@ -23,7 +23,7 @@ struct plugin {
     enum plugin_kind kind;
     leat_operator descriptor; /* params, inputs, outputs, stores point to the arrays below; of an
                                  outlet name, version, summary and params alone */
-    leat_outlet outlet;       /* of an outlet; params points to the array below */
+    leat_outlet outlet;       /* of a sink plugin; params points to the array below */
     leat_param *params;
     uint32_t param_count;
     leat_port *inputs; /* of an operator never NULL: the default ports are filled in */
@@ -43,7 +43,7 @@ struct plugin_path {
     size_t directory_count;
 };
 
-/** Loads the operator or outlet `use`: a name, or a path when it holds a slash. */
+/** Loads the operator or sink plugin `use`: a name, or a path when it holds a slash. */
 enum status plugin_load(const char *use, const struct plugin_path *path, struct plugin **plugin,
                         struct error *error);
 /** Checks a descriptor that was obtained otherwise (tests, the testing driver); `file` names it in
@@ -76,7 +76,7 @@ struct parameters_given {
 
 /** Each value must be known and of its type. A string that parses as the type is taken too, and for
  * a string the text of a number, true or false, or a list of its lines. Defaults fill the rest.
- * `parameters` is NULL after a mistake, also after one that went into `mistakes`. */
+ * `parameters` is NULL after an error, also after one that went into `mistakes`. */
 enum status parameters_check(const struct plugin *plugin, const struct parameters_given *given,
                              struct parameters **parameters, struct error *error);
 void parameters_destroy(struct parameters *parameters);

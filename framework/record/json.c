@@ -579,7 +579,7 @@ static struct json_lead *learn_lead(struct scan *scan, const char **at, const st
 static const char *pick_shaped(struct scan *scan, const struct shaped *object,
                                struct json_lead **place);
 
-/* Scans the value behind a lead, of any kind and after any more white space. */
+/* Scans the value after a lead, of any kind and after any more white space. */
 __attribute__((noinline)) static const char *follow_lead(struct scan *scan, const char *at,
                                                          int depth, struct json_lead *lead)
 {
@@ -717,7 +717,7 @@ leat_json_field leat_json_root(leat_bytes text)
     return root;
 }
 
-/* Scans the value behind any white space into `field`. */
+/* Scans the value after any white space into `field`. */
 static const char *take_value(struct scan *scan, const char *at, leat_json_field *field)
 {
     const char *start = scan_space(scan, at, scan->end);

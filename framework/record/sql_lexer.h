@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The lexer of SQL, by the rules of each database. All code that reads SQL takes its tokens from
- * here. It takes any text, and leaves it to the database to judge the syntax.
+ * here. It takes any text, and leaves it to the database to check the syntax.
  *
  * The stored hash of `by` is made of the tokens of SQL_SQLITE (topology/by_hash.c).
  */

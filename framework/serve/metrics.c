@@ -154,7 +154,7 @@ static void print_warnings(struct page *page)
     free(counts.by_node);
 }
 
-/* Of sinks that outlets write. */
+/* Of sinks that sink plugins write. */
 static void print_stops(struct page *page)
 {
     const struct graph *graph = page->view->program->graph;

@@ -23,7 +23,7 @@ struct view_node {
     int64_t spent_us;
     bool reads; /* a topic */
     int64_t lag, lag_ms;
-    /* Of a sink that an outlet writes: */
+    /* Of a sink that a sink plugin writes: */
     uint32_t threads;   /* 0: it is none */
     int64_t stopped_ms; /* its database has taken nothing for so long; 0 = it does */
 };
@@ -74,7 +74,7 @@ struct view {
     size_t copy_count;
     int64_t copy_age_ms; /* of the oldest; one without an age counts from when it was begun */
     bool warming;        /* the workers wait for the copies before they join */
-    size_t place_count;  /* partitions that sinks read by themselves, for their outlets */
+    size_t place_count;  /* partitions that sinks read by themselves, for their sink plugins */
     struct view_worker *workers;
     int64_t spent_us[ACTIVITIES]; /* of all workers */
     struct metrics_totals totals;

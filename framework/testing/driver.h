@@ -4,7 +4,7 @@
  * records and moves the clock, driver_look.c answers what came of it, driver_prove.c runs it again.
  *
  * Invariants
- *  - Between two calls nothing is open: every unit was committed or undone. Only of a twin the
+ *  - Between two calls nothing is open: every work item was committed or undone. Only of a twin the
  *    transactions stay open until driver_commit.
  *  - `outputs` is in the order of making. Those before `delivered` that went to a repartition have
  *    been handed on.
@@ -20,8 +20,9 @@
 struct driver_output {
     uint32_t topic; /* its index in the graph */
     bool read;
-    leat_record record;    /* in the arena; if an outlet gets it, `topic` is the name of the sink */
-    int64_t time_ms;       /* its record time, in a timed repartition */
+    leat_record
+        record;      /* in the arena; if a sink plugin gets it, `topic` is the name of the sink */
+    int64_t time_ms; /* its record time, in a timed repartition */
     struct bytes sort_key; /* likewise, in the arena; or null */
 };
 

@@ -186,7 +186,7 @@ static bool same_drivers(const leat_driver *expected, const leat_driver *found, 
 /* ---- Running ---- */
 
 /* A twin that is disturbed. All but `twin` is of its last commit, to which it can go back. */
-struct trial {
+struct disturbed {
     leat_driver *twin;
     size_t done;        /* calls */
     size_t renewed;     /* calls that were done when the operators last began anew */
@@ -198,32 +198,32 @@ struct trial {
     struct node_times **times; /* by task */
 };
 
-static void keep_place(struct trial *trial, size_t done)
+static void keep_place(struct disturbed *disturbed, size_t done)
 {
-    const leat_driver *twin = trial->twin;
+    const leat_driver *twin = disturbed->twin;
     const struct graph *graph = twin->program->graph;
-    trial->done = done;
-    trial->wall_ms = twin->wall_ms;
-    trial->output_count = twin->output_count;
-    trial->delivered = twin->delivered;
-    memcpy(trial->offsets, twin->offsets, graph->topic_count * sizeof *trial->offsets);
+    disturbed->done = done;
+    disturbed->wall_ms = twin->wall_ms;
+    disturbed->output_count = twin->output_count;
+    disturbed->delivered = twin->delivered;
+    memcpy(disturbed->offsets, twin->offsets, graph->topic_count * sizeof *disturbed->offsets);
     for (uint32_t i = 0; i < graph->sub_topology_count; i++) {
-        node_times_copy(trial->times[i], twin->tasks[i]->times);
+        node_times_copy(disturbed->times[i], twin->tasks[i]->times);
     }
 }
 
 /* Closes the operators and opens them again, where the last commit left everything. */
-static bool go_back(struct trial *trial)
+static bool go_back(struct disturbed *disturbed)
 {
-    leat_driver *twin = trial->twin;
+    leat_driver *twin = disturbed->twin;
     const struct graph *graph = twin->program->graph;
-    trial->renewed = trial->done;
-    twin->wall_ms = trial->wall_ms;
-    twin->output_count = trial->output_count;
-    twin->delivered = trial->delivered;
-    memcpy(twin->offsets, trial->offsets, graph->topic_count * sizeof *trial->offsets);
+    disturbed->renewed = disturbed->done;
+    twin->wall_ms = disturbed->wall_ms;
+    twin->output_count = disturbed->output_count;
+    twin->delivered = disturbed->delivered;
+    memcpy(twin->offsets, disturbed->offsets, graph->topic_count * sizeof *disturbed->offsets);
     for (uint32_t i = 0; i < graph->sub_topology_count; i++) {
-        node_times_copy(twin->tasks[i]->times, trial->times[i]);
+        node_times_copy(twin->tasks[i]->times, disturbed->times[i]);
     }
     return leat_driver_restart(twin) == LEAT_OK;
 }
@@ -272,60 +272,61 @@ static bool look_ahead(leat_driver *twin, const struct driver_call *calls, size_
 }
 
 /* One transaction: it is committed, begun by a restart and committed, or undone. */
-static bool run_transaction(const leat_driver *driver, struct trial *trial, struct random *random)
+static bool run_transaction(const leat_driver *driver, struct disturbed *disturbed,
+                            struct random *random)
 {
-    size_t end = trial->done + 1 + random_below(random, trial->most);
+    size_t end = disturbed->done + 1 + random_below(random, disturbed->most);
     uint64_t fate = random_below(random, 4);
-    bool good = fate != 1 || go_back(trial);
+    bool good = fate != 1 || go_back(disturbed);
     end = end < driver->call_count ? end : driver->call_count;
-    trial->first = trial->done + 1;
-    trial->last = end;
-    for (size_t i = trial->done; good && i < end; i++) {
-        good = look_ahead(trial->twin, &driver->calls[i], end - i) &&
-               repeat(trial->twin, &driver->calls[i]);
+    disturbed->first = disturbed->done + 1;
+    disturbed->last = end;
+    for (size_t i = disturbed->done; good && i < end; i++) {
+        good = look_ahead(disturbed->twin, &driver->calls[i], end - i) &&
+               repeat(disturbed->twin, &driver->calls[i]);
     }
     if (good && fate == 0) {
-        return go_back(trial);
+        return go_back(disturbed);
     }
-    if (!good || driver_commit(trial->twin) != STATUS_OK) {
+    if (!good || driver_commit(disturbed->twin) != STATUS_OK) {
         return false;
     }
-    keep_place(trial, end);
+    keep_place(disturbed, end);
     return true;
 }
 
-/* `calm` runs undisturbed beside the trial, and finds the first difference. What write buffers
-   store depends on where they are flushed, so it commits with the trial if they last. */
-static bool run_trial(const leat_driver *driver, uint64_t seed, leat_driver *calm,
-                      struct trial *trial, struct error *error)
+/* `calm` runs beside the disturbed twin, and finds the first difference. What write buffers
+   store depends on where they are flushed, so it commits with that twin if they last. */
+static bool run_disturbed(const leat_driver *driver, uint64_t seed, leat_driver *calm,
+                          struct disturbed *disturbed, struct error *error)
 {
     struct random random;
-    bool same = trial->twin->open;
+    bool same = disturbed->twin->open;
     random_init(&random, seed);
     if (same) {
-        keep_place(trial, 0);
+        keep_place(disturbed, 0);
     }
-    while (same && trial->done < driver->call_count) {
-        size_t before = trial->done;
-        same = run_transaction(driver, trial, &random);
-        for (size_t i = before; calm != NULL && same && i < trial->done; i++) {
+    while (same && disturbed->done < driver->call_count) {
+        size_t before = disturbed->done;
+        same = run_transaction(driver, disturbed, &random);
+        for (size_t i = before; calm != NULL && same && i < disturbed->done; i++) {
             (void)repeat(calm, &driver->calls[i]);
-            if (!calm->buffers_last || i + 1 == trial->done) {
+            if (!calm->buffers_last || i + 1 == disturbed->done) {
                 (void)driver_commit(calm); /* Only then do its stores have the deferred values. */
             }
         }
-        if (same && calm != NULL && trial->done > before &&
-            !same_drivers(calm, trial->twin, error)) {
+        if (same && calm != NULL && disturbed->done > before &&
+            !same_drivers(calm, disturbed->twin, error)) {
             return false;
         }
     }
     if (!same) {
-        const char *why = leat_driver_error(trial->twin);
+        const char *why = leat_driver_error(disturbed->twin);
         (void)error_set(error, STATUS_FATAL, ERROR_OPERATOR, "expected %s failure, found %s",
                         *why == 0 ? "a" : "no", *why == 0 ? "none" : why);
     }
-    return same && (trial->twin->buffers_last ? same_outputs(driver, trial->twin, error)
-                                              : same_drivers(driver, trial->twin, error));
+    return same && (disturbed->twin->buffers_last ? same_outputs(driver, disturbed->twin, error)
+                                                  : same_drivers(driver, disturbed->twin, error));
 }
 
 /* Every seed runs QUICKLY, and CLOSELY if that fails. There, write buffers are flushed after each
@@ -338,31 +339,31 @@ static bool try_seed(const leat_driver *driver, uint64_t seed, enum manner manne
 {
     const struct graph *graph = driver->program->graph;
     leat_driver *calm = manner != QUICKLY ? driver_twin(driver) : NULL;
-    struct trial trial = {
+    struct disturbed disturbed = {
         .twin = driver_twin(driver),
         .most = 1 + seed % TRANSACTION_CALLS,
-        .offsets = memory_allocate(graph->topic_count * sizeof *trial.offsets),
+        .offsets = memory_allocate(graph->topic_count * sizeof *disturbed.offsets),
         .times = memory_allocate(graph->sub_topology_count * sizeof(struct node_times *)),
     };
     for (uint32_t i = 0; i < graph->sub_topology_count; i++) {
-        trial.times[i] = node_times_create(graph, i);
+        disturbed.times[i] = node_times_create(graph, i);
     }
     if (manner == BUFFERED) {
-        calm->buffers_last = trial.twin->buffers_last = true;
+        calm->buffers_last = disturbed.twin->buffers_last = true;
     }
-    bool same = run_trial(driver, seed, calm, &trial, error);
+    bool same = run_disturbed(driver, seed, calm, &disturbed, error);
     if (!same) {
         (void)error_prefix(error,
                            "seed %" PRIu64 ", calls %zu to %zu (operators began anew at call %zu)",
-                           seed, trial.first, trial.last, trial.renewed + 1);
+                           seed, disturbed.first, disturbed.last, disturbed.renewed + 1);
     }
-    leat_driver_destroy(trial.twin);
+    leat_driver_destroy(disturbed.twin);
     leat_driver_destroy(calm);
-    free(trial.offsets);
+    free(disturbed.offsets);
     for (uint32_t i = 0; i < graph->sub_topology_count; i++) {
-        node_times_destroy(trial.times[i]);
+        node_times_destroy(disturbed.times[i]);
     }
-    free(trial.times);
+    free(disturbed.times);
     return same;
 }
 

@@ -33,7 +33,7 @@ static void keep_output(leat_driver *driver, uint32_t topic, const char *name,
     kept->record.topic = name;
 }
 
-/* What an outlet gets has the name of its sink: whoever tests knows no topic there. */
+/* What a sink plugin gets has the name of its sink: whoever tests knows no topic there. */
 static void keep_task_output(leat_driver *driver, const struct task_output *output)
 {
     const struct graph *graph = driver->program->graph;
@@ -99,12 +99,12 @@ enum status driver_commit(leat_driver *twin)
     return first;
 }
 
-/* Ends a unit: commits what it did, or makes sure that nothing of it is left. */
+/* Ends a work item: commits what it did, or makes sure that nothing of it is left. */
 static enum status settle(leat_driver *driver, struct task *task, enum status status)
 {
     struct error error;
     if (status == STATUS_OK && task->combiner != NULL) {
-        /* A call shows all of its results, so only the outputs of one unit are combined. */
+        /* A call shows all of its results, so only the outputs of one work item are combined. */
         (void)combiner_absorb(task->combiner, &task->outputs);
         keep_task_outputs(driver, task->outputs);
         keep_task_outputs(driver, combiner_drain(task->combiner));
@@ -144,7 +144,7 @@ static bool may_go_on(enum status status)
     return status == STATUS_OK || status == STATUS_BAD_RECORD;
 }
 
-/* Whether a bad unit is to be run again, as `retries` says. */
+/* Whether a failed work item is to be run again, as `retries` says. */
 static bool may_retry(const struct task *task, enum status status, int attempts)
 {
     const struct config_operator *failed =
@@ -152,10 +152,11 @@ static bool may_retry(const struct task *task, enum status status, int attempts)
     return failed != NULL && attempts <= failed->retries;
 }
 
-/* The policy of a bad unit: STATUS_OK if it is left behind; its dead letter, if it gets one, is
-   staged then. `record` is NULL for a timer. */
-static enum status judge(leat_driver *driver, struct task *task, const leat_record *record,
-                         int attempts, const struct error *why)
+/* The policy of a failed work item: STATUS_OK if it is left behind; its dead letter, if it gets
+   one, is staged then. `record` is NULL for a timer. */
+static enum status apply_error_policy(leat_driver *driver, struct task *task,
+                                      const leat_record *record, int attempts,
+                                      const struct error *why)
 {
     const struct config_operator *failed = task_failed_operator(task);
     enum config_on_error on_error = failed == NULL ? driver->config->on_error : failed->on_error;
@@ -185,7 +186,7 @@ static enum status run_timers(leat_driver *driver, struct task *task)
             continue; /* it is still due */
         }
         if (status == STATUS_BAD_RECORD) {
-            status = judge(driver, task, NULL, attempts, &error);
+            status = apply_error_policy(driver, task, NULL, attempts, &error);
             status = task_drop_failed_timer(task, &error) == STATUS_OK ? status : STATUS_FATAL;
         }
         attempts = 0;
@@ -269,7 +270,7 @@ static enum status run_record(leat_driver *driver, uint32_t index, const leat_re
     } while (may_retry(task, status, attempts));
     bool failed = status == STATUS_BAD_RECORD;
     if (failed) {
-        status = judge(driver, task, &record, attempts, &error);
+        status = apply_error_policy(driver, task, &record, attempts, &error);
     }
     (void)tell(driver, status, &error);
     status = settle(driver, task, status);
@@ -281,7 +282,7 @@ static enum status run_record(leat_driver *driver, uint32_t index, const leat_re
     return first_failure(first, run_timers(driver, task));
 }
 
-/* ---- Sinks that read a source by themselves, for their outlets ---- */
+/* ---- Sinks that read a source by themselves, for their sink plugins ---- */
 
 /* What becomes of a record whose time is bad. Its dead letter has no headers that say why. */
 static enum status refuse_undated(leat_driver *driver, const struct config_sink *sink,
@@ -339,7 +340,7 @@ static enum status deliver_repartitions(leat_driver *driver, enum status first)
 
 /* ---- Watermarks: what a run with --until-end would do ---- */
 
-/* A record comes: its input and the repartitions below it are not idle any more. */
+/* A record comes: its input and the repartitions downstream of it are not idle any more. */
 static void wake_inputs(leat_driver *driver, uint32_t index)
 {
     const struct graph *graph = driver->program->graph;
@@ -364,7 +365,8 @@ static enum status catch_up(leat_driver *driver, struct task *task, enum status 
     return deliver_repartitions(driver, first);
 }
 
-/* Returns when the first result for a lookup table is due in the tasks above a repartition. */
+/* Returns when the first result for a lookup table is due in the tasks upstream of a
+   repartition. */
 static int64_t first_due_above(const leat_driver *driver, uint32_t node)
 {
     const struct graph *graph = driver->program->graph;
@@ -428,8 +430,8 @@ static enum status run_input(leat_driver *driver, uint32_t index, const leat_rec
 
 /* ---- The calls ---- */
 
-/* Index of a topic that is read, by tasks or by outlets alone; GRAPH_NONE: nobody reads it. All
-   topics of a pattern are one here, and only their records have their names. */
+/* Index of a topic that is read, by tasks or by sink plugins alone; GRAPH_NONE: nobody reads it.
+   All topics of a pattern are one here, and only their records have their names. */
 static uint32_t find_read(const struct graph *graph, const char *name)
 {
     uint32_t topic = graph_find_input(graph, name);

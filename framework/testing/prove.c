@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The promises of an outlet, one function each. Each has a topic of its own. All write into one
+ * The promises of a sink plugin, one function each. Each has a topic of its own. All write into one
  * destination, so what one leaves behind the next would find.
  *
  * Records are written as text: "a1 b2 a" is a = 1, b = 2 and a null value for a; "!" is the bad
@@ -316,7 +316,8 @@ static bool opened_again(struct seat *seat)
     return kept;
 }
 
-/* The batch holds a bad one, at `index`. Returns with the position where its outlet has left it. */
+/* The batch holds a bad one, at `index`. Returns with the position where its sink plugin has left
+   it. */
 static bool refuses_record(struct seat *seat, const char *text, size_t index)
 {
     leat_record records[MOST];
@@ -451,7 +452,7 @@ static bool not_kept(struct seat *seat)
                : prove_rows(seat->proof);
 }
 
-/* What stands before a bad record is written if the outlet says so. */
+/* What stands before a failed record is written if the sink plugin says so. */
 static bool bad_not_kept(struct seat *seat)
 {
     leat_record records[MOST];

@@ -26,7 +26,7 @@ struct proof {
     struct buffer text;  /* "": none is broken */
 };
 
-/** An instance of the outlet, at one partition. */
+/** An instance of the sink plugin, at one partition. */
 struct seat {
     struct proof *proof;
     struct outlet *outlet;
@@ -43,14 +43,14 @@ bool prove_open(struct proof *proof, const char *application, const char *sink,
 bool prove_rows(struct proof *proof);
 /** What the position is after `offset`; its hash follows from it. */
 leat_position prove_position(const leat_position *at, int64_t offset);
-/** An answer of the outlet, as its author knows it. */
+/** An answer of the sink plugin, as its author knows it. */
 const char *prove_answer(enum status status);
 
 /** Several instances write one partition at once; their connections are cut meanwhile. */
 bool prove_race(struct proof *proof);
 /** Processes that write one partition are killed, one after the other. */
 bool prove_kill(struct proof *proof);
-/** All promises of an outlet with LEAT_OUTLET_INTENTS, in place of the others. */
+/** All promises of a sink plugin with LEAT_OUTLET_INTENTS, in place of the others. */
 bool prove_intents(struct proof *proof);
 
 #endif

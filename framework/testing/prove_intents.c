@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The promises of an outlet with LEAT_OUTLET_INTENTS: the effect of a batch depends only on its
+ * The promises of a sink plugin with LEAT_OUTLET_INTENTS: the effect of a batch depends only on its
  * records, its end and its version, and the higher version wins. Records are written as in prove.c.
  */
 #include "testing/prove.h"

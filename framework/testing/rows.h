@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Rows: what the destination of an outlet holds, or should hold. See leat/testing.h.
+ * Rows: what the destination of a sink plugin holds, or should hold. See leat/testing.h.
  */
 #ifndef LEAT_TESTING_ROWS_H
 #define LEAT_TESTING_ROWS_H

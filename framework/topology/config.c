@@ -55,7 +55,7 @@ static char *directory_of(struct arena *arena, const char *file)
     return config_copy(arena, file, slash == file ? 1 : (size_t)(slash - file));
 }
 
-/* Whether a mistake hides nodes or operators' folders: whoever names them would look wrong. */
+/* Whether an error hides nodes or operators' folders: whoever names them would look wrong. */
 static bool hides_nodes(const struct config_node *root, const struct config *config)
 {
     ensure(root->kind == NODE_OBJECT);

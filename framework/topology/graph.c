@@ -199,7 +199,7 @@ static void link_part(const struct graph_build *build, uint32_t from, struct gra
     build->graph->nodes[from].outputs[0].inner = true;
 }
 
-/* Readers of the first output of a node with `having` or `select` read the part behind it. */
+/* Readers of the first output of a node with `having` or `select` read the part after it. */
 static struct graph_output *read_output(const struct graph_build *build,
                                         const struct graph_node *node, uint32_t index)
 {
@@ -385,7 +385,7 @@ enum status graph_build(const struct config *config, const struct graph_shape *s
     if (status == STATUS_OK) {
         status = error_collect(config->mistakes, graph_sort(&build), error);
     }
-    /* Any mistake so far may be why nobody reads a node. */
+    /* Any error so far may be why nobody reads a node. */
     if (status == STATUS_OK && error_count(config->mistakes) == 0) {
         status = check_use(&build);
     }

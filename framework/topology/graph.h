@@ -6,14 +6,14 @@
  *  - Every feed is resolved to a node and an output; there is no cycle; every source and
  *    repartition is read by somebody; no feed is given twice.
  *  - A repartition is one node with two ends: it is written in its sub-topology and read in that of
- *    its topic. The two are one when a node below it also reads what lies above it.
+ *    its topic. The two are one when a node downstream of it also reads what lies upstream of it.
  *  - `order` lists all nodes so that whatever feeds a node comes before it.
- *  - A sink that an outlet writes is fed by a source alone and reads its topics itself, or it has a
- *    topic of its own between, which is written like that of any sink.
+ *  - A sink that a sink plugin writes is fed by a source alone and reads its topics itself, or it
+ *    has a topic of its own between, which is written like that of any sink.
  *  - `topics` has all that the application reads or writes: those of sources, then repartitions in
- *    `order` (first those by key; parts where their node stands), sinks, those that outlets alone
- *    read, that of dead letters, changelogs. Whoever needs to know a topic has its index there. A
- *    topic that is used twice (read and written, or written by two sinks) has two rows.
+ *    `order` (first those by key; parts where their node stands), sinks, those that sink plugins
+ *    alone read, that of dead letters, changelogs. Whoever needs to know a topic has its index
+ *    there. A topic that is used twice (read and written, or written by two sinks) has two rows.
  *  - Read-only after graph_build and graph_plan_time; the config must outlive it.
  */
 #ifndef LEAT_TOPOLOGY_GRAPH_H
@@ -29,12 +29,12 @@ enum graph_kind { GRAPH_SOURCE, GRAPH_OPERATOR, GRAPH_REPARTITION, GRAPH_SINK };
 /** What a topic is to the application, and how many partitions it has if the file does not say. */
 enum topic_role {
     TOPIC_SOURCE,      /* others made it */
-    TOPIC_REPARTITION, /* as many as the largest source above it; if each gets all records, as many
+    TOPIC_REPARTITION, /* as many as the largest upstream source; if each gets all records, as many
                           as the largest topic that is read with it */
     TOPIC_SINK,        /* others made it */
     TOPIC_CHOSEN,      /* no topic, but the pattern of a sink whose records choose theirs */
-    TOPIC_OUTLET,      /* between operators and an outlet; as many as the largest source above it */
-    TOPIC_OUTSIDE,     /* others made it; of a source that outlets alone read */
+    TOPIC_OUTLET,      /* feeds a sink plugin; as many as the largest upstream source */
+    TOPIC_OUTSIDE,     /* others made it; of a source that sink plugins alone read */
     TOPIC_DEAD_LETTER, /* others made it; every task writes to it */
     TOPIC_CHANGELOG    /* as many as the topics that its sub-topology reads */
 };
@@ -48,10 +48,10 @@ struct graph_topic {
     int32_t partitions;    /* as the file says; 0: see enum topic_role */
     enum config_partition partition; /* that a record is written to */
     enum leat_partitioner partitioner;
-    bool first;     /* it leads to an input that wants to be read first */
-    bool timed;     /* a repartition that leads to a timed node, also through other repartitions */
-    bool sorted;    /* It is a timed repartition whose records carry sort keys for a sorter. */
-    bool awaited;   /* It is a table that `by` regroups, and other inputs wait for its writers. */
+    bool first;   /* it leads to an input that wants to be read first */
+    bool timed;   /* a repartition that leads to a timed node, also through other repartitions */
+    bool sorted;  /* It is a timed repartition whose records carry sort keys for a sorter. */
+    bool awaited; /* It is a table that `by` repartitions, and other inputs wait for its writers. */
     bool wins_ties; /* Of records with equal timestamps, a task takes those of this topic first. */
     bool takes_partials; /* A part `combine` writes it. */
     bool looped;         /* a repartition whose readers also write it, be it through other tasks */
@@ -78,7 +78,7 @@ struct graph_time_use {
     struct leat_timer_roles timers;
 };
 
-/** The time of an input, as it is there or behind a node that assigns time (graph_time.c). */
+/** The time of an input, as it is there or after a node that assigns time (graph_time.c). */
 struct graph_clock {
     uint32_t input;    /* its position among the inputs of the sub-topology */
     uint32_t assigner; /* or GRAPH_NONE */
@@ -117,7 +117,7 @@ struct graph_output {
     const char *name;         /* port name; NULL for sources and repartitions */
     struct graph_edge *edges; /* in file order of the readers */
     uint32_t edge_count;
-    bool assigns;     /* the nodes behind it follow the timestamps that it forwards */
+    bool assigns;     /* the nodes after it follow the timestamps that it forwards */
     bool inner;       /* it links two parts of a node, so the node's metrics do not count it */
     bool to_table;    /* Its rows keep their key up to a table input. The plan writes it. */
     int64_t delay_ms; /* as the operator has declared it with leat_declare_output */
@@ -135,7 +135,7 @@ struct graph_table_wait {
 struct graph_waiting {
     bool sorter;            /* Its records pass a sorter, but for lookup and `first` inputs. */
     int64_t order_ms;       /* The sorter also repairs so much disorder within a partition. */
-    int64_t extra_grace_ms; /* Its timers fire so much later, and its stream time is earlier. */
+    int64_t extra_grace_ms; /* Its timers fire so much later, and its watermark is earlier. */
     struct graph_table_wait table;
     bool only_for_table; /* The node has its sorter for that wait alone, and needs no order. */
 };
@@ -171,7 +171,7 @@ struct graph_node {
     struct graph_time_use time_use;
     bool timed; /* an operator with a sorter or with timers that needs time, or a repartition above
                    one */
-    bool pulls; /* It is timed for more than a sorter, so the nodes above it go along with it. */
+    bool pulls; /* It is timed for more than a sorter, so its upstream nodes go along with it. */
     struct graph_follow *follows; /* of a repartition: where it is written */
     uint32_t follow_count;
     bool limited;   /* One of these clocks `limits`. */
@@ -207,7 +207,7 @@ struct graph_sub_topology {
     uint32_t input_count;
 };
 
-/** A sink that an outlet writes: what it reads, with a group of its own. */
+/** A sink that a sink plugin writes: what it reads, with a group of its own. */
 struct graph_outlet {
     uint32_t node;   /* the sink */
     uint32_t source; /* the node whose topics it reads; GRAPH_NONE: it reads that of the sink */
@@ -224,13 +224,13 @@ struct graph {
     uint32_t topic_count;
     uint32_t dead_letter;                      /* its topic; GRAPH_NONE = none */
     struct graph_sub_topology *sub_topologies; /* in byte order of their names */
-    uint32_t sub_topology_count;               /* 0: there are only outlets */
+    uint32_t sub_topology_count;               /* 0: there are only sink plugins */
     struct graph_outlet *outlets;              /* in file order */
     uint32_t outlet_count;
     uint8_t *reach; /* enum graph_reach, for each pair of nodes */
 };
 
-/** STATUS_BAD_CONFIG with place and remedy: unknown names (nearest one named), cycles (all nodes of
+/** STATUS_BAD_CONFIG with place and fix: unknown names (nearest one named), cycles (all nodes of
  * it named), an unread source or repartition, a doubled feed, a sink fed by a sink, nothing to do.
  * With config->mistakes (see config_load) they go there; the graph is NULL when there are any. */
 enum status graph_build(const struct config *config, const struct graph_shape *shapes,
@@ -285,7 +285,7 @@ bool graph_has_one_path(const struct graph *graph, uint32_t node, const int32_t 
 bool graph_sorter_passes(const struct graph *graph, uint32_t node, const int32_t *partitions);
 /** Whether a sorter gets the results of the node, or what is made of them. */
 bool graph_leads_to_sorter(const struct graph *graph, uint32_t node);
-/** Whether the node or one below it has a timer callback. */
+/** Whether the node or one downstream of it has a timer callback. */
 bool graph_leads_to_timers(const struct graph *graph, uint32_t node);
 /** Whether a repartition is read first, up to all that its writers had to read at the start. Its
  * readers cannot wait for that if they write it themselves. */

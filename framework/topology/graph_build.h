@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Graph build: what the graph units share while a graph is made. Private to them.
+ * Graph build: what the graph files share while a graph is made. Private to them.
  * graph.c makes nodes and resolves feeds, graph_order.c sorts and finds cycles, graph_outlets.c
- * takes out what outlets read themselves, graph_parts.c cuts the rest into sub-topologies.
+ * takes out what sink plugins read themselves, graph_parts.c cuts the rest into sub-topologies.
  */
 #ifndef LEAT_TOPOLOGY_GRAPH_BUILD_H
 #define LEAT_TOPOLOGY_GRAPH_BUILD_H
@@ -25,8 +25,8 @@ struct graph_build {
 
 /** Fills graph->order; an error for a cycle. */
 enum status graph_sort(const struct graph_build *build);
-/** Fills graph->outlets, but for their topics. The outputs of sources then lack the outlets that
- * read them themselves. */
+/** Fills graph->outlets, but for their topics. The outputs of sources then lack the sink plugins
+ *  that read them themselves. */
 void graph_take_outlets(const struct graph_build *build);
 /** Fills graph->sub_topologies and every node's place in them. */
 enum status graph_divide(const struct graph_build *build);

@@ -40,7 +40,7 @@ static uint32_t hash_inputs(const struct graph *graph, const uint32_t *hashes, u
     return sum;
 }
 
-/* What is above a repartition counts too, if its key is made of the key before it. */
+/* What is upstream of a repartition counts too, if its key is made of the key before it. */
 static uint32_t hash_repartition(const struct graph *graph, const uint32_t *hashes, uint32_t index)
 {
     const struct graph_node *node = &graph->nodes[index];

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Graph outlets: sinks that an outlet writes. One that is fed by a source and nothing else needs no
- * worker between: it reads the topics of that source itself. */
+/* Graph outlets: sinks that a sink plugin writes. One that is fed by a source and nothing else
+   needs no worker between: it reads the topics of that source itself. */
 #include "base/bytes.h"
 #include "topology/graph_build.h"
 

@@ -177,7 +177,7 @@ static void add_sources(struct graph *graph, enum topic_role role)
     }
 }
 
-/* What each outlet reads. */
+/* What each sink plugin reads. */
 static void point_outlets(struct graph *graph)
 {
     for (uint32_t i = 0; i < graph->outlet_count; i++) {

@@ -2,10 +2,10 @@
 /*
  * Graph time: which inputs the event time of each node depends on.
  *
- * A *clock* is the time of one input of a task, as the input has it or as it is behind a node that
+ * A *clock* is the time of one input of a task, as the input has it or as it is after a node that
  * assigns time. A node *follows* the clocks whose records can reach it. A way through a lookup
  * table does not count, unless the node that looks up has timers that may release results: then it
- * follows the table's clocks, and for the nodes behind it they only *hold* the watermark back.
+ * follows the table's clocks, and for the nodes after it they only *hold* the watermark back.
  * The clocks of a table that a sorter waits for hold back its node and all nodes downstream.
  */
 #include "base/bounds.h"
@@ -58,8 +58,8 @@ static void reach_through(struct graph *graph, uint32_t from, const struct graph
 
 static bool is_looped(const struct graph *graph, const struct graph_topic *topic);
 
-/* A task cannot wait for a table that it regroups itself. A repartition that the file has is not
-   awaited either, so that it keeps the latency and the results of earlier releases. */
+/* A task cannot wait for a table that it repartitions itself. A repartition that the file has is
+   not awaited either, so that it keeps the latency and the results of earlier releases. */
 static bool is_awaited(const struct graph *graph, uint32_t node)
 {
     if (graph->nodes[node].kind != GRAPH_REPARTITION || !graph_is_part(graph, node)) {
@@ -69,7 +69,7 @@ static bool is_awaited(const struct graph *graph, uint32_t node)
     return topic->first && !is_looped(graph, topic);
 }
 
-/* One table waits for another only if they meet in the node that regroups the second. */
+/* One table waits for another only if they meet in the node that repartitions the second. */
 bool graph_awaits(const struct graph *graph, const struct graph_topic *input,
                   const struct graph_topic *table)
 {
@@ -152,12 +152,12 @@ bool graph_sorter_passes(const struct graph *graph, uint32_t node, const int32_t
 bool graph_has_one_path(const struct graph *graph, uint32_t node, const int32_t *partitions)
 {
     for (node = only_feed(graph, node); node != GRAPH_NONE; node = only_feed(graph, node)) {
-        const struct graph_node *above = &graph->nodes[node];
-        if (above->kind != GRAPH_OPERATOR && partitions[above->topic] != 1) {
+        const struct graph_node *upstream = &graph->nodes[node];
+        if (upstream->kind != GRAPH_OPERATOR && partitions[upstream->topic] != 1) {
             return false;
         }
-        if (above->kind == GRAPH_SOURCE) {
-            return config_source_is_single(&graph->config->sources[above->config_index]);
+        if (upstream->kind == GRAPH_SOURCE) {
+            return config_source_is_single(&graph->config->sources[upstream->config_index]);
         }
     }
     return false;
@@ -265,7 +265,7 @@ static void pass_clock(const struct graph *graph, const struct graph_output *out
     }
 }
 
-/* Behind a repartition or a timed node the order of a partition's records is no longer that of a
+/* After a repartition or a timed node the order of a partition's records is no longer that of a
    source, so the largest timestamp would say nothing of the records to come. */
 static bool may_assign(const struct graph *graph, uint32_t node)
 {

@@ -79,11 +79,11 @@ void plan_complete_released(const struct config_operator *node, struct declared 
 size_t plan_operator_limit(const struct config *config);
 /** Once for a config. A node may get more parameters. `declared` may be NULL, and so may the
  *  descriptor of an entry: nothing is known of that operator then. STATUS_BAD_CONFIG with place and
- *  remedy, or into config->mistakes. */
+ *  fix, or into config->mistakes. */
 enum status plan_add_parts(struct config *config, const struct declared *declared,
                            struct error *error);
 /** Also fills `flags`, `time_use`, `waiting` and `signature` of the nodes and `delay_ms` of their
- *  outputs, and calls graph_plan_time. No task may exist yet. A mistake in `order` is reported as
+ *  outputs, and calls graph_plan_time. No task may exist yet. An error in `order` is reported as
  *  above; `*plan` is made all the same. */
 enum status plan_make(struct graph *graph, const struct declared *declared, struct plan **plan,
                       struct error *error);

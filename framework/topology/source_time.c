@@ -46,7 +46,7 @@ static const char *cure_of(const struct config_source *source, const leat_json_f
 }
 
 __attribute__((cold)) static enum status refuse(const struct config_source *source,
-                                                const leat_json_field *field, const char *cure,
+                                                const leat_json_field *field, const char *fix,
                                                 struct error *error)
 {
     static const char *const units[] = {[LEAT_TIME_NO_UNIT] = "ms",
@@ -70,7 +70,7 @@ __attribute__((cold)) static enum status refuse(const struct config_source *sour
     const char *quote = field->kind == LEAT_JSON_STRING ? "\"" : "";
     return error_set(error, STATUS_BAD_RECORD, ERROR_OTHER,
                      "timestamp \"%.100s\": expected %s, found %s%s%s%s", source->timestamp,
-                     expected, quote, found.text, quote, cure);
+                     expected, quote, found.text, quote, fix);
 }
 
 static enum status check_ahead(const struct config_source *source, int64_t now_ms, int64_t ms,

@@ -171,7 +171,7 @@ enum status objects_next(struct objects *objects, struct window *window, struct 
     }
     size_t at = 0;
     const char *wrong = leat_json_scan((leat_bytes){window->text, extent->size}, NULL, 0, &at);
-    /* A mistake within the limit is the better explanation of an object that does not end. */
+    /* An error within the limit is the better explanation of an object that does not end. */
     size_t longest_token = sizeof "\\ud800\\udc00";
     if (too_large && (wrong == NULL || at + longest_token > OBJECT_SIZE_MOST)) {
         return line_error(error, window->line, "the JSON object is longer than %d bytes (%d MiB)",

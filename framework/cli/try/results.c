@@ -272,7 +272,7 @@ struct letters {
     uint64_t count;
 };
 
-/* Returns NULL if the letter lacks it. Free it. */
+/* Returns NULL if the dead letter lacks it. Free it. */
 static char *error_header(const struct record_input *letter, const char *name)
 {
     for (uint32_t i = 0; i < letter->header_count; i++) {

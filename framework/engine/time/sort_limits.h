@@ -8,7 +8,7 @@
  *         pauses. The limit is in bytes, because one in event time would cap the speed of a backlog
  *         (FLINK-37399).
  *   time  A sorter whose `order` is no duration releases everything when a record has waited for a
- *         minute while no task above had a backlog. So a wrong clock costs order, but no result.
+ *         minute while no upstream task had a backlog. So a wrong clock costs order, but no result.
  *
  * All of this is in memory, so a restart may add another 64 MiB or another minute.
  */

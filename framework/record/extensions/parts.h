@@ -25,7 +25,7 @@ enum {
      * Leave the flag out to decline them. A node with a sorter gets none. */
     LEAT_PARTS_COMBINE = 4,
     /* The node gets a sorter whatever its input is. The sorter repairs disorder of up to `order_ms`
-     * or the delay of the input, whichever is larger. The key `order` is then a mistake. */
+     * or the delay of the input, whichever is larger. The key `order` is then an error. */
     LEAT_PARTS_SORTER = 8,
     /* It forwards no tombstone for a row of a table that it drops. */
     LEAT_PARTS_DROPS_ROWS = 16,

@@ -13,7 +13,7 @@ static bool is_name_char(char c)
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_';
 }
 
-/* `*at` stands behind "${"; it ends behind "}". */
+/* `*at` stands after "${"; it ends after "}". */
 static enum status expand_one(const struct config_reader *reader, const struct config_node *node,
                               const char **at, struct buffer *out, struct error *error)
 {

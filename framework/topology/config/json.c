@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Config JSON: the only config unit that reads JSON (by jansson). The parser keeps no lines. But
- * its tree has the order of the text, and the text is known to be good by then; so a look at its
- * brackets, commas and line ends is enough to tell the line of each value.
+ * Config JSON: the only part of config/ that reads JSON (by jansson). The parser keeps no lines.
+ * But its tree has the order of the text, and the text is known to be good by then; so a look at
+ * its brackets, commas and line ends is enough to tell the line of each value.
  *
  * The topology file may have a byte order mark, comments, and a comma after the last item. Blanks
  * replace the comments and those commas before the parser runs, so lines and columns stay right.
@@ -54,7 +54,7 @@ static int next_line(struct reading *reading)
 static enum status read_value(struct reading *reading, json_t *json, struct config_node *node,
                               int depth);
 
-/* Keys that begin "x-" are for other tools: they are judged and forgotten. */
+/* Keys that begin "x-" are for other tools: they are checked and forgotten. */
 static enum status read_member(struct reading *reading, json_t *json, struct config_node *parent,
                                const char *key, int depth)
 {
@@ -132,7 +132,7 @@ static enum status read_value(struct reading *reading, json_t *json, struct conf
     ensure_failed("a kind of JSON without a node", __FILE__, __LINE__, __func__);
 }
 
-/* The parser stops behind the second of two equal keys and does not say where the first one is. So
+/* The parser stops after the second of two equal keys and does not say where the first one is. So
  * the text up to there is parsed again, with a value for the second key and all brackets closed. In
  * that tree the value stands at the first key. It is a NUL, which the text itself cannot have. */
 static json_t *parse_twins(const char *text, size_t size)
@@ -172,7 +172,7 @@ static enum status refuse_at(const char *source, const char *text, const char *f
     return place_error(&place, error, "expected JSON, found %s", what);
 }
 
-/* The parser reads over a NUL behind a number as if the file went on without it. */
+/* The parser reads over a NUL after a number as if the file went on without it. */
 static enum status refuse_nul(const char *source, const char *text, size_t size,
                               struct error *error)
 {
@@ -226,7 +226,7 @@ static enum status make_strict(const char *source, const char *text, size_t size
                                struct buffer *strict, struct error *error)
 {
     size_t at = size >= 3 && memcmp(text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
-    size_t comma = 0; /* in `strict`: a comma after an item, with only blanks behind it; 0 = none */
+    size_t comma = 0; /* in `strict`: a comma after an item, with only blanks after it; 0 = none */
     char last = ',';
     for (size_t token = 0; at < size; at += token) {
         char c = text[at];
@@ -290,7 +290,7 @@ enum status config_read_json(const struct config_reader *reader, const char *tex
     if (status != STATUS_OK) {
         return status;
     }
-    /* A value of --set stays strict: there, what is no JSON may be a text, such as a pattern. */
+    /* A value of --set stays strict: there, what is not JSON may be a text, such as a pattern. */
     if (source != reader->file) {
         return read_strict(reader, text, size, source, root, error);
     }

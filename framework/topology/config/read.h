@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Config read: from the tree to struct config, led by the tables of config/keys.h. Private to the
- * config units; every error is STATUS_BAD_CONFIG with place, path and what was expected.
+ * modules of config/; every error is STATUS_BAD_CONFIG with place, path and what was expected.
  */
 #ifndef LEAT_TOPOLOGY_CONFIG_READ_H
 #define LEAT_TOPOLOGY_CONFIG_READ_H
@@ -38,7 +38,7 @@ enum status config_read_clauses(const struct config_reader *reader, const struct
 enum status config_read_order(const struct config_reader *reader, const struct config_node *node,
                               const struct config_key *key, void *base, struct error *error);
 /** Checks the clauses of each node against its inputs, and names the repartitions of `by`. A node
- * with a mistake loses its clauses. */
+ * with an error loses its clauses. */
 enum status config_check_clauses(const struct config_reader *reader, struct config *config,
                                  struct error *error);
 
@@ -66,7 +66,7 @@ void config_prune_for_trial(const struct config_reader *reader, enum config_tria
 
 /* config/rules.c */
 /** Fills the defaults that depend on other keys, then checks the rules that join several keys.
- * After a mistake in a single key only the names of nodes and the topics of sources are checked. */
+ * After an error in a single key only the names of nodes and the topics of sources are checked. */
 enum status config_check_rules(const struct config_reader *reader, struct config *config,
                                struct error *error);
 

@@ -29,7 +29,7 @@ __attribute__((format(printf, 2, 3))) static enum status set_error(const struct 
                      text);
 }
 
-/* Cuts `text` into names, plain or quoted, and the value behind them. */
+/* Cuts `text` into names, plain or quoted, and the value after them. */
 static bool split(struct set *set, char *text)
 {
     char end = '.';

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Config sinks: a sink writes a topic, or by an outlet a database or a service; each kind has keys
- * of its own. See config/read.h. */
+/* Config sinks: a sink writes a topic, or by a sink plugin a database or a service; each kind has
+   keys of its own. See config/read.h. */
 #include "base/try.h"
 #include "topology/config/read.h"
 
 #include <string.h>
 
-/* The keys from `params` on are for outlets. */
+/* The keys from `params` on are for sink plugins. */
 static bool is_for_outlets(const char *name)
 {
     const struct config_key *keys = config_key_find(config_keys, "sinks")->keys;

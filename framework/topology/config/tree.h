@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Config tree: the topology file as a tree of values that know where they stand. Private to the
- * config units, but the plan takes memory for its parts with config_take.
+ * modules of config/, but the plan takes memory for its parts with config_take.
  *
  * Invariants: every node lives in the reader's arena; children are in file order; keys of one
  * object are distinct; keys that begin "x-" are not in the tree; depth <= CONFIG_DEPTH.
@@ -43,7 +43,7 @@ struct config_node {
     double real;
 };
 
-/** What all config units share while one file is read. */
+/** What all modules of config/ share while one file is read. */
 struct config_reader {
     const char *file;      /* as errors call it */
     const char *directory; /* of the file; "" = the working directory */

@@ -139,14 +139,14 @@ static void check_lookup(struct planning *planning, uint32_t index, uint32_t inp
 }
 
 /* The nearest node in front through which the host cannot look ahead, or GRAPH_NONE. */
-static uint32_t find_impure_above(const struct graph *graph, uint32_t index)
+static uint32_t find_impure_upstream(const struct graph *graph, uint32_t index)
 {
     for (uint32_t i = graph->node_count; i > 0; i--) {
-        uint32_t above = graph->order[i - 1];
-        const struct graph_node *node = &graph->nodes[above];
-        if (above != index && node->kind == GRAPH_OPERATOR && !graph_is_pure(node) &&
-            graph_reaches(graph, above, index, GRAPH_IN_TASK)) {
-            return above;
+        uint32_t upstream = graph->order[i - 1];
+        const struct graph_node *node = &graph->nodes[upstream];
+        if (upstream != index && node->kind == GRAPH_OPERATOR && !graph_is_pure(node) &&
+            graph_reaches(graph, upstream, index, GRAPH_IN_TASK)) {
+            return upstream;
         }
     }
     return GRAPH_NONE;
@@ -168,18 +168,18 @@ static void warn_of_small_batches(struct planning *planning, uint32_t index)
     if (!planning_declared(planning, index)->prepares) {
         return;
     }
-    uint32_t above = find_impure_above(graph, index);
+    uint32_t upstream = find_impure_upstream(graph, index);
     const char *name = findings_name(planning, index);
     if (graph->nodes[index].waiting.sorter && !reads_repartition(graph, index)) {
         findings_add(planning, PLAN_WARNING, index, "small_batches",
                      "its sorter releases records one by one, so each is prepared alone; write "
                      "\"by\": \"key\" on \"%s\" to get batches",
                      name);
-    } else if (!graph->nodes[index].waiting.sorter && above != GRAPH_NONE) {
+    } else if (!graph->nodes[index].waiting.sorter && upstream != GRAPH_NONE) {
         findings_add(planning, PLAN_WARNING, index, "small_batches",
                      "it cannot look ahead through \"%s\", so each record from there is prepared "
                      "alone; write \"by\": \"key\" on \"%s\" to get batches",
-                     findings_name(planning, above), name);
+                     findings_name(planning, upstream), name);
     }
 }
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Plan flow: derives the flows from the sources down, and the need for order from the sinks up. A
- * node that needs order may get a sorter, which changes the flows below it. So both are repeated
- * until no further node needs order.
+ * node that needs order may get a sorter, which changes the flows downstream of it. So both are
+ * repeated until no further node needs order.
  */
 #include "topology/plan/flow.h"
 

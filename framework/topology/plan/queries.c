@@ -70,7 +70,7 @@ static enum status check_node(const struct graph *graph, const struct declared *
     }
     const struct graph_node *node = &graph->nodes[found];
     const leat_operator *descriptor = declared[node->config_index].descriptor;
-    if (node->readable || descriptor == NULL) { /* An unknown operator is a mistake already. */
+    if (node->readable || descriptor == NULL) { /* An unknown operator is an error already. */
         return STATUS_OK;
     }
     return place_error(names->places[index], error,

@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { IN_TASK = 1, REGROUPED = 2 }; /* How records get to a node: without or with a repartition. */
+enum { IN_TASK = 1, REPARTITIONED = 2 }; /* How records get to a node. */
 enum { IDLE_MARGIN_MS = 4000 }; /* A pause takes 2 s to be seen, and 2 s to pass a repartition. */
 
 /* Returns by node how the records of `from` get to it. Lookup tables do not count, nor do
@@ -26,7 +26,7 @@ static uint8_t *find_ways(const struct planning *planning, uint32_t from, uint32
     for (uint32_t i = 0; i < graph->node_count; i++) {
         const struct graph_node *node = &graph->nodes[graph->order[i]];
         uint8_t way = graph->order[i] == without ? 0 : ways[graph->order[i]];
-        way = way != 0 && node->kind == GRAPH_REPARTITION ? REGROUPED : way;
+        way = way != 0 && node->kind == GRAPH_REPARTITION ? REPARTITIONED : way;
         for (uint32_t o = 0; way != 0 && o < node->output_count; o++) {
             for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
                 const struct graph_edge *edge = &node->outputs[o].edges[e];
@@ -60,7 +60,7 @@ static bool minds_late_records(const struct planning *planning, uint32_t index)
 }
 
 /* Appends `"by": "key"`, or its form for several inputs. An input that has `by` keeps its own. */
-static void append_cure(const struct planning *planning, uint32_t index, struct buffer *text)
+static void append_fix(const struct planning *planning, uint32_t index, struct buffer *text)
 {
     const struct declared *declared = planning_declared(planning, index);
     const struct config_operator *given = planning_given(planning, index);
@@ -98,22 +98,22 @@ static bool only_delays_expiry(const struct planning *planning, uint32_t index)
 static void report_own_partition(struct planning *planning, uint32_t index, uint32_t follower)
 {
     const char *name = findings_name(planning, index);
-    struct buffer cure = {0};
-    append_cure(planning, index, &cure);
+    struct buffer fix = {0};
+    append_fix(planning, index, &fix);
     if (follower == GRAPH_NONE) {
         findings_add(
             planning, PLAN_NOTE, index, "quiet_partition",
             "a quiet partition keeps its results back while other partitions go on; set %s",
-            buffer_text(&cure))
+            buffer_text(&fix))
             ->passes_strict = only_delays_expiry(planning, index);
     } else {
         findings_add(planning, PLAN_WARNING, index, "quiet_partition",
                      "\"%s\" keeps the windows of a quiet partition open, and \"%s\" then drops "
                      "them; set %s",
-                     name, findings_name(planning, follower), buffer_text(&cure))
+                     name, findings_name(planning, follower), buffer_text(&fix))
             ->needs_partitions = true;
     }
-    buffer_finish(&cure);
+    buffer_finish(&fix);
 }
 
 static void report_other_source(struct planning *planning, uint32_t index, uint32_t follower,
@@ -138,7 +138,7 @@ static void check_node(struct planning *planning, uint32_t index, uint8_t *const
     uint32_t first_follower = GRAPH_NONE;
     for (uint32_t i = 0; i < graph->node_count && graph_releases(&graph->nodes[index]); i++) {
         uint32_t follower = graph->order[i];
-        if ((ways[follower] & REGROUPED) == 0 || !minds_late_records(planning, follower)) {
+        if ((ways[follower] & REPARTITIONED) == 0 || !minds_late_records(planning, follower)) {
             continue;
         }
         first_follower = first_follower == GRAPH_NONE ? follower : first_follower;
@@ -170,7 +170,7 @@ static bool may_overtake(const struct planning *planning, uint32_t index, uint32
         return true;
     }
     return node->waiting.sorter && !node->waiting.only_for_table &&
-           ((way & REGROUPED) != 0 || (way != 0 && !graph_has_event_timers(node)));
+           ((way & REPARTITIONED) != 0 || (way != 0 && !graph_has_event_timers(node)));
 }
 
 /* Notes where a second source decides whether the node's results come in their turn. It has the id
@@ -206,7 +206,7 @@ static void note_ways_around(struct planning *planning, uint32_t join)
     for (uint32_t s = 0; s < graph->config->source_count; s++) {
         uint8_t *around = find_ways(planning, s, join);
         for (uint32_t i = 0; i < graph->node_count; i++) {
-            if ((ways[i] & REGROUPED) != 0 && around[i] != 0 &&
+            if ((ways[i] & REPARTITIONED) != 0 && around[i] != 0 &&
                 (graph->nodes[i].waiting.sorter || minds_late_records(planning, i))) {
                 findings_add(planning, minds_late_records(planning, i) ? PLAN_WARNING : PLAN_NOTE,
                              join, "quiet_table",
