@@ -877,6 +877,7 @@ static enum status commit_tasks(struct transaction *transaction, struct error *e
         struct error failure;
         turn += task->stateful;
         if (!assigned->in_transaction) {
+            task_stayed_idle(task);
             continue;
         }
         if (task->stateful && commit_store(transaction, assigned, turn, &failure) != STATUS_OK) {

@@ -47,8 +47,7 @@
 #define MAP_LEAST ((size_t)64 << 20)
 
 enum { READER_TRIES = 3 };
-/* An open clears a list of 2 MiB, which is resident if it comes from memory that was used. */
-enum { WORTH_REOPENING_SIZE = 3 << 20 };
+enum { WORTH_REOPENING_SIZE = 256 << 10 };
 
 /* mdb_txn_begin; takes over a larger map if the writer made one. */
 static int begin(const struct lmdb_store *store, unsigned flags, MDB_txn **txn)

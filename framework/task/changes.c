@@ -14,7 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { CHANGES_ARENA_KEEP = 1 << 20, CHANGES_SLOTS_MIN = 64 };
+enum { CHANGES_ARENA_KEEP = 1 << 20, CHANGES_SLOTS_MIN = 64, CHANGES_ALWAYS_KEPT = 512 };
 
 void changes_init(struct changes *changes)
 {
@@ -33,6 +33,10 @@ void changes_finish(struct changes *changes)
 void changes_reset(struct changes *changes)
 {
     ensure(changes->count <= changes->capacity && (changes->count == 0 || changes->slots != NULL));
+    if (changes->capacity > CHANGES_ALWAYS_KEPT && changes->count < changes->capacity / 8) {
+        changes_finish(changes);
+        changes_init(changes);
+    }
     if (changes->count > 0) {
         memset(changes->slots, 0, changes->slot_count * sizeof *changes->slots);
     }

@@ -33,7 +33,8 @@ struct changes {
 
 void changes_init(struct changes *changes);
 void changes_finish(struct changes *changes);
-/** Empties the set, and keeps its memory for the next transaction. */
+/** Empties the set. It keeps its memory for the next transaction, unless this one used little of
+ *  it. Many tasks that get their records in turns would otherwise each keep their peak. */
 void changes_reset(struct changes *changes);
 /** Returns the index of the key's entry. A new key gets an entry that is not dirty and has a null
  *  value. It is an index because the entries may move. */

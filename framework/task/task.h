@@ -289,6 +289,8 @@ void task_note_store_error(struct task *task, enum error_code code);
 bool task_is_full(const struct task *task);
 /** The broker has committed the transaction. What it changed stays in the store. */
 void task_committed(struct task *task);
+/** The broker has committed a transaction without this task, which frees what it kept for one. */
+void task_stayed_idle(struct task *task);
 /** The one way to write: see invariant 3. Null value removes. */
 enum status task_write(struct task *task, uint32_t table, struct bytes key, struct bytes value);
 /** The same, and gives the error. */

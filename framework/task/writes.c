@@ -309,6 +309,13 @@ void task_committed(struct task *task)
     task->commit_requested = false;
 }
 
+void task_stayed_idle(struct task *task)
+{
+    if (task->changes.count == 0) {
+        changes_reset(&task->changes);
+    }
+}
+
 void task_keep_committed(struct task *task)
 {
     if (!task->writing || task->unflushed == 0 || task->abort_reason != STATUS_OK) {

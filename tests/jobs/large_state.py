@@ -53,7 +53,7 @@ class LargeState(harness.TestCase):
         peaks["rebuild"] = self.peak_mib()
         self.assertTrue(self.state() == expected)
         print(partitions, "partitions:", peaks)
-        self.assertLessEqual(max(peaks.values()), min(BOUND_MIB + 4 * partitions, 196), peaks)
+        self.assertLessEqual(max(peaks.values()), BOUND_MIB + partitions, peaks)
 
     def test_few_stores(self):
         self.check(4)
