@@ -258,6 +258,21 @@ static rd_kafka_message_t *next_message(struct kafka_consumer *consumer, rd_kafk
     return message;
 }
 
+/* A paused partition may be resumed at any time, so it keeps the wait short. */
+static void adapt_fetch_wait(struct kafka_consumer *consumer, bool active)
+{
+    struct kafka_handle *handle =
+        consumer->member.rk != NULL ? &consumer->member : &consumer->reader;
+    if (handle->rk == NULL) {
+        return;
+    }
+    if (active || consumer->paused_count > 0) {
+        kafka_fetch_wait_note_activity(&handle->fetch_wait, handle->rk);
+    } else {
+        kafka_fetch_wait_note_silence(&handle->fetch_wait, handle->rk);
+    }
+}
+
 static enum status kafka_poll(struct consumer *base, int64_t timeout_ms,
                               struct consumer_event *event, struct error *error)
 {
@@ -271,6 +286,7 @@ static enum status kafka_poll(struct consumer *base, int64_t timeout_ms,
             return STATUS_OK;
         }
         rd_kafka_message_t *from = next_message(consumer, rk, kafka_timeout(rest));
+        adapt_fetch_wait(consumer, from != NULL);
         if (from == NULL) {
             const struct kafka_handle *handle = rd_kafka_opaque(rk);
             return report_rebalance(consumer, event) ? STATUS_OK
@@ -301,6 +317,7 @@ static enum status kafka_poll_restore(struct consumer *base, uint32_t number, in
         return STATUS_OK;
     }
     rd_kafka_message_t *from = kafka_queue_next(slot->queue, timeout_ms);
+    adapt_fetch_wait(consumer, from != NULL);
     if (from == NULL) {
         return kafka_login_check(consumer->reader.login, error);
     }
@@ -385,8 +402,11 @@ static enum status replace_slots(struct kafka_consumer *consumer,
     }
     kafka_slots_finish(&consumer->slots);
     consumer->slots = fresh;
+    consumer->paused_count = 0;
+    adapt_fetch_wait(consumer, true);
     for (size_t i = 0; i < fresh.count; i++) {
         struct kafka_slot *slot = &consumer->slots.items[i];
+        consumer->paused_count += slot->paused;
         if (!through_reader(consumer, slot) || slot->queue != NULL) {
             continue;
         }
@@ -484,6 +504,7 @@ static enum status kafka_pause(struct consumer *base, uint32_t number, bool paus
     if (slot->paused != paused) {
         pause_in_handle(consumer, slot, paused);
         slot->paused = paused;
+        consumer->paused_count = paused ? consumer->paused_count + 1 : consumer->paused_count - 1;
     }
     return STATUS_OK;
 }

@@ -35,6 +35,7 @@ struct kafka_consumer {
     } commits;                    /* of offsets, outside of a transaction */
     char *member_file;            /* or NULL */
     size_t records;
+    size_t paused_count;                 /* of the slots */
     struct broker_partition *partitions; /* of the last assignment */
     size_t partition_count;
 };

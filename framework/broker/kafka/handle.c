@@ -71,7 +71,7 @@ static const struct setting defaults[] = {
     {"message.max.bytes", "17825792", ON_ALL, 0},
     {"log.connection.close", "false", ON_ALL, 0},
     {"socket.timeout.ms", "10000", ON_READERS | ON_MEMBER, 0},
-    {"fetch.wait.max.ms", "20", ON_READERS | ON_MEMBER, 0},
+    {"fetch.wait.max.ms", KAFKA_SHORT_FETCH_WAIT, ON_READERS | ON_MEMBER, 0},
     {"fetch.message.max.bytes", "262144", ON_READERS | ON_MEMBER, 0},
     {"fetch.error.backoff.ms", "50", ON_READERS | ON_MEMBER, 0},
     {"fetch.queue.backoff.ms", "10", ON_READERS | ON_MEMBER, 0x020200ff},
@@ -367,7 +367,7 @@ static rd_kafka_resp_err_t on_response(rd_kafka_t *rk, int fd, const char *name,
                                        size_t size, int64_t rtt, rd_kafka_resp_err_t code,
                                        void *opaque)
 {
-    (void)rk, (void)fd, (void)name, (void)id, (void)version, (void)correlation;
+    (void)fd, (void)name, (void)id, (void)version, (void)correlation;
     struct kafka_handle *handle = opaque;
     ensure(handle != NULL);
     enum {
@@ -389,6 +389,10 @@ static rd_kafka_resp_err_t on_response(rd_kafka_t *rk, int fd, const char *name,
                 key == COMMIT_OFFSETS || key == OFFSET_COMMIT;
     if (ours && code != RD_KAFKA_RESP_ERR_NO_ERROR) {
         atomic_store_explicit(&handle->suspect, true, memory_order_relaxed);
+    }
+    if (key == FETCH) {
+        kafka_fetch_wait_note_answer(&handle->fetch_wait, rk, rtt,
+                                     atomic_load(&handle->broker->round_trip_us));
     }
     if ((key == METADATA || key == API_VERSIONS) && code == RD_KAFKA_RESP_ERR_NO_ERROR) {
         note_round_trip(handle->broker, rtt);
@@ -451,6 +455,8 @@ enum status kafka_handle_open(struct kafka_handle *handle, struct broker_kafka *
     }
     handle->broker = broker;
     handle->login = &broker->logins[role];
+    handle->fetch_wait = (struct kafka_fetch_wait){
+        .fixed = kafka_property(broker, role, "fetch.wait.max.ms", NULL) != NULL};
     atomic_store(&handle->suspect, false);
     rd_kafka_conf_set_opaque(conf, handle);
     rd_kafka_conf_set_log_cb(conf, on_log);

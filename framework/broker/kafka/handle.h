@@ -10,6 +10,7 @@
 
 #include "broker/broker.h"
 #include "broker/kafka/fetch_queues.h"
+#include "broker/kafka/fetch_wait.h"
 #include "broker/kafka/login.h"
 
 #include <librdkafka/rdkafka.h>
@@ -57,6 +58,7 @@ struct kafka_handle {
     atomic_llong added_us;
     atomic_bool refused;
     struct kafka_fetch_queues fetch_queues;
+    struct kafka_fetch_wait fetch_wait;
 };
 
 struct kafka_property_list {

@@ -25,6 +25,7 @@ enum {
     BUSY_SHARE = 19,      /* While input waits, the pause is so many times as long as the fetch, */
     BUSY_LIMIT_MS = 5000, /* but no longer than this. */
     CHECK_MS = 1000,      /* between two questions for the end of a silent input, at most */
+    QUIET_MS = 3000,      /* between two fetches that can find nothing new: see is_quiet */
     STALLED_MS = 60000,   /* after this, the log names the partition that holds a watermark back */
     SLEPT_US = 1000000,   /* a longer gap between two turns means that the process was suspended */
     LOOK_US = 1000000,
@@ -51,7 +52,8 @@ struct watermarks {
     const struct assignment *assignment;
     struct fetch_history *history;
     int64_t next_us;
-    int64_t busy_us;             /* While input waits, no fetch begins before this. */
+    int64_t silent_us; /* when the last fetch was, if it found only own and silent partitions */
+    int64_t busy_us;   /* While input waits, no fetch begins before this. */
     int64_t soon_us, at_once_us; /* in place of next_us while a record waits: enum table_wait */
     struct topic_watch *topics;  /* by index of graph->topics */
 };
@@ -84,6 +86,7 @@ struct input_watch {
 struct watermark {
     const struct watermarks *all;
     int64_t turned_us, awake_us; /* when it last advanced, and since when without a gap */
+    int64_t committed_us;        /* when its last commit began */
     struct sort_limits *limits;
     int64_t looked_us;           /* when it last looked for a timer that a quiet partition keeps */
     int64_t kept_us;             /* since when there is one; 0: there is none */
@@ -448,6 +451,7 @@ void watermark_prepare_commit(struct assigned_task *assigned)
     }
     task_note_fired(assigned->task); /* Published times stay behind due timers (T2). */
     node_times_committing(assigned->task->times);
+    assigned->watermark->committed_us = assigned->watermark->all->env->now_us;
 }
 
 /* Returns the smallest fired time of the task. It stands for each node without an entry of its
@@ -964,9 +968,41 @@ static void note_log_ends(const struct fetch *fetch, const struct assigned_task 
     }
 }
 
+static bool finds_own_silence(const struct watermarks *all, const struct fetch *fetch)
+{
+    size_t count = 0;
+    FOR_EACH_TASK (assigned, all->assignment) {
+        FOR_EACH_INPUT (input, assigned) {
+            count += fetch->topics[input->index].asked &&
+                     input->partition < fetch_partitions(fetch, input->index) &&
+                     fetch->partitions[fetch_place(fetch, input->index, input->partition)].silent;
+        }
+    }
+    return count == fetch->count;
+}
+
+/* Whether a fetch can be left out. A worker that reads all partitions itself knows of each record
+   and commit, so it asks only for what its consumer cannot see: open transactions and outages. */
+static bool is_quiet(const struct watermarks *all)
+{
+    int64_t advance_ms = all->env->config->idle_advance_ms;
+    int64_t pause_ms = advance_ms > 0 ? smaller(advance_ms / 4, CHECK_MS) : QUIET_MS;
+    bool quiet = !all->options->until_end && all->silent_us != 0 &&
+                 all->env->now_us - all->silent_us < pause_ms * 1000;
+    FOR_EACH_TASK (assigned, all->assignment) {
+        quiet = quiet && assigned->state == TASK_RUNNING && !assigned->in_transaction &&
+                all->silent_us - assigned->watermark->committed_us >= IDLE_US;
+        FOR_EACH_INPUT (input, assigned) {
+            quiet = quiet && input->end >= 0 && input->end == input->committed &&
+                    input->end_us < all->silent_us;
+        }
+    }
+    return quiet;
+}
+
 /* Runs one fetch for all tasks, and sets the pause before the next. Every worker asks for all
    partitions above its own, so many workers each ask more seldom. */
-static enum status fetch_for(const struct watermarks *all, struct fetch *fetch, int64_t *wait_ms,
+static enum status fetch_for(struct watermarks *all, struct fetch *fetch, int64_t *wait_ms,
                              struct error *error)
 {
     int64_t own = 0;
@@ -990,7 +1026,9 @@ static enum status fetch_for(const struct watermarks *all, struct fetch *fetch, 
         return STATUS_OK;
     }
     *wait_ms = larger(*wait_ms, (int64_t)fetch->count * partitions / larger(own, 1) / 10);
+    all->silent_us = 0;
     TRY(fetch_ask(fetch, error));
+    all->silent_us = finds_own_silence(all, fetch) ? fetch->asked_us : 0;
     FOR_EACH_TASK (assigned, all->assignment) {
         for (size_t i = 0; assigned->state == TASK_RUNNING && i < assigned->input_count; i++) {
             if (fetch->topics[assigned->inputs[i].index].asked) {
@@ -1035,7 +1073,8 @@ void watermarks_fetch(struct watermarks *all, bool drained)
     }
     bool answered = until_end || find_idle_sources(all, &error) == STATUS_OK;
     AUTO(fetch_end) struct fetch fetch = fetch_begin(all->history);
-    answered = fetch_for(all, &fetch, &least_ms, &error) == STATUS_OK && answered;
+    answered =
+        (is_quiet(all) || fetch_for(all, &fetch, &least_ms, &error) == STATUS_OK) && answered;
     env_tick(all->env);
     int64_t took_us = all->env->now_us - began_us;
     int64_t wait_ms = until_end ? least_ms : larger(least_ms, FETCH_MS);

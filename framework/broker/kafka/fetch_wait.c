@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "broker/kafka/fetch_wait.h"
+
+#include "base/clock.h"
+
+#define LONG_WAIT "750"
+enum {
+    EARLY_US = 747000, /* A long fetch that is answered sooner has found something. */
+    QUIET_US = 2000000
+};
+
+/* If two threads meet here, one gives way. The consumer's next event or poll makes up for that. */
+static void change(struct kafka_fetch_wait *wait, rd_kafka_t *rk, bool is_long)
+{
+    if (wait->fixed || wait->is_long == is_long || atomic_exchange(&wait->changing, true)) {
+        return;
+    }
+    char ignored[128];
+    (void)rd_kafka_conf_set((rd_kafka_conf_t *)(uintptr_t)rd_kafka_conf(rk), "fetch.wait.max.ms",
+                            is_long ? LONG_WAIT : KAFKA_SHORT_FETCH_WAIT, ignored, sizeof ignored);
+    wait->long_since_us = clock_monotonic_us(clock_system());
+    wait->is_long = is_long;
+    wait->changing = false;
+}
+
+void kafka_fetch_wait_note_activity(struct kafka_fetch_wait *wait, rd_kafka_t *rk)
+{
+    atomic_store_explicit(&wait->active, true, memory_order_relaxed);
+    if (atomic_load_explicit(&wait->is_long, memory_order_relaxed)) {
+        change(wait, rk, false);
+    }
+}
+
+void kafka_fetch_wait_note_silence(struct kafka_fetch_wait *wait, rd_kafka_t *rk)
+{
+    int64_t now_us = clock_monotonic_us(clock_system());
+    if (atomic_exchange(&wait->active, false) || wait->active_us == 0) {
+        wait->active_us = now_us;
+    }
+    change(wait, rk, now_us - wait->active_us >= QUIET_US);
+}
+
+void kafka_fetch_wait_note_answer(struct kafka_fetch_wait *wait, rd_kafka_t *rk, int64_t took_us,
+                                  int64_t travel_us)
+{
+    if (wait->is_long && took_us - travel_us < EARLY_US &&
+        clock_monotonic_us(clock_system()) - took_us > wait->long_since_us) {
+        kafka_fetch_wait_note_activity(wait, rk);
+    }
+}
