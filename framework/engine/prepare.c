@@ -167,6 +167,10 @@ static const char *own_setting(const struct config *config, const char *name)
     return NULL;
 }
 
+/* Kafka frees the space of deleted records only by whole segments. A batch must fit into one, so
+   this is above max.message.bytes. */
+#define REPARTITION_SEGMENT_SIZE "20971520"
+
 /* Managed services allow 8 MiB a message or less, and not every setting. Kafka before 3.6 has no
    limits for timestamps. No error code says which setting was refused, so the attempts go through
    all combinations of those that Leat can do without, the best first. */
@@ -182,8 +186,9 @@ static enum status try_create(const struct survey *survey, const struct graph_to
     const struct config_properties *own = &config->internal_topics.properties;
     bool changelog = topic->role == TOPIC_CHANGELOG;
     const char *timestamps = attempt / SIZE_CHOICES % 2 == 0 ? UNLIMITED_MS : NULL;
-    const char *tombstones = attempt / SIZE_CHOICES / 2 % 2 == 0 ? "604800000" : NULL;
-    const char *segments = attempt / SIZE_CHOICES / 4 == 0 ? PREPARE_SEGMENT_SIZE : NULL;
+    const char *tombstones = attempt / SIZE_CHOICES / 4 == 0 ? "86400000" : NULL;
+    const char *segment_size = changelog ? PREPARE_SEGMENT_SIZE : REPARTITION_SEGMENT_SIZE;
+    const char *segments = attempt / SIZE_CHOICES / 2 % 2 == 0 ? segment_size : NULL;
     const struct broker_property fixed[] = {
         {"max.message.bytes", sizes[attempt % SIZE_CHOICES], false},
         {"cleanup.policy", roles[topic->role].cleanup, false},
@@ -192,9 +197,9 @@ static enum status try_create(const struct survey *survey, const struct graph_to
         {"message.timestamp.before.max.ms", timestamps, false},
         {"message.timestamp.after.max.ms", timestamps, false},
         {"retention.bytes", "-1", false},
-        {"segment.bytes", segments, false}, /* This last one is for changelogs alone. */
+        {"segment.bytes", segments, false},
     };
-    size_t fixed_count = sizeof fixed / sizeof *fixed - (changelog ? 0 : 1);
+    size_t fixed_count = sizeof fixed / sizeof *fixed;
     AUTO_FREE struct broker_property *all =
         memory_allocate((fixed_count + own->count) * sizeof *all);
     size_t count = 0;
@@ -331,18 +336,25 @@ static enum status compare(const struct survey *survey, const struct graph_topic
     return prepare_check_settings(survey->program->config, topic, found, error);
 }
 
-static enum status read_ends(const struct survey *survey, uint32_t index, struct error *error)
+static enum status ask_ends(const struct survey *survey, uint32_t index, int64_t *ends,
+                            struct error *error)
 {
-    struct topic_facts *facts = &survey->topics->items[index];
-    ensure(facts->ends == NULL && facts->partition_count > 0);
-    int64_t *ends = memory_allocate((size_t)facts->partition_count * sizeof *ends);
-    facts->ends = ends;
+    const struct topic_facts *facts = &survey->topics->items[index];
     size_t count = (size_t)facts->partition_count;
     AUTO_FREE struct broker_partition *partitions = memory_allocate(count * sizeof *partitions);
     for (int32_t p = 0; p < facts->partition_count; p++) {
         partitions[p] = (struct broker_partition){survey->graph->topics[index].name, p};
     }
     return broker_log_ends(survey->broker, partitions, count, ends, error);
+}
+
+static enum status read_ends(const struct survey *survey, uint32_t index, struct error *error)
+{
+    struct topic_facts *facts = &survey->topics->items[index];
+    ensure(facts->ends == NULL && facts->partition_count > 0);
+    int64_t *ends = memory_allocate((size_t)facts->partition_count * sizeof *ends);
+    facts->ends = ends;
+    return ask_ends(survey, index, ends, error);
 }
 
 /* A topic that was created anew with more partitions has no offsets, and needs another cure. */
@@ -433,16 +445,15 @@ static enum status find_state(const struct survey *survey, struct error *error)
         const struct graph_topic *topic = &survey->graph->topics[t];
         int32_t count =
             topic->role == TOPIC_CHANGELOG ? survey->topics->items[t].partition_count : 0;
+        AUTO_FREE int64_t *ends = memory_allocate((size_t)(count + 1) * sizeof *ends);
+        if (count > 0 && !survey->topics->items[t].missing && !survey->topics->begun) {
+            TRY(ask_ends(survey, t, ends, error));
+        }
         for (int32_t p = 0; p < count && !survey->topics->begun; p++) {
-            int64_t start = 0;
-            int64_t end = 0;
-            if (!survey->topics->items[t].missing) {
-                TRY(broker_log_range(survey->broker, topic->name, p, &start, &end, error));
-            }
             AUTO_FREE char *store = memory_format(
                 "%s/%s/%s/%s-%" PRId32 "/data.mdb", config->state.directory, config->application,
                 config->instance, survey->graph->sub_topologies[topic->sub_topology].name, p);
-            survey->topics->begun = end > 0 || access(store, F_OK) == 0;
+            survey->topics->begun = ends[p] > 0 || access(store, F_OK) == 0;
         }
     }
     return STATUS_OK;

@@ -129,10 +129,22 @@ Test(prepare, a_cluster_with_a_limit_of_8_mib_gets_that_and_all_other_settings)
     cr_assert_eq(prepare("", ""), STATUS_OK, "%s", error.text);
     cr_assert_str_eq(buffer_text(&cluster.settings),
                      "max.message.bytes=8388608 cleanup.policy=compact "
-                     "delete.retention.ms=604800000 message.timestamp.type=CreateTime "
+                     "delete.retention.ms=86400000 message.timestamp.type=CreateTime "
                      "message.timestamp.before.max.ms=9223372036854775807 "
                      "message.timestamp.after.max.ms=9223372036854775807 retention.bytes=-1 "
                      "segment.bytes=67108864 ");
+}
+
+Test(prepare, a_repartition_gets_small_segments_if_the_cluster_allows_that)
+{
+    cluster.made[1] = true;
+    cr_assert_eq(prepare("", ""), STATUS_OK, "%s", error.text);
+    cr_assert_not_null(strstr(buffer_text(&cluster.settings), "segment.bytes=20971520 "));
+    cluster.made[0] = false;
+    cluster.refused[0] = "segment.bytes";
+    cr_assert_eq(prepare("", ""), STATUS_OK, "%s", error.text);
+    cr_assert_not_null(strstr(buffer_text(&cluster.settings), "retention.ms=-1 "));
+    cr_assert_null(strstr(buffer_text(&cluster.settings), "segment.bytes"));
 }
 
 Test(prepare, settings_that_a_cluster_does_not_allow_are_left_out)
