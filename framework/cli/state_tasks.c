@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "engine/flush_delay.h"
 #include "state/directory.h"
 
 #include <dirent.h>
@@ -138,6 +139,7 @@ static void visit_instance(void *opaque, const char *path, const char *name)
     struct search *search = opaque;
     struct error error = {0};
     char *directory = memory_format("%s/%s", path, name);
+    flush_delay_await(directory);
     if (folder_each(directory, visit_task, search, &error) != STATUS_OK) {
         search->tasks->unreadable++;
         log_warn("state", "not shown: %s", error.text);

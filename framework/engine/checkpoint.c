@@ -242,11 +242,11 @@ enum status checkpoint_apply(struct checkpoint *checkpoint, int64_t offset, stru
     return checkpoint_save(checkpoint, CONTENT_COMPLETE, env_wall_ms(checkpoint->env), error);
 }
 
-enum status checkpoint_flush(struct checkpoint *checkpoint, bool force, struct error *error)
+enum status checkpoint_flush(struct checkpoint *checkpoint, int64_t delay_us, struct error *error)
 {
     const struct environment *env = checkpoint->env;
-    bool due = env->now_us - checkpoint->flushed_us >= env->config->state.flush_interval_ms * 1000;
-    if (!checkpoint->task->writing || !(force || due || task_is_full(checkpoint->task))) {
+    bool due = env->now_us - checkpoint->flushed_us >= delay_us;
+    if (!checkpoint->task->writing || !(due || task_is_full(checkpoint->task))) {
         return STATUS_OK;
     }
     checkpoint->flushed_us = env->now_us;

@@ -70,8 +70,8 @@ enum status checkpoint_verify(const struct checkpoint *checkpoint, int64_t offse
                               struct error *error);
 /** After the commit: moves the checkpoint to the staged marker, and saves it. */
 enum status checkpoint_apply(struct checkpoint *checkpoint, int64_t offset, struct error *error);
-/** Commits the store if `force`, if it is full, or if state.flush_interval is over. A whole
+/** Commits the store if it is full, or if its last flush is `delay_us` ago. A whole
  * state is then noted in the list of open stores. */
-enum status checkpoint_flush(struct checkpoint *checkpoint, bool force, struct error *error);
+enum status checkpoint_flush(struct checkpoint *checkpoint, int64_t delay_us, struct error *error);
 
 #endif

@@ -18,6 +18,7 @@ enum {
 };
 
 struct input_private {
+    int64_t purged, purged_us; /* the offset and time of the last purge */
     struct buffered_record *ring;
     size_t first, capacity;
     int64_t size; /* of the buffered keys and values */
@@ -232,8 +233,14 @@ void inputs_seek(const struct input *input, int64_t offset, uint32_t done)
     move_next(writable(input), offset, done);
 }
 
+static bool needs_range(const struct input *input)
+{
+    return input->assigned->state == TASK_READY &&
+           (input->next == BROKER_NO_OFFSET || input->metadata.reset);
+}
+
 static enum status resolve_start(const struct environment *env, struct input *input, bool started,
-                                 struct error *error)
+                                 int64_t start, int64_t end, struct error *error)
 {
     if (input->next == BROKER_NO_OFFSET) {
         /* `start` is for the first run. A partition that is added later is read from its start. */
@@ -241,25 +248,42 @@ static enum status resolve_start(const struct environment *env, struct input *in
         bool added = started || facts->committed || input->partition >= facts->partition_count;
         const struct partition_reader reader = {input->topic, input->partition,
                                                 added ? NULL : input->source, NULL};
-        return start_offset(&reader, env->broker, &input->next, error);
-    }
-    if (!input->metadata.reset) {
-        return STATUS_OK;
+        return start_in_range(&reader, start, end, &input->next, error);
     }
     /* Since the reset, retention may have passed its offset, or the topic was recreated. */
-    int64_t start = 0;
-    int64_t end = 0;
-    TRY(broker_log_range(env->broker, input->topic, input->partition, &start, &end, error));
     input->next = input->next < start || input->next > end ? start : input->next;
     return STATUS_OK;
 }
 
-enum status inputs_begin(struct inputs *inputs, struct assigned_task *assigned, bool started,
-                         struct error *error)
+/* There may be hundreds of partitions, so all ranges are asked for together. */
+enum status inputs_begin(struct inputs *inputs, bool started, struct error *error)
 {
-    EACH_INPUT (input, assigned) {
-        TRY(resolve_start(inputs->env, input, started, error));
-        input->fetched = input->next;
+    AUTO_FREE struct broker_partition *partitions = NULL;
+    size_t count = 0;
+    FOR_EACH_TASK (assigned, inputs->assignment) {
+        FOR_EACH_INPUT (input, assigned) {
+            if (needs_range(input)) {
+                partitions = memory_resize(partitions, (count + 1) * sizeof *partitions);
+                partitions[count++] = (struct broker_partition){input->topic, input->partition};
+            }
+        }
+    }
+    AUTO_FREE int64_t *starts = memory_allocate((2 * count + 1) * sizeof *starts);
+    int64_t *ends = starts + count;
+    if (count > 0) {
+        TRY(broker_log_ranges(inputs->env->broker, partitions, count, starts, ends, error));
+    }
+    size_t at = 0;
+    FOR_EACH_TASK (assigned, inputs->assignment) {
+        EACH_INPUT (input, assigned) {
+            if (needs_range(input)) {
+                TRY(resolve_start(inputs->env, input, started, starts[at], ends[at], error));
+                at += 1;
+            }
+            if (assigned->state == TASK_READY) {
+                input->fetched = input->next;
+            }
+        }
     }
     return STATUS_OK;
 }
@@ -724,16 +748,28 @@ void inputs_commit(struct assigned_task *assigned)
 
 /* DeleteRecords (KIP-107). Retention by time would delete records that nobody has processed. The
    answer is not waited for: on a cluster it takes until every replica has moved its log start. */
+/* Nobody waits for the answer to a purge, so it is repeated now and then in case it has failed. */
+static bool needs_purge(const struct inputs *inputs, const struct input *input)
+{
+    enum { REPEAT_US = 600000000 };
+    return input->committed != input->private->purged ||
+           inputs->env->now_us - input->private->purged_us >= REPEAT_US;
+}
+
 size_t inputs_purge(struct inputs *inputs, size_t first)
 {
     enum { MOST = 8 }; /* Each replica syncs a file for each, which holds up transactions. */
     struct broker_position positions[MOST];
     size_t count = 0;
     size_t total = 0;
+    size_t passed = 0;
     FOR_EACH_TASK (assigned, inputs->assignment) {
         EACH_INPUT (input, assigned) {
             if (input->source == NULL && assigned->state == TASK_RUNNING && input->committed > 0 &&
-                total++ >= first && count < MOST) {
+                total++ >= first && count < MOST && needs_purge(inputs, input)) {
+                input->private->purged = input->committed;
+                input->private->purged_us = inputs->env->now_us;
+                passed = total;
                 positions[count++] =
                     (struct broker_position){input->topic, input->partition, input->committed};
             }
@@ -744,7 +780,7 @@ size_t inputs_purge(struct inputs *inputs, size_t first)
         log_warn("task", "records of a repartition are not deleted: %s", error.text);
     }
     env_tick(inputs->env);
-    return first + count < total ? first + count : 0;
+    return count == MOST && passed < total ? passed : 0;
 }
 
 /* ---- Changelogs ---- */

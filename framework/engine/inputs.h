@@ -108,9 +108,8 @@ void inputs_rewind(struct inputs *inputs, struct assigned_task *assigned,
                    const struct broker_offset *offsets);
 /** Sets `next` and `done` of a task that does not run yet. */
 void inputs_seek(const struct input *input, int64_t offset, uint32_t done);
-/** Decides where a task begins to read (R9). `started` is as in recovery/reconcile.h. */
-enum status inputs_begin(struct inputs *inputs, struct assigned_task *assigned, bool started,
-                         struct error *error);
+/** Decides where each ready task begins to read (R9). `started` is as in recovery/reconcile.h. */
+enum status inputs_begin(struct inputs *inputs, bool started, struct error *error);
 void inputs_set_first_end(const struct input *input, int64_t end);
 /** Takes the fetched watermark of an awaited table, INT64_MAX if its writers are idle. It holds for
  * the rows from offset `end` on, and counts for the task's records that have arrived. */

@@ -598,6 +598,9 @@ static enum status close_windows(struct process *process, struct assigned_task *
 static enum status advance(struct process *process, struct consumer *consumer,
                            struct assigned_task *assigned, bool drained, struct error *error)
 {
+    if (transaction_has_many_tasks(process->transaction)) {
+        TRY(transaction_commit(process->transaction, error));
+    }
     TRY(watermark_advance(assigned)
             ? transaction_join(process->transaction, assigned, error)
             : transaction_add_position(process->transaction, assigned, error));

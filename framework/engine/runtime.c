@@ -98,16 +98,24 @@ static bool add_lag(struct broker *broker, const char *group, const char *topic,
                     long long *lag)
 {
     struct error error;
+    size_t count = (size_t)partitions;
+    if (count == 0) {
+        return true;
+    }
+    AUTO_FREE struct broker_partition *asked = memory_allocate(count * sizeof *asked);
+    AUTO_FREE struct broker_offset *offsets = memory_allocate(count * sizeof *offsets);
+    AUTO_FREE int64_t *ends = memory_allocate(count * sizeof *ends);
     for (int32_t p = 0; p < partitions; p++) {
-        int64_t start = 0;
-        int64_t end = 0;
-        struct broker_offset offset = {topic, p, BROKER_NO_OFFSET, ""};
-        if (broker_log_range(broker, topic, p, &start, &end, &error) != STATUS_OK ||
-            broker_committed_unstable(broker, group, &offset, 1, 1000, &error) != STATUS_OK) {
-            return false;
-        }
-        if (offset.offset != BROKER_NO_OFFSET && end > offset.offset) {
-            *lag += end - offset.offset;
+        asked[p] = (struct broker_partition){topic, p};
+        offsets[p] = (struct broker_offset){topic, p, BROKER_NO_OFFSET, ""};
+    }
+    if (broker_log_ends(broker, asked, count, ends, &error) != STATUS_OK ||
+        broker_committed_unstable(broker, group, offsets, count, 1000, &error) != STATUS_OK) {
+        return false;
+    }
+    for (int32_t p = 0; p < partitions; p++) {
+        if (offsets[p].offset != BROKER_NO_OFFSET && ends[p] > offsets[p].offset) {
+            *lag += ends[p] - offsets[p].offset;
         }
     }
     return true;

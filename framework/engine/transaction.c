@@ -41,6 +41,7 @@
 #include "engine/change/growth.h"
 #include "engine/change/task_shape.h"
 #include "engine/checkpoint.h"
+#include "engine/flush_delay.h"
 #include "engine/key_watch.h"
 #include "engine/packer.h"
 #include "engine/page_budget.h"
@@ -61,6 +62,8 @@ enum {
     IDLE_POSITIONS_US = 1000000,
     CONTROL_RECORDS_US = 100000, /* the coordinator has written them so long after EndTxn */
     STORE_TURNS = 4,
+    FIRST_TASK_LIMIT = 96,
+    LEAST_TASK_LIMIT = 12,
     LARGE_WORK_SIZE = 64 << 10,
     OUTPUT_OVERHEAD = 64,
     LOSS_LIMIT = 3
@@ -92,6 +95,7 @@ struct transaction {
     struct inputs *inputs;
     struct failures *failures;
     struct growth *sources;
+    struct flush_delay *flush_delay;
 
     struct producer *producer;
     bool ready;          /* InitProducerId is answered, and the topics are known */
@@ -106,6 +110,7 @@ struct transaction {
     int64_t sent_us; /* when its first record went out and its timeout began; 0: not yet */
     uint64_t work;   /* records and timers */
     int64_t size;    /* bytes of inputs, outputs and changes */
+    int64_t stateful_tasks;
     bool end_soon;
     bool pages_full; /* A store must commit, to keep the budget of pages. */
     struct held_output *held, **held_tail;
@@ -117,6 +122,7 @@ struct transaction {
 
     /* Across transactions. */
     uint64_t work_limit; /* set to 1 after a transaction timeout, then doubled with each commit */
+    int64_t task_limit;  /* of stateful_tasks */
     int64_t growth;      /* the factor on the limits of `commit` */
     int64_t committed_us, gap_until_us;
     uint64_t commits, work_commits;
@@ -146,11 +152,13 @@ struct transaction *transaction_create(struct environment *env, struct assignmen
         .inputs = inputs,
         .failures = failures,
         .sources = growth_create(env),
+        .flush_delay = flush_delay_create(env, assignment),
         .warned_of_retention = memory_allocate(env->graph->topic_count * sizeof(bool)),
         .topics = memory_allocate(env->graph->topic_count * sizeof *transaction->topics),
         .partitions = memory_allocate(env->graph->topic_count * sizeof *transaction->partitions),
         .held_tail = &transaction->held,
         .work_limit = (uint64_t)env->config->commit.records,
+        .task_limit = FIRST_TASK_LIMIT,
         .growth = 1,
     };
     for (uint32_t t = 0; t < env->graph->topic_count; t++) {
@@ -171,6 +179,7 @@ void transaction_destroy(struct transaction *transaction)
     ensure(transaction->state == IDLE);
     producer_close(transaction->producer);
     growth_destroy(transaction->sources);
+    flush_delay_destroy(transaction->flush_delay);
     routes_destroy(transaction->routes);
     packer_destroy(transaction->packer);
     arena_finish(&transaction->arena);
@@ -269,11 +278,26 @@ struct routes *transaction_routes(const struct transaction *transaction)
  *            when an operator asks for it, or when a store has STORE_CHANGES_LIMIT changes: those
  *            are held in memory, and commit.records does not bound them.
  *   memory   The changed pages of the stores exceed their budget (page_budget.h).
+ *   tasks    It has too many stateful tasks. Each needs a Produce request for its changelog, and a
+ *            broker serves the requests of a connection one by one. The limit doubles while a
+ *            commit takes less than an eighth of the timeout, and a timeout halves it.
+ *
+ * Neither commit.interval nor idle input ends it within commit.min_interval of the last commit.
  *
  * One rule delays its start. The coordinator answers EndTxn before it has written the control
  * records, and until then refuses the next transaction with CONCURRENT_TRANSACTIONS, which costs a
  * retry after 20 ms. So outputs are held for the producer's *gap*, while processing goes on.
  */
+
+static int64_t earliest_commit_us(const struct transaction *transaction)
+{
+    return transaction->committed_us + transaction->env->config->commit.min_interval_ms * 1000;
+}
+
+bool transaction_has_many_tasks(const struct transaction *transaction)
+{
+    return transaction->stateful_tasks >= transaction->task_limit;
+}
 
 bool transaction_is_due(const struct transaction *transaction)
 {
@@ -284,9 +308,10 @@ bool transaction_is_due(const struct transaction *transaction)
     }
     return transaction->state == OPEN &&
            (transaction->end_soon || transaction->pages_full || transaction->work >= work_limit ||
-            transaction->size >= config->commit.size ||
-            transaction->env->now_us - transaction->opened_us >=
-                config->commit.interval_ms * transaction->growth * 1000);
+            transaction->size >= config->commit.size || transaction_has_many_tasks(transaction) ||
+            (transaction->env->now_us - transaction->opened_us >=
+                 config->commit.interval_ms * transaction->growth * 1000 &&
+             transaction->env->now_us >= earliest_commit_us(transaction)));
 }
 
 bool transaction_is_old(const struct transaction *transaction)
@@ -304,7 +329,8 @@ int64_t transaction_idle_deadline(const struct transaction *transaction)
 {
     return transaction->state != OPEN
                ? INT64_MAX
-               : larger(transaction->opened_us + IDLE_COMMIT_US, transaction->gap_until_us);
+               : larger(transaction->opened_us + IDLE_COMMIT_US,
+                        larger(transaction->gap_until_us, earliest_commit_us(transaction)));
 }
 
 bool transaction_may_be_too_long(const struct transaction *transaction)
@@ -320,6 +346,12 @@ bool transaction_has_timed_out(const struct transaction *transaction)
 
 enum status transaction_note_loss(struct transaction *transaction, struct error *error)
 {
+    if (transaction_has_timed_out(transaction)) {
+        (void)error_prefix(error,
+                           "a transaction took longer than broker.transaction_timeout (%" PRId64
+                           " ms; raise it if this repeats)",
+                           timeout_us(transaction) / 1000);
+    }
     if (transaction->large.assigned == NULL || transaction->work > 1 ||
         !transaction_is_old(transaction) ||
         failures_note_loss(transaction->failures, &transaction->large) < LOSS_LIMIT) {
@@ -336,6 +368,7 @@ enum status transaction_note_loss(struct transaction *transaction, struct error 
 void transaction_shorten(struct transaction *transaction)
 {
     transaction->work_limit = 1;
+    transaction->task_limit = larger(transaction->task_limit / 2, LEAST_TASK_LIMIT);
 }
 
 /* A transaction without work, such as a claim, says nothing about what the next can hold. */
@@ -381,6 +414,7 @@ enum status transaction_join(struct transaction *transaction, struct assigned_ta
         set_state(transaction, OPEN);
         transaction->opened_us = transaction->env->now_us;
     }
+    transaction->stateful_tasks += assigned->task->stateful && !assigned->in_transaction;
     assigned->in_transaction = true;
     return STATUS_OK;
 }
@@ -603,7 +637,9 @@ static bool has_skipped(const struct assigned_task *assigned)
 enum status transaction_add_position(struct transaction *transaction,
                                      struct assigned_task *assigned, struct error *error)
 {
-    bool wanted = transaction->state == OPEN || assigned->task->sub->publishes;
+    bool wanted =
+        (transaction->state == OPEN && 2 * transaction->stateful_tasks < transaction->task_limit) ||
+        assigned->task->sub->publishes;
     return wanted && has_skipped(assigned) ? transaction_join(transaction, assigned, error)
                                            : STATUS_OK;
 }
@@ -841,13 +877,19 @@ static enum status commit_at_broker(struct transaction *transaction, struct erro
 enum status transaction_flush_stores(struct transaction *transaction, bool force,
                                      struct error *error)
 {
+    force = force || flush_delay_has_reader(transaction->flush_delay);
     FOR_EACH_TASK (assigned, transaction->assignment) {
-        if (assigned->state == TASK_RUNNING && !assigned->in_transaction &&
-            checkpoint_flush(assigned->checkpoint, force, error) != STATUS_OK) {
+        if (assigned->state != TASK_RUNNING || assigned->in_transaction ||
+            !assigned->task->writing) {
+            continue;
+        }
+        int64_t delay_us = force ? 0 : flush_delay_us(transaction->flush_delay, assigned);
+        if (checkpoint_flush(assigned->checkpoint, delay_us, error) != STATUS_OK) {
             (void)task_store_failed(assigned->task, error);
             return error->status;
         }
     }
+    flush_delay_publish(transaction->flush_delay);
     return STATUS_OK;
 }
 
@@ -863,7 +905,9 @@ static enum status commit_store(struct transaction *transaction, struct assigned
                  !transaction->env->config->state.flush_interval_given && turn % STORE_TURNS != 0 &&
                  !task_is_full(task) &&
                  store_rewrites(task->store, STORE_TURNS * (task->unflushed + task->changes.count));
-    return waits ? STATUS_OK : checkpoint_flush(assigned->checkpoint, false, error);
+    return waits ? STATUS_OK
+                 : checkpoint_flush(assigned->checkpoint,
+                                    flush_delay_us(transaction->flush_delay, assigned), error);
 }
 
 /* The transaction is committed whatever happens here. A store that fails is merely behind its
@@ -900,7 +944,7 @@ static enum status keep_page_budget(struct transaction *transaction, struct erro
     size_t share = page_budget_share(transaction->env, transaction->assignment, PAGES_WHOLE_BUDGET);
     FOR_EACH_TASK (assigned, transaction->assignment) {
         if (assigned->state == TASK_RUNNING && page_memory_of(assigned) > share &&
-            checkpoint_flush(assigned->checkpoint, true, error) != STATUS_OK) {
+            checkpoint_flush(assigned->checkpoint, 0, error) != STATUS_OK) {
             (void)task_store_failed(assigned->task, error);
             return error->status;
         }
@@ -925,7 +969,7 @@ static void reset(struct transaction *transaction, bool committed)
     }
     packer_end_transaction(transaction->packer, committed ? transaction->work : 0);
     transaction->work = transaction->timer_count = 0;
-    transaction->size = transaction->sent_us = 0;
+    transaction->size = transaction->sent_us = transaction->stateful_tasks = 0;
     transaction->end_soon = transaction->pages_full = false;
     transaction->large.assigned = NULL;
     transaction->held = NULL;
@@ -1003,16 +1047,24 @@ enum status transaction_commit(struct transaction *transaction, struct error *er
     env_tick(env);
     int64_t began_us = env->now_us;
     TRY(guard_keys(transaction, error));
-    TRY(transaction_flush_stores(transaction, false, error));
     TRY(commit_at_broker(transaction, error));
     env_tick(env);
     log_debug("transaction", "committed units=%" PRIu64 " ms=%.1f", transaction->work,
               (double)(env->now_us - transaction->opened_us) / 1000);
+    if (transaction_has_many_tasks(transaction) &&
+        8 * (env->now_us - began_us) < timeout_us(transaction)) {
+        transaction->task_limit *= 2;
+    }
 
     enum status stores = commit_tasks(transaction, error);
+    stores = stores == STATUS_OK ? transaction_flush_stores(transaction, false, error) : stores;
     lengthen(transaction);
     reset(transaction, true);
     stores = stores == STATUS_OK ? keep_page_budget(transaction, error) : stores;
+    if (stores == STATUS_OK && flush_delay_has_reader(transaction->flush_delay)) {
+        stores = transaction_flush_stores(transaction, true, error);
+    }
+    flush_delay_publish(transaction->flush_delay);
     env_tick(env); /* The time that the stores took must not count for the next transaction. */
     transaction->committed_us = env->now_us;
     recorder_commit(env->recorder, env_wall_ms(env), env->now_us - began_us);
@@ -1041,12 +1093,16 @@ enum status transaction_commit_positions(struct transaction *transaction, bool n
                                          struct error *error)
 {
     ensure(transaction->state == IDLE);
-    if (!now && transaction->env->now_us - transaction->committed_us <= IDLE_POSITIONS_US) {
+    if (!now && transaction->env->now_us <= larger(transaction->committed_us + IDLE_POSITIONS_US,
+                                                   earliest_commit_us(transaction))) {
         return STATUS_OK;
     }
     FOR_EACH_TASK (assigned, transaction->assignment) {
         if (has_skipped(assigned)) {
             TRY(transaction_join(transaction, assigned, error));
+        }
+        if (transaction_has_many_tasks(transaction)) {
+            TRY(transaction_commit(transaction, error));
         }
     }
     return transaction_commit(transaction, error);
@@ -1070,6 +1126,7 @@ enum status transaction_abort(struct transaction *transaction)
         }
         task_abort(assigned->task);
     }
+    flush_delay_publish(transaction->flush_delay);
     bool sound = true;
     if (transaction->state != IDLE) {
         struct error ignored;

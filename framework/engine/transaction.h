@@ -59,6 +59,8 @@ uint64_t transaction_work_commits(const struct transaction *transaction);
 
 /** Whether it has reached a limit of `commit`, or must end for transaction_end_soon. */
 bool transaction_is_due(const struct transaction *transaction);
+/** Whether it has as many stateful tasks as the broker can take in time. It is due then. */
+bool transaction_has_many_tasks(const struct transaction *transaction);
 /** Whether it has used half of its timeout. No callback may begin in it then (rule 10). */
 bool transaction_is_old(const struct transaction *transaction);
 /** Makes it due. It holds a slow or refused record (failures.h), which nothing may follow. */
@@ -69,10 +71,11 @@ int64_t transaction_idle_deadline(const struct transaction *transaction);
 bool transaction_may_be_too_long(const struct transaction *transaction);
 /** Whether it is open, and has been for longer than its timeout. */
 bool transaction_has_timed_out(const struct transaction *transaction);
-/** Before the abort of a transaction that may have failed by its timeout. Returns STATUS_FATAL,
- * with a new `error`, if one record or timer has written too much for it for the third time. */
+/** Before the abort of a transaction that may have failed by its timeout, which `error` then names.
+ * Returns STATUS_FATAL, with a new `error`, if one record or timer has written too much for it for
+ * the third time. */
 enum status transaction_note_loss(struct transaction *transaction, struct error *error);
-/** Limits the next transaction to one record or timer (rule 10). */
+/** Limits the next transaction to one record or timer, and to fewer tasks (rule 10). */
 void transaction_shorten(struct transaction *transaction);
 
 /* ---- Ending it ---- */
@@ -86,7 +89,7 @@ enum status transaction_commit_idle(struct transaction *transaction, struct erro
 enum status transaction_commit_positions(struct transaction *transaction, bool now,
                                          struct error *error);
 /** Commits the stores that lag behind their changelogs and have no part in the transaction. Unless
- * `force`, it keeps to state.flush_interval. */
+ * `force`, it keeps to their delay (flush_delay.h). */
 enum status transaction_flush_stores(struct transaction *transaction, bool force,
                                      struct error *error);
 /** Waits until a read_committed consumer should see the last transaction. */

@@ -5,8 +5,8 @@
 
 #include <inttypes.h>
 
-enum status start_offset(const struct partition_reader *reader, struct broker *broker,
-                         int64_t *offset, struct error *error)
+enum status start_in_range(const struct partition_reader *reader, int64_t first, int64_t end,
+                           int64_t *offset, struct error *error)
 {
     const struct config_source *source = reader->source;
     enum config_start start = source == NULL ? CONFIG_START_EARLIEST : source->start;
@@ -22,12 +22,17 @@ enum status start_offset(const struct partition_reader *reader, struct broker *b
                          "\"stop\"; say \"earliest\" or \"latest\" once",
                          source->name, reader->topic);
     }
+    *offset = start == CONFIG_START_LATEST ? end : first;
+    return STATUS_OK;
+}
+
+enum status start_offset(const struct partition_reader *reader, struct broker *broker,
+                         int64_t *offset, struct error *error)
+{
     int64_t first = 0;
     int64_t end = 0;
-    enum status status =
-        broker_log_range(broker, reader->topic, reader->partition, &first, &end, error);
-    *offset = start == CONFIG_START_LATEST ? end : first;
-    return status;
+    TRY(broker_log_range(broker, reader->topic, reader->partition, &first, &end, error));
+    return start_in_range(reader, first, end, offset, error);
 }
 
 enum status start_after_loss(const struct partition_reader *reader, int64_t start, int64_t end,

@@ -21,6 +21,10 @@ struct partition_reader {
 enum status start_offset(const struct partition_reader *reader, struct broker *broker,
                          int64_t *offset, struct error *error);
 
+/** The same for a log that is known to reach from `first` to `end`. */
+enum status start_in_range(const struct partition_reader *reader, int64_t first, int64_t end,
+                           int64_t *offset, struct error *error);
+
 /** Applies `on_offset_lost` to an `offset` outside the log from `start` to `end`: moves it, or
  * returns STATUS_FATAL. Without a source, the message ends with the sentence `remedy`. */
 enum status start_after_loss(const struct partition_reader *reader, int64_t start, int64_t end,

@@ -236,6 +236,7 @@ struct config {
     uint32_t workers;
     struct {
         int64_t interval_ms, records, size;
+        int64_t min_interval_ms;
         int64_t growth; /* so much longer a transaction may become while the input never pauses */
     } commit;
     int64_t callback_timeout_ms;

@@ -82,7 +82,8 @@ class Trial:
             "commit": {"interval": choose(["20ms", "50ms", "100ms"]),
                        "records": choose([least, 2 * least, 5 * least, 10 * least, 100000])},
             "state": {"directory": "state", "durability": choose(["durable", "fast"]),
-                      "flush_interval": choose(["0ms", "0ms", "200ms"]), "standby": "all" if self.options.standby else "none"},
+                      **choose([{}, {"flush_interval": "0ms"}, {"flush_interval": "200ms"}]),
+                      "standby": "all" if self.options.standby else "none"},
         }
 
     def own_topics(self):

@@ -200,8 +200,8 @@ static void kill_in_a_backlog(const char *options)
 
 Test(engine_restart, replays_what_a_large_store_kept_for_its_turn)
 {
-    kill_in_a_backlog(NULL);
-    run_expect_log(&run, "restored records=1002 "); /* its turn came after the third record */
+    kill_in_a_backlog("--set state.durability=fast"); /* A durable one also waits by the clock. */
+    run_expect_log(&run, "restored records=1002 ");   /* its turn came after the third record */
 }
 
 Test(engine_restart, takes_no_turns_if_flush_interval_is_set)

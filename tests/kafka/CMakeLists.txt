@@ -63,6 +63,10 @@ leat_add_script_test(kafka_standby LABEL kafka prove
     COMMAND env "LEAT_TEST_KAFKA=127.0.0.1:${kafka_port}" "${PROJECT_SOURCE_DIR}/tests/jobs/standby.py")
 leat_needs_fixture(kafka_standby kafka)
 
+leat_add_script_test(kafka_quiet LABEL kafka prove
+    COMMAND env "LEAT_TEST_KAFKA=127.0.0.1:${kafka_port}" "${PROJECT_SOURCE_DIR}/tests/jobs/quiet.py" Requests)
+leat_needs_fixture(kafka_quiet kafka)
+
 leat_add_script_test(kafka_patterns LABEL kafka prove
     COMMAND env "LEAT_TEST_KAFKA=127.0.0.1:${kafka_port}" "${PROJECT_SOURCE_DIR}/tests/jobs/patterns.py" Live)
 leat_needs_fixture(kafka_patterns kafka)

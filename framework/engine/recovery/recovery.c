@@ -586,13 +586,16 @@ static enum status start_task(struct recovery *recovery, struct assigned_task *a
 }
 
 /* After the claim, the committed offsets name this worker. The previous owner then cannot resume
-   the task, and the next owner knows whom to fence. One transaction claims all ready tasks. A task
+   the task, and the next owner knows whom to fence. Ready tasks share their transactions. A task
    whose state is being replaced takes part in as many as that needs, and then in one more. */
 static enum status claim_tasks(struct recovery *recovery, struct error *error)
 {
     struct transaction *transaction = recovery->transaction;
     TRY(transaction_commit(transaction, error));
     FOR_EACH_TASK (assigned, recovery->assignment) {
+        if (transaction_has_many_tasks(transaction)) {
+            TRY(transaction_commit(transaction, error));
+        }
         bool full = transaction_is_due(transaction);
         if (assigned->state != TASK_READY || (full && assigned->override.replacing)) {
             continue;
@@ -656,11 +659,7 @@ static bool others_are_nearly_ready(const struct recovery *recovery)
 /* R9. */
 static enum status assign_tasks(struct recovery *recovery, struct error *error)
 {
-    FOR_EACH_TASK (assigned, recovery->assignment) {
-        if (assigned->state == TASK_READY) {
-            TRY(inputs_begin(recovery->inputs, assigned, recovery->started, error));
-        }
-    }
+    TRY(inputs_begin(recovery->inputs, recovery->started, error));
     bool due = assignment_is_stale(recovery->assignment) && !others_are_nearly_ready(recovery);
     return due ? inputs_assign(recovery->inputs, error) : STATUS_OK;
 }

@@ -141,7 +141,8 @@ static const struct config_key state_keys[] = {
      MEMBER(struct config, state.flush_interval_ms),
      .summary =
          "how far the stores may lag behind the last commit; a kill replays that much. Unless it "
-         "is set, large stores commit after every fourth transaction while the input never pauses"},
+         "is set, a durable store flushes once a second, or at once for a reader, and large stores "
+         "after every fourth transaction while the input never pauses"},
     {.name = "standby",
      .type = KEY_CHOICE,
      .choices = standbys,
@@ -189,6 +190,14 @@ static const struct config_key commit_keys[] = {
      .summary = "commit at the latest after this time; at most half of "
                 "`broker.transaction_timeout`. Up to five times as long while the input never "
                 "pauses, unless `interval` or `records` is set"},
+    {.name = "min_interval",
+     .type = KEY_DURATION,
+     .default_text = "0ms",
+     .minimum = 0,
+     .maximum = HOUR_MS,
+     MEMBER(struct config, commit.min_interval_ms),
+     .summary = "but not sooner than this after the last commit, even if the input pauses: fewer "
+                "transactions, and later results; at most half of `broker.transaction_timeout`"},
     {.name = "records",
      .type = KEY_INTEGER,
      .default_text = "100000",

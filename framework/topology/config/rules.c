@@ -133,7 +133,6 @@ static enum status check_retries(const struct config_reader *reader, const struc
 static enum status check_times(const struct config_reader *reader, const struct config *config,
                                struct error *error)
 {
-    static const char *const interval[] = {"commit", "interval"};
     static const char *const transaction[] = {"broker", "transaction_timeout"};
     static const char *const session[] = {"broker", "session_timeout"};
     static const char *const callback[] = {"callback_timeout", NULL};
@@ -141,14 +140,17 @@ static enum status check_times(const struct config_reader *reader, const struct 
     char limit[32];
     char given[32];
     ensure(broker->transaction_timeout_ms > 0 && config->callback_timeout_ms > 0);
-    if (config->commit.interval_ms > broker->transaction_timeout_ms / 2) {
+    bool least = config->commit.min_interval_ms > config->commit.interval_ms;
+    const char *const interval[] = {"commit", least ? "min_interval" : "interval"};
+    int64_t interval_ms = least ? config->commit.min_interval_ms : config->commit.interval_ms;
+    if (interval_ms > broker->transaction_timeout_ms / 2) {
         config_key_format(KEY_DURATION, broker->transaction_timeout_ms, limit, sizeof limit);
-        config_key_format(KEY_DURATION, config->commit.interval_ms, given, sizeof given);
+        config_key_format(KEY_DURATION, interval_ms, given, sizeof given);
         return config_node_error(reader, find_either(reader, interval, transaction), error,
-                                 "expected commit.interval at most half of "
+                                 "expected commit.%s at most half of "
                                  "broker.transaction_timeout (%s), found %s; a transaction would "
                                  "be aborted before its commit",
-                                 limit, given);
+                                 interval[1], limit, given);
     }
     if (broker->session_timeout_ms > config->callback_timeout_ms) {
         config_key_format(KEY_DURATION, config->callback_timeout_ms, limit, sizeof limit);
