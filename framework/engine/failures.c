@@ -2,6 +2,7 @@
 #include "engine/failures.h"
 
 #include "policy/errors.h"
+#include "record/utf8.h"
 #include "task/time/scheduler.h"
 #include "task/time/sorting.h"
 
@@ -61,6 +62,37 @@ const char *origin_place(const struct environment *env, const struct origin *ori
         (void)snprintf(place + used, PLACE_SIZE - used, " record %" PRIu32, number);
     }
     return place;
+}
+
+static bool feeds(const struct graph_node *writer, uint32_t reader)
+{
+    bool found = false;
+    for (uint32_t o = 0; o < writer->output_count; o++) {
+        for (uint32_t e = 0; e < writer->outputs[o].edge_count; e++) {
+            found |= writer->outputs[o].edges[e].node == reader;
+        }
+    }
+    return found;
+}
+
+void failures_name_output(const struct graph *graph, const struct task_output *output,
+                          struct error *error)
+{
+    const leat_bytes key = output->record.key;
+    AUTO(buffer_finish) struct buffer name = {0};
+    for (uint32_t n = 0; n < graph->node_count; n++) {
+        if (feeds(&graph->nodes[n], graph->topics[output->topic].node)) {
+            buffer_format(&name, "%s \"%s\"", name.size == 0 ? "node" : " or",
+                          graph->nodes[n].name);
+        }
+    }
+    if (name.size == 0) {
+        return; /* It is a dead letter. */
+    }
+    if (key.data != NULL) {
+        buffer_format(&name, ", key \"%s\"", leat_utf8_excerpt(key.data, key.size).text);
+    }
+    (void)error_prefix(error, "%.*s", (int)name.size, (const char *)name.data);
 }
 
 struct failures *failures_create(struct environment *env)

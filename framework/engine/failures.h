@@ -36,6 +36,10 @@ const char *origin_place(const struct environment *env, const struct origin *ori
 /** A record that a sorter has released is its own origin. */
 struct tap_origin origin_for_tap(const struct origin *origin);
 
+/** Puts the key of a refused output, and the nodes that feed its sink, in front of the error. */
+void failures_name_output(const struct graph *graph, const struct task_output *output,
+                          struct error *error);
+
 struct failure {
     bool refused;       /* otherwise it is slow */
     struct error error; /* why it is refused */

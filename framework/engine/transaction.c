@@ -451,15 +451,20 @@ static enum status handle_refusal(struct transaction *transaction, uint64_t tag,
                                  error);
 }
 
-static enum status produce(void *self, const struct broker_output *output, struct error *error)
+/* STATUS_BAD_RECORD: the client refuses this record. */
+static enum status enqueue(struct transaction *transaction, const struct broker_output *output,
+                           struct error *error)
 {
-    struct transaction *transaction = self;
     if (transaction->sent_us == 0) {
         transaction->sent_us = transaction->env->now_us;
     }
-    enum status status = producer_send(transaction->producer, output, error);
-    return status == STATUS_BAD_RECORD ? handle_refusal(transaction, output->origin, true, error)
-                                       : status;
+    return producer_send(transaction->producer, output, error);
+}
+
+static enum status produce(void *self, const struct broker_output *output, struct error *error)
+{
+    enum status status = enqueue(self, output, error);
+    return status == STATUS_BAD_RECORD ? handle_refusal(self, output->origin, true, error) : status;
 }
 
 static enum status send_output(struct transaction *transaction, const struct task_output *output,
@@ -480,7 +485,12 @@ static enum status send_output(struct transaction *transaction, const struct tas
         return packer_add(transaction->packer, output->topic, &sent, error);
     }
     retention_check(transaction->env, output, transaction->warned_of_retention);
-    return produce(transaction, &sent, error);
+    enum status status = enqueue(transaction, &sent, error);
+    if (status != STATUS_BAD_RECORD) {
+        return status;
+    }
+    failures_name_output(transaction->env->graph, output, error);
+    return handle_refusal(transaction, tag, true, error);
 }
 
 static void hold_output(struct transaction *transaction, const struct task_output *output,
