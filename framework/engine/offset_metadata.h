@@ -51,7 +51,8 @@ enum metadata_entry {
     METADATA_GROUPING = 'g', /* on a source: the grouping of a node below it; else 0 */
     METADATA_REMOVED = 'r',  /* on a source: the last 'g' of a node that the file no longer has */
     METADATA_WAITING =
-        'w',            /* 1: records wait in the node's sorter, and its `order` is no duration */
+        'w', /* 1: records wait in the node's sorter, and its `order` is no duration */
+    METADATA_UNFINISHED = 'u', /* 1: what the task has read has more results. Its hash is 0. */
     METADATA_DUE = 'd', /* the task's first result for this join's table, or for this repartition */
     METADATA_CLOSED = 'c' /* 1: no timer at or above the node has a result left to release */
 };

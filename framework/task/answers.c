@@ -100,13 +100,13 @@ static const leat_answer *take_answer(const struct batch *batch, struct place_in
     return NULL;
 }
 
-/* Finds the prepared answer to the running record. Results of timers and of other sorters have
-   none. */
+/* Finds the prepared answer to the running record. Results of timers, continuations and other
+   sorters have none. */
 static const leat_answer *find_answer(const struct instance *instance, const leat_record *record)
 {
     const struct task *task = instance->task;
     bool released = task->work->releasing == instance;
-    if (!released && (task->work->releasing != NULL || task->work->origin == NULL)) {
+    if (!released && (task->work->released != NULL || task->work->origin == NULL)) {
         return NULL;
     }
     struct batch *batch =

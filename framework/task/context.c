@@ -8,6 +8,7 @@
 #include "record/extensions/secrets.h"
 #include "record/extensions/sightings.h"
 #include "task/call_limit.h"
+#include "task/continuation.h"
 #include "task/crash.h"
 #include "task/declare.h"
 #include "task/look_ahead.h"
@@ -680,6 +681,9 @@ static const void *host_extension(leat_context *context, const char *id)
     }
     if (strcmp(id, LEAT_TIMER_ROLES) == 0) {
         return &declare_timer_roles;
+    }
+    if (strcmp(id, LEAT_CONTINUATIONS) == 0) {
+        return &continuations_extension;
     }
     if (strcmp(id, LEAT_STORE_FORMAT) == 0) {
         return &store_format_extension;

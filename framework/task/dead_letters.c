@@ -4,6 +4,7 @@
 #include "task/dead_letters.h"
 
 #include "record/extensions/flags.h"
+#include "task/continuation.h"
 #include "task/time/scheduler.h"
 #include "task/time/sorting.h"
 #include "task/work.h"
@@ -54,7 +55,8 @@ void task_stage_dead_letter(struct task *task, const struct failed_work *failed)
     if (read != NULL) {
         dead.pack_number = failed->record != NULL ? task->pack_number : task_released_number(task);
         dead.partial = failed->record == NULL &&
-                       !has_own_topics(program->graph, task->work->releasing->node, read->input);
+                       (task->work->continuation != NULL ||
+                        !has_own_topics(program->graph, task->work->releasing->node, read->input));
     }
     if (failed->node != GRAPH_NONE) {
         const struct graph_node *node = &program->graph->nodes[failed->node];
@@ -102,8 +104,10 @@ enum status task_keep_failed_record(struct task *task, uint32_t node, const leat
 
 enum status task_drop_failed_timer(struct task *task, struct error *error)
 {
-    bool keeps = task->work->releasing != NULL && task->work->releasing->config->owner == NULL &&
-                 task->work->releasing->config->inputs[0].rows != NULL;
+    const struct instance *node =
+        task->work->continuation != NULL ? continuation_instance(task) : task->work->releasing;
+    bool keeps =
+        node != NULL && node->config->owner == NULL && node->config->inputs[0].rows != NULL;
     return keeps ? require_change(task_drop_timer(task, RECORD_WITHOUT_RESULT, error), error)
                  : task_drop_timer(task, 0, error);
 }

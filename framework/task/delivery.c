@@ -6,6 +6,7 @@
  */
 #include "base/try.h"
 #include "record/utf8.h"
+#include "task/continuation.h"
 #include "task/task.h"
 #include "task/time/order.h"
 #include "task/time/scheduler.h"
@@ -306,6 +307,10 @@ enum status task_deliver(struct task *task, const struct graph_output *output,
                          const leat_record *record)
 {
     for (uint32_t i = 0; i < output->edge_count; i++) {
+        if (task->work->continuations_stored > 0) {
+            TRY(continuation_postpone(task, &output->edges[i], record));
+            continue;
+        }
         uint32_t node = output->edges[i].node;
         struct instance *instance = task->by_node[node];
         if (instance == NULL) {

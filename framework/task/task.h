@@ -5,7 +5,8 @@
  * who owns it (engine/assignment.h), so a test can run it as the engine does.
  *
  * A *work item* is the handling of one record or of one due timer, in all nodes it reaches. A
- * record that a sorter releases (sorting.c) counts as a timer.
+ * record that a sorter releases (sorting.c) counts as a timer, and so does a continuation
+ * (continuation.h).
  *
  * Invariants
  *  1. A work item leaves everything or nothing: when it fails, its writes, timers and forwards in
@@ -26,6 +27,7 @@
 #include "base/bounds.h"
 #include "base/random.h"
 #include "metrics/meters.h"
+#include "record/extensions/continuations.h"
 #include "record/picks.h"
 #include "state/store.h"
 #include "task/changes.h"
@@ -112,6 +114,7 @@ struct instance {
     leat_status (*read)(void *, leat_context *, leat_bytes, leat_bytes); /* as declared, or NULL */
     /* The operator's `process`. In a test, a function of loans.c stands in front of it. */
     leat_status (*process)(void *, leat_context *, const leat_record *);
+    leat_resume *resume;   /* as declared, or NULL. continuation.c writes it. */
     uint32_t flags;        /* LEAT_NODE_ flags, as init has declared them */
     struct loans loans;    /* loans.c writes it, but context.c sets `any` too. */
     bool makes_shared;     /* The `make` of leat_shared is running. */
@@ -174,6 +177,7 @@ struct task {
     int64_t quiet_until_ms;    /* Nothing is due before this wall time: see task_reschedule. */
     struct instance *stepping; /* It holds a step in memory, or NULL. time/timer.c writes it. */
     int64_t removal_debt;      /* Writes of timers that may lag: see time/scheduler.h. */
+    size_t continuation_count; /* of those in the store. continuation.c writes it. */
 
     bool closing; /* The input is complete, and windows are being closed. */
 

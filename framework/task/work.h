@@ -21,10 +21,14 @@ struct work {
     struct bytes timer;            /* The identity of a timer, tick or release; else null. */
     struct tick *tick;             /* The periodic timer, or NULL. */
     struct instance *releasing;    /* Whose sorter releases a record, or NULL. */
-    struct sort_item *released;    /* That record, in the arena; or NULL. */
+    struct sort_item *released;    /* That record or a continuation's, in the arena; or NULL. */
     const struct instance *firing; /* Whose timer of stream time runs, or NULL. */
     bool removes;                  /* The timer is one that may lag. */
     leat_record given;             /* For a timer: what the failing node was given, or the timer. */
+
+    /* Continuations: continuation.c. */
+    struct continuation *continuation; /* The one that runs, or NULL. */
+    uint32_t continuations_stored;     /* Once there is one, deliveries are postponed. */
 
     /* What its callbacks have done: context.c and delivery.c. */
     bool assigned;                     /* A node has assigned time. */

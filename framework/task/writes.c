@@ -12,6 +12,7 @@
  */
 #include "base/log.h"
 #include "base/try.h"
+#include "task/continuation.h"
 #include "task/crash.h"
 #include "task/task.h"
 #include "task/time/scheduler.h"
@@ -276,6 +277,7 @@ void task_end_work(struct task *task)
     task->work->removes = false;
     task->work->releasing = NULL;
     task->work->released = NULL;
+    task->work->continuation = NULL;
     arena_reset(&task->arena);
     store_end_views(task->store);
 }
@@ -342,6 +344,9 @@ enum status task_finish_work(struct task *task, struct error *error)
     meters_end_unit(task->meters, clean);
     if (task->order != NULL) {
         task_finish_sorting(task, clean);
+    }
+    if (task->work->continuations_stored > 0 || task->work->continuation != NULL) {
+        continuations_finish_work(task, clean);
     }
     if (task->has_buffers) {
         write_buffers_settle(task, clean);

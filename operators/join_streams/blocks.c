@@ -292,9 +292,8 @@ void blocks_settle(struct blocks *blocks, bool keep)
 /* ---- Finding ---- */
 
 struct search {
-    leat_bytes key;
+    const struct block_range *range;
     uint64_t key_hash;
-    int64_t earliest, latest;
     struct block_item *items;
     size_t count, capacity;
     uint64_t number; /* of `block` */
@@ -325,8 +324,46 @@ static leat_status read_place(const struct blocks *blocks, leat_context *ctx, st
     return status;
 }
 
+static int compare_items(const void *first, const void *second)
+{
+    const struct block_item *a = first, *b = second;
+    if (a->time != b->time) {
+        return a->time < b->time ? -1 : 1;
+    }
+    if (a->place.block != b->place.block) {
+        return a->place.block < b->place.block ? -1 : 1;
+    }
+    return (a->place.offset > b->place.offset) - (a->place.offset < b->place.offset);
+}
+
+static void reverse_items(struct block_item *items, size_t count)
+{
+    for (size_t i = 0; i < count / 2; i++) {
+        struct block_item item = items[i];
+        items[i] = items[count - 1 - i];
+        items[count - 1 - i] = item;
+    }
+}
+
+/* The search gives the newest first, so the reverse is sorted unless records came out of order. */
+static void sort_items(struct block_item *items, size_t count)
+{
+    reverse_items(items, count);
+    for (size_t i = 1; i < count; i++) {
+        if (items[i - 1].time > items[i].time) {
+            qsort(items, count, sizeof *items, compare_items);
+            return;
+        }
+    }
+}
+
 static void keep_item(leat_context *ctx, struct search *search, const struct block_item *item)
 {
+    if (search->count / 2 == search->range->limit) { /* The later half is not needed. */
+        sort_items(search->items, search->count);
+        search->count = search->range->limit;
+        reverse_items(search->items, search->count);
+    }
     if (search->count == search->capacity) {
         search->capacity = search->capacity == 0 ? 2 : 4 * search->capacity;
         struct block_item *items = leat_scratch(ctx, search->capacity * sizeof *items);
@@ -342,62 +379,36 @@ static leat_status search_slice(const struct blocks *blocks, leat_context *ctx,
                                 struct search *search, int64_t slice)
 {
     uint32_t hash = hash_of(search->key_hash, slice), cursor = 0;
+    const struct block_range *range = search->range;
+    const struct block_item first = {.place = range->from, .time = range->earliest};
     struct index_place place;
     while (index_next(&blocks->index, hash, &cursor, &place)) {
         struct block_item item = {0};
         TRY(read_place(blocks, ctx, search, place, &item));
-        if (item.time >= search->earliest && item.time <= search->latest &&
-            item.time / blocks->options.width == slice && item.key.size == search->key.size &&
-            (item.key.size == 0 || memcmp(item.key.data, search->key.data, item.key.size) == 0)) {
+        if (compare_items(&item, &first) >= 0 && item.time <= range->latest &&
+            item.time / blocks->options.width == slice && item.key.size == range->key.size &&
+            (item.key.size == 0 || memcmp(item.key.data, range->key.data, item.key.size) == 0)) {
             keep_item(ctx, search, &item);
         }
     }
     return LEAT_OK;
 }
 
-static int compare_items(const void *first, const void *second)
+leat_status blocks_find(const struct blocks *blocks, leat_context *ctx,
+                        const struct block_range *range, struct block_item **items, size_t *count)
 {
-    const struct block_item *a = first, *b = second;
-    if (a->time != b->time) {
-        return a->time < b->time ? -1 : 1;
-    }
-    if (a->place.block != b->place.block) {
-        return a->place.block < b->place.block ? -1 : 1;
-    }
-    return (a->place.offset > b->place.offset) - (a->place.offset < b->place.offset);
-}
-
-/* The search gives the newest first, so the reverse is sorted unless records came out of order. */
-static void sort_items(struct block_item *items, size_t count)
-{
-    for (size_t i = 0; i < count / 2; i++) {
-        struct block_item item = items[i];
-        items[i] = items[count - 1 - i];
-        items[count - 1 - i] = item;
-    }
-    for (size_t i = 1; i < count; i++) {
-        if (items[i - 1].time > items[i].time) {
-            qsort(items, count, sizeof *items, compare_items);
-            return;
-        }
-    }
-}
-
-leat_status blocks_find(const struct blocks *blocks, leat_context *ctx, leat_bytes key,
-                        int64_t earliest, int64_t latest, struct block_item **items, size_t *count)
-{
-    struct search search = {.key = key, .earliest = earliest, .latest = latest};
+    struct search search = {.range = range};
     leat_status status = LEAT_OK;
     if (index_count(&blocks->index) > 0) {
-        int64_t width = blocks->options.width, first = earliest / width;
-        search.key_hash = hash_of_key(key);
-        for (int64_t slice = latest / width; status == LEAT_OK && slice >= first; slice--) {
+        int64_t width = blocks->options.width, first = range->earliest / width;
+        search.key_hash = hash_of_key(range->key);
+        for (int64_t slice = range->latest / width; status == LEAT_OK && slice >= first; slice--) {
             status = search_slice(blocks, ctx, &search, slice);
         }
         sort_items(search.items, search.count);
     }
     *items = search.items;
-    *count = search.count;
+    *count = search.count < range->limit ? search.count : range->limit;
     return status;
 }
 

@@ -76,10 +76,18 @@ static inline bool blocks_have_changed(const struct blocks *blocks)
 /** Keeps or undoes all changes in memory since the last call. */
 void blocks_settle(struct blocks *blocks, bool keep);
 
-/** The records of a key from `earliest` to `latest`, both included, by time and then by arrival.
- *  The list is in scratch memory. */
-leat_status blocks_find(const struct blocks *blocks, leat_context *ctx, leat_bytes key,
-                        int64_t earliest, int64_t latest, struct block_item **items, size_t *count);
+/** The records of a key from `earliest` to `latest`, both included. */
+struct block_range {
+    leat_bytes key;
+    int64_t earliest, latest;
+    struct index_place from; /* Those of the time `earliest` begin at this place. */
+    size_t limit;            /* Only so many are needed. */
+};
+
+/** Finds the first records of a range, by time and then by arrival. The list is in scratch
+ *  memory. */
+leat_status blocks_find(const struct blocks *blocks, leat_context *ctx,
+                        const struct block_range *range, struct block_item **items, size_t *count);
 
 /** The number of the oldest closed block, or LEAT_NOT_FOUND. */
 leat_status blocks_first(const struct blocks *blocks, uint64_t *number);

@@ -10,12 +10,16 @@
  *    with its key's slice of time. Both kinds stay in the store longer than they are held.
  *  - Partners are joined by time, and then by arrival. Among the records of one key and time, those
  *    in blocks came before the singles.
+ *  - A record with many partners is joined in *steps*, between which it is suspended
+ *    (record/extensions/continuations.h). The node gets no other record or timer meanwhile.
  *  - A record is reported without a partner only when it leaves, so never before or beside a match.
  */
 #include "base/joined.h"
 #include "base/try.h"
 #include "blocks.h"
+#include "record/extensions/continuations.h"
 #include "record/extensions/store_format.h"
+#include "record/extensions/timer_roles.h"
 #include "record/extensions/write_buffer.h"
 
 #include <stdlib.h>
@@ -30,6 +34,8 @@ enum { SLICE_FLAG = 2, BLOCK_FLAG = 4, UNPACK_FLAG = 6, REMOVALS_PER_TIMER = 100
 enum { FORMAT_WITH_BLOCKS = 1 };
 enum { SLICES_PER_WAIT = 8, SLICE_LEAST_MS = 1000, SLICE_LIMIT_MS = 8000 };
 
+enum { PAIR_OVERHEAD = 128 }; /* A pair counts for so many bytes more than its records have. */
+
 struct side {
     leat_store *held;
     int64_t back, ahead; /* how far a partner may lie before and behind a record of this side */
@@ -43,6 +49,8 @@ struct join_streams {
     int64_t grace;
     int64_t opened_at; /* the stream time in init, or 0 */
     struct matching matching;
+    const struct leat_continuations *continuations;
+    size_t step_size; /* A step ends when its pairs have this size. */
 };
 
 static void declare_ports(const struct join_streams *join, leat_context *ctx)
@@ -136,22 +144,33 @@ static leat_status open_side(struct join_streams *join, leat_context *ctx,
     return look_for_singles(side);
 }
 
+static void declare_time(leat_context *ctx, bool inner)
+{
+    leat_declare_time(ctx, inner ? LEAT_TIME_EXPIRES : LEAT_TIME_RELEASES, 0);
+    leat_declare_timer_roles(ctx, (struct leat_timer_roles){.may_lag = inner});
+}
+
+static leat_resume streams_resume;
+
 static leat_status streams_init(leat_context *ctx, void **self)
 {
     joined_declare_fields(ctx);
     leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE);
     leat_declare_older_formats(ctx);
     const char *type = leat_param_string(ctx, "type");
-    leat_declare_time(ctx, strcmp(type, "inner") == 0 ? LEAT_TIME_EXPIRES : LEAT_TIME_RELEASES, 0);
+    declare_time(ctx, strcmp(type, "inner") == 0);
     int64_t before = joined_duration(ctx, "before"), after = joined_duration(ctx, "after");
     const struct leat_write_buffers *buffers = leat_extension(ctx, LEAT_WRITE_BUFFER);
-    if (buffers == NULL) {
+    const struct leat_continuations *continuations = leat_extension(ctx, LEAT_CONTINUATIONS);
+    if (buffers == NULL || continuations == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "this join_streams needs the Leat that it came with");
     }
     struct join_streams *join = calloc(1, sizeof *join);
     if (join == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
     }
+    join->continuations = continuations;
+    join->step_size = continuations->declare(ctx, streams_resume);
     join->grace = joined_duration(ctx, "grace");
     join->opened_at = leat_stream_time(ctx) < 0 ? 0 : leat_stream_time(ctx);
     leat_declare_keys(ctx, 0);
@@ -326,38 +345,64 @@ static leat_status unpack_next(struct join_streams *join, leat_context *ctx, uin
 
 /* ---- Joining ---- */
 
-/* The search for the partners of a record. */
-struct partners {
-    const leat_record *record;
+/* In `from.block`: the records of that time in blocks are done, and `from.offset` is the serial of
+   the next single. */
+#define PARTNERS_AT_SINGLES UINT64_MAX
+
+/* The partners that a record has yet to be joined with. */
+struct partner_range {
     int64_t earliest, latest;
-    struct block_item *items; /* those in blocks that are not joined yet */
-    size_t count;
-    bool found;
+    struct index_place from; /* Those of the time `earliest` begin here. */
 };
 
-static leat_status forward_pair(leat_context *ctx, const leat_record *record,
-                                const leat_record *partner)
+/* One step of the search for the partners of a record. */
+struct partners {
+    const leat_record *record;
+    struct partner_range range; /* It begins after the last partner that was joined. */
+    struct block_item *items;   /* those in blocks that are not joined yet */
+    size_t count;
+    size_t size, size_limit; /* of the pairs of this step */
+    bool has_more;           /* The step has left a partner to the next. */
+};
+
+/* Call it for the next partner. Returns whether this step still takes it. */
+static bool takes_partner(struct partners *partners)
 {
+    partners->has_more = partners->size >= partners->size_limit;
+    return !partners->has_more;
+}
+
+/* `stored_size` is that of the partner, and `place` is where it lies. */
+static leat_status forward_pair(leat_context *ctx, struct partners *partners,
+                                const leat_record *partner, size_t stored_size,
+                                struct index_place place)
+{
+    const leat_record *record = partners->record;
     bool is_left = record->input == JOINED_LEFT;
     const leat_record *left = is_left ? record : partner, *right = is_left ? partner : record;
     leat_record result = *left;
     if (result.timestamp_ms < right->timestamp_ms) {
         result.timestamp_ms = right->timestamp_ms;
     }
+    partners->size += PAIR_OVERHEAD + record->key.size + record->value.size + stored_size;
+    for (uint32_t i = 0; is_left && i < record->header_count; i++) {
+        partners->size += record->headers[i].value.size;
+    }
+    partners->range.earliest = partner->timestamp_ms;
+    partners->range.from = (struct index_place){place.block, place.offset + 1};
     return joined_forward(ctx, &result, joined_side(ctx, left), joined_side(ctx, right));
 }
 
 static leat_status join_items_until(leat_context *ctx, struct partners *partners, int64_t time)
 {
-    leat_status status = LEAT_OK;
-    for (; status == LEAT_OK && partners->count > 0 && partners->items->time <= time;
+    for (; partners->count > 0 && partners->items->time <= time && takes_partner(partners);
          partners->items++, partners->count--) {
+        const struct block_item *item = partners->items;
         leat_record partner;
-        partners->found = true;
-        status = record_of(ctx, partners->items, &partner);
-        status = status == LEAT_OK ? forward_pair(ctx, partners->record, &partner) : status;
+        TRY(record_of(ctx, item, &partner));
+        TRY(forward_pair(ctx, partners, &partner, item->stored.size, item->place));
     }
-    return status;
+    return LEAT_OK;
 }
 
 /* Joins with a single of the other side, and notes that there. Earlier partners come first. */
@@ -366,56 +411,123 @@ static leat_status join_single(const struct side *other, leat_context *ctx,
 {
     leat_record partner;
     bool joined = false;
-    partners->found = true;
     TRY(take_held(ctx, place, &stored, &joined, &partner));
     TRY(join_items_until(ctx, partners, partner.timestamp_ms));
-    TRY(forward_pair(ctx, partners->record, &partner));
+    if (!takes_partner(partners)) {
+        return LEAT_OK;
+    }
+    struct index_place at = {PARTNERS_AT_SINGLES, 0};
+    leat_bytes serial = {(const char *)place.data + place.size - sizeof at.offset,
+                         sizeof at.offset};
+    (void)stored_take_number(&serial, &at.offset);
+    TRY(forward_pair(ctx, partners, &partner, stored.size, at));
     return other->reported && !joined ? hold(ctx, other->held, place, true, stored) : LEAT_OK;
 }
 
 static leat_status join_singles(const struct side *other, leat_context *ctx,
                                 struct partners *partners)
 {
-    struct stored_key from = stored_key_begin(ctx, partners->record->key, sizeof(int64_t));
+    const struct partner_range *range = &partners->range;
+    struct stored_key from =
+        stored_key_begin(ctx, partners->record->key, sizeof(int64_t) + sizeof(uint32_t));
     struct stored_key to = stored_key_begin(ctx, partners->record->key, sizeof(int64_t));
-    stored_key_add_time(&from, partners->earliest);
-    stored_key_add_time(&to, partners->latest + 1);
+    stored_key_add_time(&from, range->earliest);
+    if (range->from.block == PARTNERS_AT_SINGLES) {
+        stored_key_add_number(&from, range->from.offset);
+    }
+    stored_key_add_time(&to, range->latest + 1);
     leat_cursor *cursor = NULL;
     leat_bytes place, stored;
     leat_status status =
         leat_scan(other->held, stored_key_bytes(&from), stored_key_bytes(&to), 0, &cursor);
-    while (status == LEAT_OK && (status = leat_next(cursor, &place, &stored)) == LEAT_OK) {
+    while (status == LEAT_OK && !partners->has_more &&
+           (status = leat_next(cursor, &place, &stored)) == LEAT_OK) {
         status = join_single(other, ctx, partners, place, stored);
     }
     leat_cursor_close(cursor);
     return status == LEAT_NOT_FOUND ? LEAT_OK : status;
 }
 
+static leat_status suspend(const struct join_streams *join, leat_context *ctx,
+                           const struct partners *partners)
+{
+    const struct partner_range *range = &partners->range;
+    const uint64_t numbers[] = {(uint64_t)range->earliest, (uint64_t)range->latest,
+                                range->from.block, range->from.offset};
+    unsigned char position[sizeof numbers];
+    for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++) {
+        stored_put(position + i * sizeof *numbers, numbers[i], sizeof *numbers);
+    }
+    return join->continuations->suspend(ctx, partners->record,
+                                        (leat_bytes){position, sizeof position});
+}
+
+/* Finds at most `limit` of the next partners in blocks. */
+static leat_status find_items(const struct side *other, leat_context *ctx,
+                              struct partners *partners, size_t limit)
+{
+    const struct block_range range = {partners->record->key, partners->range.earliest,
+                                      partners->range.latest, partners->range.from, limit};
+    return blocks_find(&other->blocks, ctx, &range, &partners->items, &partners->count);
+}
+
+/* Joins the next partners, and suspends the record if more are left. To know that, it looks for
+   more of them than the step can take. */
+static leat_status join_step(const struct join_streams *join, leat_context *ctx,
+                             struct partners *partners)
+{
+    const struct side *other = &join->sides[1 - partners->record->input];
+    size_t most = join->step_size / (PAIR_OVERHEAD + partners->record->value.size) + 1;
+    partners->size_limit = join->step_size;
+    TRY(find_items(other, ctx, partners, most + 1));
+    TRY(other->has_singles ? join_singles(other, ctx, partners) : LEAT_OK);
+    TRY(join_items_until(ctx, partners, INT64_MAX));
+    return partners->has_more ? suspend(join, ctx, partners) : LEAT_OK;
+}
+
+static leat_status streams_resume(void *self, leat_context *ctx, const leat_record *record,
+                                  leat_bytes position)
+{
+    struct partners partners = {.record = record};
+    struct partner_range *range = &partners.range;
+    uint64_t offset = 0;
+    if (!stored_take_time(&position, &range->earliest) ||
+        !stored_take_time(&position, &range->latest) ||
+        !stored_take(&position, &range->from.block, sizeof range->from.block) ||
+        !stored_take(&position, &offset, sizeof offset)) {
+        return leat_fail(ctx, LEAT_ERR_FATAL, "the position of a suspended record ends too early");
+    }
+    range->from.offset = (uint32_t)offset;
+    return join_step(self, ctx, &partners);
+}
+
+/* Makes singles of the partners in blocks, since only a single can note that it has had one. */
+static leat_status unpack_partners(struct join_streams *join, leat_context *ctx,
+                                   struct partners *partners)
+{
+    uint32_t input = 1 - partners->record->input;
+    TRY(find_items(&join->sides[input], ctx, partners, SIZE_MAX));
+    for (size_t i = 0; i < partners->count; i++) {
+        TRY(unpack_block(join, ctx, input, partners->items[i].place.block, join->opened_at));
+    }
+    return LEAT_OK;
+}
+
 static leat_status join_all(struct join_streams *join, leat_context *ctx, const leat_record *record,
                             bool *joined)
 {
-    uint32_t other_input = 1 - record->input;
-    const struct side *side = &join->sides[record->input], *other = &join->sides[other_input];
+    const struct side *side = &join->sides[record->input], *other = &join->sides[1 - record->input];
     int64_t time = record->timestamp_ms, now = leat_stream_time(ctx);
     struct partners partners = {.record = record,
-                                .earliest = time > side->back ? time - side->back : 0,
-                                .latest = time + side->ahead};
-    if (!other->reported && now > partners.earliest + other->ahead + join->grace) {
-        partners.earliest = now - other->ahead - join->grace;
+                                .range.earliest = time > side->back ? time - side->back : 0,
+                                .range.latest = time + side->ahead};
+    if (!other->reported && now > partners.range.earliest + other->ahead + join->grace) {
+        partners.range.earliest = now - other->ahead - join->grace;
     }
-    leat_status status = blocks_find(&other->blocks, ctx, record->key, partners.earliest,
-                                     partners.latest, &partners.items, &partners.count);
-    /* Only a single can note that it has had a partner. */
-    for (; status == LEAT_OK && other->reported && partners.count > 0; partners.count--) {
-        status =
-            unpack_block(join, ctx, other_input, partners.items++->place.block, join->opened_at);
-    }
-    if (status == LEAT_OK && other->has_singles) {
-        status = join_singles(other, ctx, &partners);
-    }
-    status = status == LEAT_OK ? join_items_until(ctx, &partners, INT64_MAX) : status;
-    *joined = partners.found;
-    return status;
+    TRY(is_reported_with_blocks(other) ? unpack_partners(join, ctx, &partners) : LEAT_OK);
+    TRY(join_step(join, ctx, &partners));
+    *joined = partners.size > 0;
+    return LEAT_OK;
 }
 
 static leat_status forward_alone(leat_context *ctx, const leat_record *record, bool is_left)

@@ -37,6 +37,12 @@
  * b, and y follows both. The task publishes one time for each clock.
  *   ONESUMMARY it publishes one time for all nodes, and is never seen idle
  *   AHEAD      a summary is the largest time of its nodes
+ *
+ * STEPS: the last record of a task gives three results, each in a transaction of its own. Another
+ * writer of the repartition is far ahead, and so is the task's own watermark once its input is idle.
+ *   NOENTRY    the offsets do not say that the record is unfinished
+ *   FIRED      the task publishes its watermark between two steps
+ *   VOLATILE   a claim publishes before it has loaded the continuation
  */
 #define MAX(a, b) ((a) > (b) -> (a) : (b))
 #define MIN(a, b) ((a) < (b) -> (a) : (b))
@@ -317,6 +323,48 @@ active proctype task()
     :: d_step { of_a != SUM(x, y) || of_b != SUM(y, z) -> of_a = SUM(x, y); of_b = SUM(y, z);
                 assert(of_a <= x && MAX(of_a, of_b) <= y && of_b <= z) }
     :: of_a >= 3 && of_b >= 2 -> break
+    od
+}
+#endif
+
+#ifdef STEPS
+#define OTHER 9 /* the time of the other writer */
+byte left = 3, published, reachable; /* committed; the record has the time 1 */
+bool taken, entry;
+byte end, position, watermark, fetched, bar, claims;
+
+inline publish(unfinished)
+{
+#ifndef NOENTRY
+    entry = unfinished;
+#endif
+#ifdef FIRED
+    published = reachable
+#else
+    published = (unfinished -> 1 : reachable)
+#endif
+}
+
+active proctype tasks()
+{
+    if
+    :: reachable = 1
+    :: reachable = 5 /* The task has another input, which is further. */
+    fi;
+    do
+    :: d_step { left > 0 -> taken = true; left--; end++; publish(left > 0) }
+    :: d_step { taken && claims < 2 -> claims++;
+#ifdef VOLATILE
+                publish(false)
+#else
+                publish(left > 0)
+#endif
+              }
+    :: d_step { fetched = (taken && !entry && published >= reachable -> OTHER : published);
+                bar = end }
+    :: d_step { position >= bar && watermark < fetched -> watermark = fetched }
+    :: d_step { position < end -> assert(watermark <= 1); position++ }
+    :: watermark == OTHER -> assert(position == 3); break
     od
 }
 #endif

@@ -42,6 +42,12 @@ def draw_pauses(chance):
     return chance.choices((0, 0.02, 0.3, 2.6), (10, 10, 10, 1), k=chance.choice((2, 2, 3)))
 
 
+def may_join_in_steps(topology):
+    """A small `commit.size` gives each pair or two a step. A record that fails keeps its earlier steps, so none may fail."""
+    nodes = topology["operators"].values()
+    return any(node["use"] == "join_streams" for node in nodes) and not any("on_error" in part for part in (topology, *nodes))
+
+
 def draw_way(job, seed, in_one_run):
     """`in_one_run`: all records must be there from the start, because a quiet partition would change the results."""
     chance = random.Random(f"way {seed}")
@@ -50,6 +56,8 @@ def draw_way(job, seed, in_one_run):
     settings = {name: value for name, values in SETTINGS.items() if (value := chance.choice(values)) is not None}
     if random.Random(f"standby {seed}").random() < 0.3:
         settings["state.standby"] = "all"
+    if may_join_in_steps(job["topology"]) and random.Random(f"steps {seed}").random() < 0.5:
+        settings["commit.size"] = "300B"
     way = {"name": "disturbed runs", "partitions": chance.randint(1, 4), "settings": settings, "rounds": []}
     commits = way["partitions"] + len(arrivals) // (len(cuts) + 1) // settings.get("commit.records", 1000)
     workers = chance.randint(1, 3)

@@ -54,10 +54,15 @@ void chain_set_sim(struct sim *sim)
     time_of = sim;
 }
 
+void chain_wait_ms(int64_t ms)
+{
+    sim_wait_us(time_of, ms * 1000);
+}
+
 void chain_take_time(leat_bytes value)
 {
     if (chain_ends_with(value, CHAIN_SLOW)) {
-        sim_wait_us(time_of, CHAIN_SLOW_MS * INT64_C(1000));
+        chain_wait_ms(CHAIN_SLOW_MS);
     }
 }
 

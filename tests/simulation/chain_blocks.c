@@ -63,7 +63,8 @@ static leat_status check_key(const struct holder *holder, leat_context *context,
     size_t count = 0;
     leat_status status = read_total(holder, key, &expected);
     if (status == LEAT_OK) {
-        status = blocks_find(&holder->blocks, context, key, 0, INT64_MAX - 1, &items, &count);
+        const struct block_range all = {.key = key, .latest = INT64_MAX - 1, .limit = SIZE_MAX};
+        status = blocks_find(&holder->blocks, context, &all, &items, &count);
     }
     for (size_t i = 0; status == LEAT_OK && i < count; i++) {
         count_item(&found, &items[i], 1);

@@ -4,16 +4,24 @@
  * which is a link too. So one record or timer out of its order shows in every later output.
  * judge_order.c says what must come out.
  */
+#include "record/extensions/continuations.h"
 #include "scenario.h"
 
 #include <stdio.h>
 #include <string.h>
+
+enum { LAST_STEP_MS = 100 };
 
 static bool has_second;
 
 int64_t chain_order_timer_ms(int64_t timestamp_ms)
 {
     return (timestamp_ms / CHAIN_TICK_MS + 2) * CHAIN_TICK_MS;
+}
+
+static bool is_first_of_two(leat_context *context)
+{
+    return has_second && strcmp(leat_node(context), "chain") == 0;
 }
 
 /* The first of two levels takes the last letter as the new key, so that several tasks feed one. */
@@ -29,11 +37,41 @@ static leat_status add_link(leat_store *store, leat_context *context, leat_bytes
     (void)snprintf(text, sizeof text, "%.*s", (int)old.size, (const char *)old.data);
     chain_next(text, link.data, link.size);
     leat_record output = {.key = key, .value = {text, strlen(text)}};
-    if (has_second && strcmp(leat_node(context), "chain") == 0) {
+    if (is_first_of_two(context)) {
         output.key = (leat_bytes){(const char *)key.data + key.size - 1, 1};
     }
     status = leat_put(store, key, output.value);
     return status == LEAT_OK ? leat_forward(context, 0, &output) : status;
+}
+
+/* The first of two levels suspends some records before it adds their link, which must change no
+   output. Many steps give a reader the time to fetch a watermark between two of them. */
+static uint8_t count_steps(leat_context *context, const leat_record *record)
+{
+    enum { MANY_STEPS = 10 };
+    if (!is_first_of_two(context)) {
+        return 0;
+    }
+    if (scenario_is_last_time(record->timestamp_ms) || chain_ends_with(record->value, '7')) {
+        return MANY_STEPS;
+    }
+    return chain_ends_with(record->value, CHAIN_BAD) ? 1 : 0;
+}
+
+/* The position is one byte: the number of steps that are left. */
+static leat_status resume(void *self, leat_context *context, const leat_record *record,
+                          leat_bytes position)
+{
+    const struct leat_continuations *continuations = leat_extension(context, LEAT_CONTINUATIONS);
+    uint8_t left = *(const uint8_t *)position.data;
+    if (left == 0) {
+        return add_link(self, context, record->key, record->value);
+    }
+    if (scenario_is_last_time(record->timestamp_ms)) {
+        chain_wait_ms(LAST_STEP_MS);
+    }
+    left -= 1;
+    return continuations->suspend(context, record, (leat_bytes){&left, 1});
 }
 
 static leat_status process_record(void *self, leat_context *context, const leat_record *record)
@@ -43,7 +81,8 @@ static leat_status process_record(void *self, leat_context *context, const leat_
     chain_take_time(record->value);
     leat_status status = leat_timer_set(context, LEAT_STREAM_TIME, 1,
                                         chain_order_timer_ms(record->timestamp_ms), record->key);
-    status = status == LEAT_OK ? add_link(self, context, record->key, record->value) : status;
+    uint8_t steps = count_steps(context, record);
+    status = status == LEAT_OK ? resume(self, context, record, (leat_bytes){&steps, 1}) : status;
     if (status == LEAT_OK && chain_ends_with(record->value, CHAIN_BAD)) {
         return leat_fail(context, LEAT_ERR_RECORD, "bad after all that it did");
     }
@@ -57,6 +96,8 @@ static leat_status run_timer(void *self, leat_context *context, const leat_timer
 
 static leat_status open_ordered(leat_context *context, void **self)
 {
+    const struct leat_continuations *continuations = leat_extension(context, LEAT_CONTINUATIONS);
+    (void)continuations->declare(context, resume);
     leat_declare_time(context, LEAT_TIME_RELEASES, 0);
     leat_declare_input(context, 0, LEAT_PORT_NEEDS_ORDER, -1);
     return chain_open(context, self);

@@ -175,6 +175,8 @@ void scenario_note_ends(struct scenario *scenario);
 
 /** What comes into the partitions of "in" when windows are counted, and how. */
 void scenario_choose_windows(struct scenario *scenario);
+/** Whether this is the time of the last records that a sorter gets. */
+bool scenario_is_last_time(int64_t timestamp_ms);
 /** An action: `subject` is the scenario. Calls itself until all has come. */
 void scenario_feed_windows(void *subject, uint64_t number);
 
@@ -314,6 +316,8 @@ bool chain_ends_with(leat_bytes value, char last);
 void chain_set_sim(struct sim *sim);
 /** Takes its time if the value says so. */
 void chain_take_time(leat_bytes value);
+/** Lets the running callback take so long. */
+void chain_wait_ms(int64_t ms);
 /** chain_prepare.c: the seed decides whether the chains look ahead. */
 void chain_set_prepare(struct sim *sim, uint64_t seed);
 leat_status chain_declare_prepare(leat_context *context);

@@ -95,6 +95,11 @@ static void feed_table(struct scenario *scenario, int32_t partition, int64_t tim
     }
 }
 
+bool scenario_is_last_time(int64_t timestamp_ms)
+{
+    return timestamp_ms > TODAY_MS - SPAN_MS - CHAIN_TICK_MS;
+}
+
 static void feed_one(struct scenario *scenario, int32_t topic, int32_t partition)
 {
     struct share *share = &scenario->shares[topic][partition];

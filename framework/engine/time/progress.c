@@ -176,6 +176,11 @@ int64_t fetch_log_end(const struct fetch *fetch, uint32_t topic, int32_t partiti
     return targets != NULL ? smaller(end, targets[partition]) : end;
 }
 
+bool fetch_is_unfinished(const struct fetch *fetch, size_t at)
+{
+    return metadata_find(fetch->offsets[at].metadata, METADATA_UNFINISHED, 0, 0) == 1;
+}
+
 /* Whether the partition is idle by the answers of the broker (T3). */
 static bool is_silent(const struct fetch *fetch, uint32_t topic, int32_t partition)
 {
@@ -237,8 +242,10 @@ enum status fetch_ask(struct fetch *fetch, struct error *error)
             size_t at = fetch_place(fetch, t, p);
             metadata_read(&fetch->partitions[at].parsed, fetch->offsets[at].metadata, application);
             fetch->partitions[at].end = ends[at];
-            fetch->partitions[at].silent = is_silent(fetch, t, p);
-            fetch->partitions[at].backlog = has_backlog(fetch, t, p);
+            fetch->partitions[at].silent =
+                is_silent(fetch, t, p) && !fetch_is_unfinished(fetch, at);
+            fetch->partitions[at].backlog =
+                has_backlog(fetch, t, p) || fetch_is_unfinished(fetch, at);
         }
     }
     return STATUS_OK;

@@ -85,6 +85,8 @@ void fetch_add_topic(struct fetch *fetch, uint32_t topic);
 void fetch_add_above(struct fetch *fetch, uint32_t node);
 /** With until_end a source ends where it did at the start. */
 int64_t fetch_log_end(const struct fetch *fetch, uint32_t topic, int32_t partition);
+/** Whether the task of the partition at this place owes results of what it has read (T9). */
+bool fetch_is_unfinished(const struct fetch *fetch, size_t at);
 /** Fetches the committed offsets first, and then the ends of the logs (T1). */
 enum status fetch_ask(struct fetch *fetch, struct error *error);
 

@@ -605,6 +605,9 @@ enum status watermark_publish(const struct input *input, int64_t sequence,
     if (input->done > 0) {
         ensure(metadata_add(metadata, METADATA_DONE, 0, input->done));
     }
+    if (task_is_unfinished(input->assigned->task)) {
+        ensure(metadata_add(metadata, METADATA_UNFINISHED, 0, 1));
+    }
     if (!groupings_write(env->graph, &env->graph->topics[input->index], metadata) ||
         !publish_due(input->assigned, metadata) || !publish_waiting(task, metadata)) {
         return error_set(
@@ -733,8 +736,9 @@ static bool note_filled(const struct watermarks *all, const struct fetch *fetch,
         }
     }
     for (int32_t p = 0; passed && p < watch->filled_count; p++) {
-        passed = fetch->offsets[first + (size_t)p].offset >=
-                 smaller(watch->filled_ends[p], fetch_log_end(fetch, topic, p));
+        passed = !fetch_is_unfinished(fetch, first + (size_t)p) &&
+                 fetch->offsets[first + (size_t)p].offset >=
+                     smaller(watch->filled_ends[p], fetch_log_end(fetch, topic, p));
     }
     return passed;
 }

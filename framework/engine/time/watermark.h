@@ -27,6 +27,8 @@
  *      one. Else the end that goes with it could run away from the reader.
  *  T8. While records wait in a sorter that idle inputs would release, neither its node nor a node
  *      downstream of it is idle. The offsets say so with an entry 'w'.
+ *  T9. While a record before a task's offsets has more results to give, its inputs count as having
+ *      a backlog, and not as idle. The offsets say so with an entry 'u'.
  */
 #ifndef LEAT_ENGINE_WATERMARK_H
 #define LEAT_ENGINE_WATERMARK_H

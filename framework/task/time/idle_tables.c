@@ -26,9 +26,10 @@ int64_t task_first_due_for(struct task *task, uint32_t target)
     enum graph_reach how =
         graph->nodes[target].kind == GRAPH_REPARTITION ? GRAPH_ANYWHERE : GRAPH_TO_IDLE_TABLE;
     int64_t due_ms = INT64_MAX;
+    bool unknown = task->continuation_count > 0; /* A continuation may set any timer. */
     for (size_t i = 0; i < task->instance_count; i++) {
         if (graph_reaches(graph, task->instances[i].node, target, how)) {
-            due_ms = smaller(due_ms, first_due(&task->instances[i]));
+            due_ms = smaller(due_ms, unknown ? 0 : first_due(&task->instances[i]));
         }
     }
     return due_ms;

@@ -3,6 +3,7 @@
 #include "task/time/scheduler.h"
 
 #include "base/try.h"
+#include "task/continuation.h"
 #include "task/time/closing.h"
 #include "task/time/order.h"
 #include "task/time/sorting.h"
@@ -16,7 +17,7 @@ enum { DEBT_LIMIT = 1024, PAID_PER_WRITE = 3 };
 
 static bool may_lag(const struct instance *instance, leat_time_kind kind)
 {
-    return kind == LEAT_STREAM_TIME && instance->graph_node->time_use.timers.may_lag;
+    return kind == LEAT_STREAM_TIME && instance->time_use.timers.may_lag;
 }
 
 bool task_removal_lags(const struct task *task)
@@ -169,7 +170,7 @@ static bool look_for_due(struct task *task, int64_t wall_ms)
 bool task_timer_due(struct task *task, int64_t wall_ms)
 {
     return wall_ms >= task->quiet_until_ms &&
-           (task->stepping != NULL || look_for_due(task, wall_ms));
+           (task->stepping != NULL || task->continuation_count > 0 || look_for_due(task, wall_ms));
 }
 
 int64_t task_next_wall(struct task *task, int64_t wall_ms)
@@ -195,7 +196,8 @@ bool task_waits_for_time(const struct task *task)
 bool task_is_closed(struct task *task, uint32_t node, int64_t wall_ms)
 {
     struct instance *own = task->by_node[node];
-    return !task_timer_due(task, wall_ms) && task_is_closed_upstream(task, node) &&
+    return task->continuation_count == 0 && !task_timer_due(task, wall_ms) &&
+           task_is_closed_upstream(task, node) &&
            (own == NULL || task_next_result(own) == INT64_MAX);
 }
 
@@ -205,11 +207,17 @@ void task_update_time(struct task *task)
     task_reschedule(task);
 }
 
+bool task_is_unfinished(struct task *task)
+{
+    struct due due;
+    return task->continuation_count > 0 || find_immediate(task, &due);
+}
+
 void task_note_fired(struct task *task)
 {
     struct due due;
     struct error error;
-    if (!find_immediate(task, &due) &&
+    if (!task_is_unfinished(task) &&
         find_due(task, LEAT_STREAM_TIME, 0, &due, &error) == STATUS_OK) {
         node_times_fire_until(task->times, due.time_ms);
     }
@@ -315,11 +323,28 @@ static enum status run_release(struct instance *instance, const struct failed_ti
     return task_finish_work(task, error);
 }
 
+static enum status run_continuation(struct task *task, const struct failed_timer *failed_timers,
+                                    struct error *error)
+{
+    TRY(task_save_step(task, error));
+    if (continuation_begin(task, error) != STATUS_OK) {
+        return task_store_failed(task, error);
+    }
+    if (!fails_again(task, failed_timers)) {
+        continuation_remove(task);
+        continuation_run(task, 0);
+    }
+    return task_finish_work(task, error);
+}
+
 enum status task_run_timer(struct task *task, int64_t wall_ms,
                            const struct failed_timer *failed_timers, struct error *error)
 {
     ensure(task->abort_reason == STATUS_OK);
     task_begin_work(task, wall_ms);
+    if (task->continuation_count > 0) {
+        return run_continuation(task, failed_timers, error);
+    }
     struct due due;
     if (find_immediate(task, &due)) {
         return run_durable(&due, LEAT_WALL_TIME, failed_timers, error);
@@ -344,7 +369,7 @@ struct last_timer task_last_timer(const struct task *task)
 {
     return (struct last_timer){.identity = task->work->timer,
                                .is_tick = task->work->tick != NULL,
-                               .is_release = task->work->releasing != NULL};
+                               .is_release = task->work->released != NULL};
 }
 
 enum status task_drop_timer(struct task *task, uint32_t flags, struct error *error)
@@ -356,7 +381,12 @@ enum status task_drop_timer(struct task *task, uint32_t flags, struct error *err
         return STATUS_OK;
     }
     task_clear_failure(task);
-    if (task->work->releasing == NULL) {
+    if (task->work->continuation != NULL) {
+        continuation_remove(task);
+        if (flags != 0) {
+            continuation_run(task, flags);
+        }
+    } else if (task->work->releasing == NULL) {
         timer_drop(task);
     } else if (flags != 0) {
         (void)task_release(task, flags);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Scheduler: finds what is due in a task, and runs it. That is a record that a sorter releases
- * (sorting.h), a durable timer (timer.h) or a tick (ticks.h).
+ * (sorting.h), a durable timer (timer.h) or a tick (ticks.h). Continuations
+ * (task/continuation.h) come before all of these.
  *
  * Work of stream time runs in the order of sort keys (sort_key.h): by time, then by node from
  * upstream to downstream, and within a node releases, timers and ticks in turn. So a node has all
@@ -45,6 +46,8 @@ bool task_timer_due(struct task *task, int64_t wall_ms);
 int64_t task_next_wall(struct task *task, int64_t wall_ms);
 /** Whether a record, a timer or a tick of stream time may be waiting for a watermark. */
 bool task_waits_for_time(const struct task *task);
+/** Whether a record or timer that has run is still to give results with its time and sort key. */
+bool task_is_unfinished(struct task *task);
 /** Moves the fired times as far as the timers have run. */
 void task_note_fired(struct task *task);
 /** Whether no timer is due, and no node of the task up to this one has results to release. */
@@ -54,7 +57,7 @@ bool task_is_closed(struct task *task, uint32_t node, int64_t wall_ms);
 struct last_timer {
     struct bytes identity; /* The same in each attempt. It is null after a record. */
     bool is_tick;
-    bool is_release; /* It is the release of a record, which has failed. */
+    bool is_release; /* It is the release of a record, or a continuation. */
 };
 struct last_timer task_last_timer(const struct task *task);
 

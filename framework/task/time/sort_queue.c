@@ -199,6 +199,11 @@ static bool is_block(struct bytes value)
     return value.size > 0;
 }
 
+bool sort_item_decode(struct bytes encoded, struct arena *arena, struct sort_item *item)
+{
+    return encoded.size > 0 && is_block(encoded) && decode_item(encoded.data, arena, item);
+}
+
 /* ---- Runs ---- */
 
 static const uint8_t *next_item(const struct run *run)
@@ -423,7 +428,7 @@ enum status sort_queue_peek_many(struct sort_queue *queue, struct store_table *t
     return STATUS_OK;
 }
 
-void sort_queue_pop(struct sort_queue *queue)
+size_t sort_queue_pop(struct sort_queue *queue)
 {
     ensure(queue->heap.count > 0 && queue->heap.runs[0]->loaded);
     const uint8_t *item = next_item(queue->heap.runs[0]);
@@ -439,6 +444,7 @@ void sort_queue_pop(struct sort_queue *queue)
         queue->open = ended == queue->open ? NULL : queue->open;
         run_destroy(ended);
     }
+    return get_u32(queue->last);
 }
 
 /* ---- The store ---- */

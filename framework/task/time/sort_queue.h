@@ -43,6 +43,8 @@ void sort_queue_destroy(struct sort_queue *queue);
 
 /** The result is null if the item is too large for the store. */
 struct bytes sort_item_encode(const struct sort_item *item, struct arena *arena);
+/** Fills `item` with views of an encoded item. Returns false if the item is damaged. */
+bool sort_item_decode(struct bytes encoded, struct arena *arena, struct sort_item *item);
 /** Whether an item with this key would come before the last released one. */
 bool sort_queue_has_passed(const struct sort_queue *queue, const struct sort_key *key);
 /** Copies an encoded item, which the queue has not passed. */
@@ -71,8 +73,8 @@ struct sort_peek {
 /** Reads the first items likewise. */
 enum status sort_queue_peek_many(struct sort_queue *queue, struct store_table *table,
                                  struct arena *arena, struct sort_peek *peek, struct error *error);
-/** Releases the item that sort_queue_peek has read. */
-void sort_queue_pop(struct sort_queue *queue);
+/** Releases the item that sort_queue_peek has read. Returns its encoded size. */
+size_t sort_queue_pop(struct sort_queue *queue);
 
 /** Takes the queue's entries in the store, in order of their keys. False: this one is damaged. */
 bool sort_queue_load(struct sort_queue *queue, struct bytes key, struct bytes value);

@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "base/log.h"
 #include "base/try.h"
+#include "task/continuation.h"
 #include "task/time/disorder.h"
 #include "task/time/order.h"
 #include "task/time/sort_queue.h"
@@ -16,6 +17,10 @@
 #include <string.h>
 
 enum { RELEASE_MARK = 0x40 }; /* It tells the identity of a release from that of a timer. */
+
+/* A commit copies what the sorters have gained or lost several times, and `commit.size` does not
+   count these copies. So they ask for a commit at this size. */
+enum { GROWTH_LIMIT = 16 << 20 };
 
 struct sorter {
     struct sort_queue *queue;
@@ -36,6 +41,7 @@ struct admitted {
 
 struct sorting {
     struct admitted *admitted, *last_admitted;
+    int64_t growth_size;     /* Bytes admitted less bytes released, since the last commit. */
     uint32_t topic_hashes[]; /* By position of the input. */
 };
 
@@ -144,7 +150,8 @@ static enum status load_sorters(struct task *task, struct error *error)
     struct instance *owner = NULL;
     struct bytes key = {0};
     struct bytes value = {0};
-    enum status status = store_scan(task->tables[ORDER_TABLE].table, key, key, 0, &cursor, error);
+    enum status status = store_scan(task->tables[ORDER_TABLE].table, key,
+                                    bytes_of(CONTINUATION_PREFIX), 0, &cursor, error);
     while (status == STATUS_OK) {
         status = store_next(cursor, &key, &value, error);
         status = status == STATUS_OK ? load_entry(task, key, value, &owner, error) : status;
@@ -181,7 +188,8 @@ enum status task_open_sorters(struct task *task, struct error *error)
             open_sorter(&task->instances[i]);
         }
     }
-    if (task->store != NULL && load_sorters(task, error) != STATUS_OK) {
+    if (task->store != NULL &&
+        (load_sorters(task, error) != STATUS_OK || continuations_load(task, error) != STATUS_OK)) {
         return error->status = task->abort_reason;
     }
     for (size_t i = 0; i < task->instance_count; i++) {
@@ -229,6 +237,7 @@ enum status task_save_sorters(struct task *task, struct error *error)
         struct sorter *sorter = task->instances[i].sorter;
         if (sorter != NULL) {
             TRY(sort_queue_save(sorter->queue, writer, error));
+            task->sorting->growth_size = 0;
             report_waiting(task, sorter, sort_queue_count(sorter->queue));
         }
     }
@@ -302,7 +311,7 @@ enum sort_outcome task_sort_record(struct instance *instance, const leat_record 
     if (task->work->origin != NULL) {
         item.topic_hash = sorting->topic_hashes[node_times_input(task->times)];
         item.pack_number =
-            task->work->releasing != NULL ? task_released_number(task) : task->pack_number;
+            task->work->released != NULL ? task_released_number(task) : task->pack_number;
     }
     struct bytes encoded = {0};
     if (time_ms >= 0 && !sort_queue_has_passed(sorter->queue, &item.key)) {
@@ -326,7 +335,7 @@ void task_finish_sorting(struct task *task, bool clean)
 {
     if (clean && task->work->releasing != NULL) {
         struct sorter *sorter = task->work->releasing->sorter;
-        sort_queue_pop(sorter->queue);
+        task->sorting->growth_size -= (int64_t)sort_queue_pop(sorter->queue);
         sorter->draining = sorter->draining && sort_queue_count(sorter->queue) > 0;
         task->work->releasing = NULL;
     }
@@ -334,9 +343,11 @@ void task_finish_sorting(struct task *task, bool clean)
          task->sorting->admitted = task->sorting->admitted->next) {
         if (clean) {
             sort_queue_add(task->sorting->admitted->sorter->queue, task->sorting->admitted->item);
+            task->sorting->growth_size += (int64_t)task->sorting->admitted->item.size;
             task_reschedule(task);
         }
     }
+    task->commit_requested |= llabs(task->sorting->growth_size) >= GROWTH_LIMIT;
 }
 
 /* ---- A record is released ---- */

@@ -20,8 +20,8 @@
 
 #include "task/task.h"
 
-/** Loads what waits in the sorters, as task_open_instances does. A claim needs that earlier: it
- *  publishes times, and these must stay behind the records that wait. */
+/** Loads what waits in the sorters, and the continuations, as task_open_instances does. A claim
+ *  needs that earlier: it publishes times, and these must stay behind the records that wait. */
 enum status task_open_sorters(struct task *task, struct error *error);
 
 enum { SORT_ITEM_OVERHEAD = 81 }; /* what a sorter stores beside key, value and headers */
@@ -36,7 +36,7 @@ struct sorter_view task_view_sorter(const struct instance *instance);
 bool task_waits_for_table(const struct instance *instance);
 /** Makes all records due that wait in the sorter, whatever the watermark is. */
 void task_drain_sorter(struct instance *instance);
-/** After task_run_timer: the record of a topic that a sorter has released, or NULL. */
+/** After task_run_timer: the record of a topic that was released or continued, or NULL. */
 const leat_record *task_released_record(const struct task *task);
 /** If there is such a record: its number in its pack, or 0. */
 uint32_t task_released_number(const struct task *task);

@@ -1,0 +1,285 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Stores and runs the continuations of a task. continuation.h defines the terms, and
+ * docs/stored-formats.md has the bytes. */
+#include "task/continuation.h"
+
+#include "base/hash.h"
+#include "base/try.h"
+#include "task/time/order.h"
+#include "task/work.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { CALLBACK_SIZE_LIMIT = 8 << 20, KEY_SIZE = 18, HEAD_SIZE = 8, CHECKSUM_SIZE = 4 };
+
+/* The continuation that runs. It lies in the task's arena. */
+struct continuation {
+    char key[KEY_SIZE + 1];
+    uint32_t level;           /* What it stores gets the next lower level, and so comes first. */
+    struct graph_output port; /* It has the one edge to the node, or none if the node is gone. */
+    leat_bytes position;      /* It is empty for a postponed delivery. */
+    struct sort_item item;
+};
+
+static uint32_t hash_of_name(const char *name)
+{
+    return hash_crc32c(0, name, strlen(name));
+}
+
+static uint32_t part_of(const struct task *task, uint32_t node)
+{
+    return task->by_node[node] == NULL ? UINT8_MAX : (uint32_t)task->by_node[node]->config->part;
+}
+
+/* Identifies a node across changes of the file. A part has the name of its node, and each input may
+   have a part of the same kind. */
+static uint32_t hash_of_node(const struct task *task, uint32_t node)
+{
+    const struct graph_node *nodes = task->program->graph->nodes;
+    uint8_t part[2] = {(uint8_t)part_of(task, node), 0};
+    for (uint32_t other = 0; other < node; other++) {
+        if (strcmp(nodes[other].name, nodes[node].name) == 0 && part_of(task, other) == part[0]) {
+            part[1] += 1;
+        }
+    }
+    return hash_crc32c(hash_of_name(nodes[node].name), part, sizeof part);
+}
+
+/* ---- Storing ---- */
+
+/* Encodes a record with all that the running work item knows of its origin (C2). */
+static struct bytes encode_item(struct task *task, const leat_record *record)
+{
+    const struct work *work = task->work;
+    struct sort_item item = {.key.time_ms = NO_TIME,
+                             .time_ms = work->record_time.ms,
+                             .counts = work->record_time.counts,
+                             .record = *record};
+    if (task->order != NULL) {
+        item.key = *order_key(task->order);
+    }
+    if (work->origin != NULL) {
+        item.topic_hash = hash_of_name(work->origin->topic);
+        item.pack_number = work->released != NULL ? work->released->pack_number : task->pack_number;
+    }
+    return sort_item_encode(&item, &task->arena);
+}
+
+/* The key is text without a NUL. So release 0.3.0 stops at it, and does not lose the results. */
+static enum status store_continuation(struct task *task, uint32_t node, const leat_record *record,
+                                      leat_bytes position)
+{
+    struct work *work = task->work;
+    const struct bytes item = encode_item(task, record);
+    size_t size = HEAD_SIZE + position.size + item.size;
+    if (item.data == NULL || size > STORE_VALUE_LIMIT) {
+        return task_fail(task, node, STATUS_BAD_RECORD, ERROR_OPERATOR,
+                         "a record of %zu bytes is too large to wait for the many pairs of a join; "
+                         "select fewer fields",
+                         record->key.size + record->value.size);
+    }
+    uint8_t *value = arena_take(&task->arena, size);
+    put_u32(value, hash_of_node(task, node));
+    put_u32(value + sizeof(uint32_t), (uint32_t)position.size);
+    memcpy(value + HEAD_SIZE, position.data, position.size);
+    memcpy(value + HEAD_SIZE + position.size, item.data, item.size);
+    char key[KEY_SIZE + 1];
+    uint32_t level = work->continuation == NULL ? UINT32_MAX : work->continuation->level - 1;
+    (void)snprintf(key, sizeof key, "%s%08" PRIx32 ".%08" PRIx32, CONTINUATION_PREFIX, level,
+                   work->continuations_stored++);
+    return task_write(task, ORDER_TABLE, bytes_of(key), (struct bytes){value, size});
+}
+
+enum status continuation_postpone(struct task *task, const struct graph_edge *edge,
+                                  const leat_record *record)
+{
+    leat_record given = *record;
+    given.input = edge->input;
+    return store_continuation(task, edge->node, &given, (leat_bytes){"", 0});
+}
+
+static size_t declare(leat_context *context, leat_resume *resume)
+{
+    struct instance *instance = context->instance;
+    ensure(instance->phase == INSTANCE_INIT);
+    instance->resume = resume;
+    return (size_t)smaller(instance->task->program->config->commit.size, CALLBACK_SIZE_LIMIT);
+}
+
+/* The work item has noted a failure, so the status that the operator returns does not matter. */
+static leat_status suspend(leat_context *context, const leat_record *record, leat_bytes position)
+{
+    struct instance *instance = context->instance;
+    ensure(instance->phase == INSTANCE_CALLBACK && instance->resume != NULL && position.size > 0);
+    return store_continuation(instance->task, instance->node, record, position) == STATUS_OK
+               ? LEAT_OK
+               : LEAT_ERR_RECORD;
+}
+
+const struct leat_continuations continuations_extension = {declare, suspend};
+
+/* A commit frees the results so far. The one after the last continuation tells other tasks. */
+void continuations_finish_work(struct task *task, bool clean)
+{
+    struct work *work = task->work;
+    if (clean) {
+        task->continuation_count += work->continuations_stored;
+        task->continuation_count -= work->continuation != NULL ? 1 : 0;
+        task->commit_requested |= work->continuations_stored > 0 || task->continuation_count == 0;
+        task_reschedule(task);
+    }
+    work->continuations_stored = 0;
+}
+
+/* ---- Reading ---- */
+
+static enum status scan(const struct task *task, struct store_cursor **cursor, struct error *error)
+{
+    return store_scan(task->tables[ORDER_TABLE].table, bytes_of(CONTINUATION_PREFIX),
+                      (struct bytes){0}, 0, cursor, error);
+}
+
+enum status continuations_load(struct task *task, struct error *error)
+{
+    struct store_cursor *cursor = NULL;
+    struct bytes key;
+    struct bytes value;
+    task->continuation_count = 0;
+    enum status status = scan(task, &cursor, error);
+    while (status == STATUS_OK && (status = store_next(cursor, &key, &value, error)) == STATUS_OK) {
+        task->continuation_count += 1;
+    }
+    store_cursor_close(cursor);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : task_store_failed(task, error);
+}
+
+/* Finds an edge to that input of the node. All such edges deliver alike. */
+static struct graph_output find_port(const struct task *task, uint32_t node_hash, uint32_t input)
+{
+    for (uint32_t n = 0; n < task->program->graph->node_count; n++) {
+        const struct graph_node *writer = &task->program->graph->nodes[n];
+        bool in_task = task->by_node[n] != NULL;
+        for (uint32_t i = 0; i < task->sub->input_count; i++) {
+            in_task |= task->program->graph->topics[task->sub->inputs[i]].node == n;
+        }
+        for (uint32_t o = 0; in_task && o < writer->output_count; o++) {
+            for (uint32_t e = 0; e < writer->outputs[o].edge_count; e++) {
+                struct graph_edge *edge = &writer->outputs[o].edges[e];
+                if (edge->input == input && hash_of_node(task, edge->node) == node_hash) {
+                    return (struct graph_output){
+                        .edges = edge, .edge_count = 1, .inner = writer->outputs[o].inner};
+                }
+            }
+        }
+    }
+    return (struct graph_output){0};
+}
+
+static void find_topic(const struct task *task, struct sort_item *item)
+{
+    item->input = (uint16_t)node_times_input(task->times);
+    item->record.partition = task->partition;
+    for (uint32_t i = 0; i < task->sub->input_count; i++) {
+        const char *topic = task->program->graph->topics[task->sub->inputs[i]].name;
+        if (hash_of_name(topic) == item->topic_hash) {
+            item->input = (uint16_t)i;
+            item->record.topic = topic;
+        }
+    }
+}
+
+/* Copies an entry into the work item. Returns false if the entry is damaged. */
+static bool take_entry(struct task *task, struct bytes key, struct bytes value)
+{
+    struct continuation *taken = arena_take(&task->arena, sizeof *taken);
+    struct bytes_reader rest = {arena_copy(&task->arena, value.data, value.size), value.size};
+    uint32_t node_hash = bytes_read_u32(&rest);
+    *taken = (struct continuation){.position.size = bytes_read_u32(&rest)};
+    taken->position.data = bytes_read(&rest, taken->position.size);
+    struct bytes item = {.size = rest.left};
+    item.data = bytes_read(&rest, item.size);
+    if (rest.bad || key.size != KEY_SIZE || !sort_item_decode(item, &task->arena, &taken->item)) {
+        return false;
+    }
+    memcpy(taken->key, key.data, KEY_SIZE);
+    taken->level = (uint32_t)strtoul(taken->key + strlen(CONTINUATION_PREFIX), NULL, 16);
+    taken->port = find_port(task, node_hash, taken->item.record.input);
+    find_topic(task, &taken->item);
+
+    /* Later records use the same keys, so the identity has a checksum too. */
+    uint8_t *identity = arena_take(&task->arena, KEY_SIZE + CHECKSUM_SIZE);
+    memcpy(identity, key.data, KEY_SIZE);
+    put_u32(identity + KEY_SIZE, hash_crc32c(0, value.data, value.size));
+    task->work->timer = (struct bytes){identity, KEY_SIZE + CHECKSUM_SIZE};
+    task->work->continuation = taken;
+    task->work->released = &taken->item;
+    task->work->given = taken->item.record;
+    return true;
+}
+
+enum status continuation_begin(struct task *task, struct error *error)
+{
+    struct store_cursor *cursor = NULL;
+    struct bytes key;
+    struct bytes value;
+    TRY(scan(task, &cursor, error));
+    enum status status = store_next(cursor, &key, &value, error);
+    if (status == STATUS_NOT_FOUND || (status == STATUS_OK && !take_entry(task, key, value))) {
+        status =
+            error_set(error, STATUS_FATAL, ERROR_CORRUPT, "a continuation in .order is damaged");
+    }
+    store_cursor_close(cursor);
+    return status;
+}
+
+/* ---- Running ---- */
+
+struct instance *continuation_instance(const struct task *task)
+{
+    const struct graph_output *port = &task->work->continuation->port;
+    return port->edge_count == 0 ? NULL : task->by_node[port->edges->node];
+}
+
+void continuation_remove(struct task *task)
+{
+    (void)task_write(task, ORDER_TABLE, bytes_of(task->work->continuation->key), (struct bytes){0});
+}
+
+static void resume_or_deliver(struct task *task, const leat_record *record)
+{
+    const struct continuation *own = task->work->continuation;
+    struct instance *instance = continuation_instance(task);
+    if (own->position.size == 0 && own->port.edge_count > 0) {
+        (void)task_deliver(task, &own->port, record);
+    } else if (instance != NULL && instance->resume != NULL) {
+        instance->input = record->input;
+        task_enter(instance, record->timestamp_ms);
+        (void)task_leave(
+            instance, instance->resume(instance->self, &instance->context, record, own->position));
+    } else {
+        uint32_t source = task->program->graph->topics[task->sub->inputs[own->item.input]].node;
+        (void)task_fail(task, source, STATUS_BAD_RECORD, ERROR_OPERATOR,
+                        "the last run ended within this record, which was still to reach a node "
+                        "that the file no longer has; run the former file once more to finish it");
+    }
+}
+
+void continuation_run(struct task *task, uint32_t flags)
+{
+    const struct sort_item *item = &task->work->continuation->item;
+    leat_record record = item->record;
+    record.flags |= flags;
+    if (task->order != NULL) {
+        order_begin_release(task->order, &item->key, item->key.time_ms);
+    }
+    task->work->record_time = (struct record_time){item->time_ms, item->counts};
+    uint32_t taken = node_times_input(task->times);
+    node_times_set_input(task->times, item->input);
+    task->work->origin = record.topic == NULL ? NULL : &item->record;
+    resume_or_deliver(task, &record);
+    task->work->origin = NULL;
+    node_times_set_input(task->times, taken);
+}
