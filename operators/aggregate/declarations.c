@@ -10,13 +10,19 @@
 
 enum { OUT, LATE };
 
-static const struct leat_timer_roles timer_roles = {
-    .first_expiry_id = EXPIRY_TIMER_CHECK,
-    .step_id = PANE_TIMER_STEP,
-    .skip_id = PANE_TIMER_SKIP,
-    .windows_id = PANE_TIMER_WINDOW,
-    .windows_store = PANE_STORE,
-};
+/* The timers of a `ttl` send tombstones, and a record may still join a session whose timer has not
+   fired. So neither may lag. */
+static struct leat_timer_roles timer_roles(enum window_kind kind, bool closes)
+{
+    return (struct leat_timer_roles){
+        .first_expiry_id = EXPIRY_TIMER_CHECK,
+        .step_id = PANE_TIMER_STEP,
+        .skip_id = PANE_TIMER_SKIP,
+        .windows_id = PANE_TIMER_WINDOW,
+        .windows_store = PANE_STORE,
+        .may_lag = !closes && kind != WINDOW_NONE && kind != WINDOW_SESSION,
+    };
+}
 
 static uint32_t input_flags(leat_context *ctx, const struct columns *columns)
 {
@@ -63,7 +69,7 @@ void declarations_make(leat_context *ctx, const struct columns *columns)
     bool timed = kind != WINDOW_NONE || leat_param_int(ctx, "ttl") > 0;
     leat_time_use timers = closes ? LEAT_TIME_RELEASES : LEAT_TIME_EXPIRES;
     leat_declare_time(ctx, timed ? timers : LEAT_TIME_UNUSED, 0);
-    leat_declare_timer_roles(ctx, timer_roles);
+    leat_declare_timer_roles(ctx, timer_roles(kind, closes));
     /* The `grace` of a sliding window is that of its sorter. */
     int64_t takes = slides ? -1 : grace;
     leat_declare_input(ctx, 0, input_flags(ctx, columns), kind == WINDOW_NONE ? INT64_MAX : takes);

@@ -80,9 +80,16 @@ static void declare_time(leat_context *ctx)
         leat_declare_time(ctx, LEAT_TIME_RELEASES, 0);
     }
     leat_declare_time(ctx, LEAT_TIME_LOOKUP, JOINED_RIGHT);
-    leat_declare_timer_roles(
-        ctx, (struct leat_timer_roles){.first_expiry_id = EXPIRY_TIMER_CHECK,
-                                       .may_lag = !waits && leat_param_int(ctx, "ttl") > 0});
+}
+
+/* Records may still wait after `wait` was removed, and their timers give results. */
+static leat_status declare_timer_roles(const struct join_table *join, leat_context *ctx)
+{
+    leat_status status = stored_find_any(join->waiting);
+    bool only_removes = join->expiry.ttl_ms > 0 && join->wait == 0 && status == LEAT_NOT_FOUND;
+    leat_declare_timer_roles(ctx, (struct leat_timer_roles){.first_expiry_id = EXPIRY_TIMER_CHECK,
+                                                            .may_lag = only_removes});
+    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
 }
 
 static leat_status table_read(void *self, leat_context *ctx, leat_bytes from, leat_bytes to)
@@ -128,6 +135,9 @@ static leat_status table_init(leat_context *ctx, void **self)
     }
     if (status == LEAT_OK) {
         status = expiry_open(&join->expiry, ctx, join->table);
+    }
+    if (status == LEAT_OK) {
+        status = declare_timer_roles(join, ctx);
     }
     if (status == LEAT_OK) {
         status = matching_restore(&join->matching, join->table);

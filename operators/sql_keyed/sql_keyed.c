@@ -9,6 +9,7 @@
  */
 #include "base/decimal.h"
 #include "base/stored.h"
+#include "record/extensions/timer_roles.h"
 #include "sql_base/statement.h"
 
 #include <math.h>
@@ -69,6 +70,7 @@ static leat_status keyed_init(leat_context *ctx, void **self)
                       : is_given(ctx, "until") ? LEAT_TIME_EXPIRES
                                                : LEAT_TIME_UNUSED,
                       0);
+    leat_declare_timer_roles(ctx, (struct leat_timer_roles){.may_lag = !is_given(ctx, "end")});
     struct keyed *keyed = calloc(1, sizeof *keyed);
     if (keyed == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");

@@ -52,6 +52,48 @@ class Removal(harness.TestCase):
         self.assertEqual([json.loads(record["value"])["right"] for record in self.job.consume("out")], [2, None, None])
         self.assertEqual(self.keys_left("table"), 1)
 
+    def test_records_that_still_wait_do_not_lag(self):
+        self.create("join_table", ["left", "right"], ttl="1h", type="left")
+        self.job.produce("right", records(range(KEYS), START))
+        self.job.produce("left", records([1], START + 1))
+        self.job.run("--set", "operators.n.params.wait=3h")
+        self.job.produce("left", records([2], LATER))
+        self.job.run()
+        self.assertEqual([record["key"] for record in self.job.consume("out")], ["k00001", "k00002"])
+
+    def test_join_streams(self):
+        """Under `left`, each record gets an entry and a timer of its own."""
+        self.create("join_streams", ["left", "right"], before="9h", after="1h")
+        self.job.produce("left", records(range(KEYS), START))
+        self.job.run("--set", "operators.n.params.type=left")
+        self.assertGreater(self.keys_left_at_a_bad_record("left", "left"), KEYS / 2)
+        self.job.produce("right", records([0], LATER) + records([KEYS - 1], START))
+        self.job.run("--set", "on_error=skip")
+        self.assertEqual(self.job.consume("out"), [])
+        self.assertEqual(self.keys_left("left"), 0)
+
+    def check_counts_begin_anew(self, store, results_per_key=1, entries_per_key=1):
+        self.job.produce("in", records(range(KEYS), START) + records(range(KEYS), START + HOUR))
+        self.assertGreater(self.keys_left_at_a_bad_record("in", store), KEYS / 2)
+        self.job.produce("in", records(range(KEYS - 100, KEYS), LATER))
+        self.job.run("--set", "on_error=skip")
+        later = [json.loads(record["value"])["n"] for record in self.job.consume("out") if record["timestamp_ms"] == LATER]
+        self.assertEqual(later, [1] * 100 * results_per_key)
+        self.assertEqual(self.keys_left(store), 100 * entries_per_key)
+
+    def test_sql_keyed(self):
+        self.create("sql_keyed", ["in"], state="timestamp", until=f"state + {2 * HOUR}",
+                    select="SELECT CASE WHEN before IS NULL THEN 1 ELSE 2 END AS n FROM record")
+        self.check_counts_begin_anew("state")
+
+    def test_sliding_windows(self):
+        self.create("aggregate", ["in"], window="sliding", size="2h", columns=["count(*) AS n"])
+        self.check_counts_begin_anew("windows", entries_per_key=2)
+
+    def test_hopping_windows_with_updates(self):
+        self.create("aggregate", ["in"], window="hopping", size="2h", advance="1h", emit="update", columns=["count(*) AS n"])
+        self.check_counts_begin_anew("panes", results_per_key=2)
+
 
 if __name__ == "__main__":
     unittest.main()

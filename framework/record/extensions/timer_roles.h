@@ -33,7 +33,7 @@ struct leat_timer_roles_extension {
     void (*declare)(leat_context *, const struct leat_timer_roles *);
 };
 
-/** In init, and by the parameters alone. */
+/** In init, and by the parameters alone. Only `may_lag` may depend on the stores too. */
 static inline void leat_declare_timer_roles(leat_context *ctx, struct leat_timer_roles roles)
 {
     const struct leat_timer_roles_extension *host = leat_extension(ctx, LEAT_TIMER_ROLES);

@@ -410,7 +410,8 @@ leat_status closing_timer(const struct windows *windows, leat_context *ctx, cons
         return status;
     }
     int64_t stream_time = leat_stream_time(ctx);
-    bool past = stream_time >= now;
+    /* With emit "update" the timer may lag, and closing only removes panes. */
+    bool past = stream_time >= now && !(windows->update && timer->id == PANE_TIMER_WINDOW);
     if (past) { /* The window was closed before the pane began: on to the first that is open. */
         end = pane_start(windows, stream_time - windows->grace);
         end = pane_plus(windows, end, windows->advance);
