@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { DELAY_US = 1000000, STORE_US = 10000, AWAIT_MS = 3000 };
+enum { DELAY_US = 1000000, STORE_US = 50000, LONGEST_DELAY_US = 5000000, AWAIT_MS = 3000 };
 enum lock { READING, LAGGING };
 
 struct flush_delay {
@@ -78,7 +78,7 @@ int64_t flush_delay_us(const struct flush_delay *delay, const struct assigned_ta
 {
     bool delayed = delay->directory >= 0 && assigned->state == TASK_RUNNING &&
                    !delay->queried[assigned->task->sub_index];
-    return delayed ? larger(DELAY_US, delay->stores * STORE_US)
+    return delayed ? larger(DELAY_US, smaller(delay->stores * STORE_US, LONGEST_DELAY_US))
                    : delay->env->config->state.flush_interval_ms * 1000;
 }
 

@@ -314,12 +314,12 @@ static enum status create_tables(struct lmdb_store *store, const char *const *na
 }
 
 /* Does what sorted runs need beyond the caller's transaction. None of it changes what is read. */
-static enum status maintain_runs(struct lmdb_store *store, bool buffering, bool behind,
+static enum status maintain_runs(struct lmdb_store *store, bool needs_levels, bool behind,
                                  struct error *error)
 {
     static const char *const levels[LMDB_LEVELS] = {LMDB_LEVEL "0", LMDB_LEVEL "1", LMDB_LEVEL "2",
                                                     LMDB_LEVEL "3", LMDB_LEVEL "4"};
-    if (buffering && store->level_count == 0) {
+    if (needs_levels && store->level_count == 0) {
         TRY(create_tables(store, levels, LMDB_LEVELS, error));
     }
     while (behind) {
@@ -333,13 +333,13 @@ static enum status lmdb_commit(struct store *base, struct error *error)
 {
     struct lmdb_store *store = store_of(base);
     ensure(store->write != NULL);
-    bool buffering = lmdb_merge_plan(store);
+    bool needs_levels = lmdb_merge_plan(store);
     bool behind = false;
     TRY(commit_with_merges(store, &behind, error));
     /* The caller's changes are kept, so this call may not fail any more. A full map needs no
        report, since the caller asks store_nearly_full next. */
     struct error failure;
-    if (maintain_runs(store, buffering, behind, &failure) == STATUS_FATAL) {
+    if (maintain_runs(store, needs_levels, behind, &failure) == STATUS_FATAL) {
         store->merge_failure = failure;
     }
     return STATUS_OK;
@@ -621,6 +621,7 @@ static enum status lmdb_append(struct store_table *base, struct bytes key, struc
     MDB_cursor *cursor = NULL;
     MDB_val name = val_of(key);
     MDB_val data = val_of(value);
+    table->usage.current.appends++;
     table->writes++;
     table->at_key = table->misses_key = false;
     int code = table_cursor(table, &cursor);

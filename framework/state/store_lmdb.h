@@ -42,7 +42,7 @@ enum {
 #define LMDB_LOCK_FILE "lock.mdb"
 
 struct lmdb_activity {
-    int64_t puts, removals, scans;
+    int64_t puts, appends, removals, scans;
     int64_t size;  /* of the keys and values that were put */
     int64_t pages; /* of the table's tree, that the puts changed */
 };
@@ -52,6 +52,7 @@ struct lmdb_usage {
     struct lmdb_activity current; /* since the last commit */
     struct lmdb_activity sample;
     int64_t scan_debt; /* the writes that would make up for the cost of merged scans */
+    int64_t watched_pages, watched_size; /* the leaves and `current.size` at lmdb_watch_splits */
     bool buffering;
 };
 
@@ -193,7 +194,7 @@ void lmdb_runs_free(struct lmdb_table *table);
 /* store_lmdb_merge.c */
 
 /** Before the caller's transaction commits: begins the merges that are due, and returns whether
- *  any table is buffering from now on. */
+ *  the store needs the databases of the levels. */
 bool lmdb_merge_plan(struct lmdb_store *store);
 /** Takes a step of each merge in the open transaction. Sets `behind` if another transaction
  *  is needed to keep pace with the puts. */

@@ -44,6 +44,32 @@ static const struct run_sizes *sizes_of(const struct lmdb_table *table)
 
 /* ---- Which tables are buffering ---- */
 
+static int64_t leaf_pages(const MDB_stat *tree)
+{
+    return (int64_t)(tree->ms_leaf_pages * tree->ms_psize / PAGE_SIZE);
+}
+
+/* A restore leaves full pages, so each new key splits one. If the table waited for its commit to
+   begin buffering, a few per cent more keys would double its size. */
+void lmdb_watch_splits(struct lmdb_table *table)
+{
+    const struct lmdb_store *store = lmdb_store_of(table);
+    struct lmdb_usage *usage = &table->usage;
+    MDB_stat tree;
+    if (!lmdb_has_levels(store) || mdb_stat(store->write, table->dbi, &tree) != 0) {
+        return;
+    }
+    int64_t pages = leaf_pages(&tree);
+    int64_t splits = pages - usage->watched_pages;
+    if (usage->current.puts > 1 && pages >= LARGE_TABLE_PAGES &&
+        usage->scan_debt < SCAN_DEBT_LIMIT / 4 && splits > WATCH_PUTS / 2 &&
+        splits * PAGE_SIZE > (usage->current.size - usage->watched_size) * WRITE_FACTOR) {
+        usage->buffering = true;
+    }
+    usage->watched_pages = pages;
+    usage->watched_size = usage->current.size;
+}
+
 /* Adds the transaction to the table's sample. True: the sample is complete, and its puts changed
    so many pages of the tree that runs would have been cheaper. */
 static bool puts_are_scattered(struct lmdb_usage *usage)
@@ -67,7 +93,7 @@ static bool puts_are_scattered(struct lmdb_usage *usage)
 static bool should_buffer(struct lmdb_usage *usage, const MDB_stat *tree)
 {
     const struct lmdb_activity *current = &usage->current;
-    int64_t pages = (int64_t)(tree->ms_leaf_pages * tree->ms_psize / PAGE_SIZE);
+    int64_t pages = leaf_pages(tree);
     int64_t debt =
         usage->scan_debt + current->scans * SCAN_WRITES - current->puts - current->removals;
     usage->scan_debt = smaller(larger(debt, 0), (int64_t)tree->ms_entries + SCAN_DEBT_LIMIT);
@@ -178,7 +204,7 @@ static void plan_table(struct lmdb_table *table, const MDB_stat *tree)
 
 bool lmdb_merge_plan(struct lmdb_store *store)
 {
-    bool any = false;
+    bool needs_levels = false;
     for (size_t i = 0; i < store->table_count; i++) {
         struct lmdb_table *table = store->tables[i];
         MDB_stat tree;
@@ -189,13 +215,14 @@ bool lmdb_merge_plan(struct lmdb_store *store)
             continue; /* The commit says what is wrong. */
         }
         table->usage.buffering = store->tiny_runs || should_buffer(&table->usage, &tree);
-        any = any || table->usage.buffering;
+        bool restored = table->usage.current.appends > 0 && leaf_pages(&tree) >= LARGE_TABLE_PAGES;
+        needs_levels = needs_levels || table->usage.buffering || restored;
         if (table->runs != NULL) {
             plan_table(table, &tree);
         }
         table->usage.current = (struct lmdb_activity){0};
     }
-    return any;
+    return needs_levels;
 }
 
 /* ---- Steps ---- */

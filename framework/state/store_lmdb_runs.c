@@ -175,6 +175,9 @@ enum status lmdb_put(struct store_table *base, struct bytes key, struct bytes va
     size_t marked = dirty->marked;
     enum status status = lmdb_tree_put(base, key, value, error);
     activity->pages += (int64_t)(dirty->marked - marked);
+    if (activity->puts % WATCH_PUTS == 1) {
+        lmdb_watch_splits(table);
+    }
     return status;
 }
 

@@ -104,6 +104,13 @@ struct run *lmdb_run_insert(struct lmdb_table *table, int index, int level, enum
 /** Takes the empty runs off the list, and frees the table's `runs` with the last. */
 void lmdb_runs_prune(struct lmdb_table *table);
 
+/* store_lmdb_merge.c */
+
+enum { WATCH_PUTS = 64 };
+/** Makes the table buffer at once if its puts split many pages. Call it after the first put of a
+ *  transaction, and after each WATCH_PUTS more. */
+void lmdb_watch_splits(struct lmdb_table *table);
+
 /* store_lmdb_runs_scan.c */
 
 /** One input of a merged scan. */

@@ -143,6 +143,25 @@ Test(store_lmdb_runs, keys_in_order_and_dense_transactions_get_none)
     cr_assert_not(lmdb_has_levels((struct lmdb_store *)store));
 }
 
+Test(store_lmdb_runs, the_full_pages_of_a_restored_table_do_not_all_split_in_one_transaction)
+{
+    require(store_table_open(store, "restored", &table, &error));
+    require(store_begin(store, &error));
+    for (uint64_t i = 0; i < FIRST_KEYS; i++) {
+        uint8_t key[KEY_SIZE] = {0};
+        put_u64(key, UINT64_MAX / FIRST_KEYS * i);
+        require(
+            store_append(table, (struct bytes){key, sizeof key}, (struct bytes){&i, 8}, &error));
+    }
+    require(store_commit(store, &error));
+    store_close(store);
+    open_store(folder, false);
+    require(store_table_open(store, "restored", &table, &error));
+    off_t before = file_size(folder);
+    add_keys(FIRST_KEYS / 28, true);
+    cr_assert_lt(file_size(folder) - before, FIRST_KEYS * (KEY_SIZE + 8) / 10 * 6);
+}
+
 Test(store_lmdb_runs, a_table_that_is_scanned_for_each_put_loses_them)
 {
     make_runs();
