@@ -339,8 +339,8 @@ static leat_status unpack_next(struct join_streams *join, leat_context *ctx, uin
     if (status != LEAT_OK) {
         return status == LEAT_NOT_FOUND ? LEAT_OK : status;
     }
-    status = unpack_block(join, ctx, input, number, changed_at);
-    return status == LEAT_OK ? set_unpack_timer(ctx, input, changed_at) : status;
+    TRY(unpack_block(join, ctx, input, number, changed_at));
+    return set_unpack_timer(ctx, input, changed_at);
 }
 
 /* ---- Joining ---- */

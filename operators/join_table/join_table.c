@@ -2,6 +2,7 @@
 /* join_table: joins each record of a stream with a row of a table. See README.md. */
 #include "base/expiry.h"
 #include "base/joined.h"
+#include "base/try.h"
 #include "record/extensions/parts.h"
 #include "versions.h"
 
@@ -278,28 +279,21 @@ static leat_status wait_for_rows(const struct join_table *join, leat_context *ct
                                  const leat_record *record)
 {
     leat_bytes place;
-    leat_status status = joined_place(ctx, join->waiting, record, &place);
-    if (status == LEAT_OK) {
-        status = leat_put(join->waiting, place, stored_record(ctx, record, 0));
-    }
-    return status == LEAT_OK ? leat_timer_set(ctx, LEAT_STREAM_TIME, WAIT_TIMER,
-                                              record->timestamp_ms + join->wait, place)
-                             : status;
+    TRY(joined_place(ctx, join->waiting, record, &place));
+    TRY(leat_put(join->waiting, place, stored_record(ctx, record, 0)));
+    return leat_timer_set(ctx, LEAT_STREAM_TIME, WAIT_TIMER, record->timestamp_ms + join->wait,
+                          place);
 }
 
 static leat_status table_process(void *self, leat_context *ctx, const leat_record *record)
 {
     struct join_table *join = self;
-    leat_status status =
-        join->expiry.active ? expiry_take_record(&join->expiry, ctx, record) : LEAT_OK;
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(join->expiry.active ? expiry_take_record(&join->expiry, ctx, record) : LEAT_OK);
     if (record->input == JOINED_RIGHT) {
         return change_row(join, ctx, record);
     }
     leat_bytes key;
-    status = joined_partner(ctx, join->key, &join->watch, record, &key);
+    leat_status status = joined_partner(ctx, join->key, &join->watch, record, &key);
     if (status == LEAT_OK && join->key[0] == 0 && key.size > 0) {
         status = stored_check_key(ctx, key, "a join needs one");
     }
@@ -336,14 +330,10 @@ static leat_status table_timer(void *self, leat_context *ctx, const leat_timer *
     if (status != LEAT_OK) {
         return status == LEAT_NOT_FOUND ? LEAT_OK : status;
     }
-    status = joined_held(ctx, timer->key, stored, &record);
-    if (status == LEAT_OK) {
-        status = joined_partner(ctx, join->key, NULL, &record, &key);
-    }
-    if (status == LEAT_OK) {
-        status = join_row(join, ctx, &record, key);
-    }
-    return status == LEAT_OK ? leat_remove(join->waiting, timer->key) : status;
+    TRY(joined_held(ctx, timer->key, stored, &record));
+    TRY(joined_partner(ctx, join->key, NULL, &record, &key));
+    TRY(join_row(join, ctx, &record, key));
+    return leat_remove(join->waiting, timer->key);
 }
 
 static const leat_param params[] = {

@@ -9,6 +9,7 @@
  */
 #include "base/decimal.h"
 #include "base/stored.h"
+#include "base/try.h"
 #include "record/extensions/timer_roles.h"
 #include "sql_base/statement.h"
 
@@ -218,14 +219,12 @@ static leat_status put_state(struct keyed *keyed, leat_context *ctx, leat_bytes 
                              leat_bytes state, int64_t timer_ms)
 {
     int64_t end_ms;
-    leat_status status = leat_put(keyed->store, key, state);
-    if (status == LEAT_OK) {
-        status = find_end(keyed, ctx, state, &end_ms);
+    TRY(leat_put(keyed->store, key, state));
+    TRY(find_end(keyed, ctx, state, &end_ms));
+    if (end_ms < timer_ms) {
+        TRY(leat_timer_set(ctx, LEAT_STREAM_TIME, 0, end_ms, key));
     }
-    if (status == LEAT_OK && end_ms < timer_ms) {
-        status = leat_timer_set(ctx, LEAT_STREAM_TIME, 0, end_ms, key);
-    }
-    return status;
+    return LEAT_OK;
 }
 
 static bool is_same(leat_bytes state, leat_bytes before)

@@ -12,6 +12,7 @@
  */
 #include "pane_closing.h"
 
+#include "base/try.h"
 #include "old_panes.h"
 #include "pane_timers.h"
 #include "pane_times.h"
@@ -52,8 +53,8 @@ leat_status closing_open(leat_context *ctx, struct windows *windows)
     if (windows->closing == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
     }
-    leat_status status = look_for_old(windows, ctx);
-    return status == LEAT_OK ? leat_store_open(ctx, PANE_STORE, &windows->panes) : status;
+    TRY(look_for_old(windows, ctx));
+    return leat_store_open(ctx, PANE_STORE, &windows->panes);
 }
 
 void closing_close(struct closing *closing)
@@ -100,10 +101,8 @@ static leat_status save_progress(const struct windows *windows, leat_context *ct
     stored_put(value, windows->hash, 4);
     stored_put(value + 4, (uint64_t)progress.closed, 8);
     stored_put(value + 12, (uint64_t)progress.next, 8);
-    leat_status status = leat_raise_format(ctx, windows->store);
-    return status == LEAT_OK
-               ? leat_put(windows->store, progress_key, (leat_bytes){value, sizeof value})
-               : status;
+    TRY(leat_raise_format(ctx, windows->store));
+    return leat_put(windows->store, progress_key, (leat_bytes){value, sizeof value});
 }
 
 /* The first window from `end` on that has not begun to close. */
@@ -167,8 +166,8 @@ leat_status closing_add_pane(const struct windows *windows, leat_context *ctx, i
     }
     /* The window is over for this record, but another partition of the source may still bring some
        of it. Its timer finds out. */
-    status = set_timer(windows, ctx, PANE_TIMER_WINDOW, end, (leat_bytes){0}, INT64_MIN);
-    return status == LEAT_OK ? save_progress(windows, ctx, progress) : status;
+    TRY(set_timer(windows, ctx, PANE_TIMER_WINDOW, end, (leat_bytes){0}, INT64_MIN));
+    return save_progress(windows, ctx, progress);
 }
 
 /* ---- One key of a window ---- */
@@ -354,9 +353,9 @@ static leat_status begin_window(const struct windows *windows, leat_context *ctx
                                 struct progress progress, int64_t end, int64_t now)
 {
     end = end < progress.next ? end : progress.next;
-    leat_status status = save_progress(windows, ctx, (struct progress){end, INT64_MAX});
-    status = status == LEAT_OK ? open_merge(windows, ctx, end, (leat_bytes){0}) : status;
-    return status == LEAT_OK ? go_on(windows, ctx, now) : status;
+    TRY(save_progress(windows, ctx, (struct progress){end, INT64_MAX}));
+    TRY(open_merge(windows, ctx, end, (leat_bytes){0}));
+    return go_on(windows, ctx, now);
 }
 
 /* The timer of an earlier release, for the next window of one key. The progress does not know that
@@ -381,8 +380,8 @@ static leat_status adopt(const struct windows *windows, leat_context *ctx, struc
 static leat_status sweep(const struct windows *windows, leat_context *ctx)
 {
     closing_forget(windows->closing);
-    leat_status status = old_panes_sweep(windows, ctx, &windows->closing->has_old);
-    return status == LEAT_OK ? set_sweep(windows, ctx) : status;
+    TRY(old_panes_sweep(windows, ctx, &windows->closing->has_old));
+    return set_sweep(windows, ctx);
 }
 
 bool closing_owns(const leat_timer *timer)
@@ -405,10 +404,7 @@ leat_status closing_timer(const struct windows *windows, leat_context *ctx, cons
         return set_timer(windows, ctx, timer->id, end, key, now);
     }
     struct progress progress;
-    leat_status status = load_progress(windows, ctx, &progress);
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(load_progress(windows, ctx, &progress));
     int64_t stream_time = leat_stream_time(ctx);
     /* With emit "update" the timer may lag, and closing only removes panes. */
     bool past = stream_time >= now && !(windows->update && timer->id == PANE_TIMER_WINDOW);
