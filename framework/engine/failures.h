@@ -30,7 +30,7 @@ struct origin {
 };
 
 enum { PLACE_SIZE = 512 };
-/** Names it for a message, and returns `place`. The task must not have ended its unit. */
+/** Names it for a message, and returns `place`. The task must not have ended its work item. */
 const char *origin_place(const struct environment *env, const struct origin *origin,
                          char place[PLACE_SIZE]);
 /** A record that a sorter has released is its own origin. */

@@ -48,13 +48,13 @@ enum metadata_entry {
     METADATA_SUMMARY = 's', /* the smallest fired time of the nodes without 'p' behind a clock */
     METADATA_PUBLISHED = 'p', /* the fired time of a timed node or repartition; else <published> */
     METADATA_ASSIGNED = 'a', /* the largest time that the node assigned; else the smaller of both */
-    METADATA_GROUPING = 'g', /* on a source: the grouping of a node below it; else 0 */
+    METADATA_GROUPING = 'g', /* on a source: the grouping of a node downstream of it; else 0 */
     METADATA_REMOVED = 'r',  /* on a source: the last 'g' of a node that the file no longer has */
     METADATA_WAITING =
         'w', /* 1: records wait in the node's sorter, and its `order` is no duration */
     METADATA_UNFINISHED = 'u', /* 1: what the task has read has more results. Its hash is 0. */
     METADATA_DUE = 'd', /* the task's first result for this join's table, or for this repartition */
-    METADATA_CLOSED = 'c' /* 1: no timer at or above the node has a result left to release */
+    METADATA_CLOSED = 'c' /* 1: no timer at or upstream of the node has a result left to release */
 };
 
 /** A shape of the job (shape.h), and its place in the history of the group. */

@@ -1,6 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Calls an operator's leat_prepare function on batches of records, and caches each answer until
- * `process` gets the record. answers.h defines the terms. */
+/*
+ * Lets an operator do slow work, such as HTTP requests, for many records in one call. The function
+ * that it has given to leat_prepare gets a batch of upcoming records. Each result is cached until
+ * `process` gets that record. A record that was in no batch is prepared alone.
+ *
+ *   answer   the function's result for one record
+ *   lane     where records come from: an input of the task, or the node's sorter. Each has a batch.
+ *   turn     one record of a lane. Upstream nodes may turn it into no record, or into several.
+ *   preview  an early call of `process`, to find the records of a batch further downstream
+ *   sorter   a buffer that puts a node's records in order of time
+ */
 #include "task/answers.h"
 
 #include "record/utf8.h"
@@ -12,7 +21,7 @@
 
 enum { BATCH_ARENA_KEEP = 256 << 10, NO_ANSWER = INT32_MIN };
 
-/* Its records begin where those of the turn before end. */
+/* A turn in a batch. Its records begin where those of the turn before end. */
 struct batch_turn {
     int64_t id;
     size_t end;
@@ -37,7 +46,7 @@ struct batch {
 struct answers {
     leat_prepare_fn *prepare;
     size_t most;
-    leat_status (*process)(void *, leat_context *, const leat_record *); /* behind the answers */
+    leat_status (*process)(void *, leat_context *, const leat_record *); /* the operator's own */
     leat_bytes current; /* It belongs to the record that `process` has. */
     struct batch batches[];
 };
@@ -50,16 +59,18 @@ static struct batch *batch_of(const struct instance *instance, uint32_t lane)
 
 /* ---- Finding an answer ---- */
 
-static size_t first_of(const struct batch *batch, size_t turn)
+static size_t first_record_of(const struct batch *batch, size_t turn)
 {
     return turn == 0 ? 0 : batch->turns[turn - 1].end;
 }
 
+/* Moves `place` forward to the turn with this id. Returns false if there is none. */
 static bool find_turn(const struct batch *batch, struct place_in_batch *place, int64_t id)
 {
     for (size_t i = place->turn; i < batch->turn_count; i++) {
         if (batch->turns[i].id == id) {
-            *place = i == place->turn ? *place : (struct place_in_batch){i, first_of(batch, i)};
+            *place =
+                i == place->turn ? *place : (struct place_in_batch){i, first_record_of(batch, i)};
             return true;
         }
     }
@@ -85,6 +96,7 @@ static bool same_record(const leat_record *a, const leat_record *b)
     return same;
 }
 
+/* Returns the answer to a record of the turn `id`, or NULL, and moves `place` past it. */
 static const leat_answer *take_answer(const struct batch *batch, struct place_in_batch *place,
                                       int64_t id, const leat_record *record)
 {
@@ -137,6 +149,7 @@ static leat_status call_prepare(struct instance *instance, const leat_record *re
     return returned;
 }
 
+/* Calls `process` with the answer, or fails the record if the answer is a failure. */
 static leat_status process_answered(struct instance *instance, const leat_record *record,
                                     const leat_answer *answer)
 {
@@ -158,6 +171,7 @@ static leat_status process_answered(struct instance *instance, const leat_record
     return returned;
 }
 
+/* Replaces the operator's `process`: finds or computes the record's answer, and then calls it. */
 static leat_status process_prepared(void *self, leat_context *context, const leat_record *record)
 {
     (void)self;
@@ -309,7 +323,7 @@ void answers_add(struct instance *instance, uint32_t lane, const leat_record *re
 void answers_take_back(struct instance *instance, uint32_t lane)
 {
     struct batch *batch = batch_of(instance, lane);
-    batch->count = first_of(batch, batch->turn_count);
+    batch->count = first_record_of(batch, batch->turn_count);
 }
 
 size_t answers_end_turn(struct instance *instance, struct turn turn)
@@ -332,8 +346,8 @@ bool answers_are_missing(const struct instance *instance, uint32_t lane)
 /* Replaces the answers of a batch that has failed as a whole. What the function has returned holds
    in place of its answers. After LEAT_ERR_RECORD nobody knows which record is bad. Any other
    failure ends the transaction, so no further call is of use. */
-static void overrule_answers(const struct instance *instance, struct batch *batch, size_t count,
-                             leat_status returned)
+static void replace_answers(const struct instance *instance, struct batch *batch, size_t count,
+                            leat_status returned)
 {
     leat_answer *answers = &batch->answers[batch->asked];
     for (size_t i = 0; i < count; i++) {
@@ -358,7 +372,7 @@ enum status answers_fetch(struct instance *instance, uint32_t lane, size_t most,
     leat_status returned = call_prepare(instance, records, answers, count);
     returned = task->work->failed && task->abort_reason == STATUS_OK ? LEAT_ERR_RECORD : returned;
     if (returned != LEAT_OK) {
-        overrule_answers(instance, batch, count, returned);
+        replace_answers(instance, batch, count, returned);
     }
     for (size_t i = 0; i < count; i++) {
         answers[i].bytes = copy_answer(&batch->arena, answers[i].bytes);

@@ -1,7 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Context: the table of functions that operators call. It checks when a call is allowed and turns
- * the engine's statuses into the operator's; delivery.c, writes.c and time/ do the work.
+ * Implements the functions of leat/operator.h that operators call: host_get is leat_get, and so on.
+ * Plugins reach them through the table `context_host` at the end. Each function checks that the
+ * call is allowed at this moment, and converts the status for the operator. delivery.c, writes.c
+ * and time/ do the work.
+ *
+ *   instance  the operator of one node, as one task runs it
+ *   dry run   a call of init and close on empty stores, while the job is loaded
+ *   view      bytes read from a store, which are valid only within the callback (loans.c)
  */
 #include "base/log.h"
 #include "base/secret_source.h"
@@ -32,7 +38,7 @@ _Static_assert(sizeof(struct leat_cursor) % _Alignof(max_align_t) == 0, "a key f
 
 enum { CURSOR_KEY_SIZE = 96 }; /* A cursor has room for a key of this size from the start. */
 
-static leat_status answer(enum status status)
+static leat_status to_leat_status(enum status status)
 {
     ensure(status != STATUS_BAD_CONFIG);
     switch (status) {
@@ -68,6 +74,8 @@ __attribute__((cold, noinline)) static bool refuse_call(struct instance *instanc
     return false;
 }
 
+/* Returns whether the call is allowed in the instance's present phase, and fails the task if
+   not. */
 static inline bool allowed(struct instance *instance, bool in_init, bool in_callback,
                            const char *call)
 {
@@ -87,15 +95,15 @@ static struct instance *instance_of(const leat_context *context)
     return context->instance;
 }
 
-/* Whether the plugin was built for ABI 0.1. ABI 0.2 changed the meaning of two calls. A plugin
-   built before that keeps the old one. */
+/* Returns whether the plugin was built for ABI 0.1. ABI 0.2 changed the meaning of two calls. A
+   plugin built before that keeps the old one. */
 static bool has_abi_0_1(const struct instance *instance)
 {
     return instance->plugin->descriptor.abi_version == 1;
 }
 
 /* Converts bytes of an operator. They are null if their data are NULL, whatever their size says. */
-static struct bytes given(leat_bytes bytes)
+static struct bytes to_bytes(leat_bytes bytes)
 {
     return (struct bytes){bytes.data, bytes.data == NULL ? 0 : bytes.size};
 }
@@ -210,8 +218,8 @@ static leat_status host_store_open(leat_context *context, const char *name, leat
             return LEAT_OK;
         }
     }
-    return answer(task_fail(instance->task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
-                            "store \"%s\" is not in the operator's descriptor", name));
+    return to_leat_status(task_fail(instance->task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
+                                    "store \"%s\" is not in the operator's descriptor", name));
 }
 
 static leat_status host_schedule(leat_context *context, leat_time_kind kind, int64_t interval_ms,
@@ -224,7 +232,7 @@ static leat_status host_schedule(leat_context *context, leat_time_kind kind, int
     struct task *task = instance->task;
     if (instance->plugin->descriptor.timer == NULL || interval_ms <= 0 ||
         (kind != LEAT_STREAM_TIME && kind != LEAT_WALL_TIME)) {
-        return answer(
+        return to_leat_status(
             task_fail(task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
                       "leat_schedule needs a timer callback, a known kind and an interval > 0"));
     }
@@ -236,6 +244,7 @@ static leat_status host_schedule(leat_context *context, leat_time_kind kind, int
 
 /* ---- Forward ---- */
 
+/* Delivers a record whose new timestamp also moves the event time of the nodes downstream. */
 static enum status deliver_assigned(struct instance *instance, const struct graph_output *output,
                                     const leat_record *record)
 {
@@ -255,7 +264,7 @@ static enum status deliver_assigned(struct instance *instance, const struct grap
     return status;
 }
 
-/* Notes that a timer of stream time forwards a result, and warns if its timestamp is too early. */
+/* Notes that a timer of event time forwards a result, and warns if its timestamp is too early. */
 static void note_timer_result(const struct instance *instance, const struct graph_output *port,
                               int64_t timestamp_ms)
 {
@@ -269,6 +278,8 @@ static void note_timer_result(const struct instance *instance, const struct grap
     }
 }
 
+/* Handles leat_forward during a look-ahead (look_ahead.h) or a state query (reader.h), and refuses
+   it otherwise. */
 static leat_status forward_outside_callback(struct instance *instance, uint32_t output,
                                             const leat_record *record)
 {
@@ -282,6 +293,7 @@ static leat_status forward_outside_callback(struct instance *instance, uint32_t 
     return LEAT_ERR_FATAL;
 }
 
+/* Counts a forwarded record in the node's metrics. */
 static inline void count_forward(struct instance *instance, const struct graph_output *port,
                                  uint32_t output)
 {
@@ -304,13 +316,13 @@ static leat_status host_forward(leat_context *context, uint32_t output, const le
         return forward_outside_callback(instance, output, record);
     }
     if (task->abort_reason != STATUS_OK || task->work->failed) {
-        return answer(task->abort_reason != STATUS_OK ? task->abort_reason
-                                                      : task->work->failure.status);
+        return to_leat_status(task->abort_reason != STATUS_OK ? task->abort_reason
+                                                              : task->work->failure.status);
     }
     if (output >= instance->graph_node->output_count) {
-        return answer(task_fail(task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
-                                "forwards to output %u, but has %u", output,
-                                instance->graph_node->output_count));
+        return to_leat_status(task_fail(task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
+                                        "forwards to output %u, but has %u", output,
+                                        instance->graph_node->output_count));
     }
     const struct graph_output *port = &instance->graph_node->outputs[output];
     count_forward(instance, port, output);
@@ -320,8 +332,8 @@ static leat_status host_forward(leat_context *context, uint32_t output, const le
     leat_record passed = *record;
     if (record->timestamp_ms <= 0 && has_abi_0_1(instance)) { /* There 0 is 1970. */
         if (record->timestamp_ms < 0) {
-            return answer(task_fail(task, instance->node, STATUS_BAD_RECORD, ERROR_OPERATOR,
-                                    "forwards a record with a timestamp below 0"));
+            return to_leat_status(task_fail(task, instance->node, STATUS_BAD_RECORD, ERROR_OPERATOR,
+                                            "forwards a record with a timestamp below 0"));
         }
     } else if (record->timestamp_ms == 0) {
         passed.timestamp_ms = instance->time_ms;
@@ -344,8 +356,8 @@ static leat_status host_forward(leat_context *context, uint32_t output, const le
     if (passed.value.data == NULL && port->to_table) {
         instance->forwarded_tombstone = true;
     }
-    return answer(port->assigns ? deliver_assigned(instance, port, &passed)
-                                : task_deliver(task, port, &passed));
+    return to_leat_status(port->assigns ? deliver_assigned(instance, port, &passed)
+                                        : task_deliver(task, port, &passed));
 }
 
 /* ---- Stores ---- */
@@ -362,21 +374,21 @@ read_value(leat_store *store, leat_bytes key, leat_bytes *value, const char *cal
     }
     struct store_table *table = task->tables[store->table].table;
     if (task->abort_reason != STATUS_OK) {
-        return answer(task->abort_reason);
+        return to_leat_status(task->abort_reason);
     }
     if (table == NULL || key.data == NULL || key.size == 0 || key.size > TASK_KEY_LIMIT) {
         return LEAT_NOT_FOUND; /* nothing can be stored there */
     }
     struct error error;
-    struct bytes found = changes_find_deferred(&task->changes, store->table, given(key));
+    struct bytes found = changes_find_deferred(&task->changes, store->table, to_bytes(key));
     enum status status =
-        found.data != NULL ? STATUS_OK : store_get(table, given(key), &found, &error);
+        found.data != NULL ? STATUS_OK : store_get(table, to_bytes(key), &found, &error);
     if (status == STATUS_OK) {
         *value = (leat_bytes){found.data, found.size};
     } else if (status != STATUS_NOT_FOUND) {
         status = task_store_failed(task, &error);
     }
-    return answer(status);
+    return to_leat_status(status);
 }
 
 static leat_status host_get(leat_store *store, leat_bytes key, leat_bytes *value)
@@ -411,6 +423,7 @@ static bool host_load(leat_store *store, leat_bytes key, void *to, size_t size)
     return found;
 }
 
+/* Checks the sizes and writes a value. A null value removes the key. */
 __attribute__((always_inline)) static inline leat_status
 write_value(leat_store *store, leat_bytes key, leat_bytes value, const char *call)
 {
@@ -420,7 +433,7 @@ write_value(leat_store *store, leat_bytes key, leat_bytes value, const char *cal
         return LEAT_ERR_FATAL;
     }
     if (instance->task->abort_reason != STATUS_OK) {
-        return answer(instance->task->abort_reason);
+        return to_leat_status(instance->task->abort_reason);
     }
     if (key.data == NULL || key.size == 0 || key.size > TASK_KEY_LIMIT) {
         (void)snprintf(instance->fail_text, sizeof instance->fail_text,
@@ -433,11 +446,11 @@ write_value(leat_store *store, leat_bytes key, leat_bytes value, const char *cal
                        STORE_VALUE_LIMIT);
         return LEAT_ERR_RECORD;
     }
-    enum status status = task_write(instance->task, store->table, given(key), given(value));
+    enum status status = task_write(instance->task, store->table, to_bytes(key), to_bytes(value));
     if (instance->loans.exact_short != NULL) {
         loans_note_write(instance, store->table);
     }
-    return answer(status);
+    return to_leat_status(status);
 }
 
 static leat_status host_put(leat_store *store, leat_bytes key, leat_bytes value)
@@ -471,7 +484,7 @@ static leat_status host_scan(leat_store *store, leat_bytes from, leat_bytes to, 
         return LEAT_ERR_FATAL;
     }
     if (task->abort_reason != STATUS_OK) {
-        return answer(task->abort_reason);
+        return to_leat_status(task->abort_reason);
     }
     struct leat_cursor *made = arena_take(&task->arena, sizeof *made + CURSOR_KEY_SIZE);
     *made = (struct leat_cursor){.host = &context_host,
@@ -484,9 +497,9 @@ static leat_status host_scan(leat_store *store, leat_bytes from, leat_bytes to, 
     if (table != NULL) {
         struct error error;
         enum status status =
-            store_scan(table, given(from), given(to), flags, &made->cursor, &error);
+            store_scan(table, to_bytes(from), to_bytes(to), flags, &made->cursor, &error);
         if (status != STATUS_OK) {
-            return answer(task_store_failed(task, &error));
+            return to_leat_status(task_store_failed(task, &error));
         }
     }
     made->next = task->work->cursors;
@@ -501,7 +514,7 @@ static leat_status host_next(leat_cursor *cursor, leat_bytes *key, leat_bytes *v
     struct task *task = cursor->task;
     require_thread(cursor->instance, "leat_next");
     if (task->abort_reason != STATUS_OK) {
-        return answer(task->abort_reason);
+        return to_leat_status(task->abort_reason);
     }
     if (cursor->cursor == NULL) {
         return LEAT_NOT_FOUND;
@@ -523,7 +536,7 @@ static leat_status host_next(leat_cursor *cursor, leat_bytes *key, leat_bytes *v
     } else if (status != STATUS_NOT_FOUND) {
         status = task_store_failed(task, &error);
     }
-    return answer(status);
+    return to_leat_status(status);
 }
 
 static void host_cursor_close(leat_cursor *cursor)
@@ -567,7 +580,7 @@ static leat_status host_timer_set(leat_context *context, leat_time_kind kind, ui
         return LEAT_ERR_FATAL;
     }
     warn_of_early_timer(context, kind, time_ms);
-    return answer(timer_set(instance_of(context), kind, id, time_ms, key));
+    return to_leat_status(timer_set(instance_of(context), kind, id, time_ms, key));
 }
 
 static leat_status host_timer_cancel(leat_context *context, leat_time_kind kind, uint32_t id,
@@ -576,7 +589,7 @@ static leat_status host_timer_cancel(leat_context *context, leat_time_kind kind,
     if (!allowed(instance_of(context), false, true, "leat_timer_cancel")) {
         return LEAT_ERR_FATAL;
     }
-    return answer(timer_cancel(instance_of(context), kind, id, time_ms, key));
+    return to_leat_status(timer_cancel(instance_of(context), kind, id, time_ms, key));
 }
 
 /* ---- In any callback ---- */
@@ -605,8 +618,8 @@ static void *host_scratch(leat_context *context, size_t size)
     return task->exact_loans ? loans_exact(instance, size) : arena_take(&task->arena, size);
 }
 
-/* Whether to drop log lines and warnings. That is so in the dry run, since the init of a task
-   repeats them. The `make` of leat_shared runs only once, so its lines stay. */
+/* Returns whether to drop log lines and warnings. That is so in the dry run, since the init of a
+   task repeats them. The `make` of leat_shared runs only once, so its lines stay. */
 static bool is_muted(const struct instance *instance)
 {
     return instance->task->program->declaring != NULL && !instance->makes_shared;
@@ -662,6 +675,7 @@ static const char *host_directory(leat_context *context)
     return instance_of(context)->task->program->config->directory;
 }
 
+/* Returns the table of further functions that has this id (record/extensions/), or NULL. */
 static const void *host_extension(leat_context *context, const char *id)
 {
     static const struct leat_secrets secrets = {host_secret_file, host_directory,
@@ -718,7 +732,7 @@ static void host_expect_text(leat_context *context, const char *id, const char *
     warnings_expect_text(warnings_of(context), host_node(context), id, text);
 }
 
-/* ---- The guard on keys ---- */
+/* ---- Sampling keys, to detect wrong partitioning ---- */
 
 static void host_declare_keys(leat_context *context, int64_t ttl_ms)
 {
@@ -738,8 +752,8 @@ static void host_report_key(leat_context *context, leat_bytes key, leat_key_use 
 
 /* ---- Event time ---- */
 
-/* Whether some node reads the late records of this output. An output such as `late_left` takes the
-   records of `late` that came through the input `left`. */
+/* Returns whether some node reads the late records of this output. An output such as `late_left`
+   takes the records of `late` that came through the input `left`. */
 static bool is_late_taken(const struct instance *instance, uint32_t output)
 {
     const struct graph_node *node = instance->graph_node;

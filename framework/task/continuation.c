@@ -1,6 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Stores and runs the continuations of a task. continuation.h defines the terms, and
- * docs/stored-formats.md has the bytes. */
+/*
+ * Spreads the processing of one record over several transactions, if it has too many results for
+ * one, as in a join with many partners. The operator *suspends* the record. What remains to be done
+ * is written to the task's store, and runs before any other work. docs/internals/stored-formats.md
+ * has the bytes, and continuation.h the invariants.
+ *
+ *   continuation  one stored piece of that rest: to resume an operator, or to deliver a record
+ *   work item     the processing of one record or timer, which succeeds or is undone as a whole
+ *   part          a node that Leat adds for a clause of a node, such as `where`, under the same
+ *                 name
+ */
 #include "task/continuation.h"
 
 #include "base/hash.h"
@@ -68,7 +77,8 @@ static struct bytes encode_item(struct task *task, const leat_record *record)
     return sort_item_encode(&item, &task->arena);
 }
 
-/* The key is text without a NUL. So release 0.3.0 stops at it, and does not lose the results. */
+/* Writes a continuation to the store. The key is text without a NUL. So release 0.3.0 stops at it,
+   and does not lose the results. */
 static enum status store_continuation(struct task *task, uint32_t node, const leat_record *record,
                                       leat_bytes position)
 {
@@ -109,7 +119,8 @@ static size_t declare(leat_context *context, leat_resume *resume)
     return (size_t)smaller(instance->task->program->config->commit.size, CALLBACK_SIZE_LIMIT);
 }
 
-/* The work item has noted a failure, so the status that the operator returns does not matter. */
+/* Stores the operator's record and its position in the work, to resume there. A failure is noted in
+   the work item, so the status that the operator returns does not matter. */
 static leat_status suspend(leat_context *context, const leat_record *record, leat_bytes position)
 {
     struct instance *instance = context->instance;
@@ -121,7 +132,8 @@ static leat_status suspend(leat_context *context, const leat_record *record, lea
 
 const struct leat_continuations continuations_extension = {declare, suspend};
 
-/* A commit frees the results so far. The one after the last continuation tells other tasks. */
+/* Ends the work item for the continuations. A commit frees the results so far. The one after the
+   last continuation tells other tasks. */
 void continuations_finish_work(struct task *task, bool clean)
 {
     struct work *work = task->work;

@@ -13,6 +13,8 @@
  *  C1. Continuations run before all other work of their task, in the order of one work item.
  *  C2. Each runs with the topic, offset, record time and sort key that it was stored with.
  *  C3. While a task has any, its fired times stand, and other tasks do not see it idle.
+ *
+ * A *work item* is the processing of one record or timer in all nodes that it reaches.
  */
 #ifndef LEAT_TASK_CONTINUATION_H
 #define LEAT_TASK_CONTINUATION_H

@@ -1,6 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Handles a record or timer that has failed: stages its dead letter, and still applies it if it is
- * a change of a table. */
+/*
+ * Applies the error policy to a record or timer that has failed, after its effects were undone. It
+ * builds the *dead letter*, a record with the input and the reason, and adds it to the task's
+ * outputs.
+ *
+ * One kind of record cannot be skipped: a change of a table row that an aggregate sums up, since
+ * later changes build on it. It is run once more, and updates the state without giving a result.
+ */
 #include "task/dead_letters.h"
 
 #include "record/extensions/flags.h"
@@ -17,8 +23,8 @@ const struct config_operator *task_failed_operator(const struct task *task)
     return node->kind == GRAPH_OPERATOR ? &program->config->operators[node->config_index] : NULL;
 }
 
-/* Whether the records of this input come from topics that feed nothing else, and pass only the
-   parts of the node on their way. */
+/* Returns whether the records of this input come from topics that feed nothing else, and pass only
+   the parts of the node on their way. */
 static bool has_own_topics(const struct graph *graph, uint32_t node, uint32_t input)
 {
     for (uint32_t from = 0; from < graph->node_count; from++) {

@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Delivery: takes a record through the nodes of a task, depth first. An operator gets it in its
- * `process` callback, unless its sorter takes it. For a sink or repartition it is staged as an
- * output.
+ * Takes a record through the nodes of a task, depth first. An operator gets it in its `process`
+ * callback, unless the node's sorter holds it back. For a sink or repartition it is staged.
+ *
+ *   stage        to copy a record into the task's outputs, which are sent if all nodes succeed
+ *   sorter       a buffer that puts a node's records in order of time
+ *   sort key     a record's place in that order (time/sort_key.h)
+ *   record time  the largest timestamp in a record's source partition, up to that record
  */
 #include "base/try.h"
 #include "record/utf8.h"
@@ -88,6 +92,8 @@ void task_prepare_sinks(struct task *task)
     }
 }
 
+/* Chooses the partition of an output: the task's own, a random one for a null key, or else that of
+   the topic's partitioner. */
 static inline int32_t output_partition(struct task *task, uint32_t topic, int32_t count,
                                        leat_bytes key)
 {
@@ -234,7 +240,7 @@ static leat_status process_row(struct instance *instance, const leat_record *row
 
 /* Calls `process` for a tombstone, and warns if the node drops it. A node upstream of a
    table must forward tombstones, or deleted rows stay. */
-static leat_status process_null(struct instance *instance, const leat_record *record)
+static leat_status process_tombstone(struct instance *instance, const leat_record *record)
 {
     const struct graph_node *node = instance->graph_node;
     instance->forwarded_tombstone = false;
@@ -252,6 +258,8 @@ static leat_status process_null(struct instance *instance, const leat_record *re
     return returned;
 }
 
+/* Calls the operator's `process`. If it fails on the result of a timer, a copy of that record is
+   kept for the dead letter. */
 static inline enum status call_process(struct instance *instance, const leat_record *record,
                                        bool lookup)
 {
@@ -261,7 +269,7 @@ static inline enum status call_process(struct instance *instance, const leat_rec
     task_enter(instance, record->timestamp_ms);
     leat_status returned = lookup ? process_row(instance, record)
                            : record->value.data == NULL
-                               ? process_null(instance, record)
+                               ? process_tombstone(instance, record)
                                : instance->process(instance->self, &instance->context, record);
     enum status status = task_leave(instance, returned);
     if (instance->filters_record) {

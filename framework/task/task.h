@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Task: one partition's share of a sub-topology: its instances, stores, timers and stream time. It
- * runs records and timers. It knows nothing of consumers, producers and committed offsets, nor of
- * who owns it (engine/assignment.h), so a test can run it as the engine does.
+ * A *task* runs the nodes of one sub-topology for one partition, as in Kafka Streams. It owns their
+ * stores, timers and watermarks, and an *instance* of each node's operator. It knows nothing of
+ * consumers, producers and committed offsets, nor of who owns it (engine/assignment.h), so a test
+ * can run it as the engine does.
  *
  * A *work item* is the handling of one record or of one due timer, in all nodes it reaches. A
  * record that a sorter releases (sorting.c) counts as a timer, and so does a continuation
@@ -11,15 +12,26 @@
  * Invariants
  *  1. A work item leaves everything or nothing: when it fails, its writes, timers and forwards in
  *     all nodes are undone before task_run_* returns.
- *  2. Outputs of a work item are staged in the arena. The caller takes them from a clean work item,
- *     and nobody sees those of a failed one.
+ *  2. Outputs of a work item are staged in the arena. The caller takes them from a successful work
+ *     item, and nobody sees those of a failed one.
  *  3. Every write goes through task_write: into the store's open transaction, into `changes` (what
- *     the changelog will get) and into the undo list, all three or none. But see writes.c.
+ *     the changelog will get) and into the undo list, all three or none. writes.c may defer the
+ *     first.
  *  4. The first failure of a work item decides its status, whatever callers further up return.
  *  5. Once there is a reason to abort, every call returns it until the caller has aborted.
  *  6. Records and timers reach open instances only.
  *  7. An instance that wrote to a store in an undone work item has been initialised again
  *     (renew.c).
+ *
+ * Further terms
+ *
+ *   stage        to add a record to `outputs`, for the caller to send
+ *   sorter       a buffer that puts a node's records in order of time
+ *   part         a node that Leat adds for a clause of a node, such as `where`, under the same name
+ *   extra grace  a delay that Leat adds to a node's timers, so that it waits for upstream results
+ *   loan         memory that an operator may use until its callback returns
+ *   step         a timer that a firing timer sets for its own time, to go on with long work
+ *   pack         one Kafka record of a repartition topic that holds many records
  */
 #ifndef LEAT_TASK_TASK_H
 #define LEAT_TASK_TASK_H
@@ -80,7 +92,7 @@ enum instance_phase {
     INSTANCE_IDLE,
     INSTANCE_CALLBACK,
     INSTANCE_PREPARING, /* in the function of leat_prepare */
-    INSTANCE_LOOKING,   /* in `process`, for a node below that looks ahead */
+    INSTANCE_LOOKING,   /* in `process`, for a downstream node that looks ahead */
     INSTANCE_CLOSING
 };
 
@@ -94,7 +106,7 @@ struct loans {
     struct exact_loan *exact, *exact_short; /* The second list ends with a write to a store. */
 };
 
-/** An instance's part in the guard on keys. At most one of the samples is not NULL. */
+/** Where an instance's keys are sampled (key_sample.h). At most one of the samples is not NULL. */
 struct instance_keys {
     bool declared;                 /* by leat_declare_keys */
     int64_t ttl_ms;                /* as given there */
@@ -131,7 +143,7 @@ struct instance {
     struct timers *timers;          /* Private to time/timer.c. */
     struct ticks *ticks;            /* Private to time/ticks.c. NULL: it has no periodic timer. */
     int64_t extra_grace_ms;         /* A part has that of its node. */
-    int64_t least_time_ms;          /* Its stream time is never earlier. grace.c writes it. */
+    int64_t least_time_ms;          /* Its watermark is never earlier. grace.c writes it. */
     struct graph_time_use time_use; /* as init has declared it */
     bool keeps_nothing;             /* A record that it does not forward counts as filtered. */
     bool filters_record;            /* So far that holds for the record that it handles. */
@@ -215,12 +227,12 @@ struct task {
 /** Longest key of a record's store entry and of a timer, as operators see it. */
 enum { TASK_KEY_LIMIT = 64 * 1024 };
 
-/** Nothing of the new task is open yet. */
+/** Creates a task. Its store and its instances are not open yet. */
 struct task *task_create(const struct program *program, uint32_t sub_topology, int32_t partition,
                          const int32_t *partitions, struct random *random, struct meters *meters);
 /** Gives an open instance the sample for its keys; NULL = none. The sample outlives the task. */
 void task_sample_keys(struct instance *instance, struct key_sample *sample);
-/** Closes instances and store, frees. */
+/** Closes the instances and the store, and frees the task. */
 void task_destroy(struct task *task);
 
 /** Opens the tables of all declared stores. The store is the task's from now on, also after an
@@ -232,42 +244,42 @@ enum status task_adopt_table(struct task *task, const char *name, struct error *
 /** Closes the store only (after its instances were closed). */
 void task_detach_store(struct task *task);
 
-/** With the claim of a task: notes each node's extra grace in the store, and finds the time that
- * the node had reached under the former one. */
+/** Stores each node's extra grace, and finds the watermark that the node had reached under the
+ *  former one. Call it in the first transaction after the task was assigned. */
 enum status task_settle_grace(struct task *task, struct error *error);
 /** Finds that time for one instance, and writes nothing. */
 enum status task_read_grace(struct instance *instance, struct error *error);
 
-/** Init of every instance, in graph order. STATUS_BAD_CONFIG when one fails, STATUS_RETRY when it
- *  asks for that: none is open then. */
+/** Calls init of every instance, in graph order. STATUS_BAD_CONFIG when one fails, STATUS_RETRY
+ *  when it asks for that: none is open then. */
 enum status task_open_instances(struct task *task, int64_t wall_ms, struct error *error);
 void task_close_instances(struct task *task);
 
 /** Runs one record that came from `node`, a source or repartition. Timers that it makes due are the
- *  caller's: task_run_timer. STATUS_OK: clean, outputs staged. STATUS_BAD_RECORD: undone; error
- *  says why, task_failed_node where. STATUS_RETRY, STATUS_FATAL: the transaction must
- *  abort. */
+ *  caller's: task_run_timer. STATUS_OK: it has succeeded, and its outputs are staged.
+ *  STATUS_BAD_RECORD: undone; error says why, task_failed_node where. STATUS_RETRY, STATUS_FATAL:
+ *  the transaction must abort. */
 enum status task_run_record(struct task *task, uint32_t node, const leat_record *record,
                             int64_t wall_ms, struct error *error);
 /** Fails a record from `node` before an operator sees it: STATUS_BAD_RECORD, as above. */
 enum status task_refuse_record(struct task *task, uint32_t node, int64_t wall_ms,
                                const struct error *why, struct error *error);
-/** The node of the file in which the last work item has failed. */
+/** Returns the node of the file in which the last work item has failed. */
 uint32_t task_failed_node(const struct task *task);
-/** How many writes the last work item has made. */
+/** Returns how many writes the last work item has made. */
 size_t task_write_count(const struct task *task);
 /** Takes the time of the next record, before its timers and the record itself run. `input` is a
  * position among the inputs of the sub-topology. `sort_key` is what a repartition has carried, or
  * null; the view must last until the record has run. */
 void task_take_time(struct task *task, uint32_t input, struct record_time time,
                     struct bytes sort_key);
-/** Whether the instance has any key, timer or record in its sorter. Beside many timers of other
- *  nodes it may answer true for some calls, until it has looked through them. */
+/** Returns whether the instance has any key, timer or record in its sorter. Beside many timers of
+ *  other nodes it may answer true for some calls, until it has looked through them. */
 enum status task_has_state(struct instance *instance, bool *has_state, struct error *error);
 
-/** Right before task_abort. If the store lags, it takes back what the running transaction wrote and
- *  commits the former ones: their changelog may be what is lost. A task with a reason to abort
- *  keeps nothing. */
+/** Saves earlier transactions that the broker has committed and the store has not, since their
+ *  changelog may be what is lost. It first takes back the running transaction's writes. Call it
+ *  right before task_abort. A task with a reason to abort keeps nothing. */
 void task_keep_committed(struct task *task);
 /** Drops the store's open transaction and all changes and outputs, and clears the reason to abort.
  * The memory of the instances is stale afterwards, so close them. */
@@ -278,6 +290,7 @@ leat_record task_copy_record(struct arena *arena, const leat_record *record);
 
 /* ---- Writes: also for the engine, between task_begin_work and task_end_work ---- */
 
+/** Begins a work item at this wall time. */
 void task_begin_work(struct task *task, int64_t wall_ms);
 /** Forgets the staged outputs and resets the arena. */
 void task_end_work(struct task *task);
@@ -289,15 +302,17 @@ void task_abort_store(struct task *task);
 enum status task_grow_store(struct task *task, struct error *error);
 /** Sets `grow` or `corrupt` if an error of the store calls for that. */
 void task_note_store_error(struct task *task, enum error_code code);
-/** Whether the store must commit, since views of operators might not last: see store_get. */
+/** Returns whether the store must commit, since views of operators might not last: see
+ *  store_get. */
 bool task_is_full(const struct task *task);
-/** The broker has committed the transaction. What it changed stays in the store. */
+/** Forgets the transaction's changes once the broker has committed it. They stay in the store. */
 void task_committed(struct task *task);
 /** The broker has committed a transaction without this task, which frees what it kept for one. */
 void task_stayed_idle(struct task *task);
-/** The one way to write: see invariant 3. Null value removes. */
+/** Writes a value, or removes the key if the value is null. Every write goes through here, so that
+ *  it reaches the changelog and can be undone. */
 enum status task_write(struct task *task, uint32_t table, struct bytes key, struct bytes value);
-/** The same, and gives the error. */
+/** Does the same, and also fills `error`. */
 enum status task_put(struct task *task, uint32_t table, struct bytes key, struct bytes value,
                      struct error *error);
 /** Gives the store what waits in sorters and write buffers, a step, and the values that are in
@@ -311,7 +326,7 @@ enum status task_store_failed(struct task *task, const struct error *error);
 /** Calls init of a closed instance. It stays closed if that fails: see task_open_instances. */
 enum status instance_open(struct instance *instance, struct error *error);
 void instance_close(struct instance *instance);
-/** renew.c. After an undo: closes and opens the instances that wrote. A failure aborts the
+/** Closes and opens the instances that wrote in a work item that was undone. A failure aborts the
  *  transaction. */
 void task_renew_writers(struct task *task);
 /** Notes whether a sink of a new task has a format or `topic_by`, and makes the codec. */
@@ -328,37 +343,38 @@ static inline void task_reschedule(struct task *task)
 {
     task->quiet_until_ms = INT64_MIN;
 }
-/** Whether the records of an edge are part of the instance's order. Tables that it looks up or
- *  reads first are not. */
+/** Returns whether the records of an edge are part of the instance's order. Tables that it looks up
+ *  or reads first are not. */
 static inline bool instance_sorts_input(const struct instance *instance,
                                         const struct graph_edge *edge)
 {
     return !edge->lookup && !instance->plugin->inputs[edge->input].first;
 }
-/** The stream time that an instance sees at a time of its node, which may be NO_TIME. */
+/** Returns the watermark that an instance sees at a time of its node, which may be NO_TIME. */
 static inline int64_t instance_time(const struct instance *instance, int64_t time_ms)
 {
     return time_ms < 0 ? time_ms
                        : larger(time_ms - instance->extra_grace_ms, instance->least_time_ms);
 }
-/** When the task runs what is due at a time of the instance. A node that waits for a delayed table
- *  runs so much later, after the timers that give it its rows. */
+/** Returns when the task runs what is due at a time of the instance. A node that waits for a
+ *  delayed table runs so much later, after the timers that give it its rows. */
 static inline int64_t instance_run_time(const struct instance *instance, int64_t due_ms)
 {
     int64_t lag_ms = instance->graph_node->lag_ms;
     return lag_ms == 0 || due_ms >= INT64_MAX - lag_ms ? due_ms : due_ms + lag_ms;
 }
 
-/* answers.c. They outlast an instance that is only initialised again. */
+/** Frees the cached results of leat_prepare. They outlast an instance that is only initialised
+ *  again. */
 void task_close_answers(struct instance *instance);
 
 /* loans.c */
-/** Before each init. It sets instance->process. */
+/** Prepares the loans before each init, and sets instance->process. */
 void loans_open(struct instance *instance);
 void loans_note_flags(struct instance *instance);
 /** Ends the loans of the callback that has returned. */
 void loans_end(struct instance *instance);
-/** After close, or after an init that failed. */
+/** Frees all loans, after close or after an init that failed. */
 void loans_close(struct instance *instance);
 /** Gives the view of a value of `table`. Only if `copies_views` is set. */
 leat_bytes loans_view(struct instance *instance, uint32_t table, leat_bytes value);

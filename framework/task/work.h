@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Work: the running work item of a task, which is one record or one timer (task.h). It is private
- * to task/, whose files read it on every forward. The engine and the test driver ask through
- * functions, and scripts/check-includes keeps this header from them.
+ * The state of a task's running *work item*: the processing of one record or timer in all nodes
+ * that it reaches, which succeeds or is undone as a whole. It is private to task/, whose files read
+ * it on every forward. The engine and the test driver ask through functions, and
+ * scripts/check-includes keeps this header from them.
  *
  * writes.c begins and ends a work item. Each group of fields names the files that fill it in.
  */
@@ -22,8 +23,8 @@ struct work {
     struct tick *tick;             /* The periodic timer, or NULL. */
     struct instance *releasing;    /* Whose sorter releases a record, or NULL. */
     struct sort_item *released;    /* That record or a continuation's, in the arena; or NULL. */
-    const struct instance *firing; /* Whose timer of stream time runs, or NULL. */
-    bool removes;                  /* The timer is one that may lag. */
+    const struct instance *firing; /* Whose timer of event time runs, or NULL. */
+    bool removes;                  /* The timer only removes expired state. */
     leat_record given;             /* For a timer: what the failing node was given, or the timer. */
 
     /* Continuations: continuation.c. */
@@ -35,7 +36,7 @@ struct work {
     struct leat_cursor *cursors;       /* Those that are open. */
     struct task_output **outputs_tail; /* Where the next output is linked. */
 
-    /* Its frame: writes.c. */
+    /* Its undo list and its failure: writes.c. */
     const void *thread; /* Who runs it: the address of that thread's crash_task. */
     struct undo *undo;  /* What its writes have replaced. */
     size_t undo_count, undo_capacity;
@@ -48,7 +49,7 @@ struct work {
 void task_create_work(struct task *task);
 void task_destroy_work(struct task *task);
 
-/** Whether the running work item has written to the table. */
+/** Returns whether the running work item has written to the table. */
 bool task_has_written(const struct task *task, uint32_t table);
 /** Writes as task_put does, but no undo of the running work item takes it back. */
 enum status task_put_lasting(struct task *task, uint32_t table, struct bytes key,
@@ -67,7 +68,8 @@ enum status task_leave(struct instance *instance, leat_status returned);
 /** Closes the cursors of the callback that has returned, and ends its loans. */
 void task_end_callback(struct instance *instance);
 
-/** The time of a node before its extra grace is taken off, or NO_TIME. */
+/** Returns the event time of a node before its extra grace (time/grace.c) is taken off, or
+ *  NO_TIME. */
 static inline int64_t task_stream_time(const struct task *task, uint32_t node)
 {
     int64_t fired = node_times_fired(task->times, node);

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Writes: the frame of a work item in a task: how it begins, changes the stores, fails, is undone
- * and ends (task.h, invariants 1, 3 and 4).
+ * Makes each *work item* atomic: the processing of one record or timer in all nodes that it
+ * reaches. Every store write notes the old value in an undo list. If the work item fails, its
+ * writes are taken back and its outputs dropped, so the record can be skipped while the Kafka
+ * transaction goes on. `changes` (changes.h) collects the written keys for the changelog.
  *
  * Invariant: a write is in the store's open transaction, in `changes` and in the undo list, or in
  * none of them; an undo restores all that a reader, the changelog or a later undo could see.
@@ -45,7 +47,8 @@ enum status task_store_failed(struct task *task, const struct error *error)
     task_note_store_error(task, error->code);
     /* Whatever the store says, the transaction cannot go on. */
     enum status status = error->status == STATUS_FATAL ? STATUS_FATAL : STATUS_RETRY;
-    if (task->abort_reason == STATUS_OK) { /* also over a bad record: its undo could not be done */
+    if (task->abort_reason ==
+        STATUS_OK) { /* also over a failed record: its undo could not be done */
         task->work->failure = *error;
         task->work->failure.status = status;
         task->work->failed = true;
@@ -241,7 +244,7 @@ static void undo_work(struct task *task)
     drop_outputs(task);
 }
 
-/* ---- The frame of a work item ---- */
+/* ---- Beginning and ending a work item ---- */
 
 void task_create_work(struct task *task)
 {

@@ -89,16 +89,16 @@ static bool closed_in(const char *metadata, const struct graph_node *node)
            (!own && metadata_find(metadata, METADATA_CLOSED, 0, 0) == 1);
 }
 
-/* Whether records wait in a sorter of the task, at the node or above it. */
+/* Whether records wait in a sorter of the task, at the node or upstream of it. */
 static bool waiting_in(const struct graph *graph, const char *metadata, uint32_t node)
 {
     bool waiting = false;
     for (uint32_t i = 0; i < graph->node_count && !waiting; i++) {
-        const struct graph_node *above = &graph->nodes[i];
-        waiting = above->waiting.sorter &&
+        const struct graph_node *upstream = &graph->nodes[i];
+        waiting = upstream->waiting.sorter &&
                   (i == node || (graph_reaches(graph, i, node, GRAPH_IN_TASK) &&
                                  graph_reaches(graph, i, node, GRAPH_WAITED_FOR))) &&
-                  (metadata_find(metadata, METADATA_WAITING, above->name_hash, 0) == 1 ||
+                  (metadata_find(metadata, METADATA_WAITING, upstream->name_hash, 0) == 1 ||
                    metadata_find(metadata, METADATA_WAITING, 0, 0) == 1);
     }
     return waiting;
@@ -267,9 +267,9 @@ int64_t fetch_first_due(const struct fetch *fetch, uint32_t node)
     const struct graph *graph = fetch->graph;
     int64_t due_ms = INT64_MAX;
     for (uint32_t t = 0; graph->nodes[node].limits && t < graph->topic_count; t++) {
-        bool above = graph_is_input(&graph->topics[t]) &&
-                     graph_reaches(graph, graph->topics[t].node, node, GRAPH_ANYWHERE);
-        for (int32_t p = 0; above && p < fetch_partitions(fetch, t); p++) {
+        bool upstream = graph_is_input(&graph->topics[t]) &&
+                        graph_reaches(graph, graph->topics[t].node, node, GRAPH_ANYWHERE);
+        for (int32_t p = 0; upstream && p < fetch_partitions(fetch, t); p++) {
             due_ms = smaller(due_ms, due_in(fetch, t, p, node));
         }
     }
@@ -279,7 +279,7 @@ int64_t fetch_first_due(const struct fetch *fetch, uint32_t node)
 /* One task of a node, as its committed offsets show it. */
 struct task_progress {
     bool present;      /* it has an input that the node follows */
-    bool silent;       /* these inputs are, and so is everything above them */
+    bool silent;       /* these inputs are, and so is everything upstream of them */
     bool closed;       /* --close-windows has closed the node */
     bool backlog;      /* one of these inputs has a backlog */
     bool waiting;      /* a sorter at the node or upstream has records to release (T8) */
@@ -322,7 +322,8 @@ static int64_t clock_time(const void *opaque, const struct graph_follow *follow)
                    parsed->record_time);
 }
 
-/* Returns the first result that is due upstream of a table's clock, in the task or above it. */
+/* Returns the first result that is due upstream of a table's clock, in the task or upstream of
+   it. */
 static int64_t first_due_upstream(const void *opaque, const struct graph_follow *follow)
 {
     const struct fetched_task *task = opaque;
@@ -397,7 +398,7 @@ static bool is_task_idle(const struct fetch *fetch, uint32_t node, struct task_p
 }
 
 /* Whether the timed operators upstream of a node in its task are idle too. A table moves a join
-   with `wait` forward, but not the repartition behind it, whose own times therefore cannot show
+   with `wait` forward, but not the repartition after it, whose own times therefore cannot show
    that the join still has records to release. Only a run to the end commits the fired times of
    operators as soon as they move. */
 static bool is_idle_above(struct fetch *fetch, uint32_t node, int32_t partition)
@@ -408,10 +409,10 @@ static bool is_idle_above(struct fetch *fetch, uint32_t node, int32_t partition)
         held |= graph->nodes[node].follows[i].holds;
     }
     for (uint32_t n = 0; held && fetch->all->options->until_end && n < graph->node_count; n++) {
-        const struct graph_node *above = &graph->nodes[n];
-        if (n != node && above->timed && above->kind == GRAPH_OPERATOR &&
+        const struct graph_node *upstream = &graph->nodes[n];
+        if (n != node && upstream->timed && upstream->kind == GRAPH_OPERATOR &&
             graph_reaches(graph, n, node, GRAPH_IN_TASK)) {
-            struct task_progress progress = find_progress(fetch, above, partition);
+            struct task_progress progress = find_progress(fetch, upstream, partition);
             if (progress.present && !is_task_idle(fetch, n, progress)) {
                 return false;
             }
@@ -480,13 +481,13 @@ struct slowest fetch_slowest(struct fetch *fetch, uint32_t node)
     const struct graph *graph = fetch->graph;
     struct slowest slowest = {.time = INT64_MAX};
     for (uint32_t n = 0; n < graph->node_count; n++) {
-        const struct graph_node *above = &graph->nodes[n];
-        bool counts = n == node || (above->kind == GRAPH_REPARTITION &&
+        const struct graph_node *upstream = &graph->nodes[n];
+        bool counts = n == node || (upstream->kind == GRAPH_REPARTITION &&
                                     graph_reaches(graph, n, node, GRAPH_IN_TIME));
         for (int32_t p = 0; counts; p++) {
-            struct task_progress progress = find_progress(fetch, above, p);
+            struct task_progress progress = find_progress(fetch, upstream, p);
             if (progress.backlog && progress.published < slowest.time) {
-                slowest = (struct slowest){progress.published, above->sub_topology, p};
+                slowest = (struct slowest){progress.published, upstream->sub_topology, p};
             }
             counts = progress.present;
         }

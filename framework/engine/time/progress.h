@@ -92,17 +92,18 @@ enum status fetch_ask(struct fetch *fetch, struct error *error);
 
 /** Nodes form no cycle, so this ends also where a task reads what it writes. */
 const struct node_progress *fetch_time(struct fetch *fetch, uint32_t node);
-/** When the first result for a lookup table is due in the tasks above the node, or INT64_MAX. */
+/** When the first result for a lookup table is due in the tasks upstream of the node, or
+ *  INT64_MAX. */
 int64_t fetch_first_due(const struct fetch *fetch, uint32_t node);
 int64_t fetch_unread(const struct fetch *fetch, size_t at);
 /** Where the task that is waited for has most to read. If it has read all, it waits itself. */
 size_t fetch_awaited_partition(struct fetch *fetch, uint32_t node);
-/** Among the tasks of a timed node, and those that write the repartitions above it. */
+/** Among the tasks of a timed node, and those that write the repartitions upstream of it. */
 struct slowest fetch_slowest(struct fetch *fetch, uint32_t node);
 bool fetch_has_backlog_above(const struct fetch *fetch, uint32_t node);
 /** The place of the source partition above the node that has the smallest time, idle ones last. */
 size_t fetch_earliest_source(const struct fetch *fetch, uint32_t node);
-/** When a fetch last saw a source above the node move. */
+/** When a fetch last saw a source upstream of the node move. */
 int64_t fetch_quiet_since(const struct fetch *fetch, uint32_t node);
 /** Partitions may be added to a source while it is read. */
 void fetch_count_partitions(const struct fetch *fetch);

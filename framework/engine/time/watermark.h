@@ -13,12 +13,12 @@
  *  T1. No committed record that a reader has still to read has a record time before the watermark
  *      that it has taken. So a fetch asks for the committed offsets first and for the ends of the
  *      logs after that, and the reader takes the watermark when it has read up to that end.
- *  T2. A published time is a promise: no record that the task writes to that repartition from now
- *      on is earlier. So it stays behind the timers that are due.
+ *  T2. A published watermark is a promise: no record that the task writes to that repartition from
+ *      now on is earlier. So it stays behind the timers that are due.
  *  T3. A partition is idle when the broker has said twice, 2 s apart, that it ends where it was
  *      committed or read. That no record came here proves nothing: the process may have slept.
  *  T4. An input stops being idle at once: when a fetch finds a busy writer, or when the task takes
- *      a record of a source above it.
+ *      a record of a source upstream of it.
  *  T5. With `--close-windows` a writer is idle only when it has also marked itself closed.
  *  T6. Where a source ended that is read first is noted in the transaction that claims the new
  *      task, in the table of formats: "=first/TOPIC" -> 8 bytes. So a crash does not cut it short.
@@ -38,7 +38,7 @@
 /** The last header of a record in a timed repartition whose record time is not its timestamp: that
  * time, 8 bytes, big-endian; -1 = none. */
 #define TIME_HEADER "leat.time"
-/** The header before that one in a repartition above a sorter: the encoded sort key. */
+/** The header before that one in a repartition upstream of a sorter: the encoded sort key. */
 #define SORT_HEADER "leat.sort"
 
 /* ---- Of a worker ---- */

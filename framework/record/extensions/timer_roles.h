@@ -15,7 +15,7 @@ struct leat_timer_roles {
     /* Timers with this id or the next only remove state, and no other has a larger id.
        `--close-windows` does not wait for them, and the end of a run does not count them. */
     uint32_t first_expiry_id;
-    /* A *step* is set by a timer of stream time for its own time, and is never cancelled. No other
+    /* A *step* is set by a timer of event time for its own time, and is never cancelled. No other
        timer of the node sorts before it. It reaches the store only if it does not fire next. */
     uint32_t step_id;
     /* The host sets this timer, with the same time and key, when it drops a step that has failed.
@@ -24,7 +24,7 @@ struct leat_timer_roles {
     /* This timer stands for as many open windows as the store has keys. The name is static. */
     uint32_t windows_id;
     const char *windows_store;
-    /* All timers of stream time only remove what the node ignores anyway by then, and forward
+    /* All timers of event time only remove what the node ignores anyway by then, and forward
        nothing. So the host may run them later, among the records (task/time/scheduler.h). */
     bool may_lag;
 };

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Lets a lookup go on while the source of its table is idle, up to the time at which a window or
- * timer upstream of that table gives its next result. */
+/*
+ * Lets a join go on while the source of its lookup table is idle. Windows and timers upstream of
+ * the table may still add rows, so the join's watermark may advance only up to the first result
+ * that they have pending. This file finds that time.
+ */
 #include "task/time/idle_tables.h"
 
 #include "task/time/closing.h"

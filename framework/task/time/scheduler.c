@@ -1,5 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Finds the sorted record, timer or tick that is due next in a task, and runs it. */
+/*
+ * Finds the work that is due next in a task apart from its input records, and runs it. Work of
+ * event time is due by its node's watermark, and runs by time and then from upstream to downstream.
+ * Work of wall time follows.
+ *
+ *   timer    a stored timer for a key (timer.h)
+ *   tick     a periodic timer, which is kept in memory only
+ *   release  a record leaves the *sorter*, the buffer that puts a node's records in order
+ *   debt     the writes of timers that only remove expired state. At a limit these timers pause
+ *            until other work has reduced the debt, so that they do not hold records up.
+ */
 #include "task/time/scheduler.h"
 
 #include "base/try.h"
@@ -25,6 +35,7 @@ bool task_removal_lags(const struct task *task)
     return task->removal_debt >= DEBT_LIMIT;
 }
 
+/* Reduces the debt, which may let paused timers run again. */
 static void pay_debt(struct task *task, int64_t writes)
 {
     if (task_removal_lags(task)) {
@@ -61,7 +72,7 @@ struct due {
     int64_t earliest_ms; /* No timer or tick is set for an earlier time, due or not. */
 };
 
-/* The time by which the timers of an instance are due. A watermark may be NO_TIME. */
+/* Returns the time by which the timers of an instance are due. A watermark may be NO_TIME. */
 static int64_t present_time(const struct instance *instance, leat_time_kind kind, int64_t wall_ms)
 {
     return kind == LEAT_WALL_TIME
@@ -225,7 +236,7 @@ void task_note_fired(struct task *task)
 
 /* ---- Running it ---- */
 
-/* Whether the running timer is known to fail. It then fails again without a call. */
+/* Returns whether the running timer is known to fail. It then fails again without a call. */
 static bool fails_again(struct task *task, const struct failed_timer *failed_timers)
 {
     ensure(!task->work->failed);
@@ -300,6 +311,7 @@ static enum status run_tick(const struct due *due, leat_time_kind kind,
     return STATUS_OK;
 }
 
+/* Removes a stored timer and calls its operator. A timer that fails is put back. */
 static enum status run_durable(const struct due *due, leat_time_kind kind,
                                const struct failed_timer *failed_timers, struct error *error)
 {

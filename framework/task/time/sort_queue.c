@@ -1,6 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Keeps the records that wait in a sorter, as a heap of sorted runs, and saves them to the store in
- * blocks. sort_queue.h defines item, run and block. */
+/*
+ * A durable priority queue of the records that wait to be given to a node in order of time. Records
+ * mostly arrive in order, so the queue is a heap of sorted runs, which it merges as in an external
+ * sort. What still waits at a commit is written to the store.
+ *
+ *   item     one encoded record, with its sort key (sort_key.h)
+ *   run      a sequence of items in order
+ *   block    a run of about 64 KiB that is one value in the store, and is loaded when needed
+ *   release  to take the first item out of the queue
+ */
 #include "task/time/sort_queue.h"
 
 #include "base/bounds.h"
@@ -183,8 +191,8 @@ static bool is_head(const uint8_t *item, size_t left)
     return left > AT_ORIGIN && item[AT_ORIGIN_SIZE] <= SORT_ORIGIN_LIMIT && head_size(item) <= left;
 }
 
-/* Whether a value is a sequence of whole items. LMDB keeps no checksums, so the sizes in a block
-   are not trusted. */
+/* Returns whether a value is a sequence of whole items. LMDB keeps no checksums, so the sizes in a
+   block are not trusted. */
 static bool is_block(struct bytes value)
 {
     const uint8_t *item = value.data;
@@ -239,6 +247,7 @@ static void heap_push(struct heap *heap, struct run *run)
     heap->runs[at] = run;
 }
 
+/* Puts `run` at the root of the heap, and sifts it down. */
 static void heap_replace_first(struct heap *heap, struct run *run)
 {
     size_t at = 0;
@@ -371,6 +380,7 @@ static enum status report_damage(const struct sort_queue *queue, struct error *e
                      "a block of the records that wait for node \"%s\" is damaged", queue->name);
 }
 
+/* Reads all items of a block from the store. */
 static enum status load_block(const struct sort_queue *queue, struct store_table *table,
                               struct run *run, struct error *error)
 {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Sort queue: the records that wait in one sorter, in order of sort key and arrival.
- * It decides nothing about when they are released; sorting.c does.
+ * A durable priority queue of the records that wait for one node, in order of sort key (a time and
+ * tie-breakers: sort_key.h) and then of arrival. To *release* one is to take it out. It decides
+ * nothing about when they are released; sorting.c does.
  *
  *   item   one record, with all that is needed to process it later
  *   run    items in order. The queue is a heap of runs, and merges them as it releases.
@@ -41,22 +42,22 @@ struct sort_queue;
 struct sort_queue *sort_queue_create(const char *name);
 void sort_queue_destroy(struct sort_queue *queue);
 
-/** The result is null if the item is too large for the store. */
+/** Encodes an item in the arena. The result is null if the item is too large for the store. */
 struct bytes sort_item_encode(const struct sort_item *item, struct arena *arena);
 /** Fills `item` with views of an encoded item. Returns false if the item is damaged. */
 bool sort_item_decode(struct bytes encoded, struct arena *arena, struct sort_item *item);
-/** Whether an item with this key would come before the last released one. */
+/** Returns whether an item with this key would come before the last released one. */
 bool sort_queue_has_passed(const struct sort_queue *queue, const struct sort_key *key);
 /** Copies an encoded item, which the queue has not passed. */
 void sort_queue_add(struct sort_queue *queue, struct bytes encoded);
 
 int64_t sort_queue_count(const struct sort_queue *queue);
-/** The sort time of the first item, or INT64_MAX. */
+/** Returns the sort time of the first item, or INT64_MAX. */
 int64_t sort_queue_first_time(const struct sort_queue *queue);
-/** The record time and the number of the first item. The queue is not empty. */
+/** These return the record time and the number of the first item. The queue is not empty. */
 int64_t sort_queue_first_record_time(const struct sort_queue *queue);
 uint64_t sort_queue_first_arrival(const struct sort_queue *queue);
-/** The largest sort time that was ever added, or -1. */
+/** Returns the largest sort time that was ever added, or -1. */
 int64_t sort_queue_newest_time(const struct sort_queue *queue);
 /** Gives the key of the last released item, or no key. */
 void sort_queue_last_key(const struct sort_queue *queue, struct sort_key *key);

@@ -1,6 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Holds a node's records in a sorter, and releases them in order of time. sorting.h defines the
- * terms. */
+/*
+ * Gives a node its records in order of time, however the partitions were fetched, so that its
+ * results are the same in every run. A record waits until the watermark shows that no earlier one
+ * can come. One that arrives after its place has passed is processed at once.
+ *
+ *   sorter     the buffer of one node. Its records are in a durable queue (sort_queue.h).
+ *   release    a record leaves the sorter and is processed. scheduler.c runs that like a timer.
+ *   sort time  the time by which a record is ordered (sort_key.h)
+ *   work item  the processing of one record or timer, which succeeds or is undone as a whole
+ *   part       a node that Leat adds for a clause of a node, such as `where`, under the same name
+ */
 #include "task/time/sorting.h"
 
 #include "base/hash.h"
@@ -24,7 +33,7 @@ enum { GROWTH_LIMIT = 16 << 20 };
 
 struct sorter {
     struct sort_queue *queue;
-    int64_t order_ms;          /* D */
+    int64_t order_ms;          /* It also repairs this much disorder within a partition. */
     bool passes;               /* Records come in order anyway, so none waits. */
     bool draining;             /* All records are due, until none is left. */
     struct disorder *disorder; /* NULL until it is needed. */
@@ -32,7 +41,7 @@ struct sorter {
     int64_t reported; /* What the metric sort_waiting has of this sorter. */
 };
 
-/* A record that joins its sorter if the running work item ends clean. */
+/* A record that joins its sorter if the running work item succeeds. */
 struct admitted {
     struct sorter *sorter;
     struct bytes item;
@@ -46,7 +55,7 @@ struct sorting {
 };
 
 /* Adds a duration, and stays below INT64_MAX, which means that nothing waits. */
-static int64_t plus(int64_t time_ms, int64_t ms)
+static int64_t add_capped(int64_t time_ms, int64_t ms)
 {
     return time_ms + smaller(ms, INT64_MAX - 1 - larger(time_ms, 0));
 }
@@ -160,7 +169,8 @@ static enum status load_sorters(struct task *task, struct error *error)
     return status == STATUS_NOT_FOUND ? STATUS_OK : task_store_failed(task, error);
 }
 
-/* Whether the node gets a sorter. One that lets all records pass still watches their order. */
+/* Returns whether the node gets a sorter. One that lets all records pass still watches their
+   order. */
 static bool needs_sorter(const struct graph_node *node)
 {
     return node->waiting.sorter || node->disorder.watched;
@@ -199,7 +209,7 @@ enum status task_open_sorters(struct task *task, struct error *error)
             report_waiting(task, sorter, sort_queue_count(sorter->queue));
             sort_queue_last_key(sorter->queue, &last);
             order_load_release(task->order, task->instances[i].node, &last,
-                               plus(last.time_ms, sorter->order_ms));
+                               add_capped(last.time_ms, sorter->order_ms));
         }
     }
     return STATUS_OK;
@@ -246,6 +256,7 @@ enum status task_save_sorters(struct task *task, struct error *error)
 
 /* ---- A record comes ---- */
 
+/* Counts and reports a record that reaches the node out of order. */
 static void watch_order(struct instance *instance, const leat_record *record,
                         const struct sort_key *key, int64_t time_ms, int64_t missed_ms)
 {
@@ -271,7 +282,8 @@ static void watch_order(struct instance *instance, const leat_record *record,
     }
 }
 
-static bool passes(struct instance *instance)
+/* Returns whether the records come in order anyway, so that none needs to wait. */
+static bool lets_records_pass(struct instance *instance)
 {
     struct sorter *sorter = instance->sorter;
     struct sort_source source;
@@ -294,7 +306,7 @@ enum sort_outcome task_sort_record(struct instance *instance, const leat_record 
     struct sorting *sorting = task->sorting;
     struct sorter *sorter = instance->sorter;
     const struct sort_key *key = order_key(task->order);
-    if (passes(instance)) {
+    if (lets_records_pass(instance)) {
         if (instance->graph_node->disorder.in_partition) {
             watch_order(instance, record, key, task->work->record_time.ms, -1);
         }
@@ -356,7 +368,8 @@ int64_t task_next_release(const struct instance *instance)
 {
     const struct sorter *sorter = instance->sorter;
     int64_t first_ms = sorter == NULL ? INT64_MAX : sort_queue_first_time(sorter->queue);
-    return first_ms == INT64_MAX ? INT64_MAX : plus(plus(first_ms, sorter->order_ms), 1);
+    return first_ms == INT64_MAX ? INT64_MAX
+                                 : add_capped(add_capped(first_ms, sorter->order_ms), 1);
 }
 
 bool task_waits_for_table(const struct instance *instance)
@@ -366,10 +379,10 @@ bool task_waits_for_table(const struct instance *instance)
                node_times_watermark(instance->task->times, instance->node);
 }
 
-/* Whether the watermark has passed the first record, or all inputs are idle. Idle inputs must
-   release, because their last records lie at the watermark. Results of closed windows even lie
+/* Returns whether the watermark has passed the first record, or all inputs are idle. Idle inputs
+   must release, because their last records lie at the watermark. Results of closed windows even lie
    beyond it, and the watermark follows them, so that earlier timers fire first. */
-bool task_release_is_due(struct instance *instance, bool above_may_send)
+bool task_release_is_due(struct instance *instance, bool upstream_may_send)
 {
     const struct sorter *sorter = instance->sorter;
     struct node_times *times = instance->task->times;
@@ -377,7 +390,7 @@ bool task_release_is_due(struct instance *instance, bool above_may_send)
         task_next_release(instance) <= node_times_watermark(times, instance->node)) {
         return true;
     }
-    if (sorter->order_ms > 0 || above_may_send || !node_times_idle(times, instance->node)) {
+    if (sorter->order_ms > 0 || upstream_may_send || !node_times_idle(times, instance->node)) {
         return false;
     }
     if (node_times_is_limited(times, instance->node) && task_waits_for_table(instance)) {
@@ -401,7 +414,9 @@ static uint32_t find_input(const struct task *task, const struct sort_item *item
     return SORT_NO_INPUT;
 }
 
-static struct bytes identify(struct instance *instance, const struct sort_item *item)
+/* Builds bytes that name this release in every attempt, so that a repeated failure is
+   recognised. */
+static struct bytes release_identity(struct instance *instance, const struct sort_item *item)
 {
     size_t size = 21 + (size_t)item->key.origin_size;
     uint8_t *identity = arena_take(&instance->task->arena, size);
@@ -413,6 +428,7 @@ static struct bytes identify(struct instance *instance, const struct sort_item *
     return (struct bytes){identity, size};
 }
 
+/* Fills in the input, topic and partition of an item, which are not stored. */
 static void complete_item(const struct task *task, struct sort_item *item)
 {
     item->input = (uint16_t)find_input(task, item);
@@ -430,7 +446,7 @@ enum status task_begin_release(struct instance *instance, struct error *error)
     TRY(sort_queue_peek(sorter->queue, task->tables[ORDER_TABLE].table, &task->arena, item, error));
     complete_item(task, item);
     task->work->releasing = instance;
-    task->work->timer = identify(instance, item);
+    task->work->timer = release_identity(instance, item);
     task->work->given = item->record;
     return STATUS_OK;
 }
@@ -461,11 +477,11 @@ enum status task_release(struct task *task, uint32_t flags)
         return task_fail(task, instance->node, STATUS_BAD_RECORD, ERROR_OPERATOR,
                          "the record has waited for an input that the operator no longer has");
     }
-    int64_t time_ms = plus(item->key.time_ms, order_ms);
+    int64_t time_ms = add_capped(item->key.time_ms, order_ms);
     node_times_fire_until(task->times, instance_run_time(instance, task_next_release(instance)));
     order_begin_release(task->order, &item->key, time_ms);
     task->work->record_time.ms =
-        item->time_ms < 0 ? NO_TIME : smaller(time_ms, plus(item->time_ms, order_ms));
+        item->time_ms < 0 ? NO_TIME : smaller(time_ms, add_capped(item->time_ms, order_ms));
     task->work->record_time.counts = item->counts;
     watch_order(instance, &record, &item->key, item->time_ms, -1);
 

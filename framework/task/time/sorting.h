@@ -10,18 +10,21 @@
  *            like a timer that is due at the record's sort time + D + 1.
  *
  * Invariants
- *  - A sorter's records change only when a work item ends clean, so a failed work item has nothing
+ *  - A sorter's records change only when a work item succeeds, so a failed work item has nothing
  *    to undo.
  *  - Its changes reach the store before each commit. After an abort it is loaded again.
  *  - It drops nothing. A record that comes too late for its place is processed at once.
+ *
+ * A *work item* is the processing of one record or timer, which succeeds or is undone as a whole.
  */
 #ifndef LEAT_TASK_SORTING_H
 #define LEAT_TASK_SORTING_H
 
 #include "task/task.h"
 
-/** Loads what waits in the sorters, and the continuations, as task_open_instances does. A claim
- *  needs that earlier: it publishes times, and these must stay behind the records that wait. */
+/** Loads what waits in the sorters, and the continuations, as task_open_instances does. A task's
+ *  first commit needs that earlier: it publishes watermarks, and these must stay behind the records
+ *  that wait. */
 enum status task_open_sorters(struct task *task, struct error *error);
 
 enum { SORT_ITEM_OVERHEAD = 81 }; /* what a sorter stores beside key, value and headers */
@@ -32,22 +35,23 @@ struct sorter_view {
     int64_t newest_ms; /* the largest sort time so far, or NO_TIME */
 };
 struct sorter_view task_view_sorter(const struct instance *instance);
-/** Whether the records in the sorter wait for a lookup table even if all inputs are idle. */
+/** Returns whether the records in the sorter wait for a lookup table even if all inputs are
+ *  idle. */
 bool task_waits_for_table(const struct instance *instance);
 /** Makes all records due that wait in the sorter, whatever the watermark is. */
 void task_drain_sorter(struct instance *instance);
 /** After task_run_timer: the record of a topic that was released or continued, or NULL. */
 const leat_record *task_released_record(const struct task *task);
-/** If there is such a record: its number in its pack, or 0. */
+/** Returns that record's number among those that were packed into one Kafka record, or 0. */
 uint32_t task_released_number(const struct task *task);
 
 /* ---- For task/ only ---- */
 
 void task_close_sorters(struct task *task);
 enum status task_save_sorters(struct task *task, struct error *error);
-/** Whether the records of this edge usually wait in a sorter. */
+/** Returns whether the records of this edge usually wait in a sorter. */
 bool task_sorter_takes(const struct instance *instance, const struct graph_edge *edge);
-/** Whether the first record in the sorter is due or about to be, and its number. */
+/** Returns whether the first record in the sorter is due or about to be, and its number. */
 bool task_first_due_release(const struct instance *instance, uint64_t *arrival);
 struct sort_peek;
 /** Reads such records into the running work item's arena. A failure is that of the store. */
@@ -62,10 +66,11 @@ enum sort_outcome {
 enum sort_outcome task_sort_record(struct instance *instance, const leat_record *record);
 /** Ends the running work item for the sorters. */
 void task_finish_sorting(struct task *task, bool clean);
-/** The due time of the first record in the sorter of an instance; INT64_MAX: there is none. */
+/** Returns the due time of the first record in the sorter of an instance; INT64_MAX: there is
+ *  none. */
 int64_t task_next_release(const struct instance *instance);
-/** Whether that record is due. It may raise the watermark of the node. */
-bool task_release_is_due(struct instance *instance, bool above_may_send);
+/** Returns whether that record is due. It may raise the watermark of the node. */
+bool task_release_is_due(struct instance *instance, bool upstream_may_send);
 /** Makes that record the subject of the running work item. A failure is that of the store. */
 enum status task_begin_release(struct instance *instance, struct error *error);
 /** Processes it, with these further flags (record/extensions/flags.h). */
