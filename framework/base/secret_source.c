@@ -2,12 +2,12 @@
 #include "base/secret_source.h"
 
 #include "base/clock.h"
+#include "base/spawn.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
@@ -59,29 +59,6 @@ enum status secret_source_read(const char *path, struct buffer *text, struct err
     return status;
 }
 
-/* The child gets a process group, so that a timeout ends its children too, and default signals,
-   since librdkafka's threads block them all. Returns an errno. */
-static int spawn(char *const *command, int output, pid_t *child)
-{
-    posix_spawn_file_actions_t files;
-    posix_spawnattr_t attributes;
-    sigset_t signals;
-    ensure(posix_spawn_file_actions_init(&files) == 0 && posix_spawnattr_init(&attributes) == 0);
-    ensure(posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO) == 0);
-    ensure(posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0) == 0);
-#if defined(__GLIBC__) && __GLIBC_MINOR__ >= 34 /* LMDB opens its data without O_CLOEXEC. */
-    ensure(posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1) == 0);
-#endif
-    ensure(sigemptyset(&signals) == 0 && posix_spawnattr_setsigmask(&attributes, &signals) == 0);
-    ensure(sigfillset(&signals) == 0 && posix_spawnattr_setsigdefault(&attributes, &signals) == 0);
-    ensure(posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK |
-                                                     POSIX_SPAWN_SETSIGDEF) == 0);
-    int code = posix_spawn(child, command[0], &files, &attributes, command, environ);
-    (void)posix_spawnattr_destroy(&attributes);
-    (void)posix_spawn_file_actions_destroy(&files);
-    return code;
-}
-
 enum status secret_source_run(char *const *command, struct buffer *text, struct error *error)
 {
     int ends[2];
@@ -89,7 +66,7 @@ enum status secret_source_run(char *const *command, struct buffer *text, struct 
         return token_error(error, "%s", strerror(errno));
     }
     pid_t child = 0;
-    int code = spawn(command, ends[1], &child);
+    int code = spawn_in_group(command, 0, -1, ends[1], &child);
     (void)close(ends[1]);
     int64_t until_ms = now_ms() + COMMAND_MS;
     enum status status = code == 0 ? read_all(ends[0], until_ms, text, error)

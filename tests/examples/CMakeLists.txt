@@ -11,6 +11,8 @@ foreach(example word_count earthquakes jumps payments orders sensors payments_ho
 endforeach()
 leat_add_script_test(example_live_totals LABEL engine prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/examples.py" live_totals)
 leat_add_script_test(example_archive LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/archive.py")
+leat_add_script_test(example_outbox LABEL database COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/outbox.py" ${LEAT_DATABASES_PORT})
+leat_needs_fixture(example_outbox databases)
 leat_add_script_test(example_jumps_kills LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/jumps.py")
 if(TARGET python AND NOT LEAT_SANITIZE) # It needs PyPI, and NumPy keeps memory that the leak check would report.
     leat_add_script_test(example_scores LABEL engine prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/scores.py")
@@ -35,7 +37,7 @@ endif()
 leat_add_script_test(document_deployment LABEL engine
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/examples.py" deployment --install)
 foreach(document readme getting-started try filter-and-reshape windows joins tables databases error-handling
-        testing-topologies troubleshooting from-kafka-streams formats topics-by-name)
+        testing-topologies troubleshooting from-kafka-streams formats topics-by-name load-exactly-once)
     leat_add_script_test(document_${document} LABEL engine
         COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/examples.py" ${document})
 endforeach()

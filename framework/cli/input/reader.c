@@ -25,6 +25,7 @@ struct reader {
     struct objects *objects;
     struct lines *lines;
     struct arena arena;
+    struct bytes text;
     bool warned_null_key;
 };
 
@@ -69,6 +70,19 @@ void reader_close(struct reader *reader)
 uint64_t reader_size(const struct reader *reader)
 {
     return stream_size(reader->stream);
+}
+
+struct bytes reader_text(const struct reader *reader)
+{
+    return reader->text;
+}
+
+bool reader_lacks_newline(const struct reader *reader)
+{
+    /* What the parser has just taken still lies before the window. */
+    const struct window *window = &reader->window;
+    return reader->text.size > 0 && reader->objects == NULL && window->ended && window->size == 0 &&
+           window->text[-1] != '\n' && window->text[-1] != '\r';
 }
 
 /* ---- --key ---- */
@@ -180,6 +194,7 @@ enum status reader_next(struct reader *reader, int timeout_ms, struct record_inp
 {
     struct parsed parsed;
     enum status status = parse_stream(reader, timeout_ms, &parsed, error);
+    reader->text = status == STATUS_OK ? parsed.text : (struct bytes){0};
     if (status != STATUS_OK) {
         return status;
     }

@@ -30,6 +30,10 @@ void reader_close(struct reader *reader);
  * STATUS_BAD_RECORD names the line. STATUS_FATAL: I/O. */
 enum status reader_next(struct reader *reader, int timeout_ms, struct record_input *record,
                         uint64_t *line, struct error *error);
+/** The text that the last reader_next took, even if it was no valid record; else null. */
+struct bytes reader_text(const struct reader *reader);
+/** Whether that text is a last line without a newline, which may have been cut off. */
+bool reader_lacks_newline(const struct reader *reader);
 /** How many bytes have been read from the descriptor. */
 uint64_t reader_size(const struct reader *reader);
 

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The compacted topic that holds the positions of `produce --resume`. Only partition 0 is used. */
+#ifndef LEAT_CLI_RESUME_POSITION_TOPIC_H
+#define LEAT_CLI_RESUME_POSITION_TOPIC_H
+
+#include "cli/produce_target.h"
+
+/** Creates the topic if it is missing, and refuses one that would lose positions. */
+enum status position_topic_prepare(const struct produce_target *target, const char *topic,
+                                   struct error *error);
+/** Opens a reader at `offset`. The caller closes it even after an error. */
+enum status position_topic_open(const struct produce_target *target, const char *topic,
+                                int64_t offset, bool uncommitted, struct consumer **consumer,
+                                struct error *error);
+/** Puts the last committed value of each key into the object `positions`. It waits for the outcome
+ *  of all transactions that are open at the call (R5, R7). Keys need not be UTF-8. */
+enum status position_topic_read(const struct produce_target *target, const char *topic,
+                                json_t *positions, struct error *error);
+
+#endif

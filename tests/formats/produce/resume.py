@@ -1,0 +1,144 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""`produce --resume` for files and for a command, on the embedded broker."""
+import gzip
+import json
+import subprocess
+import unittest
+
+import harness
+
+JOB = {"application": "t", "sources": {"in": {"topic": "in"}}, "sinks": {"out": {"topic": "out", "from": "in"}}}
+
+
+def echo(**line):
+    return f"echo '{json.dumps(line)}';"
+
+
+FIRST = echo(value="a") + echo(position="1")
+
+
+class Case(harness.TestCase):
+    def setUp(self):
+        super().setUp()
+        self.job.write(JOB)
+        self.job.create_topics()
+
+    def load(self, *words, code=0):
+        return self.job.call("produce", "in", "--resume", "drop", *words, code=code).stderr
+
+    def values(self, topic="in"):
+        return "".join(record["value"] for record in self.job.consume(topic))
+
+
+class Files(Case):
+    def test_a_file_is_known_by_any_spelling_and_after_gzip(self):
+        self.job.write_file("a.csv", "n\n1\n2\n")
+        (self.job.folder / "link.csv").symlink_to("a.csv")
+        self.assertEqual(self.load("a.csv", "./a.csv"), "")
+        self.job.write_file("a.csv", "n\r\n1\r\n2\r\n3\r\n")
+        self.load(self.job.folder / "link.csv")
+        self.load(self.job.write_file("a.csv.gz", gzip.compress(b"n\n1\n2\n3\n4\n")))
+        self.assertEqual(self.values(), '{"n":1}{"n":2}{"n":3}{"n":4}')
+
+    def test_a_rotated_file_goes_on_if_the_file_system_has_birth_times(self):
+        self.load(self.job.write_file("log", "a\n"))
+        self.job.write_file("log", "a\nb\n")
+        rotated = (self.job.folder / "log").rename(self.job.folder / "log.1")
+        known = int(subprocess.check_output(["stat", "-c%W", rotated])) != 0
+        for text in ("", "c\n"):
+            self.load(self.job.write_file("log", text), "log.1", code=0 if known else 1)
+        self.assertEqual(self.values(), "abc" if known else "a")
+
+    def test_a_copy_and_another_topic_get_all_records(self):
+        self.load(self.job.write_file("a", "x\n"))
+        self.assertIn("it is another file", self.load(self.job.write_file("b\udcff", "x\n")))
+        self.assertEqual(self.load("a", "b\udcff"), "")
+        self.job.call("produce", "out", "--resume", "drop", "a")
+        self.assertEqual((self.values(), self.values("out")), ("xx", "x"))
+
+    def test_a_changed_or_broken_file_stops_all_files(self):
+        self.assertIn("a: line 2 has no newline", self.load(self.job.write_file("a", "1\n2")))
+        self.job.write_file("new", "n\n")
+        for text in ("1\n", "1\n23\n"):
+            self.assertIn("a: its first 2 records are not those that were written; nothing was written. Rename it",
+                          self.load("new", self.job.write_file("a", text), code=1))
+        self.assertRegex(self.load("new", self.job.write_file("b.csv", 'n\n"1\n'), code=1), "b.csv: line 2.*nothing was written")
+        (self.job.folder / "a").rename(self.job.folder / "b")
+        self.load("b")
+        self.assertEqual(self.values(), "12" + "123")
+
+    def test_the_stored_checksum_is_the_documented_one(self):
+        self.load(self.job.write_file("a", "x\n"))
+        crc = 0xFFFFFFFF
+        for byte in b"\xff" * 8 + (1).to_bytes(8) + b"x" + b"\xff" * 8:
+            crc ^= byte
+            for _ in range(8):
+                crc = crc >> 1 ^ 0x82F63B78 * (crc & 1)
+        stored = self.job.consume("t-drop-positions")[-1]
+        self.assertEqual(stored["key"], f"in {self.job.folder.resolve()}/a")
+        self.assertIn(f'"records":1,"checksum":{crc ^ 0xFFFFFFFF},', stored["value"])
+
+    def test_wrong_usage(self):
+        for words, message in (("", "--resume needs files or --command"), ("-", "not a regular file"), ("a --sort", "exclude"),
+                               ("a --transactional", "exclude"), ("a --command true", "in quotes"),
+                               ("--command true --format csv", "prints --format json"), ("--resume a.csv b.csv", "a name")):
+            self.assertIn(message, self.load(*words.split(), code=2))
+        self.assertIn("needs --resume", self.job.call("produce", "in", "--command", "true", code=2).stderr)
+        self.job.write({**JOB, "sources": {"in": {"pattern": ".*"}}})
+        self.assertIn("would read the positions", self.load("--command", "true", code=2))
+
+
+class Command(Case):
+    def start(self, rest):
+        """Returns after the first commit. The command shares stderr, so that ends only when all its processes have ended."""
+        process = self.job.start("produce", "in", "--resume", "drop", "--command", FIRST + "read at; echo $at >&2;" + rest,
+                                 stderr=subprocess.PIPE, text=True)
+        self.assertEqual(process.stderr.readline(), "1\n")
+        return process
+
+    def test_it_starts_at_the_position_and_hears_of_the_commit(self):
+        command = 'echo "[$LEAT_POSITION]" >&2;' + echo(value='{"id":7}') + echo(position="é $x") + "exec cat >&2"
+        self.assertEqual([self.load("--key", "id", "--command", command) for _ in range(2)], ["[]\né $x\n", "[é $x]\né $x\n"])
+        self.assertEqual([record["key"] for record in self.job.consume("in")], ["7", "7"])
+
+    def test_a_failure_keeps_only_what_a_position_covers(self):
+        endings = {"exit 5": "the command ended with code 5;", "printf '{\"val'; kill -9 $$": "by signal 9",
+                   "": "1 record without a position", "echo oops": "line 4: not a JSON object",
+                   echo(position=2): "line 4: expected", echo(position="x" * 4097): "4 KiB",
+                   echo(value="x" * 1024): "1 KiB came without a position; print one more often, or raise commit.size"}
+        for ending, message in endings.items():
+            said = self.load("--set", "commit.size=1KiB", "--command", FIRST + echo(value="b") + ending, code=1)
+            self.assertIn(message, said)
+            self.assertIn('1 record was written, up to position "1"', said)
+        self.assertEqual(self.values(), "a" * len(endings))
+
+    def test_unread_acknowledgements_do_not_block_and_the_newest_arrives(self):
+        lines = [line for n in range(40) for line in ({"value": "a"}, {"position": f"{n:04096}"})]
+        self.job.write_file("lines", harness.json_lines(lines))
+        process = self.job.start("produce", "in", "--resume", "drop", "--set", "commit.records=1", "--command",
+                                 "cat lines; until [ -e go ]; do sleep 0.02; done; exec cat > heard")
+        self.job.call("consume", "in", "--count", 40)
+        self.job.write_file("go", "")
+        self.assertEqual(process.wait(harness.HANG_SECONDS), 0)
+        heard = (self.job.folder / "heard").read_text().split()
+        self.assertEqual(({len(line) for line in heard}, int(heard[-1])), ({4096}, 39))
+
+    def test_no_process_outlives_leat(self):
+        for signal, code in ((15, 0), (9, -9)):
+            process = self.start(echo(value="b") + "sleep 600 | sleep 600")
+            process.send_signal(signal)
+            process.communicate(timeout=harness.HANG_SECONDS)
+            self.assertEqual(process.returncode, code)
+        self.load("--command", FIRST + "sleep 600 &")
+        self.assertEqual(self.values(), "aaa")
+
+    def test_a_second_call_replaces_an_idle_one(self):
+        process = self.start("cat")
+        self.load("--command", "true")
+        self.assertIn('replaced by another "produce --resume drop"', process.communicate(timeout=harness.HANG_SECONDS)[1])
+        self.assertEqual(process.returncode, 3)
+
+
+if __name__ == "__main__":
+    unittest.main()
