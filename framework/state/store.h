@@ -74,6 +74,8 @@ struct store_ops {
     enum status (*snapshot)(struct store *, struct store **, struct error *); /* may be NULL */
     int64_t (*read_ahead)(struct store *, int64_t writes, size_t, int64_t);   /* may be NULL */
     void (*release_pages)(struct store *);                                    /* may be NULL */
+    enum status (*tables_create)(struct store *, const char *const *names, size_t count,
+                                 struct error *); /* may be NULL */
 };
 
 struct store {
@@ -135,6 +137,15 @@ static inline enum status store_table_open(struct store *store, const char *name
                                            struct store_table **table, struct error *error)
 {
     return store->ops->table_open(store, name, table, error);
+}
+/** Creates those of the tables that are missing with one sync, where store_table_open takes one for
+ * each. The names must differ. Not inside a transaction; read_only: does nothing. */
+static inline enum status store_tables_create(struct store *store, const char *const *names,
+                                              size_t count, struct error *error)
+{
+    return store->ops->tables_create == NULL
+               ? STATUS_OK
+               : store->ops->tables_create(store, names, count, error);
 }
 /** Names of all tables in byte order; free each and the array. */
 static inline enum status store_table_list(struct store *store, char ***names, size_t *count,

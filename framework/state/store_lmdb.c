@@ -288,8 +288,8 @@ static enum status create_tables(struct lmdb_store *store, const char *const *na
                                  struct error *error)
 {
     MDB_txn *txn;
-    MDB_dbi dbis[LMDB_LEVELS] = {0};
-    ensure(count <= LMDB_LEVELS);
+    MDB_dbi dbis[LMDB_TABLES] = {0};
+    ensure(count <= LMDB_TABLES);
     int code = mdb_txn_begin(store->env, NULL, 0, &txn);
     lmdb_exclude_snapshot(store); /* LMDB's lock of the writer always comes first. */
     if (code == 0) {
@@ -411,6 +411,26 @@ struct lmdb_table *lmdb_table_find(const struct lmdb_store *store, const char *n
     return NULL;
 }
 
+static enum status lmdb_tables_create(struct store *base, const char *const *names, size_t count,
+                                      struct error *error)
+{
+    struct lmdb_store *store = store_of(base);
+    const char *missing[LMDB_TABLES];
+    size_t missing_count = 0;
+    ensure(store->write == NULL);
+    for (size_t i = 0; i < count && !store->read_only; i++) {
+        if (lmdb_table_find(store, names[i]) != NULL) {
+            continue;
+        }
+        if (store->table_count - store->level_count + missing_count + LMDB_RESERVED >=
+            LMDB_TABLES) {
+            return lmdb_failed(store, MDB_DBS_FULL, "making a table", error);
+        }
+        missing[missing_count++] = names[i];
+    }
+    return missing_count == 0 ? STATUS_OK : create_tables(store, missing, missing_count, error);
+}
+
 static enum status lmdb_table_open(struct store *base, const char *name, struct store_table **out,
                                    struct error *error)
 {
@@ -429,10 +449,7 @@ static enum status lmdb_table_open(struct store *base, const char *name, struct 
         }
     }
     if (table == NULL) {
-        if (store->table_count - store->level_count + LMDB_RESERVED >= LMDB_TABLES) {
-            return lmdb_failed(store, MDB_DBS_FULL, "making a table", error);
-        }
-        TRY(create_tables(store, &name, 1, error));
+        TRY(lmdb_tables_create(base, &name, 1, error));
         table = lmdb_table_find(store, name);
     }
     *out = &table->base;
@@ -710,6 +727,7 @@ static void lmdb_close(struct store *base)
 const struct store_ops lmdb_store_ops = {
     .close = lmdb_close,
     .table_open = lmdb_table_open,
+    .tables_create = lmdb_tables_create,
     .table_list = lmdb_table_list,
     .begin = lmdb_begin,
     .commit = lmdb_commit,

@@ -143,7 +143,11 @@ enum status task_attach_store(struct task *task, struct store *store, struct err
 {
     ensure(task->store == NULL && task->stateful);
     task->store = store;
-    enum status status = STATUS_OK;
+    AUTO_FREE const char **names = memory_allocate(task->table_count * sizeof *names);
+    for (uint32_t i = 0; i < task->table_count; i++) {
+        names[i] = task->tables[i].name;
+    }
+    enum status status = store_tables_create(store, names, task->table_count, error);
     for (uint32_t i = 0; i < task->table_count && status == STATUS_OK; i++) {
         status = store_table_open(store, task->tables[i].name, &task->tables[i].table, error);
     }
