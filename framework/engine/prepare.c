@@ -167,9 +167,17 @@ static const char *own_setting(const struct config *config, const char *name)
     return NULL;
 }
 
-/* Kafka frees the space of deleted records only by whole segments. A batch must fit into one, so
-   this is above max.message.bytes. */
+/* Kafka frees the space of deleted records only by whole segments. */
 #define REPARTITION_SEGMENT_SIZE "20971520"
+
+/* Returns segment.bytes for a new topic. Kafka refuses a batch that is larger than a segment, so
+   this is at least max.message.bytes. */
+static const char *segment_size_of(const struct config *config, bool changelog)
+{
+    const char *usual = changelog ? PREPARE_SEGMENT_SIZE : REPARTITION_SEGMENT_SIZE;
+    const char *batch = own_setting(config, "max.message.bytes");
+    return batch != NULL && strtoll(batch, NULL, 10) > strtoll(usual, NULL, 10) ? batch : usual;
+}
 
 /* Managed services allow 8 MiB a message or less, and not every setting. Kafka before 3.6 has no
    limits for timestamps. No error code says which setting was refused, so the attempts go through
@@ -187,7 +195,7 @@ static enum status try_create(const struct survey *survey, const struct graph_to
     bool changelog = topic->role == TOPIC_CHANGELOG;
     const char *timestamps = attempt / SIZE_CHOICES % 2 == 0 ? UNLIMITED_MS : NULL;
     const char *tombstones = attempt / SIZE_CHOICES / 4 == 0 ? "86400000" : NULL;
-    const char *segment_size = changelog ? PREPARE_SEGMENT_SIZE : REPARTITION_SEGMENT_SIZE;
+    const char *segment_size = segment_size_of(config, changelog);
     const char *segments = attempt / SIZE_CHOICES / 2 % 2 == 0 ? segment_size : NULL;
     const struct broker_property fixed[] = {
         {"max.message.bytes", sizes[attempt % SIZE_CHOICES], false},

@@ -147,6 +147,16 @@ Test(prepare, a_repartition_gets_small_segments_if_the_cluster_allows_that)
     cr_assert_null(strstr(buffer_text(&cluster.settings), "segment.bytes"));
 }
 
+Test(prepare, a_segment_holds_the_largest_record_that_the_file_allows)
+{
+    cluster.made[1] = true;
+    cr_assert_eq(prepare("\"max.message.bytes\": 30000000", ""), STATUS_OK, "%s", error.text);
+    cr_assert_not_null(strstr(buffer_text(&cluster.settings), "segment.bytes=30000000 "));
+    cluster.made[1] = false;
+    cr_assert_eq(prepare("\"max.message.bytes\": 30000000", ""), STATUS_OK, "%s", error.text);
+    cr_assert_not_null(strstr(buffer_text(&cluster.settings), "segment.bytes=67108864 "));
+}
+
 Test(prepare, settings_that_a_cluster_does_not_allow_are_left_out)
 {
     cluster.size_limit = 1 << 20;
