@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Continuation: the rest of a work item that is too large for one transaction (docs/protocol.md,
- * "Continuations").
+ * Continuation: the rest of a work item that is too large for one transaction
+ * (docs/internals/protocol.md, "Continuations").
  *
  * An operator *suspends* its record (record/extensions/continuations.h). Every later delivery of
  * that work item is *postponed*, since it must follow all results of that record. Each of these is
