@@ -23,12 +23,17 @@ struct bloom_key {
     uint64_t bits;
 };
 
+static inline uint32_t bloom_word_count(uint64_t capacity)
+{
+    uint64_t count = capacity / BLOOM_KEYS_PER_WORD + 1;
+    return count < BLOOM_WORDS_LIMIT ? (uint32_t)count : BLOOM_WORDS_LIMIT;
+}
+
 /** More keys than `capacity` may be added, which makes "perhaps" more frequent. */
 static inline struct bloom bloom_create(uint64_t capacity)
 {
-    uint64_t count = capacity / BLOOM_KEYS_PER_WORD + 1;
-    count = count < BLOOM_WORDS_LIMIT ? count : BLOOM_WORDS_LIMIT;
-    return (struct bloom){memory_allocate(count * sizeof(uint64_t)), (uint32_t)count};
+    uint32_t count = bloom_word_count(capacity);
+    return (struct bloom){memory_allocate(count * sizeof(uint64_t)), count};
 }
 
 static inline struct bloom_key bloom_key_of(struct bytes key)

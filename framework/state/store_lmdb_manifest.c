@@ -8,12 +8,6 @@
 
 static char manifest_name[] = "=runs";
 
-static void finish_run(struct run *run)
-{
-    free(run->filter.words);
-    buffer_finish(&run->filter_from);
-}
-
 void lmdb_runs_free(struct lmdb_table *table)
 {
     struct lmdb_runs *runs = table->runs;
@@ -21,8 +15,9 @@ void lmdb_runs_free(struct lmdb_table *table)
         return;
     }
     for (int i = 0; i < runs->count; i++) {
-        finish_run(&runs->items[i]);
+        key_filter_clear(&runs->items[i].filter);
     }
+    key_filter_clear(&runs->tree_filter);
     free(runs->items);
     buffer_finish(&runs->looked_up);
     free(runs);
@@ -70,7 +65,7 @@ void lmdb_runs_prune(struct lmdb_table *table)
         if (run->entries > 0 || run->role == RUN_TARGET) {
             runs->items[kept++] = *run;
         } else {
-            finish_run(run);
+            key_filter_clear(&run->filter);
         }
     }
     runs->count = kept;

@@ -147,8 +147,7 @@ static void begin_level_merge(struct lmdb_table *table, int level)
     }
     struct run *target = lmdb_run_insert(table, idle.first, level + 1, RUN_TARGET);
     target->capacity = idle.entries;
-    target->filter = bloom_create(idle.entries);
-    target->filter_complete = true;
+    target->filter = (struct key_filter){.bloom = bloom_create(idle.entries), .complete = true};
 }
 
 /* A buffering table keeps its newest runs out of this merge. They are many and small, and would add
@@ -233,11 +232,9 @@ static enum status write_entry(struct lmdb_table *table, struct run *target, str
 {
     uint8_t copy[RUN_ENTRY_LIMIT];
     value.data = memcpy(copy, value.data, value.size);
+    key_filter_add(target == NULL ? &table->runs->tree_filter : &target->filter, key);
     if (target == NULL) {
         return lmdb_tree_put(&table->base, key, value, error);
-    }
-    if (target->filter.words != NULL) {
-        bloom_add(&target->filter, bloom_key_of(key));
     }
     struct run_key space;
     target->entries++;

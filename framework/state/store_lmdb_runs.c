@@ -4,33 +4,6 @@
 
 #include "base/try.h"
 
-enum { FILTER_PIECE = 128 }; /* the entries that one lookup adds to an incomplete filter */
-
-/* Adds the run's next keys to its filter. All at once would stall the first record of a start. */
-static enum status extend_filter(struct lmdb_table *table, int index, struct error *error)
-{
-    struct run *run = &table->runs->items[index];
-    struct buffer *from = &run->filter_from;
-    if (run->filter.words == NULL) {
-        run->filter = bloom_create(run->capacity);
-    }
-    AUTO(merged_scan_close)
-    struct merged_scan *scan = merged_scan_open(
-        table, index, index + 1, (struct bytes){from->data, from->size}, (struct bytes){0}, false);
-    struct bytes key = {0};
-    for (int i = 0; i < FILTER_PIECE; i++) {
-        enum status status = merged_scan_next(scan, &key, NULL, error);
-        if (status != STATUS_OK) {
-            run->filter_complete = status == STATUS_NOT_FOUND;
-            return run->filter_complete ? STATUS_OK : status;
-        }
-        bloom_add(&run->filter, bloom_key_of(key));
-    }
-    from->size = 0;
-    buffer_append(from, key.data, key.size);
-    return STATUS_OK;
-}
-
 static enum status get_from(struct lmdb_table *table, int holder, struct bytes key,
                             struct bytes *value, struct error *error)
 {
@@ -52,10 +25,10 @@ static enum status search_runs(struct lmdb_table *table, int *index, struct byte
     const struct bloom_key hashed = bloom_key_of(key);
     for (int i = *index - 1; i >= 0; i--) {
         const struct run *run = &table->runs->items[i];
-        if (!run->filter_complete && run->role != RUN_OPEN && !lmdb_store_of(table)->read_only) {
-            TRY(extend_filter(table, i, error));
+        if (!run->filter.complete) {
+            TRY(lmdb_extend_run_filter(table, i, error));
         }
-        if (run->filter_complete && !bloom_may_have(&run->filter, hashed)) {
+        if (key_filter_excludes(&run->filter, hashed)) {
             continue;
         }
         enum status status = get_from(table, i, key, value, error);
@@ -65,6 +38,19 @@ static enum status search_runs(struct lmdb_table *table, int *index, struct byte
         }
     }
     return STATUS_NOT_FOUND;
+}
+
+static enum status search_tree(struct lmdb_table *table, struct bytes key, struct bytes *value,
+                               struct error *error)
+{
+    if (key_filter_excludes(&table->runs->tree_filter, bloom_key_of(key))) {
+        return STATUS_NOT_FOUND;
+    }
+    enum status status = lmdb_tree_get(&table->base, key, value, error);
+    if (status == STATUS_NOT_FOUND) {
+        TRY(lmdb_extend_tree_filter(table, error));
+    }
+    return status;
 }
 
 /* Sets the `holder` of the table's runs to where the key's value is, and gets the value if any. */
@@ -80,7 +66,7 @@ static enum status look_up(struct lmdb_table *table, struct bytes key, struct by
     runs->holder = runs->count;
     enum status status = search_runs(table, &runs->holder, key, value, error);
     if (status == STATUS_NOT_FOUND) {
-        status = get_from(table, HOLDER_TREE, key, value, error);
+        status = search_tree(table, key, value, error);
         runs->holder = status == STATUS_OK ? HOLDER_TREE : HOLDER_NONE;
     }
     TRY(status == STATUS_NOT_FOUND ? STATUS_OK : status);
@@ -170,6 +156,7 @@ enum status lmdb_put(struct store_table *base, struct bytes key, struct bytes va
     }
     if (table->runs != NULL) {
         TRY(clear_runs(table, key, true, error));
+        key_filter_add(&table->runs->tree_filter, key);
     }
     const struct lmdb_dirty *dirty = &lmdb_store_of(table)->dirty;
     size_t marked = dirty->marked;

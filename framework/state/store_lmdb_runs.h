@@ -20,7 +20,7 @@
  *    never pass over deleted keys, and expiry, which goes in key order, stays cheap.
  *  - A merge takes adjacent runs, and moves their entries to the place just before them. It may
  *    therefore pause after any key.
- *  - Whether a table is buffering, and what the filters hold, affects speed alone.
+ *  - Whether a table is buffering, and which filters it has, affects speed alone.
  */
 #ifndef LEAT_STATE_STORE_LMDB_RUNS_H
 #define LEAT_STATE_STORE_LMDB_RUNS_H
@@ -47,22 +47,29 @@ enum run_role {
     RUN_TO_TREE    /* It is being merged into the tree. */
 };
 
+/** The Bloom filter of a run or a tree. It must get each key that is written there. */
+struct key_filter {
+    struct bloom bloom;
+    bool complete;
+    struct buffer from;   /* Until it is complete, it has the keys below this one. */
+    uint64_t added;       /* the different keys in it, roughly */
+    size_t reserved_size; /* its part of the limit for the filters of trees */
+};
+
 struct run {
     uint64_t number;
     uint64_t entries;
     uint64_t capacity; /* the most entries that it had, or will have as a target */
     uint8_t level;
     enum run_role role;
-    /* Only the writer has filters. It builds one piece by piece, as lookups come by. */
-    struct bloom filter;
-    bool filter_complete;
-    struct buffer filter_from; /* The filter has all keys below this one. */
+    struct key_filter filter;
 };
 
 struct lmdb_runs {
     struct run *items;
     int count;
     uint64_t keys; /* the different keys of runs and tree together */
+    struct key_filter tree_filter;
     /* The result of the last lookup, since a put usually follows a get of its key. */
     struct buffer looked_up;
     int holder;
@@ -96,6 +103,28 @@ static inline struct store_table *run_database(const struct lmdb_table *table,
 {
     return &lmdb_store_of(table)->levels[run->level]->base;
 }
+
+/* store_lmdb_filters.c */
+
+static inline void key_filter_add(struct key_filter *filter, struct bytes key)
+{
+    if (filter->bloom.words != NULL) {
+        const struct bloom_key hashed = bloom_key_of(key);
+        filter->added += !bloom_may_have(&filter->bloom, hashed);
+        bloom_add(&filter->bloom, hashed);
+    }
+}
+
+static inline bool key_filter_excludes(const struct key_filter *filter, struct bloom_key key)
+{
+    return filter->complete && !bloom_may_have(&filter->bloom, key);
+}
+
+void key_filter_clear(struct key_filter *filter);
+/** Call it before a search in a run whose filter is not complete. */
+enum status lmdb_extend_run_filter(struct lmdb_table *table, int index, struct error *error);
+/** Call it after a search in the tree has found nothing. */
+enum status lmdb_extend_tree_filter(struct lmdb_table *table, struct error *error);
 
 /* store_lmdb_manifest.c */
 

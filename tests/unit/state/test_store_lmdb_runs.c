@@ -131,6 +131,12 @@ Test(store_lmdb_runs, a_random_key_writes_less_than_1000_bytes_with_all_merges)
     cr_assert_lt(each, 1000, "%d bytes", (int)each);
     require(lmdb_tree_count(table, &in_tree, &error));
     cr_assert_gt(in_tree, key_count / 3 * 2);
+    const struct key_filter *filter = &((struct lmdb_table *)table)->runs->tree_filter;
+    int excluded = 0;
+    for (uint64_t number = key_count; number < key_count + 1000; number++) {
+        excluded += key_filter_excludes(filter, bloom_key_of(key_of(number, true)));
+    }
+    cr_assert_gt(excluded, 900, "new keys are searched in the tree");
     expect_all_keys();
 }
 
