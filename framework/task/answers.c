@@ -9,6 +9,12 @@
  *   turn     one record of a lane. Upstream nodes may turn it into no record, or into several.
  *   preview  an early call of `process`, to find the records of a batch further downstream
  *   sorter   a buffer that puts a node's records in order of time
+ *
+ * For example, an HTTP lookup is about to get offset 7 of its input, which is a lane. answers_reach
+ * finds no turn 7, so the caller makes a batch with answers_begin. It passes offsets 7 to 106
+ * through the upstream nodes, calls answers_add for each record that arrives, and
+ * answers_end_turn after each offset. answers_fetch then makes all requests in one call. When the
+ * offsets are really processed, leat_prepared gives each record its answer.
  */
 #include "task/answers.h"
 

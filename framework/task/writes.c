@@ -5,6 +5,10 @@
  * writes are taken back and its outputs dropped, so the record can be skipped while the Kafka
  * transaction goes on. `changes` (changes.h) collects the written keys for the changelog.
  *
+ * A work item lies between task_begin_work and task_finish_work, and each operator's callback in it
+ * between task_enter and task_leave. task_fail records its first failure. This file also begins and
+ * ends the store's transaction, which may span several Kafka transactions.
+ *
  * Invariant: a write is in the store's open transaction, in `changes` and in the undo list, or in
  * none of them; an undo restores all that a reader, the changelog or a later undo could see.
  *
@@ -321,6 +325,8 @@ void task_stayed_idle(struct task *task)
     }
 }
 
+/* Before an abort, takes the running Kafka transaction out of the store's, and commits the rest.
+   The store may be the only copy of those earlier transactions, if their changelog was lost. */
 void task_keep_committed(struct task *task)
 {
     if (!task->writing || task->unflushed == 0 || task->abort_reason != STATUS_OK) {

@@ -23,13 +23,16 @@ static int64_t first_due(struct instance *instance)
     return larger(smaller(task_next_result(instance), timer_due_time(instance, expiry_ms)), 0);
 }
 
+/* Returns the earliest pending result among the nodes that feed `target`. For a join, only the
+   nodes on the way into its lookup table count. For a repartition, all upstream nodes do. */
 int64_t task_first_due_for(struct task *task, uint32_t target)
 {
     const struct graph *graph = task->program->graph;
     enum graph_reach how =
         graph->nodes[target].kind == GRAPH_REPARTITION ? GRAPH_ANYWHERE : GRAPH_TO_IDLE_TABLE;
     int64_t due_ms = INT64_MAX;
-    bool unknown = task->continuation_count > 0; /* A continuation may set any timer. */
+    /* A record that is processed in steps, and is not finished, may still set any timer. */
+    bool unknown = task->continuation_count > 0;
     for (size_t i = 0; i < task->instance_count; i++) {
         if (graph_reaches(graph, task->instances[i].node, target, how)) {
             due_ms = smaller(due_ms, unknown ? 0 : first_due(&task->instances[i]));
@@ -38,6 +41,8 @@ int64_t task_first_due_for(struct task *task, uint32_t target)
     return due_ms;
 }
 
+/* Gives that time to each node whose watermark is `limited` by a lookup table. Returns whether one
+   of their watermarks may advance now. */
 bool task_pass_idle_tables(struct task *task)
 {
     bool moves = false;
