@@ -445,6 +445,8 @@ struct consumer_options {
     size_t topic_count;
     bool uncommitted;        /* plain readers only */
     const char *member_file; /* It gets the member id (member_file.h); may be NULL. It is copied. */
+    int64_t
+        partition_count; /* Of all topics, or 0 if unknown. Few partitions get larger fetches. */
 };
 
 /** One partition of the assignment. */

@@ -77,6 +77,7 @@ enum status assignment_join(struct assignment *assignment, struct error *error)
         const struct graph_sub_topology *sub = &env->graph->sub_topologies[s];
         for (uint32_t i = 0; i < sub->input_count; i++) {
             topics[options.topic_count++] = env->graph->topics[sub->inputs[i]].name;
+            options.partition_count += env->options.topics[sub->inputs[i]].partition_count;
         }
     }
     return consumer_open(env->broker, &options, &assignment->consumer, error);

@@ -354,9 +354,9 @@ enum status kafka_group_join(struct kafka_consumer *consumer,
                              const struct consumer_options *options, struct error *error)
 {
     ensure(options->group != NULL);
-    const struct kafka_use use = {KAFKA_MEMBER, .group = options->group,
-                                  .instance_id = options->instance_id,
-                                  .set_callbacks = set_callbacks};
+    const struct kafka_use use = {
+        KAFKA_MEMBER, .group = options->group, .instance_id = options->instance_id,
+        .set_callbacks = set_callbacks, .partition_count = options->partition_count};
     consumer->member.owner = consumer;
     consumer->leaves = options->instance_id == NULL;
     TRY(kafka_handle_open(&consumer->member, consumer->broker, use, error));

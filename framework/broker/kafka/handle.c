@@ -17,6 +17,8 @@
 enum {
     DESTROY_LIMIT_MS = 20000,
     FETCH_SIZE_MAX = 52428800,
+    PARTITION_FETCH_SIZE_MIN = 256 << 10,
+    PARTITION_FETCH_SIZE_MAX = 1 << 20,
     SMALL_FETCH_SIZE = 64 << 10,
     TROUBLE_AGAIN_MS = 5000,
     QUOTA_AGAIN_MS = 30000
@@ -72,7 +74,6 @@ static const struct setting defaults[] = {
     {"log.connection.close", "false", ON_ALL, 0},
     {"socket.timeout.ms", "10000", ON_READERS | ON_MEMBER, 0},
     {"fetch.wait.max.ms", KAFKA_SHORT_FETCH_WAIT, ON_READERS | ON_MEMBER, 0},
-    {"fetch.message.max.bytes", "262144", ON_READERS | ON_MEMBER, 0},
     {"fetch.error.backoff.ms", "50", ON_READERS | ON_MEMBER, 0},
     {"fetch.queue.backoff.ms", "10", ON_READERS | ON_MEMBER, 0x020200ff},
     {"check.crcs", "true", ON_READERS | ON_MEMBER, 0},
@@ -207,11 +208,24 @@ static enum status set_derived(rd_kafka_conf_t *conf, struct broker_kafka *broke
                        clamp(broker->callback_timeout_ms, session, INT64_MAX), error);
 }
 
+/* Returns how much a fetch asks for of each partition. Larger fetches save round trips, but
+   librdkafka takes a whole answer into a queue that is nearly full. So the partitions share half
+   of the queue's size. */
+static int64_t partition_fetch_size(const struct broker_kafka *broker, int64_t partition_count)
+{
+    int64_t share = partition_count > 0 ? broker->prefetch_size / 2 / partition_count : 0;
+    return clamp(share, PARTITION_FETCH_SIZE_MIN, PARTITION_FETCH_SIZE_MAX);
+}
+
 static enum status fill_conf(rd_kafka_conf_t *conf, struct broker_kafka *broker,
                              struct kafka_use use, struct error *error)
 {
     bool producer = use.role == KAFKA_PRODUCER;
     TRY(set_table(conf, defaults, sizeof defaults / sizeof *defaults, use.role, error));
+    if (!producer) {
+        TRY(set_integer(conf, "fetch.message.max.bytes",
+                        partition_fetch_size(broker, use.partition_count), error));
+    }
     if (use.transactional_id != NULL) {
         /* A commit flushes, so this delays no result. librdkafka 2.0.2 spins through the last
            millisecond of each linger, and a broker takes large batches with less CPU. */
