@@ -12,6 +12,7 @@
 #include "base/bounds.h"
 #include "base/clock.h"
 #include "base/random.h"
+#include "base/threads.h"
 #include "base/try.h"
 #include "broker/broker.h"
 #include "engine/key_guard.h"
@@ -41,6 +42,7 @@ struct worker_options {
     struct standby *standby;     /* of the process; NULL: it keeps no copies. It needs `stores`. */
     struct tap *tap;             /* tap.h; NULL in all but a trial run */
     struct clock *clock;
+    struct threads *threads; /* NULL if the broker answers at once, as the embedded one does. */
     uint64_t seed;
     uint32_t index; /* of this worker in its process */
     bool until_end;

@@ -295,7 +295,7 @@ void inputs_set_first_end(const struct input *input, int64_t end)
 
 void inputs_set_log_end(const struct input *input, int64_t end)
 {
-    input->private->log_end = end;
+    input->private->log_end = larger(input->private->log_end, end);
 }
 
 void inputs_set_table_time(const struct input *table, int64_t time_ms, int64_t end)
@@ -303,7 +303,7 @@ void inputs_set_table_time(const struct input *table, int64_t time_ms, int64_t e
     table->private->table_time_ms = time_ms;
     table->private->table_end = end;
     EACH_INPUT (input, table->assigned) {
-        input->private->covered_end = larger(input->fetched, input->private->log_end);
+        input->private->covered_end = input->private->log_end;
         if (input->table_wait == TABLE_FETCH_NOW) {
             input->table_wait = TABLE_FETCH_SOON;
         }

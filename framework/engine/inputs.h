@@ -112,10 +112,10 @@ void inputs_seek(const struct input *input, int64_t offset, uint32_t done);
 enum status inputs_begin(struct inputs *inputs, bool started, struct error *error);
 void inputs_set_first_end(const struct input *input, int64_t end);
 /** Takes the fetched watermark of an awaited table, INT64_MAX if its writers are idle. It holds for
- * the rows from offset `end` on, and counts for the task's records that have arrived. */
+ * the rows from offset `end` on, and counts for the records that existed before the fetch. */
 void inputs_set_table_time(const struct input *table, int64_t time_ms, int64_t end);
-/** Notes where the log of an input ends. The records below that count as arrived for later calls of
- * inputs_set_table_time, so a backlog does not wait for a fetch again with each buffer. */
+/** Notes that the log of an input reaches at least to `end`. Later calls of inputs_set_table_time
+ * count for the records below that, so a backlog needs no new fetch for each buffer. */
 void inputs_set_log_end(const struct input *input, int64_t end);
 /** Gives the consumer the partitions of all tasks that are ready, and some changelogs. */
 enum status inputs_assign(struct inputs *inputs, struct error *error);

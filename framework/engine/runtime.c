@@ -372,6 +372,7 @@ static enum status run_threads(struct watch *watch, const struct prepared_topics
         .standby = followers > 0 ? standby_create(program->graph, options->stores) : NULL,
         .tap = options->tap,
         .clock = clock_system(),
+        .threads = program->config->broker.kind == CONFIG_BROKER_KAFKA ? threads_system() : NULL,
         .until_end = options->until_end,
         .close_windows = options->close_windows,
         .shows_timers = true,

@@ -107,7 +107,8 @@ static enum status on_lost(struct worker *worker, struct error *error)
 
 /* ---- A turn ---- */
 
-/* How long a poll may wait: until a commit, a wall-clock timer or a buffered record may be due. */
+/* How long a poll may wait: until a commit, a wall-clock timer, a watermark or a buffered record
+   may be due. */
 static int64_t poll_timeout_ms(const struct worker *worker)
 {
     const struct environment *env = worker->env;
@@ -128,6 +129,7 @@ static int64_t poll_timeout_ms(const struct worker *worker)
             wait_us = soon ? smaller(wait_us, 5000) : wait_us;
         }
     }
+    wait_us = smaller(wait_us, watermarks_poll_limit_us(worker->watermarks));
     if (assignment_needs_recovery(worker->assignment) || env->options.until_end) {
         wait_us = smaller(wait_us, 2000);
     }

@@ -135,23 +135,24 @@ static struct worker_options make_options(struct instance *instance, atomic_bool
 {
     struct scenario *scenario = instance->world->options.context;
     struct process *process = &scenario->processes[instance->index];
-    return (struct worker_options){.program = &process->program,
-                                   .broker = instance->broker,
-                                   .clock = &instance->clock.clock,
-                                   .seed = scenario->seed * 1000 + instance->index * 100 +
-                                           instance->starts,
-                                   .until_end = process->until_end,
-                                   .close_windows = process->until_end && scenario->closes,
-                                   .continue_from = process->continue_from,
-                                   .stop = &process->stop,
-                                   .ended = ended,
-                                   .topics = scenario->facts,
-                                   .begun = has_begun(scenario),
-                                   .restore_batch = scenario->restore_batch,
-                                   .registry_transport = sim_registry_transport(),
-                                   .sort_lead_size = scenario->seed / 10 % 2 == 0 ? 4096 : 0,
-                                   .summarize_watermarks = scenario->seed % 3 == 0,
-                                   .store_open = scenario->lmdb ? sim_lmdb_open : sim_store_open};
+    return (struct worker_options){
+        .program = &process->program,
+        .broker = instance->broker,
+        .clock = &instance->clock.clock,
+        .threads = scenario->seed % 7 == 0 ? NULL : world_threads(instance),
+        .seed = scenario->seed * 1000 + instance->index * 100 + instance->starts,
+        .until_end = process->until_end,
+        .close_windows = process->until_end && scenario->closes,
+        .continue_from = process->continue_from,
+        .stop = &process->stop,
+        .ended = ended,
+        .topics = scenario->facts,
+        .begun = has_begun(scenario),
+        .restore_batch = scenario->restore_batch,
+        .registry_transport = sim_registry_transport(),
+        .sort_lead_size = scenario->seed / 10 % 2 == 0 ? 4096 : 0,
+        .summarize_watermarks = scenario->seed % 3 == 0,
+        .store_open = scenario->lmdb ? sim_lmdb_open : sim_store_open};
 }
 
 /* The workers come first, and then their followers. The caller runs the first. Returns how many

@@ -55,12 +55,27 @@ static void begin(unsigned high, unsigned low)
     ensure(false && "a fiber returned instead of leaving");
 }
 
+/* Each fetch of watermarks has a fiber of its own, and mapping a stack costs more than that fiber's
+   work. So some stacks are kept for reuse. */
+enum { SPARE_LIMIT = 8 };
+static void *spares[SPARE_LIMIT];
+static size_t spare_count;
+
+static void *take_memory(void)
+{
+    if (spare_count > 0) {
+        return spares[--spare_count];
+    }
+    void *memory = mmap(NULL, STACK_SIZE + GUARD_SIZE, PROT_READ | PROT_WRITE,
+                        MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+    ensure(memory != MAP_FAILED);
+    ensure(mprotect(memory, GUARD_SIZE, PROT_NONE) == 0);
+    return memory;
+}
+
 void sim_stack_make(struct sim_stack *stack, void (*body)(void *), void *argument)
 {
-    stack->memory = mmap(NULL, STACK_SIZE + GUARD_SIZE, PROT_READ | PROT_WRITE,
-                         MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-    ensure(stack->memory != MAP_FAILED);
-    ensure(mprotect(stack->memory, GUARD_SIZE, PROT_NONE) == 0);
+    stack->memory = take_memory();
 #ifdef WITH_TSAN
     stack->shadow = __tsan_create_fiber(0);
 #endif
@@ -89,7 +104,11 @@ void sim_stack_free(struct sim_stack *stack)
 #ifdef WITH_TSAN
     __tsan_destroy_fiber(stack->shadow);
 #endif
-    munmap(stack->memory, STACK_SIZE + GUARD_SIZE);
+    if (spare_count < SPARE_LIMIT) {
+        spares[spare_count++] = stack->memory;
+    } else {
+        munmap(stack->memory, STACK_SIZE + GUARD_SIZE);
+    }
     stack->memory = NULL;
 }
 

@@ -188,6 +188,32 @@ void world_spawn(struct instance *instance, void (*body)(void *), void *argument
         sim_spawn(instance->world->sim, instance->name, body, argument, 0);
 }
 
+static void *start_thread(struct threads *threads, void (*body)(void *), void *argument)
+{
+    struct instance *instance = (struct instance *)threads;
+    world_spawn(instance, body, argument);
+    return instance->fibers[instance->fiber_count - 1];
+}
+
+static void join_thread(struct threads *threads, void *thread)
+{
+    struct instance *instance = (struct instance *)threads;
+    while (!sim_fiber_done(thread)) {
+        sim_wait_us(instance->world->sim, 1000);
+    }
+    uint32_t at = 0;
+    while (instance->fibers[at] != thread) {
+        at++;
+    }
+    instance->fibers[at] = instance->fibers[--instance->fiber_count];
+}
+
+struct threads *world_threads(struct instance *instance)
+{
+    instance->threads = (struct threads){start_thread, join_thread};
+    return &instance->threads;
+}
+
 bool world_alone(const struct instance *instance)
 {
     for (uint32_t i = 1; i < instance->fiber_count; i++) {

@@ -11,13 +11,15 @@
 #ifndef LEAT_SIMULATION_WORLD_H
 #define LEAT_SIMULATION_WORLD_H
 
+#include "base/threads.h"
 #include "sim_broker.h"
 
-enum { WORLD_INSTANCE_LIMIT = 4, WORLD_FIBER_LIMIT = 12 };
+enum { WORLD_INSTANCE_LIMIT = 4, WORLD_FIBER_LIMIT = 16 };
 
 struct world;
 
 struct instance {
+    struct threads threads; /* They are fibers of this instance. It must be the first field. */
     struct world *world;
     uint32_t index;
     char name[8];          /* "a", "b", ... */
@@ -87,6 +89,7 @@ void world_revive(struct instance *instance);
 void world_crash(struct instance *instance, int64_t restart_ms);
 /** Another fiber of the running instance's process. */
 void world_spawn(struct instance *instance, void (*body)(void *), void *argument);
+struct threads *world_threads(struct instance *instance);
 /** Whether all fibers but the first have ended. */
 bool world_alone(const struct instance *instance);
 

@@ -120,6 +120,7 @@ struct fetch fetch_begin(struct fetch_history *all)
     return (struct fetch){
         .all = all,
         .graph = all->graph,
+        .asked_us = all->env->now_us,
         .topics = memory_allocate(all->graph->topic_count * sizeof(struct seen_topic)),
         .nodes = memory_allocate(all->graph->node_count * sizeof(struct node_progress)),
     };
@@ -128,6 +129,7 @@ struct fetch fetch_begin(struct fetch_history *all)
 void fetch_end(struct fetch *fetch)
 {
     free(fetch->offsets);
+    free(fetch->ends);
     free(fetch->partitions);
     free(fetch->topics);
     free(fetch->nodes);
@@ -223,32 +225,34 @@ enum status fetch_ask(struct fetch *fetch, struct error *error)
     ensure(fetch->count > 0 && fetch->partitions == NULL);
     struct broker *broker = fetch->all->options->broker;
     const char *application = fetch->graph->config->application;
-    fetch->asked_us = fetch->all->env->now_us;
     TRY(broker_committed_unstable(broker, application, fetch->offsets, fetch->count, FETCH_WAIT_MS,
                                   error));
     AUTO_FREE struct broker_partition *partitions =
         memory_allocate(fetch->count * sizeof *partitions);
-    AUTO_FREE int64_t *ends = memory_allocate(fetch->count * sizeof *ends);
+    fetch->ends = memory_allocate(fetch->count * sizeof *fetch->ends);
     for (size_t i = 0; i < fetch->count; i++) {
         partitions[i] =
             (struct broker_partition){fetch->offsets[i].topic, fetch->offsets[i].partition};
     }
-    enum status status = broker_log_ends(broker, partitions, fetch->count, ends, error);
+    return broker_log_ends(broker, partitions, fetch->count, fetch->ends, error);
+}
+
+void fetch_evaluate(struct fetch *fetch)
+{
+    const char *application = fetch->graph->config->application;
     env_tick(fetch->all->env);
-    TRY(status);
     fetch->partitions = memory_allocate(fetch->count * sizeof *fetch->partitions);
     for (uint32_t t = 0; t < fetch->graph->topic_count; t++) {
         for (int32_t p = 0; fetch->topics[t].asked && p < fetch_partitions(fetch, t); p++) {
             size_t at = fetch_place(fetch, t, p);
             metadata_read(&fetch->partitions[at].parsed, fetch->offsets[at].metadata, application);
-            fetch->partitions[at].end = ends[at];
+            fetch->partitions[at].end = fetch->ends[at];
             fetch->partitions[at].silent =
                 is_silent(fetch, t, p) && !fetch_is_unfinished(fetch, at);
             fetch->partitions[at].backlog =
                 has_backlog(fetch, t, p) || fetch_is_unfinished(fetch, at);
         }
     }
-    return STATUS_OK;
 }
 
 /* ---- How far the tasks of a node are ---- */

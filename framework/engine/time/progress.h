@@ -55,6 +55,7 @@ struct fetch {
     const struct graph *graph;
     int64_t asked_us; /* an answer says nothing of what came after that */
     struct broker_offset *offsets;
+    int64_t *ends;                     /* as offsets */
     struct seen_partition *partitions; /* as offsets */
     size_t count;
     struct seen_topic *topics;   /* by index of graph->topics */
@@ -87,8 +88,10 @@ void fetch_add_above(struct fetch *fetch, uint32_t node);
 int64_t fetch_log_end(const struct fetch *fetch, uint32_t topic, int32_t partition);
 /** Whether the task of the partition at this place owes results of what it has read (T9). */
 bool fetch_is_unfinished(const struct fetch *fetch, size_t at);
-/** Fetches the committed offsets first, and then the ends of the logs (T1). */
+/** Fetches the committed offsets first, and then the ends of the logs (T1). Any thread. */
 enum status fetch_ask(struct fetch *fetch, struct error *error);
+/** Compares the answer with the former ones. The functions below need that. */
+void fetch_evaluate(struct fetch *fetch);
 
 /** Nodes form no cycle, so this ends also where a task reads what it writes. */
 const struct node_progress *fetch_time(struct fetch *fetch, uint32_t node);

@@ -10,6 +10,7 @@ enum { LEAD_SIZE = 64 << 20, MARKS = 64, WAIT_LIMIT_US = 60000000 };
 /* Records up to a sort time have been waiting since then. */
 struct waiting {
     int64_t newest_ms, since_us;
+    bool asked; /* The last fetch has the topics upstream of this sorter. */
 };
 
 struct sort_limits {
@@ -21,7 +22,7 @@ struct sort_limits {
     int64_t unmarked;   /* Bytes since the last mark. */
     int64_t slowest_ms; /* The time of the slowest task with a backlog, as last fetched. */
     bool free;          /* The last fetch has found no such task, or this one. */
-    bool asked_size, asked_time;
+    bool asked_size;
     struct waiting waiting[]; /* By instance. */
 };
 
@@ -126,6 +127,17 @@ static bool waits_for_watermark(const struct instance *instance)
            task_view_sorter(instance).count > 0;
 }
 
+bool sort_limits_has_waiting(const struct sort_limits *limits)
+{
+    const struct task *task = limits->task;
+    for (size_t i = 0; task->order != NULL && i < task->instance_count; i++) {
+        if (waits_for_watermark(&task->instances[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void warn_of_release(const struct sort_limits *limits, const struct fetch *fetch,
                             const struct instance *instance, int64_t first_ms)
 {
@@ -180,7 +192,7 @@ bool sort_limits_ask(struct sort_limits *limits, struct fetch *fetch)
     const struct task *task = limits->task;
     limits->asked_size = leads_by(limits, MARKS / 2);
     limits->free = limits->free && limits->asked_size;
-    limits->asked_time = false;
+    bool asked_time = false;
     for (uint32_t node = 0; limits->asked_size && node < limits->env->graph->node_count; node++) {
         if (is_sorter_below(limits, node)) {
             fetch_add_above(fetch, node);
@@ -190,14 +202,15 @@ bool sort_limits_ask(struct sort_limits *limits, struct fetch *fetch)
         fetch_add_topic(fetch, task->sub->inputs[0]); /* A fetch needs a topic in any case. */
     }
     for (size_t i = 0; task->order != NULL && i < task->instance_count; i++) {
-        if (waits_for_watermark(&task->instances[i])) {
+        limits->waiting[i].asked = waits_for_watermark(&task->instances[i]);
+        if (limits->waiting[i].asked) {
             fetch_add_above(fetch, task->instances[i].node);
-            limits->asked_time = true;
+            asked_time = true;
         } else {
             limits->waiting[i].newest_ms = NO_TIME;
         }
     }
-    return limits->asked_size || limits->asked_time;
+    return limits->asked_size || asked_time;
 }
 
 void sort_limits_take(struct sort_limits *limits, struct fetch *fetch)
@@ -205,8 +218,8 @@ void sort_limits_take(struct sort_limits *limits, struct fetch *fetch)
     if (limits->asked_size) {
         take_slowest(limits, fetch);
     }
-    for (size_t i = 0; limits->asked_time && i < limits->task->instance_count; i++) {
-        if (waits_for_watermark(&limits->task->instances[i])) {
+    for (size_t i = 0; i < limits->task->instance_count; i++) {
+        if (limits->waiting[i].asked && waits_for_watermark(&limits->task->instances[i])) {
             limit_wait(limits, fetch, i);
         }
     }

@@ -31,6 +31,8 @@ void sort_limits_count(struct sort_limits *limits, const struct task_output *out
 bool sort_limits_ask(struct sort_limits *limits, struct fetch *fetch);
 /** Takes the answer. */
 void sort_limits_take(struct sort_limits *limits, struct fetch *fetch);
+/** Whether records wait for a watermark in a sorter of the task. */
+bool sort_limits_has_waiting(const struct sort_limits *limits);
 /** Whether the task is to pause its input. */
 bool sort_limits_pauses(const struct sort_limits *limits);
 

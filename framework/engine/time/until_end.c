@@ -27,6 +27,19 @@ static enum status check_topic(const struct environment *env, struct consumer *c
     return STATUS_OK;
 }
 
+/* Whether the task has input left. That saves a blocking question to the broker. */
+static bool has_input_left(const struct environment *env, const struct assigned_task *assigned)
+{
+    FOR_EACH_INPUT (input, assigned) {
+        const struct topic_facts *facts = &env->options.topics[input->index];
+        if (facts->ends != NULL && input->partition < facts->partition_count && input->end < 0 &&
+            input->next < facts->ends[input->partition]) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Checks the watermarks, and then the committed offsets of each input. The graph lists sources
    first, and then repartitions from the top down. So the end of a repartition is asked for only
    after all its writers are done. */
@@ -34,8 +47,10 @@ enum status until_end_check(const struct environment *env, const struct assignme
                             struct watermarks *watermarks, bool *done, struct error *error)
 {
     FOR_EACH_TASK (assigned, assignment) {
-        if (assigned->state == TASK_RUNNING && task_removal_lags(assigned->task)) {
-            *done = false; /* What has expired is removed before the run ends. */
+        /* What has expired is removed before the run ends. */
+        if (assigned->state == TASK_RUNNING &&
+            (has_input_left(env, assigned) || task_removal_lags(assigned->task))) {
+            *done = false;
             return STATUS_OK;
         }
     }

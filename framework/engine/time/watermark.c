@@ -5,6 +5,7 @@
 #include "engine/change/groupings.h"
 #include "engine/checkpoint.h"
 #include "engine/time/progress.h"
+#include "engine/time/request.h"
 #include "engine/time/sort_limits.h"
 #include "task/time/closing.h"
 #include "task/time/idle_tables.h"
@@ -18,16 +19,18 @@
 #include <string.h>
 
 enum {
-    FETCH_MS = 200,       /* least time between two fetches */
+    FETCH_MS = 200,       /* the usual pause between two fetches */
+    FETCH_SORTER_MS = 10, /* the shortest one, while new records wait in a sorter */
     FETCH_TO_END_MS = 20, /* also while a record waits for a table */
     FAILED_FACTOR = 10,   /* the pause after a fetch without an answer is so many times as long, */
-    FAILED_SHARE = 4,     /* and so many times as long as that fetch took: records need the time */
-    BUSY_SHARE = 19,      /* While input waits, the pause is so many times as long as the fetch, */
-    BUSY_LIMIT_MS = 5000, /* but no longer than this. */
+    FAILED_SHARE = 4,     /* and so many times as long as that fetch took */
+    BUSY_SHARE = 19, /* While input waits, a pause below FETCH_MS is this multiple of the fetch. */
+    SLOW_LIMIT_MS = 1000, /* A pause is as long as the fetch took, up to this. */
     CHECK_MS = 1000,      /* between two questions for the end of a silent input, at most */
     QUIET_MS = 3000,      /* between two fetches that can find nothing new: see is_quiet */
     STALLED_MS = 60000,   /* after this, the log names the partition that holds a watermark back */
     SLEPT_US = 1000000,   /* a longer gap between two turns means that the process was suspended */
+    ANSWER_POLL_US = 2000,
     LOOK_US = 1000000,
     FAR_AHEAD_MS = 900000, /* The alert LeatTimeAhead has the same limit. */
     PENDING_LIMIT = 32,
@@ -51,7 +54,11 @@ struct watermarks {
     const struct graph *graph;
     const struct assignment *assignment;
     struct fetch_history *history;
+    struct time_request *request; /* The one that is under way, or NULL. */
+    int64_t least_pause_ms;       /* after it, by the number of partitions and workers */
+    int64_t called_us, asked_us, answered_us;
     int64_t next_us;
+    int64_t sorter_us; /* No fetch for a sorter begins before this. */
     int64_t silent_us; /* when the last fetch was, if it found only own and silent partitions */
     int64_t busy_us;   /* While input waits, no fetch begins before this. */
     int64_t soon_us, at_once_us; /* in place of next_us while a record waits: enum table_wait */
@@ -67,6 +74,14 @@ struct pending {
     int64_t first_due_ms; /* as fetch_first_due gives it */
 };
 
+/* What an input was like when the broker was last asked (T10). */
+struct asked_input {
+    bool silent; /* The request has it at `index` of its silent partitions. */
+    size_t index;
+    int64_t idle_end; /* It is idle if the broker confirms this end; -1: in no case. */
+    bool busy_since;  /* The task has taken a record of it, or of a source upstream, since then. */
+};
+
 struct input_watch {
     bool timed;           /* a timed repartition */
     bool repartition;     /* its records may have TIME_HEADER */
@@ -80,6 +95,7 @@ struct input_watch {
     bool was_ahead;       /* of a source: a record was far ahead of the clock */
     struct pending pending[PENDING_LIMIT];
     size_t pending_count;
+    struct asked_input asked;
     struct removed_groupings removed;
 };
 
@@ -87,6 +103,8 @@ struct watermark {
     const struct watermarks *all;
     int64_t turned_us, awake_us; /* when it last advanced, and since when without a gap */
     int64_t committed_us;        /* when its last commit began */
+    int64_t arrived_us;          /* when it last took a record of a repartition */
+    bool asked;                  /* It has been running since the broker was last asked. */
     struct sort_limits *limits;
     int64_t looked_us;           /* when it last looked for a timer that a quiet partition keeps */
     int64_t kept_us;             /* since when there is one; 0: there is none */
@@ -109,6 +127,7 @@ struct watermarks *watermarks_create(struct environment *env, const struct assig
 
 void watermarks_destroy(struct watermarks *all)
 {
+    time_request_destroy(all->request);
     for (uint32_t t = 0; t < all->graph->topic_count; t++) {
         free(all->topics[t].filled_ends);
     }
@@ -187,6 +206,7 @@ static void mark_busy_downstream(const struct input *source)
     for (size_t i = 0; i < assigned->input_count; i++) {
         if (graph_reaches(graph, source->node, assigned->inputs[i].node, GRAPH_WAITED_FOR)) {
             mark_busy(watch_of(&assigned->inputs[i]));
+            watch_of(&assigned->inputs[i])->asked.busy_since = true;
         }
     }
 }
@@ -288,6 +308,8 @@ void watermark_take_record(const struct input *input, leat_record *record)
         sort_key = take_sort_key(record);
         watch->record_time = time.ms == NO_TIME ? watch->record_time : time.ms;
         watch->idle = false;
+        watch->asked.busy_since = true;
+        assigned->watermark->arrived_us = assigned->watermark->all->env->now_us;
     } else if (time.ms > env_wall_ms(assigned->watermark->all->env) + FAR_AHEAD_MS &&
                source_time_counts(input->source, record) && !watch->was_ahead) {
         warn_ahead(input, record);
@@ -409,7 +431,9 @@ bool watermark_advance(struct assigned_task *assigned)
         take_pending(&assigned->inputs[i]);
     }
     note_idle(assigned);
-    if (options->program->config->idle_advance_ms > 0) {
+    /* An answer that is under way may show that the inputs are not quiet. */
+    if (options->program->config->idle_advance_ms > 0 &&
+        assigned->watermark->all->request == NULL) {
         advance_quiet(assigned, options->program->config->idle_advance_ms);
     }
     (void)task_pass_idle_tables(assigned->task);
@@ -637,6 +661,7 @@ void watermark_restore(struct assigned_task *assigned, const struct broker_offse
 {
     struct task *task = assigned->task;
     const struct graph *graph = task->program->graph;
+    assigned->watermark->asked = false;
     sort_limits_reset(assigned->watermark->limits);
     for (size_t i = 0; i < assigned->input_count; i++) {
         const struct input *input = &assigned->inputs[i];
@@ -677,7 +702,11 @@ enum status watermarks_done(struct watermarks *all, bool *done, struct error *er
             fetch_add_above(&fetch, n);
         }
     }
-    TRY(fetch.count == 0 ? STATUS_OK : fetch_ask(&fetch, error));
+    if (fetch.count == 0) {
+        return STATUS_OK;
+    }
+    TRY(fetch_ask(&fetch, error));
+    fetch_evaluate(&fetch);
     for (uint32_t n = 0; n < graph->node_count && *done; n++) {
         *done = !graph->nodes[n].timed || fetch_time(&fetch, n)->idle;
     }
@@ -868,36 +897,31 @@ static bool seems_silent(const struct input *input)
     return (for_advance || for_idle) && needs_time(input->assigned);
 }
 
-/* Marks a source as idle if the broker confirms that it still ends where it was read (T3). */
-static enum status find_idle_sources(struct watermarks *all, struct error *error)
+/* Notes the state of an input, and adds it to the request if it seems silent. */
+static void ask_for_input(struct watermarks *all, const struct input *input)
 {
-    AUTO_FREE struct broker_partition *partitions = NULL;
-    size_t count = 0;
-    FOR_EACH_TASK (assigned, all->assignment) {
-        FOR_EACH_INPUT (in, assigned) {
-            if (seems_silent(in)) {
-                partitions = memory_resize(partitions, (count + 1) * sizeof *partitions);
-                partitions[count++] = (struct broker_partition){in->topic, in->partition};
-            }
+    struct asked_input *asked = &watch_of(input)->asked;
+    *asked = (struct asked_input){.silent = !all->options->until_end && seems_silent(input)};
+    if (asked->silent) {
+        const struct broker_partition partition = {all->graph->topics[input->index].name,
+                                                   input->partition};
+        asked->index = time_request_add_silent(all->request, partition);
+        asked->idle_end = may_be_idle(input) ? input->end : -1;
+    }
+    inputs_set_log_end(input, input->fetched);
+}
+
+/* Marks a source as idle if the broker confirms that it still ends where it was read (T3). */
+static void take_silent_ends(const struct watermarks *all, const struct assigned_task *assigned)
+{
+    FOR_EACH_INPUT (input, assigned) {
+        struct input_watch *watch = watch_of(input);
+        if (watch->asked.silent) {
+            watch->log_end = all->request->silent_ends[watch->asked.index];
+            watch->checked_us = all->asked_us;
+            watch->idle_end = watch->log_end == watch->asked.idle_end ? watch->log_end : -1;
         }
     }
-    if (count == 0) {
-        return STATUS_OK;
-    }
-    AUTO_FREE int64_t *ends = memory_allocate(count * sizeof *ends);
-    TRY(broker_log_ends(all->options->broker, partitions, count, ends, error));
-    size_t at = 0; /* no time has passed for the worker, so the same inputs are found again */
-    FOR_EACH_TASK (assigned, all->assignment) {
-        FOR_EACH_INPUT (in, assigned) {
-            if (seems_silent(in)) {
-                struct input_watch *watch = watch_of(in);
-                watch->log_end = ends[at++];
-                watch->checked_us = all->env->now_us;
-                watch->idle_end = watch->log_end == in->end && may_be_idle(in) ? in->end : -1;
-            }
-        }
-    }
-    return STATUS_OK;
 }
 
 static void note_pending(const struct input *input, struct pending fresh)
@@ -941,8 +965,9 @@ static void take_found(struct fetch *fetch, const struct input *input)
     if (watch->timed) {
         const struct node_progress *found = fetch_time(fetch, input->node);
         int64_t end = fetch->partitions[fetch_place(fetch, input->index, input->partition)].end;
-        int64_t due_ms = found->idle ? fetch_first_due(fetch, input->node) : NO_TIME;
-        note_pending(input, (struct pending){end, found->time, found->idle, due_ms});
+        bool idle = found->idle && !watch->asked.busy_since;
+        int64_t due_ms = idle ? fetch_first_due(fetch, input->node) : NO_TIME;
+        note_pending(input, (struct pending){end, found->time, idle, due_ms});
         watch->quiet_us = fetch_quiet_since(fetch, input->node);
         warn_stalled(fetch, input);
         if (fetch->graph->topics[input->index].awaited &&
@@ -1004,10 +1029,9 @@ static bool is_quiet(const struct watermarks *all)
     return quiet;
 }
 
-/* Runs one fetch for all tasks, and sets the pause before the next. Every worker asks for all
-   partitions above its own, so many workers each ask more seldom. */
-static enum status fetch_for(struct watermarks *all, struct fetch *fetch, int64_t *wait_ms,
-                             struct error *error)
+/* Adds the topics that the tasks need, and returns the shortest pause after this fetch in ms. Every
+   worker asks for all partitions above its own, so many workers each ask more seldom. */
+static int64_t add_topics(const struct watermarks *all, struct fetch *fetch)
 {
     int64_t own = 0;
     int64_t partitions = 0;
@@ -1021,72 +1045,169 @@ static enum status fetch_for(struct watermarks *all, struct fetch *fetch, int64_
                 fetch_add_above(fetch, input->node);
                 partitions = larger(partitions, fetch_partitions(fetch, input->index));
                 own += 1;
-            } else if (assigned->task->sub->awaits && assigned->state == TASK_RUNNING) {
-                fetch_add_topic(fetch, input->index);
             }
         }
     }
     if (own == 0 && !limited) {
-        return STATUS_OK;
+        return 0;
     }
-    *wait_ms = larger(*wait_ms, (int64_t)fetch->count * partitions / larger(own, 1) / 10);
-    all->silent_us = 0;
-    TRY(fetch_ask(fetch, error));
-    all->silent_us = finds_own_silence(all, fetch) ? fetch->asked_us : 0;
     FOR_EACH_TASK (assigned, all->assignment) {
-        for (size_t i = 0; assigned->state == TASK_RUNNING && i < assigned->input_count; i++) {
-            if (fetch->topics[assigned->inputs[i].index].asked) {
-                take_found(fetch, &assigned->inputs[i]);
+        FOR_EACH_INPUT (input, assigned) {
+            if (assigned->task->sub->awaits && assigned->state == TASK_RUNNING) {
+                fetch_add_topic(fetch, input->index);
             }
         }
-        if (assigned->state == TASK_RUNNING) {
-            sort_limits_take(assigned->watermark->limits, fetch);
-        }
-        if (assigned->task->sub->awaits && assigned->state == TASK_RUNNING) {
-            note_log_ends(fetch, assigned);
-        }
     }
-    fetch_count_partitions(fetch);
-    return STATUS_OK;
+    return (int64_t)fetch->count * partitions / larger(own, 1) / 10;
 }
 
-/* Returns when the next fetch is due. A fetch blocks the worker for two round trips, and librdkafka
-   2.0 cannot ask where logs end without waiting. So a worker that has records to process asks a
-   distant broker less often. */
-static int64_t next_fetch_us(const struct watermarks *all, bool drained)
+static void send_request(struct watermarks *all)
 {
-    int64_t next_us = drained ? all->next_us : larger(all->next_us, all->busy_us);
+    env_tick(all->env);
+    all->asked_us = all->env->now_us;
+    all->request = time_request_create(all->options, all->history);
     FOR_EACH_TASK (assigned, all->assignment) {
-        enum table_wait wait =
-            assigned->task->sub->awaits ? table_wait_of(assigned) : TABLE_NOT_WAITED_FOR;
-        if (wait != TABLE_NOT_WAITED_FOR) {
-            next_us = smaller(next_us, wait == TABLE_FETCH_NOW ? all->at_once_us : all->soon_us);
+        assigned->watermark->asked = assigned->state == TASK_RUNNING;
+        for (size_t i = 0; assigned->watermark->asked && i < assigned->input_count; i++) {
+            ask_for_input(all, &assigned->inputs[i]);
         }
     }
-    return next_us;
+    all->least_pause_ms = is_quiet(all) ? 0 : add_topics(all, &all->request->fetch);
+    time_request_send(all->request);
 }
 
+static void take_fetch(struct fetch *fetch, const struct assigned_task *assigned)
+{
+    FOR_EACH_INPUT (input, assigned) {
+        if (fetch->topics[input->index].asked) {
+            take_found(fetch, input);
+        }
+    }
+    sort_limits_take(assigned->watermark->limits, fetch);
+    if (assigned->task->sub->awaits) {
+        note_log_ends(fetch, assigned);
+    }
+}
+
+/* Sets when the next fetch may begin, for each reason that there can be for one. */
+static void set_pauses(struct watermarks *all, const struct time_request *request)
+{
+    bool failed = request->fetch_failed || request->silent_failed;
+    int64_t from_us = request->answered_us;
+    int64_t took_us = from_us - all->asked_us;
+    int64_t least_ms = larger(all->least_pause_ms, smaller(took_us / 1000, SLOW_LIMIT_MS));
+    int64_t usual_ms =
+        larger(all->least_pause_ms, all->options->until_end ? FETCH_TO_END_MS : FETCH_MS);
+    if (failed) {
+        least_ms = larger(usual_ms * FAILED_FACTOR, took_us / 1000 * FAILED_SHARE);
+    }
+    all->answered_us = from_us;
+    all->next_us = from_us + larger(least_ms, usual_ms) * 1000;
+    all->busy_us = from_us + smaller(BUSY_SHARE * took_us, FETCH_MS * INT64_C(1000));
+    all->sorter_us = from_us + larger(least_ms, FETCH_SORTER_MS) * 1000;
+    all->soon_us = from_us + larger(least_ms, FETCH_TO_END_MS) * 1000;
+    all->at_once_us = failed ? all->soon_us : from_us;
+}
+
+static void take_answer(struct watermarks *all)
+{
+    struct time_request *request = all->request;
+    struct fetch *fetch = &request->fetch;
+    time_request_wait(request);
+    bool fetched = fetch->count > 0 && !request->fetch_failed;
+    if (fetched) {
+        fetch_evaluate(fetch);
+    }
+    if (fetch->count > 0) {
+        all->silent_us = fetched && finds_own_silence(all, fetch) ? fetch->asked_us : 0;
+    }
+    FOR_EACH_TASK (assigned, all->assignment) {
+        if (assigned->state != TASK_RUNNING || !assigned->watermark->asked) {
+            continue;
+        }
+        if (!request->silent_failed) {
+            take_silent_ends(all, assigned);
+        }
+        if (fetched) {
+            take_fetch(fetch, assigned);
+        }
+    }
+    if (fetched) {
+        fetch_count_partitions(fetch);
+    }
+    env_tick(all->env);
+    set_pauses(all, request);
+    time_request_destroy(request);
+    all->request = NULL;
+}
+
+/* Returns when a sorter needs the next fetch, or INT64_MAX. A record of a repartition shows that a
+   writer has committed, and so has published a new time. The pause grows with the age of that
+   record, so records that wait for long cause no more requests than usual. */
+static int64_t sorter_fetch_us(const struct watermarks *all)
+{
+    int64_t arrived_us = 0;
+    FOR_EACH_TASK (assigned, all->assignment) {
+        const struct watermark *watermark = assigned->watermark;
+        if (assigned->state == TASK_RUNNING && watermark->arrived_us > arrived_us &&
+            sort_limits_has_waiting(watermark->limits)) {
+            arrived_us = watermark->arrived_us;
+        }
+    }
+    if (arrived_us == 0) {
+        return INT64_MAX;
+    }
+    return larger(all->sorter_us, all->answered_us + (all->answered_us - arrived_us) / 2);
+}
+
+static enum table_wait most_urgent_table_wait(const struct watermarks *all)
+{
+    enum table_wait most = TABLE_NOT_WAITED_FOR;
+    FOR_EACH_TASK (assigned, all->assignment) {
+        if (assigned->task->sub->awaits && table_wait_of(assigned) > most) {
+            most = table_wait_of(assigned);
+        }
+    }
+    return most;
+}
+
+static int64_t next_fetch_us(const struct watermarks *all, bool drained, enum table_wait wait)
+{
+    if (wait == TABLE_FETCH_NOW) {
+        return all->at_once_us;
+    }
+    int64_t next_us = smaller(all->next_us, sorter_fetch_us(all));
+    next_us = drained ? next_us : larger(next_us, all->busy_us);
+    return wait == TABLE_FETCH_SOON ? smaller(next_us, all->soon_us) : next_us;
+}
+
+/* The worker waits for an answer in two cases. After it was suspended, inputs that it knows as idle
+   may have got many records, which would be late. And if a buffer fills with records that wait for
+   a table, reading on would pause their partition, which costs more than the wait. */
 void watermarks_fetch(struct watermarks *all, bool drained)
 {
-    struct error error;
-    bool until_end = all->options->until_end;
-    int64_t began_us = all->env->now_us;
-    int64_t least_ms = FETCH_TO_END_MS;
-    if (began_us < next_fetch_us(all, drained)) {
-        return;
+    enum table_wait wait = most_urgent_table_wait(all);
+    bool slept = all->called_us != 0 && all->env->now_us - all->called_us > SLEPT_US;
+    if (slept && all->request != NULL) {
+        take_answer(all);
     }
-    bool answered = until_end || find_idle_sources(all, &error) == STATUS_OK;
-    AUTO(fetch_end) struct fetch fetch = fetch_begin(all->history);
-    answered =
-        (is_quiet(all) || fetch_for(all, &fetch, &least_ms, &error) == STATUS_OK) && answered;
-    env_tick(all->env);
-    int64_t took_us = all->env->now_us - began_us;
-    int64_t wait_ms = until_end ? least_ms : larger(least_ms, FETCH_MS);
-    if (!answered) { /* the watermarks stand */
-        least_ms = wait_ms = larger(wait_ms * FAILED_FACTOR, took_us / 1000 * FAILED_SHARE);
+    if (all->request == NULL && all->env->now_us >= next_fetch_us(all, drained, wait)) {
+        send_request(all);
     }
-    all->next_us = all->env->now_us + wait_ms * 1000;
-    all->busy_us = all->env->now_us + smaller(BUSY_SHARE * took_us, (int64_t)BUSY_LIMIT_MS * 1000);
-    all->soon_us = all->env->now_us + least_ms * 1000;
-    all->at_once_us = answered ? all->env->now_us : all->soon_us;
+    if (all->request != NULL &&
+        (slept || wait == TABLE_FETCH_NOW || time_request_is_answered(all->request))) {
+        take_answer(all);
+    }
+    all->called_us = all->env->now_us;
+}
+
+/* An answer does not end a poll, so the worker looks for it at growing intervals. */
+int64_t watermarks_poll_limit_us(const struct watermarks *all)
+{
+    int64_t now_us = all->env->now_us;
+    if (all->request != NULL) {
+        return larger((now_us - all->asked_us) / 2, ANSWER_POLL_US);
+    }
+    int64_t due_us = sorter_fetch_us(all);
+    return due_us == INT64_MAX ? INT64_MAX : larger(due_us - now_us, ANSWER_POLL_US);
 }

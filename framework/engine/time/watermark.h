@@ -29,6 +29,8 @@
  *      downstream of it is idle. The offsets say so with an entry 'w'.
  *  T9. While a record before a task's offsets has more results to give, its inputs count as having
  *      a backlog, and not as idle. The offsets say so with an entry 'u'.
+ * T10. The worker goes on while a fetch is under way. The answer counts only for tasks that have
+ *      been running since it was asked for, and says nothing of records that came after that.
  */
 #ifndef LEAT_ENGINE_WATERMARK_H
 #define LEAT_ENGINE_WATERMARK_H
@@ -47,9 +49,11 @@ struct watermarks;
 
 struct watermarks *watermarks_create(struct environment *env, const struct assignment *assignment);
 void watermarks_destroy(struct watermarks *all);
-/** Fetches the watermarks of the repartitions that the tasks read, if it is time to.
+/** Takes the watermarks that the broker has answered with, or asks for them if it is time to.
  * `drained` says that the last poll has found nothing. */
 void watermarks_fetch(struct watermarks *all, bool drained);
+/** Returns how long a poll may wait before watermarks_fetch has urgent work, or INT64_MAX. */
+int64_t watermarks_poll_limit_us(const struct watermarks *all);
 /** With until_end: clears `done` while some timed node, in any instance, has not committed the time
  * of its inputs, or is still to be closed. */
 enum status watermarks_done(struct watermarks *all, bool *done, struct error *error);

@@ -356,14 +356,62 @@ static int count_fetches(bool drained)
     return asked;
 }
 
-Test(time, takes_a_twentieth_of_a_busy_worker_when_the_broker_is_far_away)
+Test(time, is_asked_for_less_often_when_the_broker_is_slow)
 {
     cr_expect_eq(count_fetches(false), 100);
-    answer_us = 100000;
-    cr_expect_eq(count_fetches(false), 10);
-    cr_expect_eq(count_fetches(true), 67);
-    answer_us = 5000000; /* The pause has a limit. */
-    cr_expect_eq(count_fetches(false), 2);
+    answer_us = 500000;
+    cr_expect_eq(count_fetches(true), 20);
+    answer_us = 4000000; /* The pause has a limit. */
+    cr_expect_eq(count_fetches(false), 4);
+}
+
+/* A thread that runs only when the test says so. */
+static void (*thread_body)(void *);
+static void *thread_argument;
+
+static void *start_thread(struct threads *threads, void (*body)(void *), void *argument)
+{
+    cr_assert(thread_body == NULL);
+    thread_body = body;
+    thread_argument = argument;
+    return threads;
+}
+
+static void join_thread(struct threads *threads, void *thread)
+{
+    (void)threads, (void)thread;
+    cr_assert(thread_body == NULL, "the worker waits for the broker");
+}
+
+static void ask_in_background(void)
+{
+    static struct threads threads = {start_thread, join_thread};
+    env->options.threads = &threads;
+    parts[0].published = parts[1].published = 1000;
+    cr_assert_eq(count_fetches(false), 0);
+}
+
+static void answer_in_background(void)
+{
+    thread_body(thread_argument);
+    thread_body = NULL;
+    watermarks_fetch(watermarks, false);
+}
+
+Test(time, is_fetched_while_the_worker_goes_on)
+{
+    ask_in_background();
+    cr_expect_eq(found(), NO_TIME);
+    answer_in_background();
+    cr_expect_eq(found(), 1000);
+}
+
+Test(time, that_was_asked_for_before_an_abort_is_not_taken)
+{
+    ask_in_background();
+    watermark_restore(reader, &(struct broker_offset){.offset = BROKER_NO_OFFSET});
+    answer_in_background();
+    cr_expect_eq(found(), NO_TIME);
 }
 
 /* The worker goes round every 100 ms. */
@@ -469,6 +517,18 @@ Test(sorter, releases_a_record_of_a_wrong_clock_after_a_minute_without_a_backlog
     cr_expect_not_null(strstr(warning, "time 4000000000000 has waited a minute for topic in "
                                        "partition 1, whose time is 160000"),
                        "%s", warning);
+}
+
+Test(sorter, asks_sooner_only_while_its_records_are_new)
+{
+    parts[0].end = parts[1].end = 100;
+    env_tick(env);
+    send_to_sorter(5000);
+    watermarks_fetch(watermarks, true);
+    cr_expect_eq(watermarks_poll_limit_us(watermarks), 10000);
+    int first = count_fetches(true);
+    cr_expect(first > 105 && first < 112, "%d", first);
+    cr_expect_eq(count_fetches(true), 100);
 }
 
 static void send_mebibytes(struct assigned_task *writer, int count, int64_t time_ms)
