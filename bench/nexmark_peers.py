@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""`bench/run nexmark --peers`: Leat and Flink SQL in turns, from Kafka to Kafka. bench/nexmark/README.md has the rules."""
+"""`bench/run nexmark --peers`: Leat and Flink SQL in turns, from Kafka to Kafka. bench/nexmark/README.md has the rules.
+
+With `--before` alone, two builds of Leat take turns without Flink.
+"""
 
 import argparse
 import collections
@@ -119,8 +122,11 @@ class Comparison:
         self.programs = {"leat": self.leat, "leat-w2": self.leat}
         if bench.options.before:
             self.programs["before"] = earlier(self.leat, ROOT / bench.options.before)
-        self.systems = (*SYSTEMS, "before") if bench.options.before else SYSTEMS
-        self.flink = Flink(bench.work, self.broker.address, self.leat.events)
+        self.systems = list(SYSTEMS) if bench.options.peers else ["leat"]
+        if bench.options.before:
+            self.systems.append("before")
+        self.reference = "flink" if bench.options.peers else "before"
+        self.flink = Flink(bench.work, self.broker.address, self.leat.events) if bench.options.peers else None
 
     def run_leat(self, query: str, name: str, system: str) -> Figures:
         process = self.programs[system].start(query, name, *(("--set", "workers=2") if system == "leat-w2" else ()))
@@ -138,7 +144,7 @@ class Comparison:
         name = self.bench.fresh(f"{query}-{system}").replace("-", "_")
         self.leat.create(name)
         before = self.broker.cpu()
-        figures = self.flink.run(query, name) if system == "flink" else self.run_leat(query, name, system)
+        figures = self.flink.run(query, name) if self.flink and system == "flink" else self.run_leat(query, name, system)
         figures["broker_cpu"] = (self.broker.cpu() - before) / self.leat.events * 1e6
         rows = self.leat.rows(query, name) if read else None
         topics = [json.loads(line)["topic"] for line in self.leat.call("topics", "q0", "list", "--json").splitlines()]
@@ -158,11 +164,12 @@ class Comparison:
                 runs[system].append(figures)
                 if found is not None:
                     rows[system] = found
+        expected = rows[self.reference]
         for system, found in rows.items():
-            if not found or found != rows["flink"]:
+            if not found or found != expected:
                 self.bench.exact = False
-                print(f"NOT EXACT: {query}: {system} wrote {found.total()} rows, Flink {rows['flink'].total()}; "
-                      f"only {system}: {list(found - rows['flink'])[:2]}; only Flink: {list(rows['flink'] - found)[:2]}")
+                print(f"NOT EXACT: {query}: {system} wrote {found.total()} rows, {self.reference} {expected.total()}; "
+                      f"only {system}: {list(found - expected)[:2]}; only {self.reference}: {list(expected - found)[:2]}")
         for system in self.systems:
             print(f"{query:5}{system:9}{median(runs[system], 'rate') / 1e3:12.0f}" +
                   "".join(f"{median(runs[system], name):12.2f}" for name in ("seconds", "cpu", "broker_cpu")) +
@@ -191,7 +198,7 @@ def measure(bench: Any) -> None:
     comparison = Comparison(bench)
     try:
         for query in WARM_UP * options.warm_up:
-            for system in ("flink", "leat"):
+            for system in (comparison.reference, "leat"):
                 comparison.run(query, system, read=False)
         print(f"nexmark on kafka: {options.records} events in {PARTITIONS} partitions; median of {options.repetitions}\n{'':14}" +
               "".join(f"{title:>12}" for title in ("k events/s", "whole run s", "CPU s/M", "broker s/M", "peak MiB", "rows")),
@@ -200,5 +207,6 @@ def measure(bench: Any) -> None:
         for query in queries:
             results[query] = comparison.compare(query, options.repetitions)
     finally:
-        comparison.flink.close()
+        if comparison.flink:
+            comparison.flink.close()
     print("\n".join(summary(results)))
