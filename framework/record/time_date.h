@@ -23,6 +23,7 @@ struct date {
     int year, month, day, week;
     int weekday; /* Sunday is 0 */
     int hour, minute, second, us;
+    bool finer_than_us; /* leat_date_read_standard has cut off digits that are not 0. */
     int64_t epoch_s;
     bool has_offset;
     int offset_s;

@@ -19,6 +19,17 @@ bool leat_date_take_zone(struct time_text *text, struct date *date)
     return date->abbreviation.size > 0;
 }
 
+static bool take_fraction(struct time_text *text, struct date *date)
+{
+    enum { US_DIGITS = 6 };
+    const char *first = text->at;
+    bool found = leat_text_take_fraction(text, &date->us);
+    for (ptrdiff_t i = US_DIGITS; i < text->at - first; i++) {
+        date->finer_than_us = date->finer_than_us || first[i] != '0';
+    }
+    return found;
+}
+
 /* 12:00, 12:00:00 or 12:00:00.250. The basic format has no colons, and may end after the hour. */
 static bool take_clock(struct time_text *text, struct date *date)
 {
@@ -36,7 +47,7 @@ static bool take_clock(struct time_text *text, struct date *date)
         return !colons;
     }
     bool point = text_take(text, '.') || text_take(text, ',');
-    return !point || leat_text_take_fraction(text, &date->us);
+    return !point || take_fraction(text, date);
 }
 
 /* Skips a name of the zone that only repeats the offset: Java's [Europe/Berlin], mail's (CEST), or

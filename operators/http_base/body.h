@@ -3,6 +3,7 @@
 #ifndef LEAT_WEB_BODY_H
 #define LEAT_WEB_BODY_H
 
+#include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
@@ -33,6 +34,16 @@ static inline char *body_reserve(struct body *body, size_t size)
 static inline void body_set_end(struct body *body, const char *end)
 {
     body->size = (size_t)(end - body->data);
+}
+
+/** False if memory is lacking. */
+static inline bool body_append(struct body *body, const void *data, size_t size)
+{
+    char *to = body_reserve(body, size);
+    if (to != NULL && size > 0) {
+        body_set_end(body, mempcpy(to, data, size));
+    }
+    return to != NULL;
 }
 
 /** Writes at most BODY_NUMBER_SIZE digits, and returns their end. */

@@ -47,6 +47,10 @@ leat_add_script_test(outlets_local LABEL crash prove TIMEOUT 1200
     COMMAND ${outlets} --kills 48 --zombies 12 --outages 12 --restores 4 --parallel 2)
 leat_add_script_test(outlets_kafka LABEL crash prove TIMEOUT 1200
     COMMAND ${outlets} --broker kafka --kills 28 --zombies 8 --cuts 2 --broker-kills 1 --outages 8 --restores 4)
+foreach(broker local kafka)
+    leat_add_script_test(outlets_parquet_${broker} LABEL crash prove TIMEOUT 900
+        COMMAND "${PROJECT_SOURCE_DIR}/build/tools/peers/bin/python3" ${outlets} --database parquet --broker ${broker} --kills 20 --zombies 2)
+endforeach()
 leat_add_script_test(outlets_control LABEL crash prove TIMEOUT 600
     COMMAND ${outlets} --control --kills 8 --zombies 24 --restores 4)
 leat_add_script_test(outlet_faults_local LABEL crash prove TIMEOUT 600 COMMAND ${outlet_faults} all)

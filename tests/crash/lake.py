@@ -3,6 +3,7 @@
 import collections
 import contextlib
 import gzip
+import importlib
 import json
 
 from application import expect
@@ -42,3 +43,21 @@ class Folder(Database):
             payment, (count, balance, last) = json.loads(record["value"]), sums[record["key"]]
             sums[record["key"]] = count + 1, balance + payment["amount"], chain(last, payment["id"])
         return sums
+
+
+class ParquetFolder(Folder):
+    """`written` is Parquet. It needs the Python of build/tools/peers."""
+    name = "parquet"
+
+    def sinks(self, wrong=False):
+        sinks = super().sinks(wrong)
+        sinks["written"]["params"]["parquet"] = ["id long", "amount decimal(9,2)"]
+        return sinks
+
+    def progress(self):
+        return super().progress() + sum(1 for _ in self.folder.rglob("*.parquet"))
+
+    def written(self):
+        read = importlib.import_module("pyarrow.parquet").ParquetFile
+        return [(path.parent.name, row["id"], row["amount"])
+                for path in self.folder.rglob("*.parquet") for row in read(path).read().to_pylist()]

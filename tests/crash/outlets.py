@@ -8,7 +8,7 @@ The same campaign as that of crash.py: SIGKILL, SIGSTOP beyond every time-out, c
 the database is locked or killed, its connections are cut, and it is put back to a backup while all runs (--outages,
 --restores). One sink puts a row for each record into a table without a unique key, another adds to sums. In the end
 both must hold what a recomputation from the input gives.
---database files takes a directory of the sink `files`, and is no part of `all`.
+--database files or parquet takes a directory of the sink `files`, and is no part of `all`.
 --control uses an outlet that does not compare the position, and passes if that is found: else the faults prove nothing.
 """
 import collections
@@ -20,12 +20,12 @@ sys.dont_write_bytecode = True  # the clone stays as it is
 import crash
 from application import expect, wait_until
 from databases import DATABASES, chain
-from lake import Folder
+from lake import Folder, ParquetFolder
 from topologies import Topology
 from trial import Trial
 
 BACKUP_S = 15  # how old a backup is when it is put back
-KINDS = {**DATABASES, Folder.name: Folder}
+KINDS = {**DATABASES, Folder.name: Folder, ParquetFolder.name: ParquetFolder}
 
 
 class Payments(Topology):

@@ -7,6 +7,7 @@
 #include "topology/plan/findings.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 /* Names only those fixes that the node accepts. After a lookup that has changed the key, the key
    names no row any more. The job may be right if its rows never change before a lookup, or if it
@@ -89,6 +90,33 @@ static void check_inputs(struct planning *planning, uint32_t index)
                      "rows reach \"%s\" from several topics or feeds, so if these share a key, an "
                      "older update may come last; put an aggregate with latest(x) before the sink",
                      findings_name(planning, index));
+    }
+}
+
+static bool writes_parquet(const struct config_sink *sink)
+{
+    bool found = false;
+    for (size_t i = 0; i < sink->param_count; i++) {
+        found = found || strcmp(sink->params[i].name, "parquet") == 0;
+    }
+    return found && sink->use != NULL && strcmp(sink->use, "files") == 0;
+}
+
+/* A history of the rows may be what is wanted, so this passes --strict. */
+static void warn_of_appended_updates(struct planning *planning, const struct graph_outlet *sink)
+{
+    uint32_t index = sink->node;
+    const struct graph_node *node = &planning->graph->nodes[index];
+    const struct flow *flow = sink->source == GRAPH_NONE ? planning->nodes[index].inputs
+                                                         : planning->nodes[sink->source].outputs;
+    if (flow->table_by != GRAPH_NONE &&
+        writes_parquet(&planning->graph->config->sinks[node->config_index])) {
+        findings_add(planning, PLAN_WARNING, index, "appends_updates",
+                     "it writes each update of a row from \"%s\" as a new row and skips "
+                     "tombstones, so the files list the updates and are not the table; let readers "
+                     "take the newest row of each key, or write the table into a database",
+                     findings_name(planning, flow->table_by))
+            ->passes_strict = true;
     }
 }
 
@@ -187,6 +215,9 @@ void findings_on_tables(struct planning *planning)
 {
     for (uint32_t i = 0; i < planning->graph->node_count; i++) {
         check_inputs(planning, i);
+    }
+    for (uint32_t i = 0; i < planning->graph->outlet_count; i++) {
+        warn_of_appended_updates(planning, &planning->graph->outlets[i]);
     }
     follow_rows(planning);
 }

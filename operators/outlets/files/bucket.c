@@ -32,12 +32,11 @@ static leat_status read_prefix(struct bucket *bucket, leat_context *ctx)
     return bucket->prefix == NULL ? leat_fail(ctx, LEAT_ERR_RETRY, "out of memory") : LEAT_OK;
 }
 
-leat_status bucket_init(struct bucket *bucket, leat_context *ctx, bool compressed)
+leat_status bucket_init(struct bucket *bucket, leat_context *ctx, const char *type)
 {
     const struct web_options options = {.directory = leat_param_string(ctx, "directory"),
                                         .aws_service = "s3"};
-    bucket->type =
-        compressed ? "Content-Type: application/gzip" : "Content-Type: application/x-ndjson";
+    bucket->type = type;
     TRY(web_service_init(&bucket->service, ctx, &options));
     TRY(read_prefix(bucket, ctx));
     return web_transfer_init(&bucket->transfer, &bucket->service, ctx);

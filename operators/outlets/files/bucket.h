@@ -15,7 +15,7 @@ struct bucket {
 
 /** Reads the parameters, and connects to nothing. Call bucket_finish in any case; it also takes a
  * bucket that is all zero. */
-leat_status bucket_init(struct bucket *bucket, leat_context *ctx, bool compressed);
+leat_status bucket_init(struct bucket *bucket, leat_context *ctx, const char *type);
 void bucket_finish(struct bucket *bucket);
 /** For `check --online`: tests the bucket and the credentials, and writes nothing. */
 leat_status bucket_probe(struct bucket *bucket, leat_context *ctx, int64_t deadline_ms);

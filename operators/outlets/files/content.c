@@ -1,16 +1,53 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlets/files/content.h"
 
+#include "base/try.h"
 #include "http_base/line.h"
+#include "outlets/files/parquet/writer.h"
 #include "record/print.h"
 
-#include <stdlib.h>
+enum { CHUNK_SIZE = 64 << 10 }; /* Lines are compressed while they are in the processor's cache. */
 
-enum {
-    CHUNK_SIZE = 64 << 10, /* Lines are compressed while they are in the processor's cache. */
-    GZIP_WINDOW = MAX_WBITS + 16, /* The 16 asks zlib for gzip's header, which then has no time. */
-    MEMORY_LEVEL = 8              /* zlib's default */
+static const struct {
+    const char *name, *suffix, *type;
+} compressions[] = {
+    [COMPRESSION_NONE] = {"none", ".jsonl", "Content-Type: application/x-ndjson"},
+    [COMPRESSION_GZIP] = {"gzip", ".jsonl.gz", "Content-Type: application/gzip"},
+    [COMPRESSION_ZSTD] = {"zstd", ".jsonl.zst", "Content-Type: application/zstd"},
 };
+
+leat_status content_init(struct content *content, leat_context *ctx)
+{
+    bool parquet = leat_param_given(ctx, "parquet");
+    if (parquet && leat_param_given(ctx, "lines")) {
+        return leat_fail(ctx, LEAT_ERR_FATAL,
+                         "\"parquet\" and \"lines\" exclude each other; remove \"lines\", and put "
+                         "a key or a time into the value with \"select\"");
+    }
+    TRY(parquet ? schema_init(&content->schema, ctx) : LEAT_OK);
+    const char *name = parquet && !leat_param_given(ctx, "compression")
+                           ? "zstd"
+                           : leat_param_string(ctx, "compression");
+    for (size_t i = 0; i < sizeof compressions / sizeof *compressions; i++) {
+        if (strcmp(name, compressions[i].name) == 0) {
+            content->compression = (enum compression)i;
+            content->suffix = parquet ? ".parquet" : compressions[i].suffix;
+            content->type =
+                parquet ? "Content-Type: application/vnd.apache.parquet" : compressions[i].type;
+        }
+    }
+    content->values = strcmp(leat_param_string(ctx, "lines"), "value") == 0;
+    content->compressor = compressor_create(content->compression);
+    return content->compressor != NULL ? LEAT_OK : leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");
+}
+
+void content_finish(struct content *content)
+{
+    schema_finish(&content->schema);
+    compressor_destroy(content->compressor);
+    free(content->lines.data);
+    free(content->made.data);
+}
 
 static bool add_line(struct content *content, const leat_record *record)
 {
@@ -25,58 +62,33 @@ static bool add_line(struct content *content, const leat_record *record)
     return true;
 }
 
-static bool begin_gzip(struct content *content)
+static bool write_lines(struct content *content, const struct file *file)
 {
-    if (content->deflating) {
-        return deflateReset(&content->stream) == Z_OK;
-    }
-    content->deflating = deflateInit2(&content->stream, Z_BEST_SPEED, Z_DEFLATED, GZIP_WINDOW,
-                                      MEMORY_LEVEL, Z_DEFAULT_STRATEGY) == Z_OK;
-    return content->deflating;
-}
-
-/* Moves the lines into `packed`. */
-static bool pack(struct content *content, bool last)
-{
-    z_stream *stream = &content->stream;
-    stream->next_in = (Bytef *)content->lines.data;
-    stream->avail_in = (uInt)content->lines.size;
-    content->lines.size = 0;
-    int result = Z_OK;
-    while (result == Z_OK && (last || stream->avail_in > 0)) {
-        stream->next_out = (Bytef *)body_reserve(&content->packed, CHUNK_SIZE);
-        if (stream->next_out == NULL) {
-            return false;
+    struct body *lines = &content->lines;
+    lines->size = 0;
+    compressor_begin(content->compressor);
+    bool good = true;
+    for (size_t i = 0; good && i < file->count; i++) {
+        bool last = i + 1 == file->count;
+        good = add_line(content, file->records[i]);
+        if (good && (last || lines->size >= CHUNK_SIZE)) {
+            good = compressor_add(content->compressor, (leat_bytes){lines->data, lines->size}, last,
+                                  &content->made);
+            lines->size = 0;
         }
-        stream->avail_out = CHUNK_SIZE;
-        result = deflate(stream, last ? Z_FINISH : Z_NO_FLUSH);
-        content->packed.size += CHUNK_SIZE - stream->avail_out;
     }
-    return result == (last ? Z_STREAM_END : Z_OK);
+    return good;
 }
 
 leat_status content_make(struct content *content, leat_context *ctx, const struct file *file,
                          leat_bytes *bytes)
 {
-    content->lines.size = content->packed.size = 0;
-    bool good = !content->compressed || begin_gzip(content);
-    for (size_t i = 0; good && i < file->count; i++) {
-        bool last = i + 1 == file->count;
-        good = add_line(content, file->records[i]);
-        if (good && content->compressed && (last || content->lines.size >= CHUNK_SIZE)) {
-            good = pack(content, last);
-        }
-    }
-    const struct body *made = content->compressed ? &content->packed : &content->lines;
-    *bytes = (leat_bytes){made->data, made->size};
+    const struct parquet_settings settings = {&content->schema, content->compression,
+                                              content->compressor};
+    content->made.size = 0;
+    bool good = content->schema.count > 0
+                    ? parquet_write(&settings, file->rows, file->count, &content->made)
+                    : write_lines(content, file);
+    *bytes = (leat_bytes){content->made.data, content->made.size};
     return good ? LEAT_OK : leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");
-}
-
-void content_finish(struct content *content)
-{
-    if (content->deflating) {
-        (void)deflateEnd(&content->stream);
-    }
-    free(content->lines.data);
-    free(content->packed.data);
 }

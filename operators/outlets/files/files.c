@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * files: writes each batch as files of JSON Lines, into a directory or S3. A file's name holds the
- * end and the version of its batch, and a file that exists is never replaced. So a batch that comes
- * again changes nothing.
+ * files: writes each batch as files of JSON Lines or Parquet, into a directory or S3. A file's name
+ * holds the end and the version of its batch, and a file that exists is never replaced. So a batch
+ * that comes again changes nothing.
  */
 #include "outlets/files/bucket.h"
 #include "outlets/files/content.h"
@@ -66,7 +66,7 @@ static leat_status choose_destination(struct outlet *outlet, leat_context *ctx, 
     if (checking && web_is_placeholder(ctx)) {
         return LEAT_OK;
     }
-    leat_status status = bucket_init(&outlet->bucket, ctx, outlet->content.compressed);
+    leat_status status = bucket_init(&outlet->bucket, ctx, outlet->content.type);
     outlet->layout.prefix_size = status == LEAT_OK ? strlen(outlet->bucket.prefix) - 1 : 0;
     return status;
 }
@@ -78,15 +78,15 @@ static leat_status open_outlet(leat_context *ctx, void **self)
         return leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");
     }
     outlet->timeout_ms = leat_param_int(ctx, "timeout");
-    outlet->content.values = strcmp(leat_param_string(ctx, "lines"), "value") == 0;
-    outlet->content.compressed = strcmp(leat_param_string(ctx, "compression"), "gzip") == 0;
+    leat_status status = content_init(&outlet->content, ctx);
     outlet->layout.values = outlet->content.values;
-    outlet->layout.suffix = outlet->content.compressed ? ".jsonl.gz" : ".jsonl";
+    outlet->layout.suffix = outlet->content.suffix;
+    outlet->layout.schema = &outlet->content.schema;
     const struct leat_sink_pattern *pattern = leat_extension(ctx, LEAT_SINK_PATTERN);
-    if (!outlet->content.values && pattern != NULL && pattern->is_direct) {
+    if (status == LEAT_OK && !outlet->content.values && pattern != NULL && pattern->is_direct) {
         leat_warn_of_lost_topic(ctx, "the field \"topic\" of each line");
     }
-    leat_status status = choose_destination(outlet, ctx, self == NULL);
+    status = status == LEAT_OK ? choose_destination(outlet, ctx, self == NULL) : status;
     status = status == LEAT_OK ? layout_init(&outlet->layout, ctx) : status;
     if (status == LEAT_OK && self != NULL && outlet->folder != NULL) {
         status = folder_create(outlet->folder, ctx);
@@ -162,7 +162,10 @@ static const leat_param params[] = {
      "the directories below it; may hold %Y, %m, %d, %H, :key and :value.FIELD"},
     {"lines", LEAT_PARAM_ENUM, "value",
      "value|record: a line is a value, which must be JSON, or a record as consume prints it"},
-    {"compression", LEAT_PARAM_ENUM, "gzip", "gzip|none: how each file is compressed"},
+    {"parquet", LEAT_PARAM_LIST, "",
+     "write Parquet with these columns, each a field of the value and its type, as in \"id long\""},
+    {"compression", LEAT_PARAM_ENUM, "gzip",
+     "gzip|zstd|none: how each file is compressed; with \"parquet\" the default is zstd"},
     WEB_PARAMS,
     WEB_AWS_PARAMS,
     {0}};
@@ -172,7 +175,7 @@ static const leat_outlet descriptor = {
     .flags = LEAT_OUTLET_CHECKS | LEAT_OUTLET_INTENTS,
     .name = "files",
     .version = "1.0",
-    .summary = "Writes files of JSON Lines into a directory or S3, each record exactly once",
+    .summary = "Writes JSON Lines or Parquet into a directory or S3, each record exactly once",
     .params = params,
     .open = open_outlet,
     .write = write_batch,

@@ -33,6 +33,12 @@ struct group {
     struct query_value values[];
 };
 
+/* Where a record goes. Its group is NULL if it is skipped or fails. */
+struct placement {
+    struct group *group;
+    const struct row *row;
+};
+
 /* One call of layout_divide. */
 struct division {
     const struct layout *layout;
@@ -153,6 +159,12 @@ static leat_status check_path(const struct layout *layout, leat_context *ctx)
 leat_status layout_init(struct layout *layout, leat_context *ctx)
 {
     const char *text = leat_param_string(ctx, "path");
+    if (layout->schema->count > 0) {
+        layout->reader = row_reader_create(layout->schema, text);
+        if (layout->reader == NULL) {
+            return leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");
+        }
+    }
     leat_status status = template_read(ctx, &rules, text, &layout->query, &layout->path);
     layout->revision = leat_extension(ctx, LEAT_SINK_REVISION);
     layout->binds_value = query_reads_object(&layout->query);
@@ -161,6 +173,7 @@ leat_status layout_init(struct layout *layout, leat_context *ctx)
 
 void layout_finish(struct layout *layout)
 {
+    row_reader_destroy(layout->reader);
     template_free(layout->path);
     query_finish(&layout->query);
 }
@@ -237,21 +250,27 @@ static leat_status find_group(struct division *division, leat_context *ctx,
     return LEAT_OK;
 }
 
-/* Leaves `group` alone for a record that is skipped or fails. */
 static leat_status place(struct division *division, leat_context *ctx, const leat_record *record,
-                         struct group **group)
+                         struct placement *placement)
 {
     const struct layout *layout = division->layout;
     if (layout->values && record->value.data == NULL) {
+        if (layout->reader != NULL) {
+            leat_warn_once(ctx, "tombstone",
+                           "tombstones are skipped, so deleted rows stay in the files; to keep "
+                           "deletions, write \"lines\": \"record\" in place of \"parquet\"");
+        }
         return LEAT_OK;
     }
-    if (layout->values && !layout->binds_value) {
+    if (layout->reader != NULL) {
+        TRY(row_read(layout->reader, ctx, record->value, &placement->row));
+    } else if (layout->values && !layout->binds_value) {
         TRY(line_check(ctx, record->value));
     }
     if (layout->query.count > 0) {
         TRY(query_bind(&layout->query, ctx, record, division->values));
     }
-    return find_group(division, ctx, record, group);
+    return find_group(division, ctx, record, &placement->group);
 }
 
 /* ---- Files ---- */
@@ -263,8 +282,11 @@ static int compare_names(const void *a, const void *b)
 
 /* Gives each group its file, which has room for the records but holds none yet. */
 static struct file *make_files(const struct division *division, leat_context *ctx,
-                               const leat_record **room, size_t *count)
+                               size_t record_count, size_t *count)
 {
+    const leat_record **room = leat_scratch(ctx, record_count * sizeof(void *));
+    const struct row **rows =
+        division->layout->reader == NULL ? NULL : leat_scratch(ctx, record_count * sizeof(void *));
     struct group **groups = leat_scratch(ctx, division->group_count * sizeof(struct group *));
     size_t listed = 0;
     for (size_t i = 0; i < division->chain_count; i++) {
@@ -277,10 +299,12 @@ static struct file *make_files(const struct division *division, leat_context *ct
     *count = 0;
     for (size_t i = 0; i < listed; i++) {
         if (i == 0 || compare_names(&groups[i - 1], &groups[i]) != 0) {
-            files[(*count)++] = (struct file){.name = groups[i]->name, .records = room};
+            files[(*count)++] =
+                (struct file){.name = groups[i]->name, .records = room, .rows = rows};
         }
         groups[i]->file = &files[*count - 1];
         room += groups[i]->count;
+        rows = rows == NULL ? NULL : rows + groups[i]->count;
     }
     return files;
 }
@@ -315,19 +339,22 @@ leat_status layout_divide(struct layout *layout, leat_context *ctx, const leat_b
         .chain_count = batch->count / RECORDS_PER_CHAIN + 1};
     division.chains = leat_scratch(ctx, division.chain_count * sizeof(struct group *));
     memset(division.chains, 0, division.chain_count * sizeof(struct group *));
-    struct group **groups = leat_scratch(ctx, batch->count * sizeof(struct group *));
+    struct placement *placements = leat_scratch(ctx, batch->count * sizeof *placements);
     for (size_t i = 0; i < batch->count; i++) {
-        groups[i] = NULL;
-        leat_status status = place(&division, ctx, &batch->records[i], &groups[i]);
+        placements[i] = (struct placement){0};
+        leat_status status = place(&division, ctx, &batch->records[i], &placements[i]);
         status = status == LEAT_ERR_RECORD ? leat_outlet_reject(ctx, i, NULL) : status;
         if (status != LEAT_OK) {
             return status;
         }
     }
-    *files = make_files(&division, ctx, leat_scratch(ctx, batch->count * sizeof(void *)), count);
+    *files = make_files(&division, ctx, batch->count, count);
     for (size_t i = 0; i < batch->count; i++) {
-        if (groups[i] != NULL) {
-            struct file *file = groups[i]->file;
+        if (placements[i].group != NULL) {
+            struct file *file = placements[i].group->file;
+            if (file->rows != NULL) {
+                file->rows[file->count] = placements[i].row;
+            }
             file->records[file->count++] = &batch->records[i];
         }
     }

@@ -4,13 +4,16 @@
 #define LEAT_FILES_LAYOUT_H
 
 #include "http_base/template.h"
+#include "outlets/files/parquet/row.h"
 
-/** The plugin sets the first three fields, and leaves the rest zero for layout_init. */
+/** The plugin sets the first four fields, and leaves the rest zero for layout_init. */
 struct layout {
+    const struct schema *schema; /* It has no columns for JSON Lines. */
     bool values; /* The lines are values, so each must be JSON, and tombstones are skipped. */
     const char *suffix; /* of each name */
     size_t prefix_size; /* The destination puts so many bytes before each name. */
     const struct leat_sink_revision *revision; /* It is NULL with an older host. */
+    struct row_reader *reader;                 /* NULL for JSON Lines */
     struct query query;
     struct template *path;
     bool binds_value; /* `path` has a field of the value, so binding it checks the JSON. */
@@ -19,6 +22,7 @@ struct layout {
 struct file {
     const char *name; /* PATH/TOPIC-PARTITION-B-V.SUFFIX, without "." or ".." in it */
     const leat_record **records;
+    const struct row **rows; /* of those records; NULL for JSON Lines */
     size_t count;
 };
 
