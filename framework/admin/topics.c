@@ -24,6 +24,13 @@ struct value_hint topic_hint(struct broker *broker, const char *name)
 enum status topic_missing(struct broker *broker, const struct config *config, const char *name,
                           struct error *error)
 {
+    const struct config_remote_topic *remote = config_find_remote(config, name);
+    if (remote != NULL) {
+        return error_set(error, STATUS_FATAL, ERROR_NO_TOPIC,
+                         "topic %s does not exist on the job's own broker; source \"%s\" reads it "
+                         "from cluster \"%s\", to which Leat never writes",
+                         name, remote->source->name, remote->cluster->name);
+    }
     struct value_hint hint = topic_hint(broker, name);
     return error_set(error, STATUS_FATAL, ERROR_NO_TOPIC,
                      "topic %s does not exist%s%s create it with: topology topics %s create %s "

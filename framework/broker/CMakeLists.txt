@@ -3,8 +3,10 @@ set(kafka broker.c consumer.c counts.c error.c fence.c fetch_queues.c fetch_wait
     producer.c properties.c queue.c reader.c refill.c request.c shared.c slots.c token.c topics.c transaction.c used.c)
 list(TRANSFORM kafka PREPEND kafka/)
 set(local assign.c batch.c broker.c compaction.c consumer.c environment.c epoch.c group.c
-    group_rows.c lock.c log.c membership.c opening.c outside.c producer.c topic.c upkeep.c)
+    group_rows.c lock.c log.c membership.c opening.c outside.c producer.c relay.c topic.c upkeep.c)
 list(TRANSFORM local PREPEND local/)
+set(joined broker.c check.c clusters.c consumer.c counter.c offsets.c producer.c reader.c watch.c)
+list(TRANSFORM joined PREPEND joined/)
 leat_room(broker
-    SOURCES member_file.c pack.c ${kafka} ${local}
+    SOURCES member_file.c pack.c ${kafka} ${local} ${joined}
     LINK leat_base RdKafka::RdKafka LMDB::LMDB Jansson::Jansson)

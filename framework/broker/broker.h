@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Broker: the seam to the log. Three stand behind it: Kafka (kafka/), the embedded log (local/)
- * and, in tests, a simulated one.
+ * and, in tests, a simulated one. joined.h makes one broker of several.
  *
  *   broker    one cluster, one process: topics, facts about logs, taking over a transaction
  *   consumer  one member of a group (or a plain reader without one) and what it has assigned
@@ -99,9 +99,10 @@ struct broker_record {
     int64_t offset;
     const struct header *headers;
     uint32_t header_count;
-    uint32_t slot;   /* as given to consumer_assign */
-    void *handle;    /* the broker's own; consumer_release frees it */
-    uint32_t number; /* in its pack (pack.h); a consumer delivers 0 */
+    uint32_t slot;    /* as given to consumer_assign */
+    void *handle;     /* the broker's own; consumer_release frees it */
+    uint32_t number;  /* in its pack (pack.h); a consumer delivers 0 */
+    uint32_t cluster; /* A joined consumer notes here which of its consumers must release it. */
 };
 
 /* Headers pass from the broker to the plugins and back without a copy. */
@@ -176,6 +177,14 @@ struct consumer_options;
 struct consumer_assignment;
 struct consumer_event;
 
+/** These do for a broker what producer_ask_counts and producer_counts do for a producer. */
+struct broker_counter_ops {
+    void *(*create)(struct broker *);
+    void (*ask)(void *counter, const char *const *topics, size_t count);
+    enum status (*take)(void *counter, int32_t *counts, int64_t timeout_ms, struct error *);
+    void (*destroy)(void *counter);
+};
+
 struct broker_ops {
     void (*close)(struct broker *);
     enum status (*topic_get)(struct broker *, const char *name, struct broker_topic *,
@@ -218,6 +227,9 @@ struct broker_ops {
                                  struct consumer **, struct error *);
     enum status (*producer_open)(struct broker *, const char *transactional_id, struct producer **,
                                  struct error *);
+    /* A hash of the id that the cluster gave itself. NULL: it has none. */
+    enum status (*identity)(struct broker *, uint32_t *hash, struct error *);
+    const struct broker_counter_ops *counter; /* NULL: broker_topic_get does not wait. */
 };
 
 struct broker {
@@ -497,6 +509,11 @@ struct consumer_ops {
     bool (*owns)(struct consumer *);
     void (*close)(struct consumer *);
     void (*leave)(struct consumer *);
+    /* These two let a thread wait for several consumers; both may be NULL. Any thread may call
+       `wake`, which ends the present or the next wait of a poll. After `relay`, a plain reader with
+       partitions wakes `sleeper` when it may have got its next event. NULL ends that. */
+    void (*wake)(struct consumer *);
+    void (*relay)(struct consumer *, struct consumer *sleeper);
 };
 
 struct consumer {

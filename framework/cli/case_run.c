@@ -63,6 +63,7 @@ static bool find_name(const struct graph *graph, enum case_kind kind, const char
                       struct value_hint *hint)
 {
     size_t count = 0;
+    name = kind == CASE_TO ? config_qualify_topic(graph->config, name) : name;
     const char **names = list_names(graph, kind, &count);
     bool found = false;
     for (size_t i = 0; i < count; i++) {

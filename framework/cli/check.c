@@ -242,7 +242,7 @@ static enum status list_topics(struct config **config, struct program **program,
         return STATUS_OK;
     }
     struct broker *broker = NULL;
-    TRY(command_broker(*config, SETTINGS_READ, &broker, error));
+    TRY(command_home_broker(*config, SETTINGS_READ, &broker, error));
     enum status status = topic_lists_load(broker, config, program, error);
     broker_close(broker);
     return status == STATUS_OK ? program_check(*program, error) : status;

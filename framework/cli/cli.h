@@ -80,6 +80,9 @@ enum status command_config_trial(const struct command_line *line, struct config 
 /** Opens the broker the config names (checks the Kafka properties with kafka_property_refusal). */
 enum status command_broker(const struct config *config, enum settings_use use,
                            struct broker **broker, struct error *error);
+/** The same without the other clusters, for a command that must not touch them. */
+enum status command_home_broker(const struct config *config, enum settings_use use,
+                                struct broker **broker, struct error *error);
 /** What a command needs that looks at an application from outside. */
 struct command_job {
     struct config *config;

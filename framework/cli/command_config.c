@@ -61,6 +61,12 @@ enum status command_broker(const struct config *config, enum settings_use use,
     return settings_open_broker(config, use, broker, error);
 }
 
+enum status command_home_broker(const struct config *config, enum settings_use use,
+                                struct broker **broker, struct error *error)
+{
+    return settings_open_cluster(config, NULL, use, broker, error);
+}
+
 enum status command_job_open(const struct command_line *line, enum settings_use use,
                              struct command_job *job, struct error *error)
 {

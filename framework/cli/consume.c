@@ -13,6 +13,7 @@
 #include "cli/record_format.h"
 #include "cli/stop.h"
 #include "cli/topic_format.h"
+#include "record/topic_name.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -34,6 +35,7 @@ static const struct option_spec options[] = {
      "what a line is (csv: a JSON object as a row, under the columns of the first)",
      CONSUME_FORMATS},
     {"key-separator", "TEXT", "what is between key and value (default TAB)", NULL},
+    {"cluster", "NAME", "read the topic on this entry of \"clusters\"", NULL},
     {"partition", "N", "only this partition of the topic", NULL},
     {"from", "WHERE", "beginning (default), end, or an offset", NULL},
     {"count", "N", "stop after N records", NULL},
@@ -56,6 +58,8 @@ struct consume {
     enum record_format format;
     const char *separator;
     const char *topic;
+    char *job_topic; /* The name by which the job knows it: with --cluster, CLUSTER/TOPIC. */
+    const char *other_cluster; /* A source reads a topic of that name there; may be NULL. */
     enum from from;
     int64_t offset; /* FROM_OFFSET: nothing below it is printed */
     int64_t count;  /* -1: no limit */
@@ -183,10 +187,15 @@ static enum status consume_open(struct consume *consume, struct error *error)
 {
     struct broker_topic facts;
     enum status status = broker_topic_get(consume->broker, consume->topic, &facts, error);
+    if (status == STATUS_NOT_FOUND && consume->other_cluster != NULL) {
+        return error_set(error, STATUS_FATAL, ERROR_NO_TOPIC,
+                         "topic %s does not exist on the job's own broker; add --cluster %s",
+                         consume->topic, consume->other_cluster);
+    }
     if (status == STATUS_NOT_FOUND) {
         struct value_hint hint = topic_hint(consume->broker, consume->topic);
         return error_set(
-            error, STATUS_FATAL, ERROR_NO_TOPIC, "topic %s does not exist%s", consume->topic,
+            error, STATUS_FATAL, ERROR_NO_TOPIC, "topic %s does not exist%s", consume->job_topic,
             hint.text[0] == 0 ? "; the command topics lists those that do" : hint.text);
     }
     if (status != STATUS_OK) {
@@ -347,6 +356,25 @@ static enum status consume_all(struct consume *consume, struct error *error)
     return status == STATUS_OK ? written : status;
 }
 
+static enum status open_broker(struct consume *consume, const struct config *config,
+                               const char *cluster_name, struct error *error)
+{
+    const struct config_cluster *cluster = NULL;
+    const struct config_remote_topic *remote = config_find_remote(config, consume->topic);
+    if (cluster_name != NULL &&
+        config_find_cluster(config, cluster_name, &cluster, error) != STATUS_OK) {
+        return error_prefix(error, "--cluster");
+    }
+    if (cluster == NULL && remote != NULL && leat_topic_is_remote(consume->topic)) {
+        cluster = remote->cluster;
+        consume->topic = leat_topic_bare(consume->topic);
+    }
+    consume->other_cluster = cluster == NULL && remote != NULL ? remote->cluster->name : NULL;
+    consume->job_topic = cluster == NULL ? memory_text(consume->topic)
+                                         : memory_format("%s/%s", cluster->name, consume->topic);
+    return settings_open_cluster(config, cluster, SETTINGS_READ, &consume->broker, error);
+}
+
 static int run_consume(const struct command_line *line)
 {
     struct error error = {0};
@@ -360,10 +388,10 @@ static int run_consume(const struct command_line *line)
         consume.format == RECORD_CSV ? csv_output_create(consume.topic, CSV_OF_TOPIC) : NULL;
     stop_at_once(); /* a broker may be waited for */
     bool good = command_config(line, 0, &config, &error) == STATUS_OK &&
-                command_broker(config, SETTINGS_READ, &consume.broker, &error) == STATUS_OK;
+                open_broker(&consume, config, command_option(line, "cluster"), &error) == STATUS_OK;
     stop_prepare();
     if (good && !command_flag(line, "raw")) {
-        consume.decoder = topic_format_create(config, consume.topic);
+        consume.decoder = topic_format_create(config, consume.job_topic);
     }
     good = good && consume_open(&consume, &error) == STATUS_OK &&
            consume_all(&consume, &error) == STATUS_OK;
@@ -374,6 +402,7 @@ static int run_consume(const struct command_line *line)
     config_destroy(config);
     csv_output_destroy(consume.csv);
     buffer_finish(&consume.text);
+    free(consume.job_topic);
     free(consume.partitions);
     return code;
 }

@@ -496,6 +496,16 @@ static void describe_topic(const struct graph *graph, const struct graph_topic *
                           topic->partitions > 0 ? json_integer(topic->partitions) : NULL));
 }
 
+static void describe_stand_in(const struct config_remote_topic *topic, json_t *topics,
+                              struct buffer *text)
+{
+    buffer_format(text, "%s  %s: as many partitions as %s, empty, for its offsets\n",
+                  json_array_size(topics) == 0 ? "\ninternal topics\n" : "", topic->stand_in,
+                  topic->name);
+    (void)json_array_append_new(topics, json_pack("{s:s, s:s, s:n}", "name", topic->stand_in,
+                                                  "kind", "offsets", "partitions"));
+}
+
 static json_t *describe_topics(const struct graph *graph, struct buffer *text)
 {
     json_t *topics = json_array();
@@ -510,6 +520,9 @@ static json_t *describe_topics(const struct graph *graph, struct buffer *text)
     }
     for (uint32_t i = 0; i < graph->outlet_count; i++) {
         describe_topic(graph, &graph->topics[graph->outlets[i].topic], topics, text);
+    }
+    for (size_t i = 0; i < graph->config->remote_topic_count; i++) {
+        describe_stand_in(&graph->config->remote_topics[i], topics, text);
     }
     return topics;
 }

@@ -371,7 +371,7 @@ static int produce_with(const struct command_line *line, struct produce *produce
     struct config *config = NULL;
     enum status status = command_config(line, 0, &config, &error);
     if (status == STATUS_OK) {
-        status = command_broker(config, SETTINGS_WRITE, &produce->target.broker, &error);
+        status = command_home_broker(config, SETTINGS_WRITE, &produce->target.broker, &error);
     }
     stop_prepare();
     if (status == STATUS_OK) {

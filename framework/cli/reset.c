@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "cli/cli.h"
 #include "engine/prepare.h"
+#include "engine/stand_ins.h"
 #include "leat/json.h"
 
 #include <inttypes.h>
@@ -287,6 +288,8 @@ static enum status reset_job(const struct command_line *line, const struct comma
                              struct reset_target to, struct error *error)
 {
     bool execute = command_flag(line, "execute");
+    TRY(execute ? stand_ins_create(job->config, job->broker, error)
+                : stand_ins_check_counts(job->config, job->broker, error));
     if (execute && to.sink == NULL) {
         TRY(prepare_reset(job->program, job->broker, error));
     }

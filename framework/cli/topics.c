@@ -13,7 +13,7 @@
 #include <string.h>
 
 static const struct option_spec options[] = {
-    {"partitions", "N", "create: how many (default 1)", NULL},
+    {"partitions", "N", "create: how many (default 1); grow: how many in all", NULL},
     {"set", "NAME=VALUE",
      "create: a property of the topic, as in retention.ms=3600000; else a key of the file; "
      "repeatable",
@@ -29,20 +29,11 @@ struct sets {
 
 static bool of_file(const char *set)
 {
-    static const char *const keys[] = {"application",
-                                       "instance",
-                                       "broker",
-                                       "state",
-                                       "workers",
-                                       "commit",
-                                       "sources",
-                                       "operators",
-                                       "repartitions",
-                                       "sinks",
-                                       "operator_directories",
-                                       "callback_timeout",
-                                       "on_error",
-                                       "internal_topics"};
+    static const char *const keys[] = {"application",      "instance", "broker",
+                                       "clusters",         "state",    "workers",
+                                       "commit",           "sources",  "operators",
+                                       "repartitions",     "sinks",    "operator_directories",
+                                       "callback_timeout", "on_error", "internal_topics"};
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
         size_t size = strlen(keys[i]);
         if (strncmp(set, keys[i], size) == 0 && (set[size] == '.' || set[size] == '=')) {
@@ -126,11 +117,26 @@ static enum status topic_delete(struct broker *broker, const char *name, struct 
                : status;
 }
 
-enum act { ACT_LIST, ACT_CREATE, ACT_DELETE }; /* in the order of the command's actions */
+static enum status topic_grow(const struct config *config, struct broker *broker, const char *name,
+                              int32_t partitions, struct error *error)
+{
+    if (config->broker.kind != CONFIG_BROKER_LOCAL) {
+        return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+                         "grow is for the embedded broker; on Kafka use kafka-topics.sh --alter "
+                         "--topic %s --partitions %d",
+                         name, (int)partitions);
+    }
+    enum status status = broker_local_grow(broker, name, partitions, error);
+    return status == STATUS_NOT_FOUND
+               ? error_set(error, STATUS_FATAL, ERROR_NO_TOPIC, "topic %s does not exist", name)
+               : status;
+}
+
+enum act { ACT_LIST, ACT_CREATE, ACT_DELETE, ACT_GROW }; /* in the order of the command's actions */
 
 enum { FIRST_NAME = 2 }; /* among the arguments */
 
-/* Which of the three, with what else it needs. */
+/* Which action, with what else it needs. */
 static int act_read(const struct command_line *line, enum act *act, int64_t *partitions)
 {
     const char *count = command_option(line, "partitions");
@@ -142,8 +148,11 @@ static int act_read(const struct command_line *line, enum act *act, int64_t *par
     if (*act == ACT_DELETE && names != 1) {
         return command_usage(line, "delete needs the name of one topic");
     }
-    if (count != NULL && *act != ACT_CREATE) {
-        return command_usage(line, "--partitions N is for create only");
+    if (*act == ACT_GROW && (names != 1 || count == NULL)) {
+        return command_usage(line, "grow needs the name of one topic, and --partitions N");
+    }
+    if (count != NULL && *act != ACT_CREATE && *act != ACT_GROW) {
+        return command_usage(line, "--partitions N is for create only, or for grow");
     }
     if (count != NULL &&
         (!value_parse_integer(count, partitions) || *partitions < 1 || *partitions > INT32_MAX)) {
@@ -210,8 +219,8 @@ static enum status create_missing(const struct creation *creation, const struct 
                                   struct error *error)
 {
     for (size_t i = 0; i < config->source_count; i++) {
-        for (size_t t = 0;
-             config->sources[i].pattern.text == NULL && t < config->sources[i].topic_count; t++) {
+        bool is_own = config->sources[i].pattern.text == NULL && config->sources[i].cluster == NULL;
+        for (size_t t = 0; is_own && t < config->sources[i].topic_count; t++) {
             enum status status = create_if_missing(creation, config->sources[i].topics[t], error);
             if (status != STATUS_OK) {
                 return status;
@@ -243,7 +252,7 @@ static enum status topics_act(const struct command_line *line, enum act act, int
     enum status status = config_load(command_argument(line, 0), &overrides, &config, error);
     if (status == STATUS_OK) {
         enum settings_use use = act == ACT_LIST ? SETTINGS_READ : SETTINGS_WRITE;
-        status = command_broker(config, use, &broker, error);
+        status = command_home_broker(config, use, &broker, error);
     }
     if (status == STATUS_OK) {
         const struct creation creation = {broker, (int32_t)partitions, sets};
@@ -254,6 +263,9 @@ static enum status topics_act(const struct command_line *line, enum act act, int
         case ACT_CREATE:
             status = name == NULL ? create_missing(&creation, config, error)
                                   : create_named(&creation, line, error);
+            break;
+        case ACT_GROW:
+            status = topic_grow(config, broker, name, (int32_t)partitions, error);
             break;
         case ACT_DELETE:
             status = topic_delete(broker, name, error);
@@ -285,11 +297,11 @@ static int run_topics(const struct command_line *line)
 
 const struct command command_topics = {
     .name = "topics",
-    .arguments = "FILE list|create|delete [NAME...]",
+    .arguments = "FILE list|create|delete|grow [NAME...]",
     .summary = "Lists, creates and deletes topics; create without a name makes the missing ones.",
     .options = options,
     .argument_min = 2,
     .argument_max = SIZE_MAX,
     .run = run_topics,
-    .actions = "list,create,delete",
+    .actions = "list,create,delete,grow",
 };

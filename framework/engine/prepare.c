@@ -7,6 +7,8 @@
 #include "engine/offset_metadata.h"
 #include "engine/partitioners.h"
 #include "engine/retention.h"
+#include "engine/stand_ins.h"
+#include "record/topic_name.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -134,6 +136,9 @@ static enum status missing(const struct survey *survey, const struct graph_topic
 {
     const struct config *config = survey->program->config;
     ensure(config->file != NULL && config->broker.option != NULL);
+    if (leat_topic_is_remote(topic->name)) {
+        return remote_topic_missing(config_find_remote(config, topic->name), error);
+    }
     const struct graph_topic *end = survey->graph->topics + survey->graph->topic_count;
     AUTO(buffer_finish) struct buffer others = {0};
     for (const struct graph_topic *other = topic + 1; other < end && others.size < OTHERS_SIZE;
@@ -706,6 +711,7 @@ static enum status check_all(const struct survey *survey, enum continue_from fro
                              struct error *error)
 {
     TRY(survey_topics(survey, error));
+    TRY(stand_ins_check_counts(survey->program->config, survey->broker, error));
     if (survey->graph->sub_topology_count > 0) { /* Tasks need transactions. */
         TRY(broker_check_cluster(survey->broker, error));
     }
@@ -723,6 +729,7 @@ enum status prepare_survey(const struct program *program, struct broker *broker,
     const struct survey survey = {program, program->graph, broker, topics, &regrouped};
     struct compatibility *compatibility = &topics->compatibility;
     prepare_finish(topics);
+    TRY(stand_ins_check_offsets(survey.graph, broker, error));
     enum status status = check_all(&survey, from, error);
     if (status == STATUS_OK) {
         TRY(compatibility_check(compatibility, survey.graph, broker, topics->items, from, error));
@@ -742,6 +749,7 @@ enum status prepare_create(const struct program *program, struct broker *broker,
                            struct prepared_topics *topics, struct error *error)
 {
     const struct survey survey = {program, program->graph, broker, topics};
+    TRY(stand_ins_create(program->config, broker, error));
     for (uint32_t t = 0; t < survey.graph->topic_count; t++) {
         if (topics->items[t].missing) {
             TRY(create_topic(&survey, t, error));

@@ -1014,18 +1014,8 @@ static enum status retire_producer(struct transaction *transaction, struct error
    a cure which keeps the state, so it is told instead. */
 static enum status explain_shared_key(const struct transaction *transaction, struct error *error)
 {
-    const struct graph *graph = transaction->env->graph;
-    struct error growth = {0};
-    enum status status = STATUS_OK;
-    for (uint32_t i = 0; i < graph->sub_topology_count && status == STATUS_OK; i++) {
-        if (graph->sub_topologies[i].stateful) {
-            status = growth_find(transaction->env, &graph->sub_topologies[i], &growth);
-        }
-    }
-    if (status == STATUS_OK) {
+    if (growth_explain(transaction->env, error) == STATUS_OK) {
         confirm_keys(transaction, true);
-    } else if (growth.code == ERROR_MISMATCH) {
-        *error = growth;
     }
     return error->status;
 }

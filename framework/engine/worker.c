@@ -10,6 +10,7 @@
 #include "engine/worker.h"
 
 #include "base/log.h"
+#include "engine/change/growth.h"
 #include "engine/process.h"
 #include "engine/recovery/recovery.h"
 #include "engine/recovery/warm_up.h"
@@ -184,6 +185,10 @@ static enum status poll(struct worker *worker, bool *idle, struct error *error)
         *idle = true; /* errors may keep coming, and the open transaction must not wait for them */
         env_sleep(env, 100);
         return STATUS_OK;
+    }
+    if (status == STATUS_FATAL && error->code == ERROR_MISMATCH) {
+        /* A remote topic may have outgrown its stand-in. What its state needs comes first. */
+        (void)growth_explain(env, error);
     }
     if (status == STATUS_FATAL && error->code == ERROR_CORRUPT) {
         /* A damaged batch ends every run here. The records before it are good. */

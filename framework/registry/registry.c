@@ -2,6 +2,7 @@
 #include "registry/registry.h"
 
 #include "base/log.h"
+#include "record/topic_name.h"
 #include "registry/lookup.h"
 
 #include <stdio.h>
@@ -68,7 +69,7 @@ static struct lookup *ask(struct registry *registry, const struct question *ques
 
 static void name_subject(char subject[SUBJECT_SIZE], const char *topic, bool key)
 {
-    (void)snprintf(subject, SUBJECT_SIZE, "%s-%s", topic, key ? "key" : "value");
+    (void)snprintf(subject, SUBJECT_SIZE, "%s-%s", leat_topic_bare(topic), key ? "key" : "value");
 }
 
 /* ---- Schemas by id ---- */

@@ -470,6 +470,7 @@ leat_status leat_driver_send(leat_driver *driver, const char *to, const leat_rec
         return LEAT_ERR_FATAL;
     }
     const char *first = driver->config->sources[0].topics[0];
+    to = to == NULL ? NULL : config_qualify_topic(driver->config, to);
     uint32_t topic = find_read(driver->program->graph, to == NULL ? first : to);
     if (topic == GRAPH_NONE) {
         driver_misused(driver, "there is no input", to);

@@ -37,6 +37,10 @@ void config_destroy(struct config *config)
     wipe(&config->broker.common);
     wipe(&config->broker.consumer);
     wipe(&config->broker.producer);
+    for (size_t i = 0; i < config->cluster_count; i++) {
+        wipe(&config->clusters[i].broker.common);
+        wipe(&config->clusters[i].broker.consumer);
+    }
     config_close_patterns(config);
     config_close_times(config);
     config_close_formats(config);

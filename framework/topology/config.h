@@ -57,6 +57,21 @@ struct config_broker {
                            command that the user is told to run needs too */
 };
 
+/** An entry of `clusters`. Its timeouts are those of the job's own broker. */
+struct config_cluster {
+    const char *name;
+    struct config_broker broker;
+    const struct place *place;
+};
+
+/** A topic that a source reads on another cluster. */
+struct config_remote_topic {
+    const char *name;     /* <cluster>/<topic> */
+    const char *stand_in; /* <application>-<cluster>-<topic>-offsets, on the job's own broker */
+    const struct config_source *source;
+    const struct config_cluster *cluster;
+};
+
 /** Feeds: node names or "node.port". */
 struct config_feeds {
     const char **names;
@@ -132,7 +147,8 @@ struct config_pattern {
 struct config_source {
     const char *name;
     struct config_pattern pattern;
-    const char **topics;
+    const char *cluster; /* NULL: the job's own broker */
+    const char **topics; /* With a cluster, each is <cluster>/<topic>. */
     size_t topic_count;
     struct config_formats formats;
     enum config_start start;
@@ -223,6 +239,9 @@ struct config {
     const struct config_overrides *overrides;
     const char *application, *instance;
     struct config_broker broker;
+    struct config_cluster *clusters;
+    struct config_remote_topic *remote_topics;
+    size_t cluster_count, remote_topic_count;
     struct config_registry registry;
     struct {
         const char *directory;
@@ -309,6 +328,15 @@ enum status config_parse_trial_again(const struct config *config, enum config_tr
  * machines reach it and there is no token. */
 enum status config_check_port(const struct config *config, const struct value_address *http,
                               struct error *error);
+
+/** STATUS_BAD_CONFIG, with the names that there are, if `clusters` has no such entry. */
+enum status config_find_cluster(const struct config *config, const char *name,
+                                const struct config_cluster **cluster, struct error *error);
+/** The remote topic of this name, or the only one that has it as its bare name; else NULL. */
+const struct config_remote_topic *config_find_remote(const struct config *config, const char *name);
+/** The name by which the job knows a source's topic, for a name that may lack its cluster. */
+const char *config_qualify_topic(const struct config *config, const char *name);
+bool config_is_stand_in(const struct config *config, const char *topic);
 
 /** NULL if the node has no parameter of this name. */
 const struct named_value *config_find_param(const struct config_operator *node, const char *name);

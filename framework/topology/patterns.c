@@ -2,6 +2,7 @@
 #include "topology/patterns.h"
 
 #include "base/try.h"
+#include "record/topic_name.h"
 #include "topology/config/read.h"
 
 #include <ctype.h>
@@ -149,7 +150,7 @@ static bool ends_with(const char *name, const char *end)
 static bool is_internal(const struct config *config, const char *name)
 {
     size_t size = strlen(config->application);
-    return strncmp(name, "__", 2) == 0 ||
+    return strncmp(name, "__", 2) == 0 || config_is_stand_in(config, name) ||
            (strncmp(name, config->application, size) == 0 && name[size] == '-' &&
             (ends_with(name + size, "-repartition") || ends_with(name + size, "-changelog")));
 }
@@ -202,8 +203,8 @@ bool patterns_source_reads(const struct config *config, const struct config_sour
     if (source->pattern.text == NULL) {
         return lists(source, topic);
     }
-    bool reads = matches(&source->pattern, topic) && !is_internal(config, topic) &&
-                 !is_named_by_source(config, topic) &&
+    bool reads = !leat_topic_is_remote(topic) && matches(&source->pattern, topic) &&
+                 !is_internal(config, topic) && !is_named_by_source(config, topic) &&
                  (config->dead_letter == NULL || strcmp(config->dead_letter, topic) != 0);
     for (size_t i = 0; i < config->sink_count && reads; i++) {
         reads = !patterns_sink_writes(config, &config->sinks[i], topic);

@@ -2,6 +2,7 @@
 /* The table `record`: one row, whose columns are made when they are read. */
 #include "database.h"
 #include "leat/json.h"
+#include "record/topic_name.h"
 #include "record/utf8.h"
 #include "values/convert.h"
 #include "values/sqlite_values.h"
@@ -59,7 +60,8 @@ void record_table_part(const struct database_row *row, enum record_part part, bo
     } else if (made_by_timer) {
         value->kind = KIND_NULL;
     } else if (part == PART_TOPIC) {
-        *value = sql_text(record->topic, strlen(record->topic));
+        const char *topic = leat_topic_bare(record->topic);
+        *value = sql_text(topic, strlen(topic));
     } else {
         *value = sql_integer(part == PART_PARTITION ? record->partition : record->offset);
     }

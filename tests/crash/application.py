@@ -67,12 +67,13 @@ class Kafka:
     """A Kafka of this test alone, on free ports, in a directory of its own: one node, or as a `cluster` three, with
     TLS, passwords and ACLs. `host` is where it listens; who has another network needs one that can be reached."""
 
-    def __init__(self, settings=(), host="127.0.0.1", cluster=False):
+    def __init__(self, settings=(), host="127.0.0.1", cluster=False, secure=False):
+        self.secure = secure or cluster
         self.directory = tempfile.mkdtemp(prefix="leat-kafka.")
         self.nodes = [1, 2, 3] if cluster else [1]
         self.turns = itertools.cycle(self.nodes)
         self.host, self.port = host, self.free_port(host)
-        self.options = ["--host", host, *(["--nodes", "3", "--secure"] if cluster else [])]
+        self.options = ["--host", host, *(["--nodes", "3"] if cluster else []), *(["--secure"] if self.secure else [])]
         self.options += [word for setting in settings for word in ("--set", setting)]
         self.up()
 
@@ -131,7 +132,7 @@ class Kafka:
 
     def properties(self, user):
         """What a topology file's broker.properties need: of the `application` or of the `admin`."""
-        if len(self.nodes) == 1:
+        if not self.secure:
             return {"security.protocol": "PLAINTEXT"}
         return json.loads(pathlib.Path(self.directory, f"{user}.json").read_text(encoding="utf-8"))
 

@@ -145,6 +145,11 @@ leat_needs_fixture(kafka_debezium kafka)
 leat_add_script_test(kafka_cluster LABEL kafka prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/cluster.py")
 set_tests_properties(kafka_cluster PROPERTIES FIXTURES_REQUIRED kafka RUN_SERIAL TRUE)
 
+# A source on a second Kafka. The test starts both.
+leat_add_script_test(kafka_two_clusters LABEL kafka prove TIMEOUT 1200
+    COMMAND "${PROJECT_SOURCE_DIR}/build/tools/peers/bin/python3" -B "${CMAKE_CURRENT_SOURCE_DIR}/two_clusters.py" KafkaHome EmbeddedHome)
+set_tests_properties(kafka_two_clusters PROPERTIES RUN_SERIAL TRUE)
+
 leat_add_script_test(kafka_try LABEL kafka prove TIMEOUT 600 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/trial.py")
 leat_add_script_test(kafka_operations LABEL kafka prove TIMEOUT 900 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/operations.py")
 

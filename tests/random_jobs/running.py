@@ -133,6 +133,7 @@ class Trial:
     def run(self, way):
         """The records of each sink's topic after all rounds."""
         self.program.create_topics("--set", "retention.ms=-1", partitions=way["partitions"])
+        self.move_to_clusters(way)
         settings = [word for name, value in way["settings"].items() for word in ("--set", f"{name}={value}")]
         after = None
         for round_ in way["rounds"]:
@@ -149,13 +150,30 @@ class Trial:
         return {topic: [self.record(topic, fields) for fields in self.program.consume(self.prefix + topic)]
                 for topic in self.outputs}
 
+    def cluster_options(self, way, source):
+        """The options that lead a command to the cluster of a source. On Kafka, one cluster has all roles."""
+        cluster = way.get("clusters", {}).get(source)
+        return ["--broker", f"local:{cluster}"] if cluster and not self.kafka else []
+
+    def move_to_clusters(self, way):
+        topology = self.file()
+        for source in topology["sources"].keys() & way.get("clusters", {}).keys():
+            cluster = way["clusters"][source]
+            entry = {"kind": "kafka", "properties": topology["broker"]["properties"]} if self.kafka else {"directory": cluster}
+            topology.setdefault("clusters", {})[cluster] = entry
+            topology["sources"][source]["cluster"] = cluster
+            self.program.create_topics("--set", "retention.ms=-1", *self.cluster_options(way, source), partitions=way["partitions"])
+            self.events["remote sources"] += 1
+        if "clusters" in topology:
+            self.program.write(topology)
+
     def produce(self, way, after, until):
         for name, records in slices(self.job, after, until).items():
             lines = [self.line(name, record) | ({"partition": record["slot"] % way["partitions"]} if "slot" in record else {})
                      for record in records]
             if lines:
                 self.program.call("produce", self.prefix + name, "--format", "json", "--transactional",
-                                  given=harness.json_lines(lines))
+                                  *self.cluster_options(way, name), given=harness.json_lines(lines))
 
     def feed_live(self, way, after, round_, options):
         """Produces the round's records in parts while the job runs."""

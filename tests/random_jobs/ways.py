@@ -3,6 +3,7 @@
 
 It has the "partitions" of each source, "settings" for `--set`, and "rounds". A round produces the records that arrive "until" a
 time. Then its "disturbances" happen, each in a run of its own, and at last a run reads to the end.
+"clusters" names the sources that are read from another cluster.
 """
 import random
 
@@ -59,6 +60,8 @@ def draw_way(job, seed, in_one_run):
     if may_join_in_steps(job["topology"]) and random.Random(f"steps {seed}").random() < 0.5:
         settings["commit.size"] = "300B"
     way = {"name": "disturbed runs", "partitions": chance.randint(1, 4), "settings": settings, "rounds": []}
+    places = random.Random(f"clusters {seed}")
+    way["clusters"] = {name: places.choice(("east", "west")) for name in job["records"] if places.random() < 0.3}
     commits = way["partitions"] + len(arrivals) // (len(cuts) + 1) // settings.get("commit.records", 1000)
     workers = chance.randint(1, 3)
     for until in [*cuts, None]:

@@ -23,7 +23,7 @@ leat_add_test(sim_loop LABEL simulation SOURCES loop.c LINK leat_simulation)
 
 # The engine in it. The stores are sim_store's, the broker is sim_broker's, so neither is linked.
 if(TARGET leat_engine AND TARGET leat_topology AND TARGET leat_plugin AND TARGET leat_state)
-    add_executable(simulate simulate.c history_writer.c rollout.c scenario.c scenario_setup.c scenario_life.c epilogue.c epilogue_reset.c sim_lmdb.c sim_registry.c marks.c oracle.c judge.c judge_state.c
+    add_executable(simulate simulate.c history_writer.c rollout.c scenario.c scenario_setup.c scenario_life.c epilogue.c epilogue_reset.c sim_lmdb.c sim_registry.c sim_remote.c marks.c oracle.c judge.c judge_state.c
         judge_lookup.c judge_order.c judge_wall.c judge_windows.c chain.c chain_blocks.c chain_front.c chain_lookup.c chain_order.c
         chain_prepare.c chain_wall.c chain_windows.c scenario_windows.c scenario_intents.c scenario_outlets.c scenario_standby.c judge_outlets.c)
     target_link_libraries(simulate PRIVATE leat_flags leat_simulation)

@@ -4,6 +4,7 @@
 #include "base/hash.h"
 #include "base/log.h"
 #include "engine/change/shape_wait.h"
+#include "sim_remote.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -32,17 +33,20 @@ struct host {
     struct program *programs[FILES];
     enum file file, next; /* It runs the first, and starts with the second. */
     atomic_int stop;
-    bool refused, grown; /* It has ended so since the flag was cleared. */
+    struct broker *joined;          /* NULL unless "in" is remote. */
+    bool refused, grown, recreated; /* It has ended so since the flag was cleared. */
     int64_t started_us;
 };
 
 struct rollout {
     struct world *world;
+    struct sim_cluster *remote;   /* It has the topic "in"; NULL if the job's own cluster has. */
+    struct sim_cluster *replaced; /* The former remote one, in the last phase. */
     struct host hosts[WORLD_INSTANCE_LIMIT];
     uint32_t workers;
     int32_t partitions;
     bool orderly; /* No two shapes can meet, so no instance may end for that reason. */
-    bool feeding, growing, ending;
+    bool feeding, growing, probed, ending;
     int64_t fed[2][KEYS], seen[2][KEYS]; /* By topic and key. */
     struct verdict *verdict;
 };
@@ -62,6 +66,12 @@ static bool has_failed(struct world *world)
 {
     const struct rollout *rollout = world->options.context;
     return rollout->verdict->failure[0] != '\0';
+}
+
+static struct sim_cluster *cluster_of(const struct rollout *rollout, const char *topic)
+{
+    return rollout->remote != NULL && strcmp(topic, "in") == 0 ? rollout->remote
+                                                               : rollout->world->cluster;
 }
 
 /* ---- The files ---- */
@@ -89,13 +99,16 @@ static void load_file(struct rollout *rollout, uint32_t index, enum file file, b
         "{\"application\": \"app\", \"instance\": \"%s\", \"workers\": %u, \"broker\": {\"kind\": "
         "\"local\", \"directory\": \"none\", \"session_timeout\": %d, \"transaction_timeout\": "
         "5000, \"membership\": \"%s\"}, \"state\": {\"directory\": \"%s\"}, \"sources\": {\"%s\": "
-        "{\"topic\": \"in\"}%s}, \"repartitions\": {%s}, \"operators\": {\"chain\": {\"use\": "
+        "{\"topic\": \"in\"%s}%s}, \"clusters\": {\"shop\": {\"directory\": \"none\"}}, "
+        "\"repartitions\": {%s}, \"operators\": {\"chain\": {\"use\": "
         "\"chain\", \"from\": [\"in\"%s]}}, \"sinks\": {\"out\": {\"topic\": \"out\", \"from\": "
         "\"chain\"}}}",
         rollout->world->instances[index].name, rollout->workers, (int)SCENARIO_SESSION_MS,
         dynamic ? "dynamic" : "static", rollout->world->options.directory,
-        file == FILE_REGROUPED ? "in_all" : "in", wide ? ", \"more\": {\"topic\": \"more\"}" : "",
-        file == FILE_REGROUPED ? regroup : "", wide ? ", \"more\"" : "");
+        file == FILE_REGROUPED ? "in_all" : "in",
+        rollout->remote != NULL ? ", \"cluster\": \"shop\"" : "",
+        wide ? ", \"more\": {\"topic\": \"more\"}" : "", file == FILE_REGROUPED ? regroup : "",
+        wide ? ", \"more\"" : "");
     leat_operator *descriptor = &operators[file == FILE_REFUSED];
     *descriptor = *chain_operator();
     descriptor->init = file == FILE_REFUSED ? open_second : open_first;
@@ -112,6 +125,30 @@ static struct host *host_of(const struct instance *instance)
 {
     struct rollout *rollout = instance->world->options.context;
     return &rollout->hosts[instance->index];
+}
+
+static struct broker *broker_of(const struct instance *instance)
+{
+    return host_of(instance)->joined != NULL ? host_of(instance)->joined : instance->broker;
+}
+
+static void drop_remote(struct instance *instance)
+{
+    sim_remote_drop(host_of(instance)->joined);
+    host_of(instance)->joined = NULL;
+}
+
+/* The first process that starts after the healing tests its consumer. */
+static void join_remote(struct rollout *rollout, struct instance *instance)
+{
+    struct broker *remote = sim_broker_open(rollout->remote, &instance->world->options.settings);
+    host_of(instance)->joined = sim_remote_join(instance, remote);
+    if (rollout->orderly && !rollout->probed) {
+        rollout->probed = true;
+        if (!sim_remote_keeps_rebalance_rule(broker_of(instance))) {
+            fail(rollout, "a remote record comes between a rebalance event and its answer");
+        }
+    }
 }
 
 static bool pause_start(void *self, int64_t ms)
@@ -140,7 +177,7 @@ static enum status run_workers(struct instance *instance, const struct program *
     for (uint32_t i = rollout->workers; i-- > 0;) {
         fibers[i].options =
             (struct worker_options){.program = program,
-                                    .broker = instance->broker,
+                                    .broker = broker_of(instance),
                                     .recorder = recorder_create(program->graph, GRAPH_NONE),
                                     .clock = &instance->clock.clock,
                                     .seed = instance->index * 1000 + instance->starts * 2 + i,
@@ -174,8 +211,11 @@ static void judge_end(struct rollout *rollout, const struct instance *instance, 
     sim_note(rollout->world->sim, "%s ends: %s", instance->name, error->text);
     if (host->file == FILE_REFUSED && status == STATUS_BAD_CONFIG) {
         host->refused = true;
-    } else if (rollout->growing && strstr(error->text, "topic in has grown") != NULL) {
+    } else if (rollout->growing && strstr(error->text, "in has grown") != NULL) {
         host->grown = true;
+    } else if (rollout->replaced != NULL &&
+               strstr(error->text, "shop/in was created anew") != NULL) {
+        host->recreated = true;
     } else if (rollout->orderly || strstr(error->text, "another version of the file") == NULL) {
         fail(rollout, "instance %s stopped: %s", instance->name, error->text);
     }
@@ -187,12 +227,15 @@ static bool live(struct instance *instance)
     struct rollout *rollout = world->options.context;
     struct host *host = host_of(instance);
     instance->broker = sim_broker_open(world->cluster, &world->options.settings);
+    if (rollout->remote != NULL) {
+        join_remote(rollout, instance);
+    }
     atomic_store(&host->stop, rollout->ending);
     host->file = host->next;
     host->started_us = sim_now_us(world->sim);
     sim_note(world->sim, "%s starts with file %d", instance->name, (int)host->file);
     const struct shape_wait wait = {.program = host->programs[host->file],
-                                    .broker = instance->broker,
+                                    .broker = broker_of(instance),
                                     .clock = &instance->clock.clock,
                                     .pause = pause_start,
                                     .self = instance};
@@ -225,9 +268,10 @@ static void feed(void *subject, uint64_t number)
         uint64_t topic = sim_below(world->sim, 2);
         uint64_t index = sim_below(world->sim, KEYS);
         const char key[] = {(char)('0' + topic), (char)('a' + index), '\0'};
-        int32_t count = sim_partition_count(world->cluster, topics[topic]);
-        (void)sim_append(world->cluster, topics[topic], hash_partition(key, 2, count),
-                         bytes_of(key), bytes_of("x"), sim_wall_ms(world->sim));
+        struct sim_cluster *cluster = cluster_of(rollout, topics[topic]);
+        int32_t count = sim_partition_count(cluster, topics[topic]);
+        (void)sim_append(cluster, topics[topic], hash_partition(key, 2, count), bytes_of(key),
+                         bytes_of("x"), sim_wall_ms(world->sim));
         rollout->fed[topic][index] += 1;
     }
     if (!rollout->ending) {
@@ -329,12 +373,41 @@ static bool all_stopped(struct world *world)
     return all;
 }
 
+static bool saw_recreation(struct world *world)
+{
+    return host_of(&world->instances[0])->recreated || has_failed(world);
+}
+
+/* While no instance runs, another cluster with longer logs takes the place of the remote one. */
+static void recreate_remote(struct rollout *rollout)
+{
+    struct world *world = rollout->world;
+    for (uint32_t i = 0; i < world->options.instance_count; i++) {
+        world_crash(&world->instances[i], 1000);
+    }
+    rollout->replaced = rollout->remote;
+    rollout->remote = sim_cluster_create(world->sim, &(struct sim_faults){0});
+    int32_t count = sim_partition_count(rollout->replaced, "in");
+    sim_topic_make(rollout->remote, "in", count, false);
+    for (int32_t p = 0; p < count; p++) {
+        for (int64_t left = sim_log_end(rollout->replaced, "in", p); left >= 0; left--) {
+            (void)sim_append(rollout->remote, "in", p, bytes_of("0a"), bytes_of("y"), 1);
+        }
+    }
+    if (!world_run(world, PATIENCE_MS, saw_recreation)) {
+        fail(rollout, "an instance goes on in a remote topic that was created anew");
+    }
+}
+
 static void run_phases(struct rollout *rollout)
 {
     struct world *world = rollout->world;
     world_start(world);
     deploy_at_random(rollout);
     world_heal(world);
+    if (rollout->remote != NULL) {
+        sim_cluster_heal(rollout->remote);
+    }
     roll_to(rollout, FILE_WIDE);
     rollout->orderly = true;
     roll_to(rollout, FILE_NARROW);
@@ -345,11 +418,17 @@ static void run_phases(struct rollout *rollout)
     roll_to(rollout, FILE_WIDE);
 
     rollout->growing = rollout->feeding = true;
-    sim_topic_grow(world->cluster, "in", rollout->partitions + 2);
+    sim_topic_grow(cluster_of(rollout, "in"), "in", rollout->partitions + 2);
     if (!world_run(world, PATIENCE_MS, all_saw_growth)) {
         fail(rollout, "an instance does not stop after its source has grown");
     }
+    if (rollout->remote != NULL) {
+        sim_topic_grow(world->cluster, SIM_STAND_IN, rollout->partitions + 2);
+    }
     roll_to(rollout, FILE_REGROUPED);
+    if (rollout->remote != NULL) {
+        recreate_remote(rollout);
+    }
     rollout->ending = true;
     for (uint32_t i = 0; i < world->options.instance_count; i++) {
         interrupt(&world->instances[i]);
@@ -366,7 +445,8 @@ static void take_log(void *opaque, const char *line)
     sim_note(rollout->world->sim, "  log: %s", line + strcspn(line, " "));
 }
 
-static void set_up(struct rollout *rollout, uint64_t seed, const char *directory, bool verbose)
+static void set_up(struct rollout *rollout, uint64_t seed, const char *directory, bool verbose,
+                   bool remote)
 {
     struct random random;
     random_init(&random, seed);
@@ -386,6 +466,7 @@ static void set_up(struct rollout *rollout, uint64_t seed, const char *directory
         .directory = directory,
         .body = live,
         .stop = interrupt,
+        .died = drop_remote,
         .context = rollout,
         .verbose = verbose};
     bool dynamic = random_below(&random, 4) == 0;
@@ -394,23 +475,30 @@ static void set_up(struct rollout *rollout, uint64_t seed, const char *directory
     struct world *world = rollout->world = world_create(&options);
     log_set_sink(take_log, rollout);
     sim_store_attach(world->sim, &(struct sim_disk_faults){0});
-    sim_topic_make(world->cluster, "in", rollout->partitions, false);
+    if (remote) {
+        const struct sim_faults faults = {
+            .slow = 50, .broken = 50, .late_ms = 2000, .cut_ms = 8000};
+        rollout->remote = sim_cluster_create(world->sim, &faults);
+    }
+    sim_topic_make(cluster_of(rollout, "in"), "in", rollout->partitions, false);
     sim_topic_make(world->cluster, "more", rollout->partitions, false);
     sim_topic_make(world->cluster, "out", 1, false);
     for (uint32_t i = 0; i < options.instance_count * FILES; i++) {
         load_file(rollout, i / FILES, (enum file)(i % FILES), dynamic);
     }
     (void)snprintf(rollout->verdict->setup, sizeof rollout->verdict->setup,
-                   "rollout, %u instances (%s) of %u workers", options.instance_count,
+                   "rollout%s, %u instances (%s) of %u workers",
+                   remote ? " with a remote source" : "", options.instance_count,
                    dynamic ? "dynamic" : "static", rollout->workers);
     sim_at(world->sim, 0, feed, rollout, 0);
 }
 
-void rollout_run(uint64_t seed, const char *directory, bool verbose, struct verdict *verdict)
+static void run_once(uint64_t seed, const char *directory, bool verbose, bool remote,
+                     struct verdict *verdict)
 {
     struct rollout rollout = {.verdict = verdict};
     *verdict = (struct verdict){.seed = seed};
-    set_up(&rollout, seed, directory, verbose);
+    set_up(&rollout, seed, directory, verbose, remote);
     run_phases(&rollout);
     struct world *world = rollout.world;
     verdict->hash = sim_trace_hash(world->sim);
@@ -422,10 +510,29 @@ void rollout_run(uint64_t seed, const char *directory, bool verbose, struct verd
     log_set_sink(NULL, NULL);
     uint32_t count = world->options.instance_count;
     world_destroy(world);
+    if (rollout.remote != NULL) {
+        sim_cluster_destroy(rollout.remote);
+    }
+    if (rollout.replaced != NULL) {
+        sim_cluster_destroy(rollout.replaced);
+    }
     for (uint32_t i = 0; i < count * FILES; i++) {
         program_destroy(rollout.hosts[i / FILES].programs[i % FILES]);
         config_destroy(rollout.hosts[i / FILES].configs[i % FILES]);
     }
     sim_store_attach(NULL, NULL);
     sim_store_reset();
+}
+
+void rollout_run(uint64_t seed, const char *directory, bool verbose, struct verdict *verdict)
+{
+    run_once(seed, directory, verbose, false, verdict);
+    if (verdict->failure[0] == '\0') {
+        AUTO_FREE char *second = memory_format("%s/remote", directory);
+        struct verdict remote;
+        run_once(seed, second, verbose, true, &remote);
+        verdict->crashes += remote.crashes;
+        verdict->pauses += remote.pauses;
+        *verdict = remote.failure[0] != '\0' ? remote : *verdict;
+    }
 }

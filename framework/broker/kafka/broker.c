@@ -8,7 +8,9 @@
  * while it is held.
  */
 #include "base/clock.h"
+#include "base/hash.h"
 #include "base/log.h"
+#include "broker/kafka/counts.h"
 #include "broker/kafka/error.h"
 #include "broker/kafka/handle.h"
 #include "broker/kafka/shared.h"
@@ -77,6 +79,18 @@ static void kafka_close(struct broker *base)
     free(broker);
 }
 
+static enum status kafka_identity(struct broker *base, uint32_t *hash, struct error *error)
+{
+    rd_kafka_t *rk = kafka_of(base)->probe.rk;
+    char *id = rd_kafka_clusterid(rk, KAFKA_REQUEST_MS);
+    if (id == NULL) {
+        return error_set(error, STATUS_RETRY, ERROR_NO_BROKER, "the cluster does not tell its id");
+    }
+    *hash = hash_crc32c(0, id, strlen(id));
+    rd_kafka_mem_free(rk, id);
+    return STATUS_OK;
+}
+
 static const struct broker_ops kafka_ops = {
     .close = kafka_close,
     .topic_get = kafka_topic_get,
@@ -99,6 +113,8 @@ static const struct broker_ops kafka_ops = {
     .take_over = kafka_take_over,
     .consumer_open = kafka_consumer_open,
     .producer_open = kafka_producer_open,
+    .identity = kafka_identity,
+    .counter = &kafka_counter_ops,
 };
 
 /* ---- What the settings ask of librdkafka ---- */

@@ -325,6 +325,29 @@ static enum status kafka_poll_restore(struct consumer *base, uint32_t number, in
     return take(consumer, consumer->reader.rk, from, event, error);
 }
 
+/* ---- Waiting for several consumers ---- */
+
+static void kafka_wake(struct consumer *base)
+{
+    rd_kafka_queue_yield(of(base)->queue);
+}
+
+/* The fetching thread holds the lock of the reader's queue, which the sleeper does not use. */
+static void on_arrival(rd_kafka_t *rk, void *opaque)
+{
+    (void)rk;
+    struct consumer *sleeper = opaque;
+    sleeper->ops->wake(sleeper);
+}
+
+static void kafka_relay(struct consumer *base, struct consumer *sleeper)
+{
+    struct kafka_consumer *consumer = of(base);
+    ensure(consumer->member.rk == NULL && consumer->queue != NULL);
+    atomic_store_explicit(&consumer->reader.busy, sleeper == NULL, memory_order_relaxed);
+    rd_kafka_queue_cb_event_enable(consumer->queue, sleeper == NULL ? NULL : on_arrival, sleeper);
+}
+
 /* ---- Assignment ---- */
 
 static void stop_slot(struct kafka_slot *slot)
@@ -549,6 +572,8 @@ static const struct consumer_ops consumer_ops = {
     .owns = kafka_owns,
     .close = kafka_close,
     .leave = kafka_leave,
+    .wake = kafka_wake,
+    .relay = kafka_relay,
 };
 
 enum status kafka_consumer_open(struct broker *base, const struct consumer_options *options,

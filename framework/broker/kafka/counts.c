@@ -147,3 +147,27 @@ enum status kafka_counts_take(struct kafka_counts *counts, int32_t *answer, int6
     ensure(pthread_mutex_unlock(&counts->lock) == 0);
     return status;
 }
+
+static void *counter_create(struct broker *broker)
+{
+    return kafka_counts_create(kafka_of(broker));
+}
+
+static void counter_ask(void *counter, const char *const *topics, size_t count)
+{
+    kafka_counts_ask(counter, topics, count);
+}
+
+static enum status counter_take(void *counter, int32_t *counts, int64_t timeout_ms,
+                                struct error *error)
+{
+    return kafka_counts_take(counter, counts, timeout_ms, error);
+}
+
+static void counter_destroy(void *counter)
+{
+    kafka_counts_destroy(counter);
+}
+
+const struct broker_counter_ops kafka_counter_ops = {counter_create, counter_ask, counter_take,
+                                                     counter_destroy};

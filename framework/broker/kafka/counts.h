@@ -16,4 +16,7 @@ void kafka_counts_ask(struct kafka_counts *counts, const char *const *topics, si
 enum status kafka_counts_take(struct kafka_counts *counts, int32_t *answer, int64_t timeout_ms,
                               struct error *error);
 
+/** The same functions, for a cluster that has no producer. */
+extern const struct broker_counter_ops kafka_counter_ops;
+
 #endif

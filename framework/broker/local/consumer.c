@@ -10,15 +10,18 @@
 #include "broker/local/broker.h"
 #include "broker/local/log.h"
 #include "broker/local/membership.h"
+#include "broker/local/relay.h"
 
 #include "base/clock.h"
 
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
 enum {
     BLOCK_LEAST = 64 * 1024,
     BLOCK_MOST = 512 * 1024,
+    NUDGE_US = 20,
     WAIT_SLICE_MS = 500 /* a writer killed between its commit and its wake-up is noticed by then */
 };
 
@@ -45,7 +48,9 @@ struct local_consumer {
     struct slot *slots;
     size_t slot_count, current;
     size_t prefetch_size;
-    MDB_txn *txn; /* reset, for renewal */
+    MDB_txn *txn;              /* reset, for renewal */
+    struct local_relay *relay; /* NULL until it is needed */
+    atomic_bool woken, waiting;
 };
 
 static const struct consumer_ops local_consumer_ops;
@@ -303,11 +308,15 @@ static enum status poll_until(struct local_consumer *local, struct slot *restore
         }
         int64_t now = timeout_ms > 0 ? clock_monotonic_ms(clock_system()) : 0;
         until = until == 0 ? now + timeout_ms : until;
-        if (now >= until) {
+        if (now >= until || atomic_exchange(&local->woken, false)) {
             return STATUS_OK;
         }
         int64_t wait = until - now < WAIT_SLICE_MS ? until - now : WAIT_SLICE_MS;
-        local_lock_wait(&local->environment->lock, commits, wait);
+        atomic_store(&local->waiting, true);
+        if (!atomic_load(&local->woken)) {
+            local_lock_wait(&local->environment->lock, commits, wait);
+        }
+        atomic_store(&local->waiting, false);
         if (wait == WAIT_SLICE_MS) {
             for (size_t i = 0; i < local->slot_count; i++) {
                 local->slots[i].looked = false;
@@ -320,6 +329,27 @@ static enum status local_poll(struct consumer *consumer, int64_t timeout_ms,
                               struct consumer_event *event, struct error *error)
 {
     return poll_until(local_of(consumer), NULL, timeout_ms, event, error);
+}
+
+static void local_wake(struct consumer *consumer)
+{
+    struct local_consumer *local = local_of(consumer);
+    atomic_store(&local->woken, true);
+    /* A sleeper that is just about to wait misses a nudge. Announcing a commit would reach it, but
+       also the relays of other jobs, and two jobs that read each other would never rest. */
+    while (atomic_load(&local->waiting) && atomic_load(&local->woken)) {
+        local_lock_nudge(&local->environment->lock);
+        clock_system()->sleep_us(clock_system(), NUDGE_US);
+    }
+}
+
+static void local_relay(struct consumer *consumer, struct consumer *sleeper)
+{
+    struct local_consumer *local = local_of(consumer);
+    if (local->relay == NULL) {
+        local->relay = local_relay_create(&local->environment->lock);
+    }
+    local_relay_set(local->relay, sleeper);
 }
 
 static struct slot *slot_find(struct local_consumer *local, uint32_t number)
@@ -516,6 +546,7 @@ static void local_close(struct consumer *consumer)
     ensure(local_of(consumer)->environment != NULL);
     struct local_consumer *local = local_of(consumer);
     slots_clear(local);
+    local_relay_destroy(local->relay);
     local_membership_close(local->membership);
     if (local->txn != NULL) {
         mdb_txn_abort(local->txn);
@@ -544,6 +575,8 @@ static const struct consumer_ops local_consumer_ops = {
     .owns = local_owns,
     .close = local_close,
     .leave = local_leave,
+    .wake = local_wake,
+    .relay = local_relay,
 };
 
 const struct local_credential *local_consumer_credential(struct consumer *consumer)

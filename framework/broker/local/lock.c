@@ -200,6 +200,11 @@ void local_lock_announce(struct local_lock *lock)
     }
 }
 
+void local_lock_nudge(struct local_lock *lock)
+{
+    (void)syscall(SYS_futex, &lock->page->commits, FUTEX_WAKE, INT32_MAX, NULL, NULL, 0);
+}
+
 void local_lock_wait(struct local_lock *lock, uint32_t seen, int64_t timeout_ms)
 {
     ensure(timeout_ms >= 0);

@@ -35,6 +35,8 @@ void local_lock_release(struct local_lock *lock);
 uint32_t local_lock_commits(const struct local_lock *lock);
 /** Counts a commit and wakes those who wait; also used to make waiters look again. */
 void local_lock_announce(struct local_lock *lock);
+/** Ends the waits that are under way, and counts no commit. */
+void local_lock_nudge(struct local_lock *lock);
 /** Waits until the number of commits is no longer `seen`, at most timeout_ms. */
 void local_lock_wait(struct local_lock *lock, uint32_t seen, int64_t timeout_ms);
 

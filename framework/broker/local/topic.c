@@ -24,7 +24,7 @@ bool local_topic_name_valid(const char *name)
     ensure(name != NULL);
     size_t size = strlen(name);
     size_t legal =
-        strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-");
+        strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-/");
     return size >= 1 && size < BROKER_TOPIC_SIZE && legal == size && strcmp(name, ".") != 0 &&
            strcmp(name, "..") != 0;
 }
@@ -262,7 +262,7 @@ enum status local_topic_create(struct local_environment *environment, const char
                                struct local_topic *topic, struct error *error)
 {
     ensure(topic->id == 0);
-    if (!local_topic_name_valid(name)) {
+    if (!local_topic_name_valid(name) || (strchr(name, '/') != NULL && !environment->temporary)) {
         return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
                          "\"%s\" is not a topic name: 1 to 249 of a-z A-Z 0-9 . _ -", name);
     }

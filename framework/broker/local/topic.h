@@ -29,7 +29,8 @@ enum status local_topic_each(struct local_environment *environment, MDB_txn *txn
                              enum status (*each)(void *argument, const char *name,
                                                  const struct local_topic *topic),
                              void *argument, struct error *error);
-/** Whether it is 1 to 249 of a-z A-Z 0-9 . _ - and neither "." nor "..". */
+/** Whether it is 1 to 249 of a-z A-Z 0-9 . _ - / and neither "." nor "..". Only a temporary broker
+ * creates a name with a slash, for the sample of a topic on another cluster. */
 bool local_topic_name_valid(const char *name);
 /** Fills all but id and count: defaults, then properties. STATUS_BAD_CONFIG names the property. */
 enum status local_topic_properties(const struct broker_property *properties, size_t count,

@@ -61,7 +61,8 @@ static int add_file(struct arguments *arguments, struct sample_file file)
 
 static bool is_topic_name(const char *name)
 {
-    static const char legal[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
+    static const char legal[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-/";
     return *name != 0 && name[strspn(name, legal)] == 0;
 }
 
@@ -76,10 +77,11 @@ static int add_named_file(struct arguments *arguments, const char *pair)
     struct sample_file file = {.path = pair + size + 1, .source = find_source(config, pair)};
     char *name = arena_copy(config->arena, pair, size + 1);
     name[size] = 0;
+    const char *topic = config_qualify_topic(config, name);
     for (size_t i = 0; i < config->source_count && file.source == config->source_count; i++) {
-        if (is_topic_name(name) && patterns_source_reads(config, &config->sources[i], name)) {
+        if (is_topic_name(name) && patterns_source_reads(config, &config->sources[i], topic)) {
             file.source = i;
-            file.topic = name;
+            file.topic = topic;
         }
     }
     return file.source < config->source_count

@@ -203,7 +203,7 @@ enum status trial_job_open_broker(const struct trial_job *job, struct broker **b
     static const struct broker_property unlimited[] = {{"retention.ms", "-1", false},
                                                        {"max.message.bytes", "17825792", false}};
     const struct graph *graph = job->program->graph;
-    TRY(settings_open_broker(job->config, SETTINGS_RUN, broker, error));
+    TRY(settings_open_cluster(job->config, NULL, SETTINGS_RUN, broker, error));
     broker_local_make_temporary(*broker);
     for (uint32_t t = 0; t < graph->topic_count; t++) {
         enum topic_role role = graph->topics[t].role;

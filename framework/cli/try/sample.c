@@ -11,6 +11,7 @@
 #include "cli/try/save.h"
 #include "engine/failures.h"
 #include "engine/settings.h"
+#include "record/topic_name.h"
 #include "registry/registry.h"
 #include "topology/patterns.h"
 
@@ -175,12 +176,15 @@ static enum status read_topic(struct filling *filling, struct error *error)
 {
     struct sample *sample = filling->sample;
     const char *name = filling->topic->name;
+    const char *bare = leat_topic_bare(name);
+    const struct config *config = filling->job->config;
+    TRY(sample_open_broker(sample, config, &config->sources[filling->topic->node], error));
     struct broker_topic facts;
-    enum status status = broker_topic_get(sample->broker, name, &facts, error);
+    enum status status = broker_topic_get(sample->broker, bare, &facts, error);
     if (status == STATUS_NOT_FOUND) {
         return error_set(error, STATUS_FATAL, ERROR_NO_TOPIC,
                          "topic %s does not exist%s; --input %s=PATH reads a file in its place",
-                         name, topic_hint(sample->broker, name).text,
+                         name, topic_hint(sample->broker, bare).text,
                          filling->job->config->sources[filling->topic->node].name);
     }
     TRY(status);
@@ -193,7 +197,7 @@ static enum status read_topic(struct filling *filling, struct error *error)
     bool whole = trial_job_feeds_only_tables(filling->job, filling->topic->node);
     const struct last_request request = {sample->broker,
                                          sample->consumer,
-                                         name,
+                                         bare,
                                          facts.partition_count,
                                          whole ? LAST_ALL : sample->last,
                                          settings_connect_timeout(sample->real, SETTINGS_READ)};

@@ -28,6 +28,7 @@ struct sample {
 
     struct config *real; /* With the job's broker. It is NULL if all sources have files. */
     struct broker *broker;
+    const struct config_cluster *cluster; /* The one that `broker` is; NULL for the job's own. */
     struct consumer *consumer;
     uint64_t record_count;
 };
@@ -40,5 +41,8 @@ enum status sample_choose_topics(struct sample *sample, struct config *config, s
 enum status sample_write(struct sample *sample, const struct trial_job *job, struct broker *broker,
                          struct origins *origins, struct error *error);
 void sample_finish(struct sample *sample);
+/** Makes `broker` the one that has the real topics of the source. */
+enum status sample_open_broker(struct sample *sample, const struct config *config,
+                               const struct config_source *source, struct error *error);
 
 #endif

@@ -54,15 +54,29 @@ static const char *default_topic(struct config *config, const struct config_sour
     return arena_copy(config->arena, buffer_text(&name), name.size + 1);
 }
 
-static enum status open_real_broker(struct sample *sample, const struct config *config,
-                                    const char *source, struct error *error)
+enum status sample_open_broker(struct sample *sample, const struct config *config,
+                               const struct config_source *source, struct error *error)
 {
-    TRY(config_parse_trial_again(config, TRIAL_READ, &sample->real, error));
-    if (settings_open_broker(sample->real, SETTINGS_READ, &sample->broker, error) != STATUS_OK) {
-        return error_prefix(error,
-                            "source \"%s\" has no file (--input %s=PATH), so it reads the "
-                            "job's broker",
-                            source, source);
+    const struct config_cluster *cluster = NULL;
+    if (sample->real == NULL) {
+        TRY(config_parse_trial_again(config, TRIAL_READ, &sample->real, error));
+    }
+    if (source->cluster != NULL) {
+        TRY(config_find_cluster(sample->real, source->cluster, &cluster, error));
+    }
+    if (sample->broker != NULL && sample->cluster == cluster) {
+        return STATUS_OK;
+    }
+    consumer_close(sample->consumer);
+    broker_close(sample->broker);
+    sample->consumer = NULL;
+    sample->broker = NULL;
+    sample->cluster = cluster;
+    if (settings_open_cluster(sample->real, cluster, SETTINGS_READ, &sample->broker, error) !=
+        STATUS_OK) {
+        return error_prefix(error, "source \"%s\" has no file (--input %s=PATH), so it reads %s",
+                            source->name, source->name,
+                            cluster == NULL ? "the job's broker" : "its cluster");
     }
     return STATUS_OK;
 }
@@ -104,9 +118,7 @@ enum status sample_choose_topics(struct sample *sample, struct config *config, s
         if (sample_has_files(sample, i)) {
             continue;
         }
-        if (sample->broker == NULL) {
-            TRY(open_real_broker(sample, config, config->sources[i].name, error));
-        }
+        TRY(sample_open_broker(sample, config, &config->sources[i], error));
         if (config->sources[i].pattern.text != NULL) {
             TRY(list_real_topics(sample, config, i, error));
         }

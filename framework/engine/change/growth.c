@@ -7,6 +7,8 @@
  */
 #include "engine/change/growth.h"
 
+#include "record/topic_name.h"
+
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -32,14 +34,18 @@ enum status growth_refuse(const struct graph *graph, const struct graph_topic *t
                          "under another \"application\"",
                          topic->name, from, to);
     }
+    const char *cluster = graph->config->sources[graph->nodes[topic->node].config_index].cluster;
+    AUTO_FREE char *cluster_key =
+        cluster == NULL ? memory_text("") : memory_format(", \"cluster\": \"%s\"", cluster);
     return error_set(
         error, STATUS_FATAL, ERROR_MISMATCH,
         "topic %s has grown from %" PRId32 " to %" PRId32 " partitions; nothing was processed "
         "since. To go on: rename the source, and give its name and old count to a repartition with "
-        "the writer's \"partitioner\": \"sources\": {\"%s_in\": {\"topic\": \"%s\", \"start\": "
+        "the writer's \"partitioner\": \"sources\": {\"%s_in\": {\"topic\": \"%s\"%s, \"start\": "
         "\"earliest\"}}, \"repartitions\": {\"%s\": {\"from\": \"%s_in\", \"partitions\": %" PRId32
         "}} (docs/operate/changing-a-job.md)",
-        topic->name, from, to, source, topic->name, source, source, from);
+        topic->name, from, to, source, leat_topic_bare(topic->name), cluster_key, source, source,
+        from);
 }
 
 enum status growth_find(const struct environment *env, const struct graph_sub_topology *sub,
@@ -56,6 +62,21 @@ enum status growth_find(const struct environment *env, const struct graph_sub_to
         }
     }
     return STATUS_OK;
+}
+
+enum status growth_explain(const struct environment *env, struct error *error)
+{
+    struct error growth = {0};
+    enum status status = STATUS_OK;
+    for (uint32_t i = 0; i < env->graph->sub_topology_count && status == STATUS_OK; i++) {
+        if (env->graph->sub_topologies[i].stateful) {
+            status = growth_find(env, &env->graph->sub_topologies[i], &growth);
+        }
+    }
+    if (status != STATUS_OK && growth.code == ERROR_MISMATCH) {
+        *error = growth;
+    }
+    return status;
 }
 
 bool growth_feeds_repartition(const struct graph *graph, uint32_t topic, uint32_t repartition)

@@ -8,13 +8,14 @@
 
 struct printer {
     const struct config *config;
+    const void *base; /* The offsets of the keys refer to this struct. */
     void (*visit)(void *opaque, const struct config_setting *setting);
     void *opaque;
 };
 
-static int64_t number_of(const struct config *config, const struct config_key *key)
+static int64_t number_of(const void *base, const struct config_key *key)
 {
-    const uint8_t *at = (const uint8_t *)config + key->offset;
+    const uint8_t *at = (const uint8_t *)base + key->offset;
     int64_t number = 0;
     ensure(key->width == 1 || key->width == 4 || key->width == 8);
     if (key->width == 1) {
@@ -50,19 +51,19 @@ static void print_scalar(const struct printer *printer, const char *path,
     bool number = key->type == KEY_INTEGER;
     ensure(key->width > 0);
     if (key->type < KEY_INTEGER) {
-        memcpy(&value, (const uint8_t *)printer->config + key->offset, sizeof value);
+        memcpy(&value, (const uint8_t *)printer->base + key->offset, sizeof value);
         value = key->type == KEY_SECRET && value != NULL ? "(secret)" : value;
         if (value != NULL && strcmp(key->name, "token_command") == 0) {
             value = without_arguments(value, text, sizeof text);
         }
     } else if (key->type == KEY_CHOICE) {
         const struct config_choice *choice = key->choices;
-        while (choice->number != number_of(printer->config, key)) {
+        while (choice->number != number_of(printer->base, key)) {
             choice++;
         }
         value = choice->name;
     } else {
-        config_key_format(key->type, number_of(printer->config, key), text, sizeof text);
+        config_key_format(key->type, number_of(printer->base, key), text, sizeof text);
     }
     if (value != NULL) { /* else it is not set, and has no default */
         printer->visit(printer->opaque, &(struct config_setting){path, value, number});
@@ -86,7 +87,7 @@ static void print_properties(const struct printer *printer, const char *path,
 {
     struct config_properties properties;
     ensure(key->width == sizeof properties);
-    memcpy(&properties, (const uint8_t *)printer->config + key->offset, sizeof properties);
+    memcpy(&properties, (const uint8_t *)printer->base + key->offset, sizeof properties);
     for (size_t i = 0; i < properties.count; i++) {
         const struct named_value *item = &properties.items[i];
         char *full = memory_format("%s.\"%s\"", path, item->name);
@@ -130,5 +131,11 @@ void config_visit_settings(const struct config *config,
                            void *opaque)
 {
     ensure(config != NULL && visit != NULL);
-    print_keys(&(struct printer){config, visit, opaque}, "", config_keys);
+    print_keys(&(struct printer){config, config, visit, opaque}, "", config_keys);
+    for (size_t i = 0; i < config->cluster_count; i++) {
+        char *prefix = memory_format("clusters.%s.", config->clusters[i].name);
+        print_keys(&(struct printer){config, &config->clusters[i], visit, opaque}, prefix,
+                   config_key_find(config_keys, "clusters")->keys);
+        free(prefix);
+    }
 }

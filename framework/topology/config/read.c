@@ -339,7 +339,7 @@ static enum status refuse_key(const struct config_reader *reader, const struct c
                               const struct config_key *keys, struct error *error)
 {
     const char *names[CONFIG_KEYS_MAX];
-    char listed[256];
+    char listed[320];
     size_t count = config_key_names(keys, names, CONFIG_KEYS_MAX);
     config_key_list(keys, listed, sizeof listed);
     ensure(node->key != NULL);

@@ -70,6 +70,14 @@ void config_prune_for_trial(const struct config_reader *reader, enum config_tria
 enum status config_check_rules(const struct config_reader *reader, struct config *config,
                                struct error *error);
 
+/* config/clusters.c */
+/** Puts the cluster in front of the topics of each source that has one, and lists these topics. */
+enum status config_link_clusters(const struct config_reader *reader, struct config *config,
+                                 struct error *error);
+/** Checks the addresses of `broker` and of each entry of `clusters`. */
+enum status config_check_brokers(const struct config_reader *reader, const struct config *config,
+                                 struct error *error);
+
 /* config/times.c */
 /** Checks how each source's times are written, and opens its zone. */
 enum status config_open_times(const struct config_reader *reader, struct config *config,

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Config rules: defaults that depend on other keys, and the rules that join several. See
  * config/read.h. */
-#include "record/loopback.h"
 #include "topology/config/read.h"
 
 #include <ctype.h>
@@ -169,100 +168,6 @@ static enum status check_times(const struct config_reader *reader, const struct 
     return check_retries(reader, config, error);
 }
 
-static const struct named_value *find_property(const struct config_properties *properties,
-                                               const char *name)
-{
-    ensure(name != NULL);
-    for (size_t i = 0; i < properties->count; i++) {
-        if (strcmp(properties->items[i].name, name) == 0) {
-            return &properties->items[i];
-        }
-    }
-    return NULL;
-}
-
-/* Each server may stand after "PROTOCOL://". */
-static bool all_loopback(const char *servers)
-{
-    size_t count = 0;
-    ensure(servers != NULL);
-    for (const char *at = servers; *at != 0;) {
-        at += strspn(at, " \t,");
-        size_t size = strcspn(at, ",");
-        size_t trimmed = size;
-        while (trimmed > 0 && (at[trimmed - 1] == ' ' || at[trimmed - 1] == '\t')) {
-            trimmed--;
-        }
-        if (trimmed > 0) {
-            count++;
-            const char *scheme = memmem(at, trimmed, "://", 3);
-            size_t skipped = scheme == NULL ? 0 : (size_t)(scheme + 3 - at);
-            if (!leat_is_loopback_server(at + skipped, trimmed - skipped)) {
-                return false;
-            }
-        }
-        at += size;
-    }
-    return count > 0;
-}
-
-/* `name` may stand in none of the scopes from the first one given on. */
-static enum status refuse_property(const struct config_reader *reader, const struct config *config,
-                                   size_t first, const char *name, const char *expected,
-                                   struct error *error)
-{
-    static const char *const scope_names[] = {"properties", "consumer", "producer"};
-    const struct config_properties *const scopes[] = {
-        &config->broker.common, &config->broker.consumer, &config->broker.producer};
-    const struct config_node *broker = find(reader, "broker", NULL);
-    ensure(first < 3);
-    for (size_t i = first; i < 3; i++) {
-        if (find_property(scopes[i], name) != NULL) {
-            const struct config_node *scope = config_node_child(broker, scope_names[i]);
-            return config_node_error(reader, config_node_child(scope, name), error,
-                                     "expected %s, found it here", expected);
-        }
-    }
-    return STATUS_OK;
-}
-
-static enum status check_kafka(const struct config_reader *reader, const struct config *config,
-                               struct error *error)
-{
-    if (config->broker.kind != CONFIG_BROKER_KAFKA) {
-        return STATUS_OK;
-    }
-    static const char *const shared = "it in broker.properties, where all clients share it";
-    enum status status = refuse_property(reader, config, 1, "bootstrap.servers", shared, error);
-    if (status == STATUS_OK) {
-        status = refuse_property(reader, config, 1, "security.protocol", shared, error);
-    }
-    if (status == STATUS_OK) {
-        status = refuse_property(reader, config, 0, "metadata.broker.list",
-                                 "the brokers in bootstrap.servers alone", error);
-    }
-    if (status != STATUS_OK) {
-        return status;
-    }
-    const struct named_value *servers = find_property(&config->broker.common, "bootstrap.servers");
-    const struct config_node *properties = find(reader, "broker", "properties");
-    if (servers == NULL || servers->value.text[strspn(servers->value.text, " ,")] == 0) {
-        return config_node_error(reader, properties, error,
-                                 "expected the property \"bootstrap.servers\" (broker.kind is "
-                                 "kafka), found none");
-    }
-    ensure(servers->value.kind == VALUE_STRING);
-    if (find_property(&config->broker.common, "security.protocol") == NULL &&
-        !all_loopback(servers->value.text)) {
-        return config_node_error(reader, properties, error,
-                                 "expected the property \"security.protocol\", which a broker on "
-                                 "another machine needs, found none; add --set 'broker.properties."
-                                 "\"security.protocol\"=plaintext', or for an encrypted broker the "
-                                 "same with =ssl (=sasl_ssl if it asks for a user name)");
-    }
-    return STATUS_OK;
-}
-
 /* Whether every key of a source is known: one that is not may be its topic, misspelt. */
 static bool source_is_clear(const struct config_node *source)
 {
@@ -292,6 +197,9 @@ static enum status check_sources(const struct config_reader *reader, struct erro
             status = config_node_error(reader, pattern, error,
                                        "expected either \"%s\" or \"pattern\", found both",
                                        topic != NULL ? "topic" : "topics");
+        } else if (pattern != NULL && config_node_child(node, "cluster") != NULL) {
+            status = config_node_error(reader, pattern, error,
+                                       "a source with \"cluster\" needs \"topic\" or \"topics\"");
         } else if (topic != NULL && topics != NULL) {
             status = config_node_error(reader, topics, error,
                                        "expected either \"topic\" or \"topics\", found both");
@@ -511,8 +419,8 @@ enum status config_check_rules(const struct config_reader *reader, struct config
 {
     static enum status (*const rules[])(const struct config_reader *reader,
                                         const struct config *config, struct error *error) = {
-        check_times,        check_kafka,       check_topics,       check_outputs,
-        check_partitioners, check_dead_letter, config_check_token, config_check_subjects};
+        check_times,        config_check_brokers, check_topics,       check_outputs,
+        check_partitioners, check_dead_letter,    config_check_token, config_check_subjects};
     enum status status = check_names(reader, config, error);
     status = status == STATUS_OK ? check_sources(reader, error) : status;
     status = status == STATUS_OK ? config_check_sinks(reader, config, error) : status;
@@ -524,6 +432,9 @@ enum status config_check_rules(const struct config_reader *reader, struct config
     }
     ensure(config->application != NULL);
     status = fill_defaults(reader, config, error);
+    if (status == STATUS_OK) {
+        status = config_link_clusters(reader, config, error);
+    }
     if (status == STATUS_OK) {
         status = config_open_patterns(reader, config, error);
     }

@@ -179,7 +179,7 @@ static enum status find_key(const struct set *set, const struct config_node *nod
             return STATUS_OK;
         }
         const char *names[CONFIG_KEYS_MAX];
-        char listed[256];
+        char listed[320];
         size_t count = config_key_names(key->keys, names, CONFIG_KEYS_MAX);
         config_key_list(key->keys, listed, sizeof listed);
         return set_error(set, "%s, found \"%.40s\"%s", listed, name,

@@ -32,6 +32,25 @@ static void replace_plugin(const struct config_reader *reader, struct config_nod
     config_node_drop(sink, "use");
 }
 
+/* The names of the clusters stay, since the topics are called by them. */
+static void empty_clusters(const struct config_reader *reader)
+{
+    for (struct config_node *node = first_entry(reader, "clusters"); node != NULL;
+         node = node->next) {
+        if (node->kind != NODE_OBJECT) {
+            continue;
+        }
+        while (node->first != NULL) {
+            config_node_drop(node, node->first->key);
+        }
+        struct config_node *directory = config_node_add(reader->arena, node, "directory");
+        directory->kind = NODE_TEXT;
+        directory->text = "unused";
+        directory->source = node->source;
+        directory->line = node->line;
+    }
+}
+
 void config_prune_for_trial(const struct config_reader *reader, enum config_trial trial,
                             bool overridden)
 {
@@ -45,6 +64,7 @@ void config_prune_for_trial(const struct config_reader *reader, enum config_tria
     }
     if (trial != TRIAL_READ) {
         config_node_drop(reader->root, "broker");
+        empty_clusters(reader);
     }
     const struct config_key *sink_keys = config_key_find(config_keys, "sinks")->keys;
     for (struct config_node *sink = first_entry(reader, "sinks"); sink != NULL; sink = sink->next) {

@@ -5,6 +5,7 @@
 #include "http_base/line.h"
 #include "http_base/record_id.h"
 #include "record/json_escape.h"
+#include "record/topic_name.h"
 
 enum { LONGEST_ID = 512, SYNTAX_SIZE = 128, OFFSET_BITS = 20 };
 
@@ -204,7 +205,7 @@ leat_status action_make(const struct action_rules *rules, leat_context *ctx,
     TRY(query_bind(&rules->query, ctx, record, rules->values));
     leat_status status = fill_index(rules, ctx, record, &action->index);
     if (status == LEAT_ERR_RECORD) {
-        TRY(check_topic(rules, ctx, record->topic));
+        TRY(check_topic(rules, ctx, leat_topic_bare(record->topic)));
     }
     if (status == LEAT_OK && rules->id != NULL) {
         status = fill_id(rules, ctx, rules->id, "id", &action->id);

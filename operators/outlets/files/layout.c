@@ -322,6 +322,10 @@ static const char *make_base(const struct layout *layout, leat_context *ctx,
     char *base = leat_scratch(ctx, size);
     (void)snprintf(base, size, "%s%s-%" PRId32 "-%020" PRId64 "-%" PRId64 "%s", first, topic + 1,
                    batch->to.partition, batch->to.offset, batch->version, layout->suffix);
+    char *slash = strchr(base, '/'); /* A topic on another cluster is CLUSTER/TOPIC. */
+    if (slash != NULL) {
+        *slash = '.';
+    }
     return base;
 }
 

@@ -6,6 +6,7 @@
 #include "record/extensions/sink_pattern.h"
 #include "record/json.h"
 #include "record/similar.h"
+#include "record/topic_name.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -411,8 +412,9 @@ leat_status query_bind(const struct query *query, leat_context *ctx, const leat_
         if (parameter->part == QUERY_HEADER) {
             values[i] = header_value(record, parameter->path);
         } else if (parameter->part == QUERY_TOPIC) {
-            values[i] = (struct query_value){.kind = QUERY_TEXT,
-                                             .bytes = {record->topic, strlen(record->topic)}};
+            values[i] = (struct query_value){
+                .kind = QUERY_TEXT,
+                .bytes = {leat_topic_bare(record->topic), strlen(leat_topic_bare(record->topic))}};
         } else if (parameter->part == QUERY_TIMESTAMP) {
             values[i] = record->timestamp_ms < 0 ? values[i] : number(ctx, record->timestamp_ms);
         } else if (parameter->part == QUERY_PARTITION || parameter->part == QUERY_OFFSET) {

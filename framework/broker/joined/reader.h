@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Remote reader: reads the assigned partitions of one other cluster, without a group. It delivers
+ * nothing of a partition until it has found the partition's fingerprint in the log again.
+ */
+#ifndef LEAT_BROKER_JOINED_READER_H
+#define LEAT_BROKER_JOINED_READER_H
+
+#include "broker/joined/offsets.h"
+
+struct remote_reader;
+
+enum status remote_reader_open(const struct joined *joined, uint32_t cluster, bool uncommitted,
+                               struct remote_reader **reader, struct error *error);
+/** Takes NULL. */
+void remote_reader_close(struct remote_reader *reader);
+/** The consumer that releases the reader's records. */
+struct consumer *remote_reader_consumer(const struct remote_reader *reader);
+bool remote_reader_has_partitions(const struct remote_reader *reader);
+bool remote_reader_has_slot(const struct remote_reader *reader, uint32_t slot);
+
+/** As consumer_assign, for those of the partitions that are on the reader's cluster. */
+enum status remote_reader_assign(struct remote_reader *reader,
+                                 const struct consumer_assignment *assignment, size_t count,
+                                 struct error *error);
+enum status remote_reader_pause(struct remote_reader *reader, uint32_t slot, bool paused,
+                                struct error *error);
+/** As consumer_poll, but it may return early. ERROR_MISMATCH: a log is not the one that was read. */
+enum status remote_reader_poll(struct remote_reader *reader, int64_t timeout_ms,
+                               struct consumer_event *event, struct error *error);
+
+/** Takes the note of a committed offset. ERROR_MISMATCH: the note names another cluster. */
+enum status remote_reader_expect(struct remote_reader *reader, const struct remote_topic *topic,
+                                 int32_t partition, struct offset_note note, struct error *error);
+struct fingerprint remote_reader_last(struct remote_reader *reader,
+                                      const struct remote_topic *topic, int32_t partition);
+/** Drops what was fetched, and looks for all fingerprints again. */
+enum status remote_reader_check_again(struct remote_reader *reader, struct error *error);
+/** Whether a partition still waits for its fingerprint. */
+bool remote_reader_is_checking(const struct remote_reader *reader);
+
+#endif

@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/stand_ins.h"
+
+#include "base/log.h"
+#include "broker/joined.h"
+#include "record/topic_name.h"
+
+#include <inttypes.h>
+
+enum status remote_topic_missing(const struct config_remote_topic *topic, struct error *error)
+{
+    return error_set(error, STATUS_FATAL, ERROR_NO_TOPIC,
+                     "topic %s of source \"%s\" does not exist; Leat creates nothing on cluster "
+                     "\"%s\", so check the name and the cluster's address",
+                     topic->name, topic->source->name, topic->cluster->name);
+}
+
+enum status stand_ins_check_offsets(const struct graph *graph, struct broker *broker,
+                                    struct error *error)
+{
+    if (!broker_is_joined(broker)) {
+        return STATUS_OK;
+    }
+    if (graph->sub_topology_count > 0) {
+        TRY(joined_check_offsets(broker, graph->config->application, error));
+    }
+    for (uint32_t i = 0; i < graph->outlet_count; i++) {
+        const struct graph_outlet *outlet = &graph->outlets[i];
+        const struct config_sink *sink =
+            &graph->config->sinks[graph->nodes[outlet->node].config_index];
+        if (outlet->topic_count > 0 && leat_topic_is_remote(graph->topics[outlet->topic].name) &&
+            joined_check_offsets(broker, sink->group, error) != STATUS_OK) {
+            return error_prefix(error, "sink \"%s\"", sink->name);
+        }
+    }
+    return STATUS_OK;
+}
+
+/* A stand-in holds no records, so it needs no settings but those that the cluster demands. */
+static enum status create(const struct config *config, struct broker *broker, const char *name,
+                          int32_t partitions, struct error *error)
+{
+    const struct config_properties *own = &config->internal_topics.properties;
+    AUTO_FREE struct broker_property *properties = memory_allocate(own->count * sizeof *properties);
+    for (size_t i = 0; i < own->count; i++) {
+        properties[i] = (struct broker_property){own->items[i].name, own->items[i].value.text};
+    }
+    enum status status =
+        broker_topic_create(broker, name, partitions, config->internal_topics.replication_factor,
+                            properties, own->count, error);
+    if (status == STATUS_OK) {
+        log_info("topics", "created topic=%s partitions=%" PRId32, name, partitions);
+    }
+    return status != STATUS_OK && error->code == ERROR_TOPIC_EXISTS ? STATUS_OK : status;
+}
+
+static enum status survey(const struct config *config, struct broker *broker, bool creates,
+                          struct error *error)
+{
+    for (size_t i = 0; broker_is_joined(broker) && i < config->remote_topic_count; i++) {
+        const struct config_remote_topic *topic = &config->remote_topics[i];
+        struct broker_topic found = {0};
+        enum status status = broker_topic_get(broker, topic->name, &found, error);
+        TRY(status == STATUS_NOT_FOUND ? remote_topic_missing(topic, error) : status);
+        status = joined_check_count(broker, topic->name, found.partition_count, error);
+        if (status == STATUS_NOT_FOUND) {
+            status = creates ? create(config, broker, topic->stand_in, found.partition_count, error)
+                             : STATUS_OK;
+        }
+        TRY(status);
+    }
+    return STATUS_OK;
+}
+
+enum status stand_ins_check_counts(const struct config *config, struct broker *broker,
+                                   struct error *error)
+{
+    return survey(config, broker, false, error);
+}
+
+enum status stand_ins_create(const struct config *config, struct broker *broker,
+                             struct error *error)
+{
+    return survey(config, broker, true, error);
+}

@@ -1,0 +1,297 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""A source on a second Kafka, which is secured and gives the job only the right to read one topic.
+
+The job's own broker is another Kafka, or the embedded one. The class Cost prints the figures of docs/reference/performance.md.
+"""
+import collections
+import contextlib
+import json
+import os
+import pathlib
+import random
+import signal
+import statistics
+import sys
+import time
+import unittest
+import uuid
+
+import confluent_kafka
+import harness
+from confluent_kafka import admin
+
+sys.path.insert(0, str(harness.ROOT / "tests" / "crash"))
+from application import Kafka
+
+PARTITIONS = 4
+COUNT = {"use": "aggregate", "from": "in", "params": {"function": "count"}}
+SERVERS = {}
+
+
+def server(name):
+    if name not in SERVERS:
+        SERVERS[name] = Kafka(["transaction.abort.timed.out.transaction.cleanup.interval.ms=1000"], secure=name == "shop")
+        unittest.addModuleCleanup(SERVERS[name].close)
+    return SERVERS[name]
+
+
+def properties(name, user="admin"):
+    return {"bootstrap.servers": server(name).spec.removeprefix("kafka:"), **server(name).properties(user)}
+
+
+class Case(harness.TestCase):
+    def setUp(self):
+        super().setUp()
+        self.name = f"t{uuid.uuid4().hex[:10]}"
+        self.topic = f"orders_{self.name}"
+
+    def log(self, instance="a"):
+        return (self.job.folder / f"{instance}.log").read_text()
+
+    def start(self, instance="a", *words):
+        with (self.job.folder / f"{instance}.log").open("w") as log:
+            return self.job.start("run", "--set", f"instance={instance}", *words, stderr=log)
+
+    def await_log(self, text, instance="a"):
+        harness.wait_until(lambda: text in self.log(instance), lambda: self.log(instance))
+
+
+class KafkaHome(Case):
+    def home(self):
+        return {"kind": "kafka", "properties": properties("home")}
+
+    def setUp(self):
+        super().setUp()
+        self.admin = admin.AdminClient(properties("shop") | {"log_level": 0})
+        self.sent = []
+        self.create_topic()
+        server("shop").script("allow", "--read", self.topic)
+
+    def create_topic(self):
+        self.admin.create_topics([admin.NewTopic(self.topic, PARTITIONS)])[self.topic].result()
+        self.producer = confluent_kafka.Producer(properties("shop") | {"enable.idempotence": True, "log_level": 0})
+
+    def create(self, stateful=True):
+        window = COUNT | {"by": "shop", "params": {"columns": ["count(*) AS n"], "window": "tumbling", "size": "1s"}}
+        operators = {"count": COUNT, "window": window} if stateful else {}
+        self.job.write({
+            "application": self.name, "instance": "a", "operators": operators,
+            "broker": self.home() | {"session_timeout": "3s", "transaction_timeout": "5s"},
+            "clusters": {"shop": {"kind": "kafka", "properties": properties("shop", "application")}},
+            "sources": {"in": {"topic": self.topic, "cluster": "shop", "timestamp": "at", "idle": "1h"}},
+            "sinks": {f"to_{node}": {"topic": f"{node}_{self.name}", "from": node} for node in ("in", *operators)}})
+        self.job.create_topics("--set", "retention.ms=-1")
+
+    def send(self, count, partitions=PARTITIONS):
+        for number in range(len(self.sent), len(self.sent) + count):
+            self.sent.append({"at": 1_700_000_000_000 + number * 10, "shop": f"s{number % 7}", "key": f"k{number % 20}"})
+            self.producer.produce(self.topic, json.dumps(self.sent[-1]), self.sent[-1]["key"], partition=number % partitions)
+        self.assertEqual(self.producer.flush(harness.HANG_SECONDS), 0)
+
+    def results(self, node):
+        return [(record["key"], json.loads(record["value"])) for record in self.job.consume(f"{node}_{self.name}")]
+
+    def await_copies(self):
+        harness.wait_until(lambda: time.sleep(0.5) or len(self.results("in")) >= len(self.sent), self.log)
+
+    def expect_copies(self, wanted):
+        self.assertTrue(sorted(value["at"] for _, value in self.results("in")) == [value["at"] for value in wanted])
+
+    def expect_exact(self, runs):
+        self.await_copies()
+        for instance, run in runs.items():
+            run.terminate()
+            self.assertEqual(run.wait(harness.HANG_SECONDS), 0, self.log(instance))
+        self.job.run("--close-windows")
+        self.expect_copies(self.sent)
+        keys = collections.Counter(value["key"] for value in self.sent)
+        self.assertCountEqual(self.results("count"), [(key, n + 1) for key, count in keys.items() for n in range(count)])
+        windows = collections.Counter((value["shop"], value["at"] // 1000) for value in self.sent)
+        self.assertCountEqual([(key, value["n"]) for key, value in self.results("window")],
+                              [(shop, count) for (shop, _), count in windows.items()])
+        self.job.call("verify")
+
+    def test_twenty_kills_and_a_suspended_instance(self):
+        self.create()
+        self.job.check("--online")
+        runs = {instance: self.start(instance) for instance in "ab"}
+        for turn in range(21):
+            instance = random.choice("ab")
+            self.await_log("running ms=", instance)
+            for _ in range(random.randint(2, 10)):
+                self.send(100)
+                time.sleep(random.random() * 0.03)
+            self.assertIsNone(runs[instance].poll(), self.log(instance))
+            if turn == 10:
+                runs[instance].send_signal(signal.SIGSTOP)
+                self.send(500)
+                time.sleep(8)
+                runs[instance].send_signal(signal.SIGCONT)
+            else:
+                runs[instance].kill()
+                runs[instance].wait()
+                runs[instance] = self.start(instance)
+        self.expect_exact(runs)
+        self.assertIn(f"shop/{self.topic}", self.job.call("lag", "--json").stdout)
+        self.assertFalse([name for name in self.admin.list_topics().topics if not name.startswith("orders_")])
+
+    def test_an_outage_of_either_cluster(self):
+        self.create()
+        run = self.start()
+        self.await_log("running ms=")
+        for name in ("shop", "home")[:2 if self.home()["kind"] == "kafka" else 1]:
+            self.send(2000)
+            server(name).kill()
+            if name == "shop":
+                self.await_log('cluster "shop" has not answered')
+            else:
+                self.send(2000)
+            server(name).up()
+            self.send(2000)
+            self.await_copies()
+        self.expect_exact({"a": run})
+
+    def test_an_outage_is_not_idleness(self):
+        self.create()
+        self.send(40)
+        run = self.start("a", "--set", "idle_advance=8s", "--set", "sources.in.idle=0ms")
+        self.await_copies()
+        server("shop").kill()
+        try:
+            time.sleep(25)
+            self.assertEqual(self.results("window"), [])
+            self.assertIsNone(run.poll(), self.log())
+        finally:
+            server("shop").up()
+        harness.wait_until(lambda: time.sleep(1) or self.results("window"), self.log)
+
+    def test_a_topic_that_grows(self):
+        self.create(stateful=False)
+        run = self.start()
+        self.send(100)
+        self.await_copies()
+        self.admin.create_partitions([admin.NewPartitions(self.topic, 6)])[self.topic].result()
+        stand_in = f"{self.name}-shop-{self.topic}-offsets"
+        self.assertEqual(run.wait(harness.HANG_SECONDS), 1)
+        self.assertIn(f"topic shop/{self.topic} has grown from 4 to 6 partitions; give {stand_in} 6 too: ", self.log())
+        self.grow(stand_in, 6)
+        self.producer.list_topics(self.topic)
+        self.send(100, partitions=6)
+        self.job.run()
+        self.expect_copies(self.sent)
+
+    def grow(self, topic, count):
+        client = admin.AdminClient(properties("home"))
+        client.create_partitions([admin.NewPartitions(topic, count)])[topic].result()
+
+    def test_a_topic_that_is_created_anew_under_a_suspended_instance(self):
+        self.create()
+        run = self.start()
+        self.send(100)
+        self.await_copies()
+        run.send_signal(signal.SIGSTOP)
+        self.admin.delete_topics([self.topic])[self.topic].result()
+        time.sleep(2)
+        self.create_topic()
+        self.send(300)
+        run.send_signal(signal.SIGCONT)
+        self.assertEqual(run.wait(harness.HANG_SECONDS), 1)
+        self.assertIn(f"topic shop/{self.topic} was created anew", self.log())
+        self.assertIn(f"topic shop/{self.topic} was created anew", self.job.run(code=1))
+        self.expect_copies(self.sent[:100])
+        self.job.call("reset", "--to", "beginning", "--execute")
+        self.job.run()
+        self.expect_copies(self.sent)
+
+    def test_retention_may_delete_the_last_record_but_the_address_may_not_change(self):
+        self.create(stateful=False)
+        self.send(100)
+        self.job.run()
+        ends = [confluent_kafka.TopicPartition(self.topic, partition, 25) for partition in range(PARTITIONS)]
+        for answer in self.admin.delete_records(ends).values():
+            answer.result()
+        self.send(100)
+        self.job.run()
+        self.expect_copies(self.sent)
+        topology = json.loads((self.job.folder / self.job.file).read_text())
+        self.job.write(topology | {"clusters": {"shop": {"kind": "kafka", "properties": properties("home")}}})
+        self.assertIn('cluster "shop" is not the one that the offsets belong to; nothing was processed. '
+                      "Correct its address, or run topology reset", self.job.run(code=1))
+
+
+class EmbeddedHome(KafkaHome):
+    def home(self):
+        return {"kind": "local"}
+
+    def grow(self, topic, count):
+        self.job.call("topics", "grow", topic, "--partitions", count)
+
+
+def cpu_ms(run):
+    total = 0
+    for thread in pathlib.Path(f"/proc/{run.pid}/task").iterdir():
+        with contextlib.suppress(OSError):
+            total += int((thread / "schedstat").read_text().split()[0]) / 1e6
+    return total
+
+
+class Cost(Case):
+    """One Kafka has both roles, so only the way of reading differs. The two ways alternate."""
+
+    def write(self, remote):
+        name, broker = f"t{uuid.uuid4().hex[:10]}", {"kind": "kafka", "properties": properties("home")}
+        self.job.write({"application": name, "broker": broker, "clusters": {"shop": broker}, "operators": {"count": COUNT},
+                        "sources": {"in": {"topic": self.topic} | ({"cluster": "shop"} if remote else {})},
+                        "sinks": {"out": {"topic": name, "from": "count"}}})
+        self.job.create_topics()
+        return name
+
+    def drain(self, remote):
+        self.write(remote)
+        before = os.times()
+        self.job.run()
+        after = os.times()
+        return {"backlog CPU ms": (sum(after[2:4]) - sum(before[2:4])) * 1000,
+                "backlog wall ms": (after.elapsed - before.elapsed) * 1000}
+
+    def follow(self, remote, producer):
+        client = properties("home") | {"group.id": "reader", "fetch.wait.max.ms": 5, "socket.nagle.disable": True}
+        with contextlib.closing(confluent_kafka.Consumer(client)) as consumer:
+            consumer.assign([confluent_kafka.TopicPartition(self.write(remote), 0, 0)])
+            run = self.start("a", "--set", "sources.in.start=latest")
+            harness.wait_until(lambda: self.log().count("running ms=") == PARTITIONS, self.log)
+            time.sleep(1)
+            latencies, began_ms = [], cpu_ms(run)
+            for _ in range(60):
+                time.sleep(0.02 + random.random() * 0.02)
+                sent = time.monotonic()
+                producer.produce(self.topic, "{}", "k")
+                self.assertIsNone(consumer.poll(harness.HANG_SECONDS).error())
+                latencies.append((time.monotonic() - sent) * 1000)
+        figures = {"latency ms": statistics.median(latencies), "live CPU ms": cpu_ms(run) - began_ms}
+        time.sleep(2.5)
+        began_ms = cpu_ms(run)
+        time.sleep(2)
+        figures["idle CPU ms/s"] = (cpu_ms(run) - began_ms) / 2
+        run.kill()
+        return figures
+
+    def test_a_remote_source_costs_about_as_much_as_one_at_home(self):
+        self.write(remote=True)
+        self.job.create_topics(self.topic, partitions=PARTITIONS)
+        self.job.call("produce", self.topic, given="".join(f"k{n % 1000}\t{n:0100}\n" for n in range(1_000_000)))
+        producer = confluent_kafka.Producer(properties("home") | {"linger.ms": 0, "socket.nagle.disable": True})
+        rounds = {False: [], True: []}
+        for remote in (False, True, True, False) * 2:
+            rounds[remote].append(self.drain(remote) | self.follow(remote, producer))
+        home, other = ({name: statistics.median(each[name] for each in figures) for name in figures[0]} for figures in rounds.values())
+        for name in home:
+            print(f"{name:16} home {home[name]:8.1f}  remote {other[name]:8.1f}  ratio {other[name] / home[name]:.2f}")
+        self.assertLess(other["idle CPU ms/s"], 10)
+        for name in ("backlog CPU ms", "latency ms"):
+            self.assertLessEqual(other[name], 1.1 * home[name], name)
+
+
+if __name__ == "__main__":
+    unittest.main()
