@@ -11,6 +11,7 @@ import os
 import pathlib
 import random
 import signal
+import sqlite3
 import statistics
 import sys
 import time
@@ -72,7 +73,7 @@ class KafkaHome(Case):
         self.admin.create_topics([admin.NewTopic(self.topic, PARTITIONS)])[self.topic].result()
         self.producer = confluent_kafka.Producer(properties("shop") | {"enable.idempotence": True, "log_level": 0})
 
-    def create(self, stateful=True):
+    def create(self, stateful=True, **sinks):
         window = COUNT | {"by": "shop", "params": {"columns": ["count(*) AS n"], "window": "tumbling", "size": "1s"}}
         operators = {"count": COUNT, "window": window} if stateful else {}
         self.job.write({
@@ -80,7 +81,7 @@ class KafkaHome(Case):
             "broker": self.home() | {"session_timeout": "3s", "transaction_timeout": "5s"},
             "clusters": {"shop": {"kind": "kafka", "properties": properties("shop", "application")}},
             "sources": {"in": {"topic": self.topic, "cluster": "shop", "timestamp": "at", "idle": "1h"}},
-            "sinks": {f"to_{node}": {"topic": f"{node}_{self.name}", "from": node} for node in ("in", *operators)}})
+            "sinks": {f"to_{node}": {"topic": f"{node}_{self.name}", "from": node} for node in ("in", *operators)} | sinks})
         self.job.create_topics("--set", "retention.ms=-1")
 
     def send(self, count, partitions=PARTITIONS):
@@ -113,7 +114,9 @@ class KafkaHome(Case):
         self.job.call("verify")
 
     def test_twenty_kills_and_a_suspended_instance(self):
-        self.create()
+        database = self.enterContext(contextlib.closing(sqlite3.connect(self.job.folder / "db")))
+        database.execute("CREATE TABLE t (at INTEGER)")
+        self.create(db={"from": "in", "use": "sqlite", "params": {"file": "db", "write": "INSERT INTO t VALUES (:value.at)"}})
         self.job.check("--online")
         runs = {instance: self.start(instance) for instance in "ab"}
         for turn in range(21):
@@ -133,6 +136,7 @@ class KafkaHome(Case):
                 runs[instance].wait()
                 runs[instance] = self.start(instance)
         self.expect_exact(runs)
+        self.assertEqual(database.execute("SELECT count(*), count(DISTINCT at) FROM t").fetchone(), (len(self.sent),) * 2)
         self.assertIn(f"shop/{self.topic}", self.job.call("lag", "--json").stdout)
         self.assertFalse([name for name in self.admin.list_topics().topics if not name.startswith("orders_")])
 
