@@ -7,7 +7,6 @@
 #include "broker/pack.h"
 #include "engine/offset_metadata.h"
 #include "engine/stand_ins.h"
-#include "record/topic_name.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,8 +22,9 @@ static enum status add_topic(struct positions *positions, const struct graph_top
     struct broker_topic found;
     enum status status = broker_topic_get(positions->broker, topic->name, &found, error);
     bool missing = status == STATUS_NOT_FOUND;
-    if (missing && leat_topic_is_remote(topic->name)) {
-        return remote_topic_missing(config_find_remote(positions->config, topic->name), error);
+    const struct config_remote_topic *remote = config_find_remote(positions->config, topic->name);
+    if (missing && remote != NULL && strcmp(remote->name, topic->name) == 0) {
+        return remote_topic_missing(remote, error);
     }
     if (missing && (topic->role == TOPIC_SOURCE || topic->role == TOPIC_OUTSIDE)) {
         return topic_missing(positions->broker, positions->config, topic->name, error);

@@ -368,8 +368,9 @@ static enum status open_broker(struct consume *consume, const struct config *con
     if (cluster == NULL && remote != NULL && leat_topic_is_remote(consume->topic)) {
         cluster = remote->cluster;
         consume->topic = leat_topic_bare(consume->topic);
+    } else if (cluster == NULL && remote != NULL) {
+        consume->other_cluster = remote->cluster->name;
     }
-    consume->other_cluster = cluster == NULL && remote != NULL ? remote->cluster->name : NULL;
     consume->job_topic = cluster == NULL ? memory_text(consume->topic)
                                          : memory_format("%s/%s", cluster->name, consume->topic);
     return settings_open_cluster(config, cluster, SETTINGS_READ, &consume->broker, error);

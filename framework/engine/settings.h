@@ -21,7 +21,7 @@ enum settings_use {
 enum status settings_check(const struct config *config, struct error *error);
 /** How long the command waits for a broker, or for the schema registry. */
 int64_t settings_connect_timeout(const struct config *config, enum settings_use use);
-/** Checks and opens one entry of `clusters`, or with NULL the job's own broker alone. The errors are
+/** Checks and opens one entry of `clusters`, or with NULL the job's own broker. The errors are
  * those of broker_local_open and broker_kafka_open. */
 enum status settings_open_cluster(const struct config *config, const struct config_cluster *cluster,
                                   enum settings_use use, struct broker **broker,

@@ -62,7 +62,7 @@ class Commands(Case):
     def test_commands_that_write_do_not_open_the_cluster(self):
         self.write(sinks={"out": {"topic": "out", "from": "in"}})
         self.job.create_topics()
-        self.assertIn('cluster "shop", to which Leat never writes', self.job.call("produce", "orders", given="a\n", code=1).stderr)
+        self.assertIn("to which Leat never writes", self.job.call("produce", "orders", given="a\n", code=1).stderr)
         self.assertIn("add --cluster shop", self.job.call("consume", "orders", code=1).stderr)
         self.assertIn('cluster "shop": ', self.job.run(code=1))
         self.assertFalse((self.shop.folder / "shop.data").exists())

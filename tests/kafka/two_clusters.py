@@ -94,7 +94,11 @@ class KafkaHome(Case):
         return [(record["key"], json.loads(record["value"])) for record in self.job.consume(f"{node}_{self.name}")]
 
     def await_copies(self):
-        harness.wait_until(lambda: time.sleep(0.5) or len(self.results("in")) >= len(self.sent), self.log)
+        def count():  # A broker that has just started may refuse the reader.
+            time.sleep(0.5)
+            return self.job.call("consume", f"in_{self.name}", "--until-end", code=None).stdout.count("\n")
+
+        harness.wait_until(lambda: count() >= len(self.sent), self.log)
 
     def expect_copies(self, wanted):
         self.assertTrue(sorted(value["at"] for _, value in self.results("in")) == [value["at"] for value in wanted])
@@ -284,12 +288,13 @@ class Cost(Case):
     def test_a_remote_source_costs_about_as_much_as_one_at_home(self):
         self.write(remote=True)
         self.job.create_topics(self.topic, partitions=PARTITIONS)
-        self.job.call("produce", self.topic, given="".join(f"k{n % 1000}\t{n:0100}\n" for n in range(1_000_000)))
+        self.job.produce(self.topic, ({"key": f"k{n % 1000}", "value": f"{n:0100}"} for n in range(1_000_000)))
         producer = confluent_kafka.Producer(properties("home") | {"linger.ms": 0, "socket.nagle.disable": True})
         rounds = {False: [], True: []}
         for remote in (False, True, True, False) * 2:
             rounds[remote].append(self.drain(remote) | self.follow(remote, producer))
-        home, other = ({name: statistics.median(each[name] for each in figures) for name in figures[0]} for figures in rounds.values())
+        home, other = ({name: statistics.median(each[name] for each in figures) for name in figures[0]}
+                       for figures in rounds.values())
         for name in home:
             print(f"{name:16} home {home[name]:8.1f}  remote {other[name]:8.1f}  ratio {other[name] / home[name]:.2f}")
         self.assertLess(other["idle CPU ms/s"], 10)

@@ -162,7 +162,8 @@ class Trial:
             entry = {"kind": "kafka", "properties": topology["broker"]["properties"]} if self.kafka else {"directory": cluster}
             topology.setdefault("clusters", {})[cluster] = entry
             topology["sources"][source]["cluster"] = cluster
-            self.program.create_topics("--set", "retention.ms=-1", *self.cluster_options(way, source), partitions=way["partitions"])
+            self.program.create_topics("--set", "retention.ms=-1", *self.cluster_options(way, source),
+                                       partitions=way["partitions"])
             self.events["remote sources"] += 1
         if "clusters" in topology:
             self.program.write(topology)

@@ -108,7 +108,7 @@ static uint32_t turns_per_round(const struct joined_consumer *consumer)
 
 static void next_turn(struct joined_consumer *consumer)
 {
-    consumer->turn = (consumer->turn + 1) % turns_per_round(consumer);
+    consumer->turn = consumer->turn + 1 < turns_per_round(consumer) ? consumer->turn + 1 : 0;
     consumer->turn_events = 0;
 }
 
@@ -145,7 +145,7 @@ static bool relay_to(struct joined_consumer *consumer, struct consumer *sleeper)
         struct remote *remote = &consumer->remotes[c];
         bool needed = sleeper != NULL && sleeper != reader && is_polled(consumer, c);
         bool relays = needed && reader->ops->relay != NULL && sleeper->ops->wake != NULL;
-        if (relays || remote->relays) {
+        if (reader->ops->relay != NULL && (relays || remote->relays)) {
             reader->ops->relay(reader, relays ? sleeper : NULL);
         }
         remote->relays = relays;

@@ -25,7 +25,7 @@ enum status remote_reader_assign(struct remote_reader *reader,
                                  struct error *error);
 enum status remote_reader_pause(struct remote_reader *reader, uint32_t slot, bool paused,
                                 struct error *error);
-/** As consumer_poll, but it may return early. ERROR_MISMATCH: a log is not the one that was read. */
+/** As consumer_poll, but it may return early. ERROR_MISMATCH: a log is another one now. */
 enum status remote_reader_poll(struct remote_reader *reader, int64_t timeout_ms,
                                struct consumer_event *event, struct error *error);
 

@@ -21,6 +21,7 @@ static const char *const base =
     "  \"internal_topics\": {}, \"callback_timeout\": \"1h\",\n"
     "  \"http_tls\": { \"certificate\": \"c\", \"key\": \"k\" },\n"
     "  \"queries\": { \"nodes\": [\"o\"] },\n"
+    "  \"clusters\": { \"n\": { \"directory\": \"d\" } },\n"
     "  \"sources\": { \"n\": { \"topic\": \"a\", \"timestamp\": \"t\" } },\n"
     "  \"operators\": { \"o\": { \"use\": \"u\", \"from\": \"n\", \"by\": \"k\" } },\n"
     "  \"repartitions\": { \"r\": { \"from\": \"n\" } },\n"
@@ -58,6 +59,7 @@ static json_t *place(json_t *document, const char *section, const char *key)
     }
     json_t *object = json_object_get(document, section);
     const char *entry = strcmp(section, "sources") == 0        ? "n"
+                        : strcmp(section, "clusters") == 0     ? "n"
                         : strcmp(section, "operators") == 0    ? "o"
                         : strcmp(section, "repartitions") == 0 ? "r"
                                                                : NULL;
