@@ -6,6 +6,10 @@
  *
  * One kind of record cannot be skipped: a change of a table row that an aggregate sums up, since
  * later changes build on it. It is run once more, and updates the state without giving a result.
+ *
+ *   part          a node that Leat adds for a clause of another node, which is its `owner`
+ *   released      said of a record that has waited to be put in order of time, and now runs
+ *   continuation  the rest of a callback's work, which the operator has put off to a later call
  */
 #include "task/dead_letters.h"
 
@@ -45,6 +49,8 @@ static bool has_own_topics(const struct graph *graph, uint32_t node, uint32_t in
     return true;
 }
 
+/* The dead letter holds the record as it was read, or else that of the timer. It is `partial`
+   if the record has had effects that were not undone, so that a replay would repeat them. */
 void task_stage_dead_letter(struct task *task, const struct failed_work *failed)
 {
     const struct program *program = task->program;
@@ -75,6 +81,7 @@ void task_stage_dead_letter(struct task *task, const struct failed_work *failed)
     task_stage(task, program->graph->dead_letter, &record);
 }
 
+/* Returns whether `node` is the repartition that carries a table's changes to an aggregate. */
 bool task_keeps_failed_record(const struct task *task, uint32_t node)
 {
     const struct program *program = task->program;
@@ -108,6 +115,7 @@ enum status task_keep_failed_record(struct task *task, uint32_t node, const leat
     return require_change(task_run_record(task, node, &change, task->wall_ms, error), error);
 }
 
+/* Drops the failed timer or released record. A change of a table still updates the state. */
 enum status task_drop_failed_timer(struct task *task, struct error *error)
 {
     const struct instance *node =

@@ -9,6 +9,13 @@
  *   timed node   a node that has timers or sorts its records, or a repartition upstream of one
  *   fired time   the watermark, held back to just before the timers that are still due
  *   record time  the largest timestamp in a record's source partition, up to that record
+ *   sorter       a buffer that puts a node's records in order of time
+ *   to close     to raise a watermark without input, so that waiting results are written
+ *
+ * For example, a window reads two inputs whose clocks are at 10:05 and 10:02, so its watermark is
+ * 10:02. When the second input becomes idle, node_times_update raises it to 10:05. The fired time
+ * stays before 10:03 until a timer of that time has run. A commit publishes the fired time, because
+ * all results up to there have been written.
  */
 #include "task/time/node_times.h"
 
@@ -19,9 +26,10 @@
 #include <string.h>
 
 struct time_input {
-    bool present, idle;
+    bool present; /* The task has a partition of this input. */
+    bool idle;
     bool published; /* a timed repartition: its time comes from its writers, not from records */
-    bool unlimited;
+    bool unlimited; /* Assigned timestamps may run ahead of its clock. */
     int64_t quiet_since_ms;
     int64_t first_due_ms; /* of the results upstream of an idle repartition, or INT64_MAX */
 };
@@ -39,20 +47,20 @@ struct time_node {
     int64_t advanced_ms;          /* `idle_advance` has counted the wall clock up to here */
     int64_t lag_ms;               /* as in the graph */
     int64_t idle_table_ms;        /* of a join: see graph_idle_table_time */
-    bool tables_closed;
+    bool tables_closed;           /* Its idle lookup tables no longer hold it back. */
 };
 
 struct node_times {
     const struct graph *graph;
     const struct graph_sub_topology *sub;
     struct time_input *inputs;
-    struct time_clock *clocks; /* the first ones are those of the inputs */
-    struct time_node *nodes;   /* by index in the graph */
-    bool has_timed;            /* one of the operators is timed */
-    bool lagging;              /* some fired time may be behind its watermark */
-    bool knows_idle_tables;    /* no record has come since node_times_pass_idle_table */
-    enum node_times_moved moved;
-    uint32_t taken_input;
+    struct time_clock *clocks;   /* the first ones are those of the inputs */
+    struct time_node *nodes;     /* by index in the graph */
+    bool has_timed;              /* one of the operators is timed */
+    bool lagging;                /* some fired time may be behind its watermark */
+    bool knows_idle_tables;      /* no record has come since node_times_pass_idle_table */
+    enum node_times_moved moved; /* which kind of node has a new time to commit */
+    uint32_t taken_input;        /* the input of the running record, whose record time is `taken` */
     struct record_time taken;
 };
 
@@ -178,6 +186,8 @@ static int64_t first_due_upstream(const void *opaque, const struct graph_follow 
     return input->idle ? input->first_due_ms : NO_TIME;
 }
 
+/* An idle table can get no row before the first result that is due upstream, so the join may go on
+   up to there. Returns whether that time has changed. */
 bool node_times_pass_idle_table(struct node_times *times, uint32_t join, int64_t first_due_ms)
 {
     const struct graph_node *node = &times->graph->nodes[join];
@@ -274,6 +284,8 @@ static void raise_watermark(struct node_times *times, uint32_t index, int64_t ti
     note_moved(times, index);
 }
 
+/* Computes all watermarks, from the last node to the first. A node that `pulls` passes its own time
+   upstream, and any other passes on what it got from downstream. */
 void node_times_update(struct node_times *times)
 {
     for (uint32_t i = times->sub->node_count; i > 0; i--) {
@@ -348,6 +360,7 @@ void node_times_close(struct node_times *times, uint32_t node, int64_t time)
     close_ordered_readers(times, own, time);
 }
 
+/* Raises the fired times to just before `due`, the time of the first timer that has yet to run. */
 void node_times_fire_until(struct node_times *times, int64_t due)
 {
     int64_t limit = due == INT64_MAX ? INT64_MAX : larger(due, 0) - 1;
