@@ -160,7 +160,7 @@ leat_status layout_init(struct layout *layout, leat_context *ctx)
 {
     const char *text = leat_param_string(ctx, "path");
     if (layout->schema->count > 0) {
-        layout->reader = row_reader_create(layout->schema, text);
+        layout->reader = row_reader_create(layout->schema, &layout->query);
         if (layout->reader == NULL) {
             return leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");
         }

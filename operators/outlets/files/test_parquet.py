@@ -57,6 +57,10 @@ class Directory(Case):
         self.assertEqual([log.count(word) for word in ("level=warn", '"typo"', 'such as "late";', "tombstones")], [3, 1, 1, 1])
         self.assert_rows([{"n": n, "typo": None} for n in (*range(0, 1001, 2), *range(1, 1001, 2), 0, 0)])
 
+    def test_a_directory_keeps_only_the_field_that_it_is_made_of(self):
+        self.write(["n long"], path="day=%d/land=:value.country")
+        self.assertIn('such as "day";', self.load([{"n": 1, "day": "Monday", "country": "no"}]))
+
     def test_the_plan_warns_of_a_table(self):
         for window, warns in (({}, True), ({"window": "tumbling", "size": "1h", "emit": "close"}, False)):
             node = {"use": "aggregate", "from": "in", "params": {"columns": ["count(*) AS n"], **window}}

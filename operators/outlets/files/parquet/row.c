@@ -18,24 +18,24 @@ struct field {
 
 struct row_reader {
     const struct schema *schema;
-    char *path;
+    const struct query *path;
     struct leat_picks picks;
     struct field *fields; /* by column */
     struct cell *cells;
     bool warned_of_extra;
 };
 
-struct row_reader *row_reader_create(const struct schema *schema, const char *path)
+struct row_reader *row_reader_create(const struct schema *schema, const struct query *path)
 {
     struct row_reader *reader = calloc(1, sizeof *reader);
     if (reader == NULL) {
         return NULL;
     }
     reader->schema = schema;
-    reader->path = strdup(path);
+    reader->path = path;
     reader->fields = calloc(schema->count, sizeof *reader->fields);
     reader->cells = calloc(schema->count, sizeof *reader->cells);
-    bool good = reader->path != NULL && reader->fields != NULL && reader->cells != NULL;
+    bool good = reader->fields != NULL && reader->cells != NULL;
     for (size_t i = 0; good && i < schema->count; i++) {
         const char *name = schema->columns[i].name;
         const struct leat_path_step step = {.name = {name, strlen(name)}};
@@ -53,7 +53,6 @@ void row_reader_destroy(struct row_reader *reader)
 {
     if (reader != NULL) {
         leat_picks_clear(&reader->picks);
-        free(reader->path);
         free(reader->fields);
         free(reader->cells);
         free(reader);
@@ -75,6 +74,19 @@ static void expect_field(struct row_reader *reader, leat_context *ctx, size_t in
     field->settled = !leat_expect(ctx, id, present);
 }
 
+/* Whether the names of the directories hold the value of this field. */
+static bool is_in_path(const struct query *path, leat_bytes name)
+{
+    for (size_t i = 0; i < path->count; i++) {
+        const char *field = path->parameters[i].path;
+        if (path->parameters[i].part == QUERY_VALUE && field != NULL &&
+            strlen(field) == name.size && memcmp(field, name.data, name.size) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Fields mostly come in the order of the columns, so the search begins at the last hit,
  * `*index`. */
 static bool is_kept(const struct row_reader *reader, leat_bytes name, size_t *index)
@@ -87,7 +99,7 @@ static bool is_kept(const struct row_reader *reader, leat_bytes name, size_t *in
             return true;
         }
     }
-    return schema_is_directory(reader->path, name);
+    return is_in_path(reader->path, name);
 }
 
 static void warn_of_extra_fields(struct row_reader *reader, leat_context *ctx, leat_bytes object)

@@ -4,6 +4,7 @@
 #define LEAT_FILES_PARQUET_ROW_H
 
 #include "outlets/files/parquet/cell.h"
+#include "outlets/sql/query.h"
 
 struct row {
     size_t count;
@@ -12,9 +13,9 @@ struct row {
 
 struct row_reader;
 
-/** The schema must outlive the reader. `path` is the parameter, whose directories NAME=VALUE keep a
- *  field without a column. NULL if memory is short. */
-struct row_reader *row_reader_create(const struct schema *schema, const char *path);
+/** Both arguments must outlive the reader. `path` lists the fields that name directories, and so
+ *  need no column. NULL if memory is short. */
+struct row_reader *row_reader_create(const struct schema *schema, const struct query *path);
 /** Takes NULL. */
 void row_reader_destroy(struct row_reader *reader);
 /** Makes the row in scratch memory, and warns where fields and columns do not match.

@@ -95,7 +95,8 @@ static const char *parse_column(const char *item, struct column *column)
     return parse_type((struct time_text){blank + 1, end}, column);
 }
 
-bool schema_is_directory(const char *path, leat_bytes name)
+/* Whether the parameter `path` has a directory NAME=VALUE, of which readers make a column. */
+static bool is_directory(const char *path, leat_bytes name)
 {
     for (; *path != 0; path += strcspn(path, "/")) {
         path += strspn(path, "/");
@@ -117,7 +118,7 @@ static const char *check_name(const struct schema *schema, size_t index, const c
                    "with \"select\"";
         }
     }
-    if (schema_is_directory(path, (leat_bytes){name, strlen(name)})) {
+    if (is_directory(path, (leat_bytes){name, strlen(name)})) {
         return "\"path\" also has this name before \"=\", so readers would get the column twice; "
                "remove it here, or rename it in \"path\"";
     }

@@ -33,7 +33,5 @@ struct schema {
 /** Call schema_finish in any case. That also takes a schema that is all zero. */
 leat_status schema_init(struct schema *schema, leat_context *ctx);
 void schema_finish(struct schema *schema);
-/** Whether the parameter `path` has a directory NAME=VALUE, of which readers make a column. */
-bool schema_is_directory(const char *path, leat_bytes name);
 
 #endif
