@@ -99,6 +99,10 @@ static enum status open_named(struct produce_input *input, struct error *error)
 static enum status open_pass(struct produce_input *input, enum pass pass, int *file,
                              struct error *error)
 {
+    if (input->checked && input->checked_size == 0) {
+        *file = input->file = open("/dev/null", O_RDONLY | O_CLOEXEC);
+        return *file >= 0 ? STATUS_OK : failed(error);
+    }
     if (input->copy >= 0) {
         *file = input->copy;
         return lseek(input->copy, 0, SEEK_SET) == 0 ? STATUS_OK : failed(error);
@@ -152,6 +156,11 @@ void produce_input_end(struct produce_input *input)
         input->checked_size = reader_size(input->reader);
         reader_close(input->reader);
         input->reader = NULL;
+    }
+    /* The copies of many empty files would use up the descriptors. */
+    if (input->copy >= 0 && input->checked_size == 0) {
+        (void)close(input->copy);
+        input->copy = -1;
     }
     if (input->file >= 0) {
         (void)close(input->file);

@@ -6,7 +6,8 @@
  *
  * The first pass checks each file, and looks for the longest stored prefix that it begins with and
  * that has its path, its path with or without .gz, or its identity. Equal content alone proves
- * nothing, because two deliveries may be equal. The second pass writes what follows that prefix.
+ * nothing, because two deliveries may be equal. Nor does a path whose former file is known to have
+ * another name now. The second pass writes what follows that prefix.
  */
 #include "cli/resume/from_files.h"
 
@@ -41,6 +42,9 @@ struct file {
     char identity[IDENTITY_SIZE]; /* "" if the file system has no birth times */
     struct position stored;       /* under this path; its count is 0 if there is none */
     struct position start;        /* what the file continues; its count is 0 for a new file */
+    struct position namesake;     /* the longest match that has the path, but not the identity */
+    uint32_t first_checksum;      /* of the first record */
+    bool repeats;                 /* An earlier argument is the same file. */
     const struct position *twin;  /* of another file with the same beginning; may be NULL */
     struct prefix read;           /* in the current pass */
 };
@@ -101,11 +105,15 @@ static struct position position_of(const char *key, const json_t *value)
     return (struct position){prefix, key, identity == NULL ? "" : identity};
 }
 
+static json_t *position_json(struct prefix prefix, const char *identity)
+{
+    return json_pack("{sIsIss}", "records", (json_int_t)prefix.count, "checksum",
+                     (json_int_t)prefix.checksum, "identity", identity);
+}
+
 static void mark(const struct files *files, const struct file *file, struct prefix prefix)
 {
-    loader_mark(files->loader, file->key,
-                json_pack("{sIsIss}", "records", (json_int_t)prefix.count, "checksum",
-                          (json_int_t)prefix.checksum, "identity", file->identity));
+    loader_mark(files->loader, file->key, position_json(prefix, file->identity));
 }
 
 static void list_positions(struct files *files)
@@ -131,6 +139,18 @@ static struct bytes without_gz(const char *key)
     return (struct bytes){key, strlen(key) - (file_kind_of(key).gzip ? strlen(".gz") : 0)};
 }
 
+static void read_identity(const char *name, char identity[IDENTITY_SIZE])
+{
+    identity[0] = 0;
+    struct statx facts;
+    if (statx(AT_FDCWD, name, 0, STATX_INO | STATX_BTIME, &facts) == 0 &&
+        (facts.stx_mask & STATX_BTIME) != 0 && facts.stx_btime.tv_sec != 0) {
+        (void)snprintf(identity, IDENTITY_SIZE, "%" PRIu64 "@%" PRId64 ".%09" PRIu32,
+                       (uint64_t)facts.stx_ino, (int64_t)facts.stx_btime.tv_sec,
+                       facts.stx_btime.tv_nsec);
+    }
+}
+
 static bool has_identity(const struct file *file, const struct position *position)
 {
     return file->identity[0] != 0 && strcmp(file->identity, position->identity) == 0;
@@ -149,10 +169,13 @@ static void match(const struct files *files, struct file *file)
         at--;
     }
     for (; at < end && compare_prefixes(at, &file->read) == 0; at++) {
-        if (has_identity(file, at) || bytes_equal(without_gz(at->key), without_gz(file->key))) {
+        if (has_identity(file, at)) {
             file->start = *at;
-        } else {
-            file->twin = at;
+            continue;
+        }
+        file->twin = at;
+        if (bytes_equal(without_gz(at->key), without_gz(file->key))) {
+            file->namesake = *at;
         }
     }
 }
@@ -164,6 +187,9 @@ static enum status check_record(const struct files *files, struct file *file,
 {
     const struct produce_target *target = loader_target(files->loader);
     match(files, file);
+    if (file->read.count == 1) {
+        file->first_checksum = file->read.checksum;
+    }
     bool written = file->read.count <= file->stored.prefix.count &&
                    strcmp(file->identity, file->stored.identity) == 0;
     if (!written && (produce_target_encode(target, record, error) != STATUS_OK ||
@@ -264,16 +290,75 @@ static enum status check_file(const struct files *files, struct file *file, json
         return STATUS_OK;
     }
     ensure(json_object_set_new_nocheck(seen, file->key, json_true()) == 0);
-    struct statx facts;
-    if (statx(AT_FDCWD, name, 0, STATX_INO | STATX_BTIME, &facts) == 0 &&
-        (facts.stx_mask & STATX_BTIME) != 0 && facts.stx_btime.tv_sec != 0) {
-        (void)snprintf(file->identity, sizeof file->identity, "%" PRIu64 "@%" PRId64 ".%09" PRIu32,
-                       (uint64_t)facts.stx_ino, (int64_t)facts.stx_btime.tv_sec,
-                       facts.stx_btime.tv_nsec);
-    }
+    read_identity(name, file->identity);
     file->stored = position_of(file->key, json_object_get(files->stored, file->key));
     file->passes = produce_input_create(name, file->options);
     return read_file(files, file, PASS_CHECK, error);
+}
+
+static bool was_renamed(const struct file *file)
+{
+    return file->start.prefix.count > 0 && has_identity(file, &file->start) &&
+           strcmp(file->start.key, file->key) != 0;
+}
+
+/* Lets each file that has replaced its namesake go on from there. After a rotation the namesake's
+ * position belongs to the renamed file, even if the new one begins with the same records. */
+static void continue_namesakes(const struct files *files)
+{
+    json_t *renamed = json_object();
+    for (const struct file *file = files->items; file < files->items + files->count; file++) {
+        if (was_renamed(file)) {
+            ensure(json_object_set_new(renamed, file->identity, json_true()) == 0);
+        }
+    }
+    for (struct file *file = files->items; file < files->items + files->count; file++) {
+        if (file->namesake.prefix.count > file->start.prefix.count && !was_renamed(file) &&
+            json_object_get(renamed, file->namesake.identity) == NULL) {
+            file->start = file->namesake;
+        }
+    }
+    json_decref(renamed);
+}
+
+/* Compares a file with the earlier one that has this `alias`. `seen` maps aliases to indexes. */
+static enum status check_alias(const struct files *files, struct file *file, struct bytes alias,
+                               json_t *seen, struct error *error)
+{
+    if (alias.size == 0 || file->read.count == file->start.prefix.count) {
+        return STATUS_OK;
+    }
+    const json_t *index = json_object_getn(seen, alias.data, alias.size);
+    if (index == NULL) {
+        ensure(json_object_setn_new_nocheck(seen, alias.data, alias.size,
+                                            json_integer(file - files->items)) == 0);
+        return STATUS_OK;
+    }
+    const struct file *earlier = &files->items[json_integer_value(index)];
+    if (compare_prefixes(&earlier->read, &file->read) == 0) {
+        file->repeats = true;
+    } else if (earlier->first_checksum == file->first_checksum) {
+        return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
+                         "%s and %s are two versions of one file; name only one of them",
+                         earlier->options->name, file->options->name);
+    }
+    return STATUS_OK;
+}
+
+/* Finds files with new records that are named twice: by hard links, or with and without .gz. */
+static enum status check_aliases(const struct files *files, struct error *error)
+{
+    enum status status = STATUS_OK;
+    json_t *seen = json_object();
+    for (size_t i = 0; i < files->count && status == STATUS_OK; i++) {
+        struct file *file = &files->items[i];
+        status = check_alias(files, file, bytes_of(file->identity), seen, error);
+        if (status == STATUS_OK) {
+            status = check_alias(files, file, without_gz(file->key), seen, error);
+        }
+    }
+    json_decref(seen);
+    return status;
 }
 
 /* A path may get a new beginning only by a rotation: the file has come from another path, or the
@@ -303,6 +388,10 @@ static enum status check_files(const struct files *files, struct error *error)
         status = check_file(files, &files->items[i], seen, error);
     }
     json_decref(seen);
+    if (status == STATUS_OK) {
+        continue_namesakes(files);
+        status = check_aliases(files, error);
+    }
     if (status != STATUS_OK) {
         struct error cause = *error;
         return error_set(error, status, cause.code, "%s%s", cause.text,
@@ -322,26 +411,42 @@ static enum status check_files(const struct files *files, struct error *error)
     return STATUS_OK;
 }
 
-static enum status write_files(const struct files *files, struct error *error)
+/* Moves the positions of renamed files, so that a new file under an old path starts at zero. All
+ * go into the first commit, because one may replace the position of another. */
+static void mark_renames(const struct files *files)
 {
-    /* All renames go into the first commit, because one may replace the position of another. */
+    for (const struct file *file = files->items; file < files->items + files->count; file++) {
+        if (!was_renamed(file)) {
+            continue;
+        }
+        char identity[IDENTITY_SIZE];
+        read_identity(strchr(file->start.key, '/'), identity);
+        if (strcmp(identity, file->identity) != 0) { /* A hard link keeps its position. */
+            loader_mark(files->loader, file->start.key, position_json((struct prefix){0}, ""));
+        }
+    }
     for (const struct file *file = files->items; file < files->items + files->count; file++) {
         if (compare_prefixes(&file->start, &file->stored) != 0 ||
             (file->stored.prefix.count > 0 && strcmp(file->identity, file->stored.identity) != 0)) {
             mark(files, file, file->start.prefix);
         }
     }
+}
+
+static enum status write_files(const struct files *files, struct error *error)
+{
+    mark_renames(files);
     for (struct file *file = files->items; file < files->items + files->count; file++) {
         if (file->read.count == file->start.prefix.count) {
             continue;
         }
-        if (file->start.prefix.count == 0 && file->twin != NULL) {
+        if (!file->repeats && file->start.prefix.count == 0 && file->twin != NULL) {
             log_warn("produce",
                      "%s begins with the records that were written from %s; it is another file, so "
                      "all of it is written",
                      file->options->name, strchr(file->twin->key, '/'));
         }
-        TRY(read_file(files, file, PASS_WRITE, error));
+        TRY(file->repeats ? STATUS_OK : read_file(files, file, PASS_WRITE, error));
         mark(files, file, file->read);
     }
     return loader_commit(files->loader, error);

@@ -3,6 +3,7 @@
 """`produce --resume` for files and for a command, on the embedded broker."""
 import gzip
 import json
+import resource
 import subprocess
 import unittest
 
@@ -32,6 +33,11 @@ class Case(harness.TestCase):
 
 
 class Files(Case):
+    def rename(self, old, new):
+        """Returns whether the file has a birth time, by which Leat knows it again."""
+        renamed = (self.job.folder / old).rename(self.job.folder / new)
+        return int(subprocess.check_output(["stat", "-c%W", renamed])) != 0
+
     def test_a_file_is_known_by_any_spelling_and_after_gzip(self):
         self.job.write_file("a.csv", "n\n1\n2\n")
         (self.job.folder / "link.csv").symlink_to("a.csv")
@@ -44,11 +50,31 @@ class Files(Case):
     def test_a_rotated_file_goes_on_if_the_file_system_has_birth_times(self):
         self.load(self.job.write_file("log", "a\n"))
         self.job.write_file("log", "a\nb\n")
-        rotated = (self.job.folder / "log").rename(self.job.folder / "log.1")
-        known = int(subprocess.check_output(["stat", "-c%W", rotated])) != 0
+        known = self.rename("log", "log.1")
         for text in ("", "c\n"):
             self.load(self.job.write_file("log", text), "log.1", code=0 if known else 1)
         self.assertEqual(self.values(), "abc" if known else "a")
+
+    def test_the_successor_of_a_rotated_file_may_begin_alike(self):
+        self.load(self.job.write_file("log", "a\n"))
+        known = self.rename("log", "log.1")
+        self.load(self.job.write_file("log", "a\nb\n"), "log.1")
+        self.assertEqual(self.values(), "a" + "ab" if known else "aba")
+        self.rename("log", "log.2")
+        self.load("log.2")
+        self.load(self.job.write_file("log", "a\nb\nc\n"))
+        self.assertEqual(self.values()[3:], "abc")
+
+    def test_two_names_of_a_file_in_one_call_count_once(self):
+        self.job.write_file("a.gz", gzip.compress(b"1\n"))
+        self.load(self.job.write_file("a", "1\n"), "a.gz")
+        self.assertEqual(self.values(), "1")
+        self.job.write_file("a.gz", gzip.compress(b"1\n2\n"))
+        self.assertIn("name only one", self.load(self.job.write_file("a", "1\n2\n3\n"), "a.gz", code=1))
+        (self.job.folder / "link").hardlink_to(self.job.folder / "a")
+        known = self.rename("link", "b")
+        self.load("b", "a")
+        self.assertEqual(self.values(), "123" if known else "112323")
 
     def test_a_copy_and_another_topic_get_all_records(self):
         self.load(self.job.write_file("a", "x\n"))
@@ -67,6 +93,14 @@ class Files(Case):
         (self.job.folder / "a").rename(self.job.folder / "b")
         self.load("b")
         self.assertEqual(self.values(), "12" + "123")
+
+    def test_empty_files_hold_no_descriptors(self):
+        names = [self.job.write_file(f"empty{n}", "") for n in range(100)] + [self.job.write_file("a", "x\n")]
+        for words in ([], ["--resume", "drop"]):
+            process = self.job.start("produce", "in", *words, *names,
+                                     preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_NOFILE, (64, 64)))
+            self.assertEqual(process.wait(harness.HANG_SECONDS), 0)
+        self.assertEqual(self.values(), "xx")
 
     def test_the_stored_checksum_is_the_documented_one(self):
         self.load(self.job.write_file("a", "x\n"))
