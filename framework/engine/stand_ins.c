@@ -15,6 +15,19 @@ enum status remote_topic_missing(const struct config_remote_topic *topic, struct
                      topic->name, topic->source->name, topic->cluster->name);
 }
 
+/* A mismatch advises a reset, but a plain one leaves the offsets of a sink alone. */
+static enum status name_sink(const char *sink, struct error *error)
+{
+    if (error->code == ERROR_MISMATCH) {
+        const struct error cause = *error;
+        (void)error_set(error, cause.status, cause.code,
+                        "%s. A sink needs reset --sink %s; if its position is in a database, "
+                        "delete the stand-in topic instead",
+                        cause.text, sink);
+    }
+    return error_prefix(error, "sink \"%s\"", sink);
+}
+
 enum status stand_ins_check_offsets(const struct graph *graph, struct broker *broker,
                                     struct error *error)
 {
@@ -30,7 +43,7 @@ enum status stand_ins_check_offsets(const struct graph *graph, struct broker *br
             &graph->config->sinks[graph->nodes[outlet->node].config_index];
         if (outlet->topic_count > 0 && leat_topic_is_remote(graph->topics[outlet->topic].name) &&
             joined_check_offsets(broker, sink->group, error) != STATUS_OK) {
-            return error_prefix(error, "sink \"%s\"", sink->name);
+            return name_sink(sink->name, error);
         }
     }
     return STATUS_OK;

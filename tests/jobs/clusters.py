@@ -123,7 +123,12 @@ class Commands(Case):
         self.assertEqual(database.execute("SELECT * FROM t").fetchall(), [("orders", 1), ("orders", 2)])
         self.assertEqual(len(list(self.job.folder.glob("lake/**/shop.orders-0-*"))), 2)
         self.recreate({"n": 3}, {"n": 4}, {"n": 5})
-        self.assertIn('sink "db": topic shop/orders was created anew', self.job.run(code=1))
+        self.assertRegex(self.job.run(code=1), 'sink "db": topic shop/orders was created anew.* reset --sink db.* stand-in')
+        self.job.call("topics", "delete", STAND_IN)
+        self.job.run(code=1)  # The database still has its own position.
+        database.executescript("UPDATE leat_position SET next_offset = 0, last_hash = 0")
+        self.job.run()
+        self.assertEqual([n for n, in database.execute("SELECT n FROM t")], [1, 2, 3, 4, 5])
 
 
 class Changes(Case):

@@ -212,6 +212,23 @@ class KafkaHome(Case):
         self.job.run()
         self.expect_copies(self.sent)
 
+    def test_a_new_topic_that_looks_compacted_gets_a_warning(self):
+        self.create(stateful=False)
+        self.send(2, partitions=1)
+        self.job.run()
+        self.admin.delete_topics([self.topic])[self.topic].result()
+        time.sleep(2)
+        self.create_topic()
+        self.producer = confluent_kafka.Producer(properties("shop") | {"transactional.id": self.name, "log_level": 0})
+        self.producer.init_transactions()
+        for _ in range(2):  # The first commit marker takes the offset of the last record that was read.
+            self.producer.begin_transaction()
+            self.send(1, partitions=1)
+            self.producer.commit_transaction()
+        log = self.job.run()
+        self.assertIn("was compacted or created anew", log)
+        self.assertEqual(log.count("its settings may not be read"), 1)
+
     def test_retention_may_delete_the_last_record_but_the_address_may_not_change(self):
         self.create(stateful=False)
         self.send(100)

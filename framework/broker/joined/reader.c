@@ -10,6 +10,8 @@
  */
 #include "broker/joined/reader.h"
 
+#include "base/log.h"
+
 #include <inttypes.h>
 
 enum {
@@ -270,6 +272,14 @@ static enum status explain_absence(const struct remote_reader *reader, struct pa
     bool accepted = topic->given.accepts_loss && partition->next > end;
     if (shorter ? !accepted : passed && retained && facts.deleted && !facts.compacted) {
         return refuse_log(reader, partition, error);
+    }
+    if (passed && retained && !facts.deleted && !facts.compacted) {
+        log_warn("consumer",
+                 "topic %s was compacted or created anew (partition %" PRId32 " lacks the record "
+                 "that was read at offset %" PRId64 "). If it is new, its earlier records are "
+                 "skipped, so run topology reset. With the right DescribeConfigs, Leat stops here "
+                 "unless the topic is compacted",
+                 topic->given.name, partition->number, partition->last.offset);
     }
     partition->last.known = retained && !shorter && !passed;
     return STATUS_OK;

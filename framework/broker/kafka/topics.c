@@ -181,6 +181,7 @@ enum status kafka_limits_get(struct broker_kafka *broker, const char *topic, int
     ensure(pthread_mutex_lock(&broker->lock) == 0);
     bool fresh = limits->asked_us != INT64_MIN && now_us - limits->asked_us <= age_ms * 1000;
     *settings = limits->settings;
+    bool was_denied = limits->asked_us != INT64_MIN && settings->topic.max_message_size < 0;
     ensure(pthread_mutex_unlock(&broker->lock) == 0);
     *out = limits;
     if (fresh) {
@@ -193,7 +194,10 @@ enum status kafka_limits_get(struct broker_kafka *broker, const char *topic, int
         describe(broker, RD_KAFKA_RESOURCE_TOPIC, topic, ANY_NODE, read_entry, &answer, error);
     if (status == STATUS_FATAL && error->code == ERROR_DENIED) {
         /* A user who may read a topic is not always allowed to describe it. */
-        log_warn("broker", "its settings may not be read, so they are not checked topic=%s", topic);
+        if (!was_denied) {
+            log_warn("broker", "its settings may not be read, so they are not checked topic=%s",
+                     topic);
+        }
     } else if (status != STATUS_OK) {
         return status;
     }
