@@ -144,6 +144,18 @@ class KafkaHome(Case):
         self.assertIn(f"shop/{self.topic}", self.job.call("lag", "--json").stdout)
         self.assertFalse([name for name in self.admin.list_topics().topics if not name.startswith("orders_")])
 
+    def test_a_partition_is_paused_while_its_task_waits_for_an_input_at_home(self):
+        self.create(stateful=False)
+        topology = json.loads((self.job.folder / self.job.file).read_text())
+        topology["sources"]["quiet"] = {"topic": f"quiet_{self.name}", "idle": "5s"}
+        topology["operators"] = {"count": COUNT | {"from": ["in", "quiet"]}}
+        self.job.write(topology)
+        self.job.create_topics(partitions=PARTITIONS)
+        self.send(30_000, partitions=1)
+        self.start()
+        self.await_copies()
+        self.expect_copies(self.sent)
+
     def test_an_outage_of_either_cluster(self):
         self.create()
         run = self.start()
@@ -272,51 +284,55 @@ class Cost(Case):
         self.job.create_topics()
         return name
 
-    def drain(self, remote):
-        self.write(remote)
-        before = os.times()
-        self.job.run()
-        after = os.times()
-        return {"backlog CPU ms": (sum(after[2:4]) - sum(before[2:4])) * 1000,
-                "backlog wall ms": (after.elapsed - before.elapsed) * 1000}
+    def compare(self, name, figures):
+        home, remote = (statistics.median(figures[way]) for way in (False, True))
+        print(f"{name:16} home {home:8.1f}  remote {remote:8.1f}  ratio {remote / home:.2f}")
+        return remote / home
 
-    def follow(self, remote, producer):
-        client = properties("home") | {"group.id": "reader", "fetch.wait.max.ms": 5, "socket.nagle.disable": True}
-        with contextlib.closing(confluent_kafka.Consumer(client)) as consumer:
-            consumer.assign([confluent_kafka.TopicPartition(self.write(remote), 0, 0)])
-            run = self.start("a", "--set", "sources.in.start=latest")
-            harness.wait_until(lambda: self.log().count("running ms=") == PARTITIONS, self.log)
-            time.sleep(1)
-            latencies, began_ms = [], cpu_ms(run)
-            for _ in range(60):
-                time.sleep(0.02 + random.random() * 0.02)
-                sent = time.monotonic()
-                producer.produce(self.topic, "{}", "k")
-                self.assertIsNone(consumer.poll(harness.HANG_SECONDS).error())
-                latencies.append((time.monotonic() - sent) * 1000)
-        figures = {"latency ms": statistics.median(latencies), "live CPU ms": cpu_ms(run) - began_ms}
-        time.sleep(2.5)
-        began_ms = cpu_ms(run)
-        time.sleep(2)
-        figures["idle CPU ms/s"] = (cpu_ms(run) - began_ms) / 2
-        run.kill()
-        return figures
-
-    def test_a_remote_source_costs_about_as_much_as_one_at_home(self):
+    def test_a_backlog(self):
         self.write(remote=True)
         self.job.create_topics(self.topic, partitions=PARTITIONS)
         self.job.produce(self.topic, ({"key": f"k{n % 1000}", "value": f"{n:0100}"} for n in range(1_000_000)))
-        producer = confluent_kafka.Producer(properties("home") | {"linger.ms": 0, "socket.nagle.disable": True})
-        rounds = {False: [], True: []}
+        cpu, wall = collections.defaultdict(list), collections.defaultdict(list)
         for remote in (False, True, True, False) * 2:
-            rounds[remote].append(self.drain(remote) | self.follow(remote, producer))
-        home, other = ({name: statistics.median(each[name] for each in figures) for name in figures[0]}
-                       for figures in rounds.values())
-        for name in home:
-            print(f"{name:16} home {home[name]:8.1f}  remote {other[name]:8.1f}  ratio {other[name] / home[name]:.2f}")
-        self.assertLess(other["idle CPU ms/s"], 10)
-        for name in ("backlog CPU ms", "latency ms"):
-            self.assertLessEqual(other[name], 1.1 * home[name], name)
+            self.write(remote)
+            before = os.times()
+            self.job.run()
+            after = os.times()
+            cpu[remote].append(sum(after[2:4]) - sum(before[2:4]))
+            wall[remote].append(after.elapsed - before.elapsed)
+        self.compare("backlog wall s", wall)
+        self.assertLessEqual(self.compare("backlog CPU s", cpu), 1.1)
+
+    def test_single_records_and_idleness(self):
+        """Both jobs run side by side, each on a topic of its own, and get their records in turns."""
+        client = properties("home") | {"socket.nagle.disable": True}
+        producer = confluent_kafka.Producer(client | {"linger.ms": 0})
+        consumer = self.enterContext(contextlib.closing(confluent_kafka.Consumer(client | {"group.id": "reader"})))
+        runs, outputs, latencies = {}, [], collections.defaultdict(list)
+        for remote in (False, True):
+            self.topic = f"{self.name}_{remote}"
+            outputs.append(confluent_kafka.TopicPartition(self.write(remote), 0, 0))
+            if remote:
+                self.job.create_topics(self.topic)
+            runs[remote] = self.start(str(remote))
+            self.await_log("running ms=", str(remote))
+        consumer.assign(outputs)
+        began = {way: cpu_ms(run) for way, run in runs.items()}
+        for remote in (False, True) * 250:
+            time.sleep(0.02 + random.random() * 0.02)
+            sent = time.monotonic()
+            producer.produce(f"{self.name}_{remote}", "{}", "k")
+            self.assertIsNone(consumer.poll(harness.HANG_SECONDS).error())
+            latencies[remote].append((time.monotonic() - sent) * 1000)
+        producer.flush()
+        ratios = [self.compare("latency ms", latencies),
+                  self.compare("live CPU ms", {way: [cpu_ms(run) - began[way]] for way, run in runs.items()})]
+        time.sleep(3)
+        began = {way: cpu_ms(run) for way, run in runs.items()}
+        time.sleep(5)
+        self.assertLess(self.compare("idle CPU ms/s", {way: [(cpu_ms(run) - began[way]) / 5] for way, run in runs.items()}), 2)
+        self.assertLessEqual(max(ratios), 1.1)
 
 
 if __name__ == "__main__":

@@ -90,7 +90,7 @@ enum status joined_check_offsets(struct broker *broker, const char *group, struc
         broker_group_offsets(joined_home(joined), group, &arena, &offsets, &count, error);
     for (uint32_t c = 1; c < joined->cluster_count && status == STATUS_OK; c++) {
         struct remote_reader *reader = NULL;
-        TRY(remote_reader_open(joined, c, false, &reader, error));
+        TRY(remote_reader_open(joined, c, &(struct consumer_options){0}, &reader, error));
         status = assign_noted(joined, c, reader, offsets, count, error);
         if (status == STATUS_OK) {
             status = await_checks(joined->clock, reader, error);

@@ -340,8 +340,7 @@ static enum status open_parts(struct joined_consumer *consumer, struct consumer_
 {
     struct joined *joined = consumer->joined;
     for (uint32_t c = 1; c < joined->cluster_count; c++) {
-        TRY(remote_reader_open(joined, c, options.uncommitted, &consumer->remotes[c].reader,
-                               error));
+        TRY(remote_reader_open(joined, c, &options, &consumer->remotes[c].reader, error));
     }
     AUTO_FREE const char **topics =
         (const char **)memory_allocate(options.topic_count * sizeof *topics);

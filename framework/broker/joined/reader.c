@@ -90,11 +90,13 @@ static void drop_held(struct remote_reader *reader)
     reader->held_count = 0;
 }
 
-enum status remote_reader_open(const struct joined *joined, uint32_t cluster, bool uncommitted,
+enum status remote_reader_open(const struct joined *joined, uint32_t cluster,
+                               const struct consumer_options *options,
                                struct remote_reader **reader, struct error *error)
 {
     struct remote_reader opened = {joined, cluster};
-    const struct consumer_options plain = {.uncommitted = uncommitted};
+    const struct consumer_options plain = {.uncommitted = options->uncommitted,
+                                           .partition_count = options->partition_count};
     TRY(named(&opened,
               consumer_open(joined->clusters[cluster].broker, &plain, &opened.consumer, error),
               error));
@@ -242,7 +244,7 @@ static enum status refuse_log(const struct remote_reader *reader, const struct p
                   "so its offsets are void; nothing of it was processed. Run topology reset");
     return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
                      "topic %s was created anew (partition %" PRId32 " lacks the record that was "
-                     "read at offset %" PRId64 "), %s. Deleting topic %s drops the offsets alone",
+                     "read at offset %" PRId64 "), %s. For a sink plugin, delete topic %s first",
                      partition->topic->given.name, partition->number, partition->last.offset, rest,
                      partition->topic->given.stand_in);
 }

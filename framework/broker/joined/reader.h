@@ -10,7 +10,8 @@
 
 struct remote_reader;
 
-enum status remote_reader_open(const struct joined *joined, uint32_t cluster, bool uncommitted,
+enum status remote_reader_open(const struct joined *joined, uint32_t cluster,
+                               const struct consumer_options *options,
                                struct remote_reader **reader, struct error *error);
 /** Takes NULL. */
 void remote_reader_close(struct remote_reader *reader);

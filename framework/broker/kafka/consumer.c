@@ -454,7 +454,8 @@ static enum status open_reader(struct kafka_consumer *consumer,
     if (!wanted || consumer->reader.rk != NULL) {
         return STATUS_OK;
     }
-    const struct kafka_use use = {KAFKA_READER, consumer->uncommitted};
+    const struct kafka_use use = {KAFKA_READER, consumer->uncommitted,
+                                  .partition_count = consumer->reader_partitions};
     TRY(kafka_handle_open(&consumer->reader, consumer->broker, use, error));
     if (consumer->member.rk == NULL) {
         ensure(consumer->queue == NULL);
@@ -586,6 +587,7 @@ enum status kafka_consumer_open(struct broker *base, const struct consumer_optio
     consumer->group = memory_text(options->group);
     consumer->member_file = memory_text(options->member_file);
     consumer->uncommitted = options->uncommitted;
+    consumer->reader_partitions = options->group == NULL ? options->partition_count : 0;
     enum status status =
         options->group == NULL ? STATUS_OK : kafka_group_join(consumer, options, error);
     if (status != STATUS_OK) {

@@ -18,6 +18,7 @@ struct kafka_consumer {
     struct kafka_refill refill; /* of that queue */
     struct kafka_used used;
     struct kafka_slots slots;
+    int64_t reader_partitions; /* The `partition_count` of a plain reader's options. */
     char *group;
     rd_kafka_consumer_group_metadata_t *metadata;
     enum consumer_event_kind rebalance; /* unanswered, or CONSUMER_NOTHING */
