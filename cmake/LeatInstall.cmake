@@ -23,6 +23,14 @@ set(leat_cmake_dir ${CMAKE_INSTALL_LIBDIR}/cmake/leat)
 set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME development)
 install(DIRECTORY include/leat DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
 install(TARGETS leat_operator leat_json EXPORT leat-targets ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR})
+if(leat_whole_plugin) # Another version of GCC would refuse the intermediate code in these archives.
+    foreach(archive libleat_json.a libleat_testing.a)
+        install(CODE "
+            cmake_path(APPEND CMAKE_INSTALL_PREFIX \"${CMAKE_INSTALL_LIBDIR}\" ${archive} OUTPUT_VARIABLE archive)
+            execute_process(COMMAND_ERROR_IS_FATAL ANY
+                COMMAND \"${CMAKE_OBJCOPY}\" --remove-section=.gnu.lto_* \"\$ENV{DESTDIR}\${archive}\")")
+    endforeach()
+endif()
 install(EXPORT leat-targets NAMESPACE leat:: DESTINATION ${leat_cmake_dir})
 install(FILES cmake/LeatOperator.cmake DESTINATION ${leat_cmake_dir})
 configure_package_config_file(cmake/leat-config.cmake.in install/leat-config.cmake

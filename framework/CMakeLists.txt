@@ -6,7 +6,7 @@
 set(leat_whole_program "")
 set(leat_plain_link -fno-lto)
 set(leat_partial_link -fno-lto)
-if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
+if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_C_COMPILER_ID STREQUAL "GNU" AND NOT LEAT_PROFILE STREQUAL "generate")
     set(leat_whole_program -flto=auto)
     if(LEAT_SLIM_LTO)
         set(leat_plain_link -flto=auto -O0)

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # One plugin a folder, and its test. base/ and sql_base/ are the libraries that they share.
 include_directories(.)
+add_compile_options(${leat_whole_plugin})
+add_link_options(${leat_whole_plugin})
 foreach(folder base sql_base split filter extract aggregate distinct join_streams join_table join_tables sql
         sql_keyed clause outlets http_lookup python python_keyed)
     add_subdirectory(${folder})

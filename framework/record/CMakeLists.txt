@@ -26,3 +26,6 @@ add_library(leat::json ALIAS leat_json)
 set_target_properties(leat_json PROPERTIES EXPORT_NAME json POSITION_INDEPENDENT_CODE ON
     C_VISIBILITY_PRESET hidden)
 target_link_libraries(leat_json PUBLIC leat::operator PRIVATE $<BUILD_INTERFACE:leat_flags>)
+if(leat_whole_plugin)
+    target_compile_options(leat_json PRIVATE ${leat_whole_plugin} -ffat-lto-objects)
+endif()
