@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/key_watch.h"
 
+#include "base/bounds.h"
 #include "base/hash.h"
 #include "base/try.h"
 
@@ -13,7 +14,9 @@
 
 enum {
     MARK_SIZE = 9, /* the generation, and 1 for an old state */
-    FILE_FORMAT = 1
+    FILE_FORMAT = 1,
+    SAVE_US_PER_BYTE = 8,
+    LONGEST_SAVE_PAUSE_US = 60000000
 };
 
 /* A file has this header and then the sample, both in the byte order of the machine. */
@@ -170,6 +173,14 @@ void key_watch_confirm(struct key_watch *watch)
     }
 }
 
+/* The samples of a node's partitions share 125 KB a second. A full sample each second would write
+   several times as much as the task's store does. */
+static int64_t save_pause_us(const struct key_watch *watch, const struct watched_node *node)
+{
+    int64_t pause_us = (int64_t)node->confirmed.size * watch->partition_count * SAVE_US_PER_BYTE;
+    return larger(smaller(pause_us, LONGEST_SAVE_PAUSE_US), KEY_GUARD_INTERVAL_US);
+}
+
 void key_watch_step(struct key_watch *watch, uint64_t sequence, bool caught_up, int64_t now_us)
 {
     bool due = watch != NULL && now_us >= watch->next_save_us;
@@ -182,7 +193,7 @@ void key_watch_step(struct key_watch *watch, uint64_t sequence, bool caught_up, 
                             now_us);
         if (due && node->confirmed_version != node->saved_version) {
             save(node, sequence);
-            watch->next_save_us = now_us + KEY_GUARD_INTERVAL_US;
+            watch->next_save_us = larger(watch->next_save_us, now_us + save_pause_us(watch, node));
         }
     }
 }
