@@ -158,6 +158,20 @@ static int compare_tasks(const void *a, const void *b)
                       : (left->partition > right->partition) - (left->partition < right->partition);
 }
 
+/* A store flushes some time after its transactions, so a kill leaves it behind its changelog. */
+static void warn_if_abandoned(const struct state_tasks *tasks)
+{
+    for (size_t i = 0; i < tasks->count; i++) {
+        if (!tasks->items[i].moved && directory_is_abandoned(tasks->items[i].directory)) {
+            log_warn("state",
+                     "the run that wrote %s did not stop in order, so its stores may lack their "
+                     "last transactions; the next run restores them from the changelog",
+                     tasks->items[i].directory);
+            return;
+        }
+    }
+}
+
 enum status state_tasks_open(const struct config *config, int32_t partition,
                              struct state_tasks *tasks, struct error *error)
 {
@@ -179,6 +193,7 @@ enum status state_tasks_open(const struct config *config, int32_t partition,
     if (tasks->count > 0) {
         qsort(tasks->items, tasks->count, sizeof *tasks->items, compare_tasks);
     }
+    warn_if_abandoned(tasks);
     ensure(status != STATUS_OK || tasks->count > 0);
     return status;
 }

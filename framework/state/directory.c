@@ -248,6 +248,15 @@ bool directory_is_locked(const char *path)
     return locked;
 }
 
+bool directory_is_abandoned(const char *path)
+{
+    char *name = memory_format("%s/%s", path, DIRECTORY_LOCK);
+    struct stat lock;
+    bool names_holder = lstat(name, &lock) == 0 && lock.st_size > 0;
+    free(name);
+    return names_holder && !directory_is_locked(path);
+}
+
 const char *directory_path(const struct directory *directory)
 {
     return directory->path;

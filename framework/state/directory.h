@@ -30,6 +30,8 @@ enum status directory_lock(const char *path, struct directory **directory, pid_t
 void directory_unlock(struct directory *directory);
 /** Whether a process holds the lock of `path`. True also if that cannot be found out. */
 bool directory_is_locked(const char *path);
+/** Whether the last holder of the lock of `path` has died without giving it back. */
+bool directory_is_abandoned(const char *path);
 const char *directory_path(const struct directory *directory);
 
 /** Whether this folder has a boot-id marker of another kernel boot: a `fast` store that a crash of

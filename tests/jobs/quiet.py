@@ -76,6 +76,16 @@ class Stores(Case):
         done = self.job.call("state", "get", "n", "k", code=None)
         self.assertRegex(done.stdout + done.stderr, r"\b2\n|may lack their last transactions")
 
+    def test_a_reader_warns_after_a_kill_until_the_job_has_run_again(self):
+        self.create(COUNT)
+        run = self.start()
+        self.commit_one()
+        run.kill()
+        run.wait()
+        self.assertIn("may lack their last transactions", self.job.call("state", "list").stderr)
+        self.job.run()
+        self.assertEqual(self.job.call("state", "list").stderr, "")
+
     def test_an_older_store_does_not_keep_a_key_whose_tombstone_is_gone(self):
         self.create({"use": "aggregate", "params": {"columns": ["latest(v) AS v"], "ttl": "1m"}},
                     internal_topics={"properties": {"delete.retention.ms": 0}})
