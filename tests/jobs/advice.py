@@ -89,6 +89,10 @@ CASES = [
             where="x"),
     setting("drops_rows", '"table": true, or false', {"s": sql("b", "SELECT * FROM record WHERE x"), "j": lookup("s", HISTORY)},
             "s", table=True),
+    Case("appends_updates", "write the table into a database",
+         {"n": count("a", params=LATEST), "sink": {"use": "files", "params": {"folder": "lake", "parquet": ["x long"]}}},
+         {"sink": {"use": "sqlite", "params": {"file": "t.db", "write": "REPLACE INTO t (id, x) VALUES (:key, :value.x)",
+                                               "delete": "DELETE FROM t WHERE id = :key"}}}),
 ]
 
 

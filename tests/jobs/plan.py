@@ -44,12 +44,12 @@ LEFT_JOIN = join("join_streams", "a", "b", {"type": "left", "after": "10m", "gra
 
 
 class PlanCase(harness.TestCase):
-    def define(self, sources=None, top=None, **operators):
+    def define(self, sources=None, top=None, sink=None, **operators):
         """The last operator feeds the sink. The sources a, b and c exist if something reads them."""
         text = json.dumps([[given["from"] for given in operators.values()], top])
         sources = {name: {"topic": name, **(sources or {}).get(name, {})} for name in "abc" if f'"{name}"' in text}
         self.job.write({"application": "t", "sources": sources, "operators": operators, **(top or {}),
-                        "sinks": {"out": {"topic": "out", "from": list(operators)[-1]}}})
+                        "sinks": {"out": {**(sink or {"topic": "out"}), "from": list(operators)[-1]}}})
 
     def described(self):
         parts = json.loads(self.job.call("describe", "--json").stdout)["sub_topologies"]
