@@ -48,7 +48,7 @@ struct pending {
     int64_t waiting;  /* records in the sorter of the partition that is being read */
 };
 
-/* The timers that have still to fire, those that will be bad among them. */
+/* The timers that have still to fire, those that will be bad among them, and continuations. */
 static bool note_pending(void *context, const struct broker_record *record)
 {
     static const char prefix[] = ".timers"; /* and its NUL */
@@ -61,9 +61,11 @@ static bool note_pending(void *context, const struct broker_record *record)
         const uint8_t *state = record->value.data;
         pending->waiting = state == NULL ? 0 : (int64_t)get_u64(state + 8);
     }
+    bool continuation = record->key.size > 8 && memcmp(key, ".order\0\xff", 8) == 0;
     /* Behind it come the kind and the time, whose first bit is turned over. */
-    if (record->key.size < sizeof prefix + 9 || memcmp(key, prefix, sizeof prefix) != 0 ||
-        (int64_t)(get_u64(key + sizeof prefix + 1) ^ (UINT64_C(1) << 63)) > pending->until_ms) {
+    if (!continuation &&
+        (record->key.size < sizeof prefix + 9 || memcmp(key, prefix, sizeof prefix) != 0 ||
+         (int64_t)(get_u64(key + sizeof prefix + 1) ^ (UINT64_C(1) << 63)) > pending->until_ms)) {
         return true;
     }
     size_t at = sim_table_at(rows, record->key);
