@@ -271,6 +271,7 @@ Test(state_command, open_transactions_are_not_seen_and_the_writer_is_not_disturb
             _exit(3);
         }
         task_commit(&task, 6);
+        directory_unlock(directory);
         _exit(0);
     }
     char byte;
