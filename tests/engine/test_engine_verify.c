@@ -381,7 +381,8 @@ Test(engine_verify, raises_no_false_alarm_beside_an_application_that_works_and_i
                        "'sinks': {'k': {'topic': 'out', 'from': 'n'}}");
     pid_t feeder = feed();
     int how = 0;
-    const char *again = "--set broker.session_timeout=1s";
+    /* The bound on the replay below needs a store that a kill leaves at its last transaction. */
+    const char *again = "--set broker.session_timeout=1s --set state.flush_interval=0ms";
     run_start(&run, again);
     run_await(&run, "out", 1);
     for (int i = 0; i < ROUNDS; i++) {
