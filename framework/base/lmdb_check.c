@@ -6,50 +6,19 @@
  */
 #include "base/lmdb_check.h"
 
+#include "base/lmdb_format.h"
+
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum {
-    PAGE_HEADER = 16,
-    NODE_HEADER = 8,
-    PAGE_BRANCH = 0x01,
-    PAGE_LEAF = 0x02,
-    PAGE_OVERFLOW = 0x04,
-    PAGE_META = 0x08,
-    PAGE_KINDS = PAGE_BRANCH | PAGE_LEAF | PAGE_OVERFLOW | PAGE_META | 0x60,
-    NODE_BIG = 0x01,
-    NODE_DATABASE = 0x02,
-    DEPTH_LIMIT = 32, /* LMDB's CURSOR_STACK */
-    META_TRIES = 5,
-    PAGE_SIZE_LEAST = 256,
-    PAGE_SIZE_MOST = 65536
-};
+enum { META_TRIES = 5 };
 
 static const uint32_t meta_magic = 0xBEEFC0DE;
 static const uint32_t meta_version = 1;
 static const uint64_t no_page = UINT64_MAX;
-
-/* As they lie in the file. */
-struct disk_database {
-    uint32_t pad; /* page size, in the first database of a meta page */
-    uint16_t flags, depth;
-    uint64_t branch_pages, leaf_pages, overflow_pages, entries, root;
-};
-struct disk_meta {
-    uint32_t magic, version;
-    uint64_t address, map_size;
-    struct disk_database databases[2]; /* free list, main */
-    uint64_t last_page, transaction;
-};
-struct disk_node {
-    uint16_t low, high, flags, key_size;
-};
-_Static_assert(sizeof(struct disk_database) == 48, "LMDB's MDB_db");
-_Static_assert(sizeof(struct disk_meta) == 136, "LMDB's MDB_meta");
-_Static_assert(sizeof(size_t) == 8, "the file format of 64-bit machines");
 
 struct check {
     const struct lmdb_file *file;
@@ -88,13 +57,6 @@ static bool read_exactly(int file, void *data, size_t size, uint64_t offset)
         done += (size_t)got;
     }
     return true;
-}
-
-static uint16_t page_flags(const uint8_t *page)
-{
-    uint16_t flags;
-    memcpy(&flags, page + 10, sizeof flags);
-    return flags;
 }
 
 static bool page_size_sound(uint32_t size)
@@ -180,11 +142,6 @@ enum status lmdb_check_meta(const struct lmdb_file *file, struct lmdb_facts *fac
 
 static enum status check_database(struct check *check, const struct disk_database *database,
                                   enum level level);
-
-static uint64_t node_data_size(const struct disk_node *node)
-{
-    return (uint64_t)node->low | (uint64_t)node->high << 16;
-}
 
 /* A value that lies in overflow pages of its own. */
 static enum status check_overflow(struct check *check, uint64_t number, uint64_t size)
@@ -272,8 +229,7 @@ static enum status check_branch_node(struct check *check, const uint8_t *page, s
     if (offset + NODE_HEADER + node.key_size > check->page_size) {
         return refuse(check, "a branch is damaged", number);
     }
-    uint64_t child = node_data_size(&node) | (uint64_t)node.flags << 32;
-    return check_page(check, child, depth - 1, level);
+    return check_page(check, node_child(&node), depth - 1, level);
 }
 
 /* The header of a tree page: where it is, what it is, where its entries are. */

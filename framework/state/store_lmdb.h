@@ -62,6 +62,7 @@ struct lmdb_table {
     MDB_dbi dbi;
     struct lmdb_runs *runs; /* NULL if all entries are in the tree */
     struct lmdb_usage usage;
+    long page_faults;         /* of the thread, at the last lmdb_prefetch */
     uint64_t writes;          /* changes, to tell a scan that it must seek again */
     MDB_cursor *cursor;       /* of the write transaction; opened by the first use in it */
     struct lmdb_cursor *idle; /* a scan that was closed, kept for the next one; NULL = none */
@@ -78,6 +79,7 @@ struct lmdb_cursor {
     struct lmdb_cursor *previous, *next;
     bool reverse, started, ended;
     bool from_open, to_open;
+    uint64_t returned; /* the entries so far */
     struct buffer from, to;
     struct buffer last;      /* the key that the last call returned */
     struct buffer work;      /* where the next one is put together */
@@ -233,6 +235,22 @@ void lmdb_dirty_count(struct lmdb_store *store);
 
 /** See store_read_ahead. */
 int64_t lmdb_read_ahead(struct store *store, int64_t writes, size_t stores, int64_t from);
+
+/* store_lmdb_prefetch.c */
+
+enum { PREFETCH_EVERY = 32, LONG_SCAN = 128 }; /* entries */
+enum { PREFETCH_LEAVES = 64 };
+
+struct lmdb_leaves {
+    size_t count, page_size;
+    uint64_t numbers[PREFETCH_LEAVES];
+};
+
+/** The pages in which the last commit has left the entries from that key on, in their order. */
+struct lmdb_leaves lmdb_leaves_from(struct lmdb_table *table, struct bytes from);
+/** Begins to read the leaves of the table's own database from that key on, unless the store seems
+ *  to be cached. Work in key order calls it after each PREFETCH_EVERY entries. */
+void lmdb_prefetch(struct lmdb_table *table, struct bytes from);
 
 /* store_lmdb_snapshot.c */
 

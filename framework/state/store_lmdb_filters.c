@@ -14,8 +14,8 @@
 #include <stdatomic.h>
 
 enum {
-    RUN_PIECE = 128,
-    TREE_PIECE = 16, /* It is a third of a page, so that a busy disk gets few more reads. */
+    RUN_PIECE = LONG_SCAN,
+    TREE_PIECE = 64,              /* It is about a page, as much as the search has read. */
     TREE_FILTERS_LIMIT = 32 << 20 /* bytes for the process; further trees go without a filter */
 };
 
@@ -82,5 +82,6 @@ enum status lmdb_extend_tree_filter(struct lmdb_table *table, struct error *erro
         }
         *filter = (struct key_filter){.bloom = bloom_create(capacity), .reserved_size = size};
     }
+    lmdb_prefetch(table, (struct bytes){filter->from.data, filter->from.size});
     return extend(table, HOLDER_TREE, filter, error);
 }

@@ -20,6 +20,7 @@ static struct lmdb_cursor *make_cursor(struct lmdb_table *table)
     made->table = table;
     made->started = made->ended = made->on_direct = false;
     made->from.size = made->to.size = made->last.size = made->work.size = 0;
+    made->returned = 0;
     made->previous = NULL;
     return made;
 }
@@ -181,6 +182,10 @@ enum status lmdb_tree_next(struct store_cursor *base, struct bytes *key, struct 
     if (next.size > LMDB_SEGMENT && store->write != NULL) {
         lmdb_long_release(&cursor->held);
         lmdb_long_hold(&cursor->held, &found);
+    }
+    if (++cursor->returned % PREFETCH_EVERY == 0 && cursor->returned >= LONG_SCAN &&
+        !cursor->reverse) {
+        lmdb_prefetch(cursor->table, next);
     }
     struct buffer old = cursor->last;
     cursor->last = cursor->work;

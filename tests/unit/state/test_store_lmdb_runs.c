@@ -240,3 +240,28 @@ Test(store_lmdb_runs, a_cut_manifest_is_damage)
     cr_assert_eq(store_begin(store, &error), STATUS_FATAL);
     cr_assert_eq(error.code, ERROR_CORRUPT);
 }
+
+/* Outside a write transaction values lie in the map, so their addresses tell their pages. */
+Test(store_lmdb_runs, the_prefetched_leaves_are_those_that_a_scan_reads_next)
+{
+    for (uint64_t number = 0; number < 8; number++) {
+        const struct bytes from = key_of(number, true);
+        const struct lmdb_leaves leaves = lmdb_leaves_from((struct lmdb_table *)table, from);
+        struct store_cursor *cursor = NULL;
+        struct bytes key;
+        struct bytes value;
+        require(store_scan(table, from, (struct bytes){0}, 0, &cursor, &error));
+        require(store_next(cursor, &key, &value, &error));
+        uintptr_t first_page = (uintptr_t)value.data / leaves.page_size - leaves.numbers[0];
+        size_t seen = 1;
+        while (seen < PREFETCH_LEAVES && store_next(cursor, &key, &value, &error) == STATUS_OK) {
+            uint64_t page = (uintptr_t)value.data / leaves.page_size - first_page;
+            if (page != leaves.numbers[seen - 1]) {
+                cr_assert_eq(page, leaves.numbers[seen]);
+                seen++;
+            }
+        }
+        store_cursor_close(cursor);
+        cr_assert_eq(seen, leaves.count);
+    }
+}
