@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { DELAY_US = 1000000, STORE_US = 50000, LONGEST_DELAY_US = 5000000, AWAIT_MS = 3000 };
+enum { DELAY_US = 1000000, STORE_US = 60000, LONGEST_DELAY_US = 5000000, AWAIT_MS = 3000 };
 enum lock { READING, LAGGING };
 
 struct flush_delay {
@@ -78,8 +78,12 @@ int64_t flush_delay_us(const struct flush_delay *delay, const struct assigned_ta
 {
     bool delayed = delay->directory >= 0 && assigned->state == TASK_RUNNING &&
                    !delay->queried[assigned->task->sub_index];
-    return delayed ? larger(DELAY_US, smaller(delay->stores * STORE_US, LONGEST_DELAY_US))
-                   : delay->env->config->state.flush_interval_ms * 1000;
+    if (!delayed) {
+        return delay->env->config->state.flush_interval_ms * 1000;
+    }
+    /* The delays differ by up to a quarter, so that no result waits for the syncs of all stores. */
+    int64_t longest_us = smaller(delay->stores * STORE_US, LONGEST_DELAY_US);
+    return larger(DELAY_US, longest_us - longest_us * (assigned->task->partition % 16) / 64);
 }
 
 void flush_delay_publish(struct flush_delay *delay)

@@ -5,7 +5,7 @@
  * Each flush of a durable store syncs its file, and the changelog has the changes anyway. So a
  * store flushes once a second, unless state.flush_interval is set or somebody reads it. The stores
  * of `queries` always count as read. A flush writes at least six pages however little has changed,
- * so more than 20 stores share 20 flushes a second, up to a delay of five seconds.
+ * so many stores share about 20 flushes a second, up to a delay of five seconds.
  *
  * A reader in another process tells the workers by a lock. Both use shared locks on one byte each
  * of the instance's directory, which need no right to write and end with their process:

@@ -14,7 +14,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { CLOSE_SLICE_US = 100000, PACK_SLICE_US = 100000 };
+enum { CLOSE_SLICE_US = 100000, PACK_SLICE_US = 100000, REMOVAL_SLICE_US = 50000 };
 
 struct process {
     struct environment *env;
@@ -28,6 +28,7 @@ struct process {
     struct batches *batches;
     bool may_call; /* The task that advances may prepare one more batch. */
     enum process_urge urge;
+    int64_t advance_began_us; /* when the worker began to advance its tasks */
 };
 
 struct process *process_create(struct environment *env, struct inputs *inputs,
@@ -604,7 +605,8 @@ static enum status advance(struct process *process, struct consumer *consumer,
     TRY(watermark_advance(assigned)
             ? transaction_join(process->transaction, assigned, error)
             : transaction_add_position(process->transaction, assigned, error));
-    if (drained) {
+    /* Records may have come since the poll, so the later tasks wait with their removals. */
+    if (drained && process->env->now_us - process->advance_began_us < REMOVAL_SLICE_US) {
         task_allow_removal(assigned->task);
     }
     TRY(run_timers(process, assigned, false, error));
@@ -641,7 +643,8 @@ const enum process_urge *process_urge(const struct process *process)
     return &process->urge;
 }
 
-void process_calm(struct process *process)
+void process_begin_advance(struct process *process)
 {
     process->urge = URGE_NONE;
+    process->advance_began_us = process->env->now_us;
 }

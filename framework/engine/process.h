@@ -39,7 +39,7 @@ enum status process_advance(struct process *process, struct consumer *consumer,
                             struct assigned_task *assigned, bool drained, struct error *error);
 /** It is read after each poll, so the caller keeps the pointer. */
 const enum process_urge *process_urge(const struct process *process);
-/** Resets the urge, before all tasks advance. */
-void process_calm(struct process *process);
+/** Call it before all tasks advance. It resets the urge. */
+void process_begin_advance(struct process *process);
 
 #endif

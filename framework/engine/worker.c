@@ -204,7 +204,7 @@ static enum status advance_tasks(struct worker *worker, struct error *error)
     worker->advanced_us = worker->env->now_us;
     recorder_heartbeat(worker->env->recorder, worker->env->now_us);
     watermarks_fetch(worker->watermarks, worker->drained);
-    process_calm(worker->process);
+    process_begin_advance(worker->process);
     if (assignment_membership(worker->assignment) == MEMBERSHIP_OFFERED) {
         return STATUS_OK; /* nothing can be committed before the assignment is accepted */
     }
