@@ -176,7 +176,12 @@ static void take_history(struct view *view, const struct watch *watch)
             watch->points[(watch->point_count - view->point_count + i) % WATCH_POINTS];
     }
     view->lag_pace = view->restore_pace = NAN;
-    size_t back = view->point_count <= PACE_POINTS ? view->point_count : PACE_POINTS + 1;
+    /* A backlog that has just appeared says nothing about the pace at which it is read. */
+    size_t back = 0;
+    while (back < view->point_count && back <= PACE_POINTS &&
+           view->points[view->point_count - 1 - back].lag > 0) {
+        back++;
+    }
     if (back > 1) {
         const struct watch_point *last = &view->points[view->point_count - 1];
         const struct watch_point *first = &view->points[view->point_count - back];

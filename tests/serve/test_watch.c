@@ -127,3 +127,15 @@ Test(watch, names_a_partition_that_stays_behind_an_open_transaction)
     look_later(0);
     expect_summary("Running. All is read");
 }
+
+Test(watch, measures_the_pace_of_a_backlog_from_when_it_appeared)
+{
+    static const int64_t lags[] = {0, 0, 3000, 2000};
+    for (size_t i = 0; i < sizeof lags / sizeof *lags; i++) {
+        watch.points[watch.point_count++] = (struct watch_point){.lag = lags[i]};
+    }
+    struct view view;
+    view_take(&view, &watch);
+    cr_expect_lt(view.lag_pace, 0);
+    view_finish(&view);
+}
