@@ -514,6 +514,7 @@ struct consumer_ops {
        partitions wakes `sleeper` when it may have got its next event. NULL ends that. */
     void (*wake)(struct consumer *);
     void (*relay)(struct consumer *, struct consumer *sleeper);
+    int64_t (*lag)(struct consumer *, uint32_t slot); /* may be NULL */
 };
 
 struct consumer {
@@ -593,6 +594,12 @@ static inline enum status consumer_commit(struct consumer *consumer,
 static inline bool consumer_owns(struct consumer *consumer)
 {
     return consumer->ops->owns(consumer);
+}
+/** How many offsets of a slot are still to come, by the last answer of the broker. It sends no
+ *  request. 0: that is unknown, or the slot is paused. */
+static inline int64_t consumer_lag(struct consumer *consumer, uint32_t slot)
+{
+    return consumer->ops->lag == NULL ? 0 : consumer->ops->lag(consumer, slot);
 }
 /** Leaves the group (a static member does not); takes NULL. Bounded. Release records before. */
 static inline void consumer_close(struct consumer *consumer)

@@ -422,6 +422,24 @@ bool inputs_caught_up(const struct assigned_task *assigned)
     return has_tables ? tables : all;
 }
 
+/* The lag includes open transactions of others. An input that keeps up with those is often at its
+   end, and has no backlog. */
+bool inputs_have_backlog(const struct inputs *inputs)
+{
+    enum { BACKLOG_OFFSETS = 1000, BACKLOG_US = 1000000 };
+    struct consumer *consumer = assignment_consumer(inputs->assignment);
+    FOR_EACH_TASK (assigned, inputs->assignment) {
+        FOR_EACH_INPUT (input, assigned) {
+            if (assigned->state == TASK_RUNNING && input->end < 0 &&
+                inputs->env->now_us - input->end_us >= BACKLOG_US &&
+                consumer_lag(consumer, input->slot) >= BACKLOG_OFFSETS) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 /* ---- Records ---- */
 
 const struct input *inputs_of_slot(const struct inputs *inputs, uint32_t slot)

@@ -128,6 +128,8 @@ bool inputs_were_reset(const struct assigned_task *assigned);
 bool inputs_read_first(const struct assigned_task *assigned);
 /** Whether the task has processed all of its lookup tables, or without any, all of its inputs. */
 bool inputs_caught_up(const struct assigned_task *assigned);
+/** Whether the broker has many more records for a running task, even if none is fetched yet. */
+bool inputs_have_backlog(const struct inputs *inputs);
 
 /* ---- Records ---- */
 

@@ -107,6 +107,7 @@ struct transaction {
     /* The open transaction. */
     enum state state;
     int64_t opened_us;
+    int64_t idle_us; /* Idle input does not end it before this. */
     int64_t sent_us; /* when its first record went out and its timeout began; 0: not yet */
     uint64_t work;   /* records and timers */
     int64_t size;    /* bytes of inputs, outputs and changes */
@@ -267,7 +268,8 @@ struct routes *transaction_routes(const struct transaction *transaction)
  *            changes of a key then cost one changelog record, and nobody waits for the newest
  *            result.
  *   idle     No input is waiting, and the transaction is 5 ms old. Otherwise a result would wait
- *            for commit.interval even at low rates. This also resets the growth.
+ *            for commit.interval even at low rates. This also resets the growth. The wait for the
+ *            next fetch of a backlog does not count.
  *   timeout  After a transaction has timed out, the next ones hold 1, 2, 4, ... records (rule 10).
  *            Under a produce quota, the same records would otherwise time out for ever. And no
  *            callback begins after half of transaction.timeout.ms. The interval is at most that
@@ -329,7 +331,7 @@ int64_t transaction_idle_deadline(const struct transaction *transaction)
 {
     return transaction->state != OPEN
                ? INT64_MAX
-               : larger(transaction->opened_us + IDLE_COMMIT_US,
+               : larger(transaction->idle_us,
                         larger(transaction->gap_until_us, earliest_commit_us(transaction)));
 }
 
@@ -413,6 +415,7 @@ enum status transaction_join(struct transaction *transaction, struct assigned_ta
         TRY(producer_begin(transaction->producer, error));
         set_state(transaction, OPEN);
         transaction->opened_us = transaction->env->now_us;
+        transaction->idle_us = transaction->opened_us + IDLE_COMMIT_US;
     }
     transaction->stateful_tasks += assigned->task->stateful && !assigned->in_transaction;
     assigned->in_transaction = true;
@@ -1073,15 +1076,26 @@ enum status transaction_commit(struct transaction *transaction, struct error *er
     return retire_producer(transaction, error);
 }
 
+/* A commit takes several round trips, and the next fetch of a backlog less than one. */
+static enum status commit_unless_fetching(struct transaction *transaction, struct error *error)
+{
+    bool backlog = inputs_have_backlog(transaction->inputs);
+    if (backlog && !transaction_is_due(transaction) && !transaction_is_old(transaction)) {
+        transaction->idle_us = transaction->env->now_us + IDLE_COMMIT_US;
+        return STATUS_OK;
+    }
+    enum status status = transaction_commit(transaction, error);
+    transaction->growth = backlog ? transaction->growth : 1;
+    return status;
+}
+
 enum status transaction_commit_idle(struct transaction *transaction, struct error *error)
 {
     if (transaction->state == IDLE) {
         TRY(guard_keys(transaction, error));
     } else if (transaction->env->now_us >= transaction_idle_deadline(transaction) ||
                transaction_is_due(transaction) || transaction_is_old(transaction)) {
-        enum status status = transaction_commit(transaction, error);
-        transaction->growth = 1;
-        TRY(status);
+        TRY(commit_unless_fetching(transaction, error));
     } else if (transaction->sent_us == 0 && transaction->held == NULL) {
         /* The first record takes a round trip more, which a quiet job spends while it waits. */
         TRY(packer_flush(transaction->packer, error));

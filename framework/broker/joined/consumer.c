@@ -253,6 +253,17 @@ static enum status joined_pause(struct consumer *base, uint32_t slot, bool pause
     return consumer_pause(consumer->home, slot, paused, error);
 }
 
+static int64_t joined_lag(struct consumer *base, uint32_t slot)
+{
+    struct joined_consumer *consumer = of(base);
+    for (uint32_t c = 1; c < consumer->joined->cluster_count; c++) {
+        if (remote_reader_has_slot(consumer->remotes[c].reader, slot)) {
+            return remote_reader_lag(consumer->remotes[c].reader, slot);
+        }
+    }
+    return consumer_lag(consumer->home, slot);
+}
+
 static bool joined_owns(struct consumer *base)
 {
     return consumer_owns(of(base)->home);
@@ -333,6 +344,7 @@ static const struct consumer_ops consumer_ops = {
     .owns = joined_owns,
     .close = joined_close,
     .leave = joined_leave,
+    .lag = joined_lag,
 };
 
 static enum status open_parts(struct joined_consumer *consumer, struct consumer_options options,

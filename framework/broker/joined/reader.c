@@ -200,6 +200,13 @@ enum status remote_reader_pause(struct remote_reader *reader, uint32_t slot, boo
                : STATUS_OK;
 }
 
+int64_t remote_reader_lag(struct remote_reader *reader, uint32_t slot)
+{
+    uint32_t index = find_slot(reader, slot);
+    ensure(index < reader->count);
+    return reader->partitions[index].delivered ? consumer_lag(reader->consumer, index) : 0;
+}
+
 /* ---- Fingerprints ---- */
 
 enum status remote_reader_expect(struct remote_reader *reader, const struct remote_topic *topic,

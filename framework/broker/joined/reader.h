@@ -26,6 +26,7 @@ enum status remote_reader_assign(struct remote_reader *reader,
                                  struct error *error);
 enum status remote_reader_pause(struct remote_reader *reader, uint32_t slot, bool paused,
                                 struct error *error);
+int64_t remote_reader_lag(struct remote_reader *reader, uint32_t slot);
 /** As consumer_poll, but it may return early. ERROR_MISMATCH: a log is another one now. */
 enum status remote_reader_poll(struct remote_reader *reader, int64_t timeout_ms,
                                struct consumer_event *event, struct error *error);

@@ -533,6 +533,21 @@ static enum status kafka_pause(struct consumer *base, uint32_t number, bool paus
     return STATUS_OK;
 }
 
+static int64_t kafka_lag(struct consumer *base, uint32_t number)
+{
+    struct kafka_consumer *consumer = of(base);
+    const struct kafka_slot *slot = kafka_slots_get(&consumer->slots, number);
+    int64_t start = 0;
+    int64_t end = 0;
+    if (slot == NULL || slot->paused ||
+        rd_kafka_get_watermark_offsets(handle_of(consumer, slot)->rk,
+                                       rd_kafka_topic_name(slot->topic), slot->partition, &start,
+                                       &end) != RD_KAFKA_RESP_ERR_NO_ERROR) {
+        return 0;
+    }
+    return end > slot->next ? end - slot->next : 0;
+}
+
 /* ---- Life ---- */
 
 static void kafka_close(struct consumer *base)
@@ -575,6 +590,7 @@ static const struct consumer_ops consumer_ops = {
     .leave = kafka_leave,
     .wake = kafka_wake,
     .relay = kafka_relay,
+    .lag = kafka_lag,
 };
 
 enum status kafka_consumer_open(struct broker *base, const struct consumer_options *options,

@@ -37,6 +37,8 @@ static struct {
     bool unassigned;       /* the group never answers */
     int64_t leaderless_ms; /* how long the requests for log ranges fail */
     int64_t stores_us;     /* how long the stores take after each commit of the broker */
+    int empty_polls;       /* after the first record; each takes 3 ms */
+    int64_t lag;
 } fault;
 
 static int64_t skipped_us, pending_us;
@@ -105,6 +107,11 @@ static enum status poll(struct consumer *self, int64_t timeout_ms, struct consum
         atomic_store(&stop, ++seen.errors > 2 ? 2 : 0); /* 2: without a last commit */
         return error_set(why, fault.status, fault.code, "as the test asks");
     }
+    if (seen.records == 1 && fault.empty_polls-- > 0) {
+        clock_sleep_ms(clock_system(), 3);
+        event->kind = CONSUMER_NOTHING;
+        return STATUS_OK;
+    }
     enum status status = consumer_poll(consumer, timeout_ms, event, why);
     seen.records += status == STATUS_OK && event->kind == CONSUMER_RECORD;
     return status;
@@ -130,6 +137,12 @@ static bool owns(struct consumer *self)
     return consumer_owns(consumer);
 }
 
+static int64_t lag(struct consumer *self, uint32_t slot)
+{
+    (void)self, (void)slot;
+    return fault.lag;
+}
+
 static void close_consumer(struct consumer *self)
 {
     (void)self;
@@ -145,6 +158,7 @@ static enum status open_consumer(struct broker *self, const struct consumer_opti
                                             .assign = assign,
                                             .committed = forward_committed,
                                             .owns = owns,
+                                            .lag = lag,
                                             .close = close_consumer};
     static struct consumer wrapper = {&ops};
     (void)self;
@@ -435,6 +449,27 @@ Test(worker, slow_stores_do_not_use_up_the_interval_of_the_next_transaction)
     must(run());
     cr_expect_eq(committed("a"), 50);
     cr_expect_eq(seen.single_commits, 0);
+}
+
+static int single_commits_with_slow_fetch(int64_t offsets_behind)
+{
+    create(copy, 1);
+    produce("a", 50, 1000);
+    fault.empty_polls = 10;
+    fault.lag = offsets_behind;
+    must(run());
+    cr_expect_eq(committed("a"), 50);
+    return seen.single_commits;
+}
+
+Test(worker, commits_when_the_input_pauses)
+{
+    cr_expect_eq(single_commits_with_slow_fetch(49), 1);
+}
+
+Test(worker, does_not_commit_while_it_waits_for_the_next_fetch_of_a_backlog)
+{
+    cr_expect_eq(single_commits_with_slow_fetch(100000), 0);
 }
 
 Test(worker, purges_many_partitions_a_few_at_a_time)
