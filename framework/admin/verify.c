@@ -524,8 +524,8 @@ static enum status check_offsets(struct verify_task *task, struct error *error)
     return STATUS_OK;
 }
 
-static void check_progress(struct verify_task *task, const struct commit_marker *older,
-                           const struct commit_marker *newer)
+static void check_marker_order(struct verify_task *task, const struct commit_marker *older,
+                               const struct commit_marker *newer)
 {
     for (uint32_t i = 0; i < older->offset_count; i++) {
         const struct marker_offset *from = &older->offsets[i];
@@ -555,7 +555,7 @@ static enum status check_markers(struct verify_task *task, struct error *error)
         }
         struct commit_marker older;
         TRY(decode(task, before, &older, error));
-        check_progress(task, &older, &task->first);
+        check_marker_order(task, &older, &task->first);
         task->first = older;
         kept = before;
     }

@@ -39,7 +39,7 @@ enum status joined_add_cluster(struct broker *broker, const char *name, struct b
                                struct error *error);
 void joined_add_topic(struct broker *broker, const struct joined_topic *topic);
 
-/** Whether the remote topics have stand-ins on this broker. In a trial they have none. */
+/** Whether the remote topics have stand-ins on this broker. In `topology try` they have none. */
 bool broker_is_joined(const struct broker *broker);
 /** ERROR_MISMATCH unless the stand-in of the remote topic has `count` partitions.
  * STATUS_NOT_FOUND: the stand-in does not exist. */

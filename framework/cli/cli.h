@@ -74,9 +74,9 @@ enum status command_config(const struct command_line *line, size_t index, struct
 enum status command_config_mistakes(const struct command_line *line, size_t index,
                                     struct error_list *mistakes, struct config **config,
                                     struct error *error);
-/** Loads argument 0 for a trial run: see enum config_trial. */
-enum status command_config_trial(const struct command_line *line, struct config **config,
-                                 struct error *error);
+/** Loads argument 0 for `topology try`: see enum config_try_mode. */
+enum status command_config_for_try(const struct command_line *line, struct config **config,
+                                   struct error *error);
 /** Opens the broker the config names (checks the Kafka properties with kafka_property_refusal). */
 enum status command_broker(const struct config *config, enum settings_use use,
                            struct broker **broker, struct error *error);

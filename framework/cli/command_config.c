@@ -9,7 +9,7 @@
 #include <stdlib.h>
 
 static enum status load(const struct command_line *line, size_t index, struct error_list *mistakes,
-                        enum config_trial trial, struct config **config, struct error *error)
+                        enum config_try_mode mode, struct config **config, struct error *error)
 {
     const char *file = command_argument(line, index);
     const struct command *command = command_line_command(line);
@@ -31,7 +31,7 @@ static enum status load(const struct command_line *line, size_t index, struct er
                                          .sets = sets,
                                          .set_count = count,
                                          .mistakes = mistakes};
-    enum status status = config_load_trial(file, &overrides, trial, config, error);
+    enum status status = config_load_for_try(file, &overrides, mode, config, error);
     free(sets);
     return status;
 }
@@ -39,20 +39,20 @@ static enum status load(const struct command_line *line, size_t index, struct er
 enum status command_config(const struct command_line *line, size_t index, struct config **config,
                            struct error *error)
 {
-    return load(line, index, NULL, TRIAL_NONE, config, error);
+    return load(line, index, NULL, TRY_MODE_NONE, config, error);
 }
 
 enum status command_config_mistakes(const struct command_line *line, size_t index,
                                     struct error_list *mistakes, struct config **config,
                                     struct error *error)
 {
-    return load(line, index, mistakes, TRIAL_NONE, config, error);
+    return load(line, index, mistakes, TRY_MODE_NONE, config, error);
 }
 
-enum status command_config_trial(const struct command_line *line, struct config **config,
-                                 struct error *error)
+enum status command_config_for_try(const struct command_line *line, struct config **config,
+                                   struct error *error)
 {
-    return load(line, 0, NULL, TRIAL_RUN, config, error);
+    return load(line, 0, NULL, TRY_MODE_RUN, config, error);
 }
 
 enum status command_broker(const struct config *config, enum settings_use use,

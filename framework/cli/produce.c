@@ -14,7 +14,7 @@
 #include "cli/input_options.h"
 #include "cli/produce_input.h"
 #include "cli/produce_target.h"
-#include "cli/progress.h"
+#include "cli/progress_bar.h"
 #include "cli/resume/resume.h"
 #include "cli/stop.h"
 #include "cli/time_sort.h"
@@ -290,8 +290,8 @@ static enum status write_sorted(struct produce *produce, struct error *error)
     enum status status = STATUS_OK;
     while ((status = time_sort_next(produce->sort, &next, error)) == STATUS_OK) {
         if (produce->sent % STOP_EVERY == 0) {
-            progress_show("writing", produce->target.name, produce->sent,
-                          time_sort_count(produce->sort));
+            progress_bar_show("writing", produce->target.name, produce->sent,
+                              time_sort_count(produce->sort));
             TRY(stop_asked() ? stopped(produce, error) : STATUS_OK);
         }
         uint64_t origin = (uint64_t)next.input << LINE_BITS | next.line;
@@ -382,10 +382,10 @@ static int produce_with(const struct command_line *line, struct produce *produce
         status = command_flag(line, "sort") ? begin_sort(produce, &error) : STATUS_OK;
     }
     if (status == STATUS_OK && produce->inputs[0].path != NULL) {
-        progress_begin();
+        progress_bar_begin();
     }
     status = status == STATUS_OK ? produce_run(produce, &error) : status;
-    progress_erase();
+    progress_bar_erase();
     int code = status == STATUS_OK ? EXIT_DONE : command_failed(&error);
     if (status != STATUS_OK && !produce->transactional && produce->acknowledged > 0) {
         (void)fprintf(stderr, "topology: %" PRIu64 " records were written\n",

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/produce_input.h"
 
-#include "cli/progress.h"
+#include "cli/progress_bar.h"
 #include "cli/spool/spool.h"
 
 #include <errno.h>
@@ -145,7 +145,7 @@ void produce_input_show(const struct produce_input *input, const char *verb)
 {
     if (input->path != NULL || !isatty(STDIN_FILENO)) { /* The bar would erase what is typed. */
         off_t size = S_ISREG(input->checked_file.st_mode) ? input->checked_file.st_size : 0;
-        progress_show(verb, input->options.name, reader_size(input->reader), (uint64_t)size);
+        progress_bar_show(verb, input->options.name, reader_size(input->reader), (uint64_t)size);
     }
 }
 

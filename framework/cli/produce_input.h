@@ -31,7 +31,7 @@ void produce_input_destroy(struct produce_input *input);
 enum status produce_input_begin(struct produce_input *input, enum pass pass,
                                 const struct format *target, struct reader **reader,
                                 struct error *error);
-/** During a pass: shows its progress (progress.h). */
+/** During a pass: shows its progress (progress_bar.h). */
 void produce_input_show(const struct produce_input *input, const char *verb);
 void produce_input_end(struct produce_input *input);
 

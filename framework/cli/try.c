@@ -5,7 +5,7 @@
  */
 #include "base/log.h"
 #include "cli/input_options.h"
-#include "cli/progress.h"
+#include "cli/progress_bar.h"
 #include "cli/try/arguments.h"
 #include "cli/try/print.h"
 #include "cli/try/save.h"
@@ -35,10 +35,10 @@ static const struct option_spec options[] = {
     INPUT_LAYOUT_OPTIONS,
     {0}};
 
-struct trial {
+struct try_run {
     const struct command_line *line;
     enum print_format format;
-    struct trial_job job;
+    struct try_job job;
     struct sample sample;
     const char *directory;
     struct broker *broker; /* the temporary one */
@@ -75,66 +75,66 @@ static void print_unless_noise(void *unused, const char *line)
             return;
         }
     }
-    progress_print_line(line);
+    progress_bar_print_line(line);
 }
 
-static void print_nodes(const struct trial *trial)
+static void print_nodes(const struct try_run *run)
 {
-    const struct graph *graph = trial->job.program->graph;
-    if (command_choice(trial->line, "log-format") != 0 || !log_enabled(LOG_INFO, "nodes")) {
+    const struct graph *graph = run->job.program->graph;
+    if (command_choice(run->line, "log-format") != 0 || !log_enabled(LOG_INFO, "nodes")) {
         return;
     }
     AUTO(node_report_finish) struct node_report report = {0};
     AUTO(buffer_finish) struct buffer text = {0};
-    node_report_take(&report, trial->metrics, graph, COUNTED_AT_END);
-    size_t added = trial->job.config->sink_count - trial->job.own_sink_count;
+    node_report_take(&report, run->metrics, graph, COUNTED_AT_END);
+    size_t added = run->job.config->sink_count - run->job.own_sink_count;
     for (size_t i = graph->node_count - added; i < graph->node_count; i++) {
         report.nodes[i].hidden = true; /* The file does not have this sink. */
     }
     node_report_print(&report, &text);
-    (void)fprintf(stderr, "%s%s", trial->format == PRINT_TABLE ? "\n" : "", buffer_text(&text));
+    (void)fprintf(stderr, "%s%s", run->format == PRINT_TABLE ? "\n" : "", buffer_text(&text));
 }
 
 /* A program that reads the log as JSON learns why, too. */
-static int trial_failed(const struct trial *trial, const struct error *error)
+static int report_failure(const struct try_run *run, const struct error *error)
 {
-    progress_erase();
-    if (command_choice(trial->line, "log-format") == 0) {
+    progress_bar_erase();
+    if (command_choice(run->line, "log-format") == 0) {
         return command_failed(error);
     }
     log_error("try", "%s", error->text);
     return command_exit_code(error);
 }
 
-/* Names the options whose absence often fails a trial. */
-static void log_hints(const struct trial *trial)
+/* Names the options whose absence often fails `topology try`. */
+static void log_hints(const struct try_run *run)
 {
-    for (size_t i = 0; i < trial->sample.file_count; i++) {
-        const struct sample_file *file = &trial->sample.files[i];
+    for (size_t i = 0; i < run->sample.file_count; i++) {
+        const struct sample_file *file = &run->sample.files[i];
         enum record_format format = file->reading.format;
-        if (strcmp(file->path, "-") == 0 && command_option(trial->line, "format") == NULL) {
+        if (strcmp(file->path, "-") == 0 && command_option(run->line, "format") == NULL) {
             log_info("try", "each line of standard input was a value; for CSV, add --format csv");
         }
         if (file->reading.key_field == NULL && format != RECORD_KEY_VALUE &&
-            format != RECORD_JSON && trial_job_feeds_only_tables(&trial->job, file->source)) {
+            format != RECORD_JSON && try_job_feeds_only_tables(&run->job, file->source)) {
             log_info("try",
                      "the rows of %s have no keys; unless \"by\" sets them, add --key %s=FIELD",
-                     file->reading.name, trial->job.config->sources[file->source].name);
+                     file->reading.name, run->job.config->sources[file->source].name);
         }
     }
 }
 
 /* ---- Options ---- */
 
-static int choose_output(struct trial *trial)
+static int choose_output(struct try_run *run)
 {
-    const struct command_line *line = trial->line;
+    const struct command_line *line = run->line;
     const char *given = command_option(line, "output");
-    trial->format = (enum print_format)command_choice(line, "output");
+    run->format = (enum print_format)command_choice(line, "output");
     if (given == NULL && (command_json(line) || !isatty(STDOUT_FILENO))) {
-        trial->format = PRINT_JSON;
+        run->format = PRINT_JSON;
     }
-    if (command_json(line) && trial->format != PRINT_JSON) {
+    if (command_json(line) && run->format != PRINT_JSON) {
         return command_usage(line, "--json and --output %s exclude each other", given);
     }
     AUTO(buffer_finish) struct buffer names = {0};
@@ -142,99 +142,98 @@ static int choose_output(struct trial *trial)
     for (const char *name; (name = command_option_at(line, "show", count)) != NULL; count++) {
         buffer_append(&names, (const void *)&name, sizeof name);
     }
-    trial_job_show(&trial->job, (const char *const *)(void *)names.data, count);
-    if (trial->format != PRINT_CSV || trial->job.shown_count < 2) {
+    try_job_show(&run->job, (const char *const *)(void *)names.data, count);
+    if (run->format != PRINT_CSV || run->job.shown_count < 2) {
         return EXIT_DONE;
     }
     names.size = 0;
-    for (size_t i = 0; i < trial->job.shown_count; i++) {
-        buffer_format(&names, "%s%s", i == 0 ? "" : ", ", trial->job.shown[i].name);
+    for (size_t i = 0; i < run->job.shown_count; i++) {
+        buffer_format(&names, "%s%s", i == 0 ? "" : ", ", run->job.shown[i].name);
     }
     return command_usage(line, "--output csv takes one node, found %s; choose it with --show",
                          buffer_text(&names));
 }
 
-/* ---- The trial ---- */
+/* ---- The run ---- */
 
-static enum status prepare(struct trial *trial, struct error *error)
+static enum status prepare(struct try_run *run, struct error *error)
 {
-    TRY(workspace_open(&trial->directory, error));
-    TRY(sample_choose_topics(&trial->sample, trial->job.config, error));
-    TRY(trial_job_load(&trial->job, trial->directory, error));
-    TRY(trial_job_open_broker(&trial->job, &trial->broker, error));
-    trial->origins = origins_create(trial->job.program->graph);
-    if (command_option(trial->line, "save") != NULL) {
-        trial->sample.steps = external_sort_create();
+    TRY(workspace_open(&run->directory, error));
+    TRY(sample_choose_topics(&run->sample, run->job.config, error));
+    TRY(try_job_load(&run->job, run->directory, error));
+    TRY(try_job_open_broker(&run->job, &run->broker, error));
+    run->origins = origins_create(run->job.program->graph);
+    if (command_option(run->line, "save") != NULL) {
+        run->sample.steps = external_sort_create();
     }
-    return sample_write(&trial->sample, &trial->job, trial->broker, trial->origins, error);
+    return sample_write(&run->sample, &run->job, run->broker, run->origins, error);
 }
 
-static enum status run_engine(struct trial *trial, struct error *error)
+static enum status run_engine(struct try_run *run, struct error *error)
 {
-    trial->metrics = metrics_create(trial->job.program->graph);
-    trial->results =
-        results_create(&trial->job, trial->origins, trial->metrics, trial->sample.record_count);
-    const struct runtime_options run = {.until_end = true,
-                                        .close_windows = true,
-                                        .metrics = trial->metrics,
-                                        .tap = results_tap(trial->results)};
-    enum status status = runtime_run(trial->job.program, trial->broker, &run, error);
-    broker_close(trial->broker);
-    trial->broker = NULL;
+    run->metrics = metrics_create(run->job.program->graph);
+    run->results = results_create(&run->job, run->origins, run->metrics, run->sample.record_count);
+    const struct runtime_options settings = {.until_end = true,
+                                             .close_windows = true,
+                                             .metrics = run->metrics,
+                                             .tap = results_tap(run->results)};
+    enum status status = runtime_run(run->job.program, run->broker, &settings, error);
+    broker_close(run->broker);
+    run->broker = NULL;
     workspace_take_signals();
-    progress_erase();
+    progress_bar_erase();
     if (status != STATUS_OK) {
-        log_hints(trial);
+        log_hints(run);
     }
-    if (status == STATUS_OK && metrics_process(trial->metrics).phase != PROCESS_RUNNING) {
+    if (status == STATUS_OK && metrics_process(run->metrics).phase != PROCESS_RUNNING) {
         workspace_stop();
     }
     return status;
 }
 
-static enum status run_trial(struct trial *trial, struct error *error)
+static enum status try_job_on_sample(struct try_run *run, struct error *error)
 {
-    const char *save = command_option(trial->line, "save");
-    TRY(prepare(trial, error));
-    TRY(run_engine(trial, error));
-    TRY(print_results(&trial->job, trial->results, trial->format,
-                      command_flag(trial->line, "updates"), error));
-    TRY(results_log_dead_letters(trial->results, error));
-    if (save != NULL && save_case(trial->sample.steps, trial->job.program, trial->directory, save,
-                                  error) != STATUS_OK) {
+    const char *save = command_option(run->line, "save");
+    TRY(prepare(run, error));
+    TRY(run_engine(run, error));
+    TRY(print_results(&run->job, run->results, run->format, command_flag(run->line, "updates"),
+                      error));
+    TRY(results_log_dead_letters(run->results, error));
+    if (save != NULL &&
+        save_case(run->sample.steps, run->job.program, run->directory, save, error) != STATUS_OK) {
         return error_prefix(error, "--save");
     }
-    if (save != NULL && trial->job.own_sink_count == 0) {
+    if (save != NULL && run->job.own_sink_count == 0) {
         log_warn("try", "--save: the case has no results, since the job has no sink; add one");
     }
-    print_nodes(trial);
+    print_nodes(run);
     return STATUS_OK;
 }
 
 static int run_try(const struct command_line *line)
 {
-    struct trial trial = {.line = line};
+    struct try_run run = {.line = line};
     struct error error = {0};
     workspace_take_signals();
-    progress_begin();
+    progress_bar_begin();
     if (!log_enabled(LOG_DEBUG, "runtime")) {
         log_set_sink(print_unless_noise, NULL);
     }
-    int code = command_config_trial(line, &trial.job.config, &error) == STATUS_OK
-                   ? arguments_read_sample(line, trial.job.config, &trial.sample)
-                   : trial_failed(&trial, &error);
-    code = code == EXIT_DONE ? choose_output(&trial) : code;
-    if (code == EXIT_DONE && run_trial(&trial, &error) != STATUS_OK) {
-        code = trial_failed(&trial, &error);
+    int code = command_config_for_try(line, &run.job.config, &error) == STATUS_OK
+                   ? arguments_read_sample(line, run.job.config, &run.sample)
+                   : report_failure(&run, &error);
+    code = code == EXIT_DONE ? choose_output(&run) : code;
+    if (code == EXIT_DONE && try_job_on_sample(&run, &error) != STATUS_OK) {
+        code = report_failure(&run, &error);
     }
-    results_destroy(trial.results);
-    metrics_destroy(trial.metrics);
-    origins_destroy(trial.origins);
-    broker_close(trial.broker);
-    sample_finish(&trial.sample);
-    external_sort_destroy(trial.sample.steps);
-    free(trial.sample.files);
-    trial_job_finish(&trial.job);
+    results_destroy(run.results);
+    metrics_destroy(run.metrics);
+    origins_destroy(run.origins);
+    broker_close(run.broker);
+    sample_finish(&run.sample);
+    external_sort_destroy(run.sample.steps);
+    free(run.sample.files);
+    try_job_finish(&run.job);
     workspace_close();
     return code;
 }

@@ -75,9 +75,9 @@ static bool encode_missing(struct walk *walk, const struct type_field *field)
     }
     bool has_default = field->fallback.kind != LEAT_JSON_ABSENT;
     size_t dropped = walk->dropped.size;
-    walk->trials++;
+    walk->muted++;
     bool good = encode(walk, field->type, has_default ? &field->fallback : &null, AS_DEFAULT);
-    walk->trials--;
+    walk->muted--;
     walk->dropped.size = dropped;
     if (good || walk->exceeded) {
         return good;
@@ -188,7 +188,7 @@ static bool try_branches(struct walk *walk, const struct type *type, const leat_
     const int depth = walk->depth;
     const bool was_strict = walk->strict;
     walk->strict = strict;
-    walk->trials++;
+    walk->muted++;
     bool taken = false;
     for (size_t i = 0; i < type->count && !taken && walk_spend(walk, 8); i++) {
         walk->out.size = out;
@@ -197,7 +197,7 @@ static bool try_branches(struct walk *walk, const struct type *type, const leat_
         walk->depth = depth;
         taken = encode_branch(walk, &type->fields[i], value, notation);
     }
-    walk->trials--;
+    walk->muted--;
     walk->strict = was_strict;
     if (!taken) {
         walk->out.size = out;

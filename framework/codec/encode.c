@@ -100,7 +100,7 @@ bool encode_by_type(struct walk *walk, const struct format *format, leat_bytes d
     }
     walk_begin(walk, data.size);
     put_bytes(walk, format->frame.data, format->frame.size);
-    walk->trials++; /* The first reason stays. */
+    walk->muted++; /* The first reason stays. */
     return encode_text(walk, format, data);
 }
 

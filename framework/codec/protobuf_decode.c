@@ -591,7 +591,7 @@ bool protobuf_decode(struct walk *walk, const struct type *type, leat_bytes data
 {
     ensure(data.size <= VALUE_SIZE_LIMIT && walk->out.size == 0);
     if (is_ordinary(type)) {
-        walk->trials++;
+        walk->muted++;
         if (stream_fields(walk, type, data, named)) {
             return true;
         }

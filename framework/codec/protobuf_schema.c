@@ -356,7 +356,7 @@ static enum status read_file(struct protobuf_compiler *compiler, leat_bytes text
     (*file)->name = "";
     compiler->public_count = 0;
     /* A file in text is never base64, for it has semicolons or braces. */
-    struct walk walk = {.trials = 1};
+    struct walk walk = {.muted = 1};
     leat_json_field string = {.kind = LEAT_JSON_STRING, .text = text};
     leat_bytes data;
     enum status status = parse_base64(&walk, &string, &data)

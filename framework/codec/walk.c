@@ -10,7 +10,7 @@
 void walk_begin(struct walk *walk, size_t input_size)
 {
     walk->out.size = walk->stack.size = walk->dropped.size = 0;
-    walk->depth = walk->trials = 0;
+    walk->depth = walk->muted = 0;
     /* Each level scans its text again, so a value without unions needs at most 100 times its size,
        and something for the fields that it leaves out. */
     walk->budget = 256 * (int64_t)input_size + 4 * VALUE_SIZE_LIMIT;
@@ -38,7 +38,7 @@ enum status walk_error(const struct walk *walk, struct error *error)
 
 bool walk_fail(struct walk *walk, const char *format, ...)
 {
-    if (walk->trials == 0) {
+    if (walk->muted == 0) {
         va_list arguments;
         va_start(arguments, format);
         (void)vsnprintf(walk->reason, sizeof walk->reason, format, arguments);
@@ -50,7 +50,7 @@ bool walk_fail(struct walk *walk, const char *format, ...)
 
 bool walk_expected(struct walk *walk, const char *expected, const leat_json_field *found)
 {
-    if (walk->trials > 0) {
+    if (walk->muted > 0) {
         return false;
     }
     const char *quote = found->kind == LEAT_JSON_STRING ? "\"" : "";
@@ -90,7 +90,7 @@ static bool prepend(struct walk *walk, const char *step)
 
 bool walk_in_field(struct walk *walk, leat_bytes name)
 {
-    if (walk->trials > 0) {
+    if (walk->muted > 0) {
         return false;
     }
     char step[sizeof(struct leat_excerpt) + 1];
@@ -100,7 +100,7 @@ bool walk_in_field(struct walk *walk, leat_bytes name)
 
 bool walk_in_item(struct walk *walk, size_t index)
 {
-    if (walk->trials > 0) {
+    if (walk->muted > 0) {
         return false;
     }
     char step[32];

@@ -30,7 +30,7 @@ struct walk {
     struct buffer dropped; /* The names, as leat_json_field, that the schema lacks. */
     int depth;
     int64_t budget; /* Bounds the work of trying the branches of nested unions. */
-    int trials;     /* While a branch is tried, a failure needs no text. */
+    int muted;      /* While a branch is tried, a failure needs no text. */
     bool strict;    /* Only what decoding gives is taken, without conversions. */
     bool exceeded;  /* A limit is the reason, so no other branch is tried. */
     enum cells cells;

@@ -82,7 +82,7 @@ static enum status fetch_answers(struct batches *batches, struct instance *insta
 static enum status commit_before_abort(struct batches *batches, struct instance *instance,
                                        struct turn turn, struct error *error)
 {
-    bool aborts = answers_reach(instance, turn) && answers_will_abort(instance, turn.lane);
+    bool aborts = answers_seek(instance, turn) && answers_will_abort(instance, turn.lane);
     return aborts && transaction_has_work(batches->transaction)
                ? transaction_commit(batches->transaction, error)
                : STATUS_OK;
@@ -130,7 +130,7 @@ static void collect(struct batches *batches, struct instance *instance, const st
 static bool needs_batch(const struct batches *batches, struct instance *instance,
                         const struct input *input)
 {
-    return most_of(batches, instance) > 1 && !answers_reach(instance, turn_of(input, 0)) &&
+    return most_of(batches, instance) > 1 && !answers_seek(instance, turn_of(input, 0)) &&
            look_ahead_leads_to(instance, input->position);
 }
 
@@ -167,7 +167,7 @@ static bool release_needs_batch(const struct batches *batches, struct instance *
 {
     struct turn turn;
     return most_of(batches, instance) > 1 && look_ahead_next_release(instance, &turn) &&
-           !answers_reach(instance, turn);
+           !answers_seek(instance, turn);
 }
 
 bool batches_need_call_for_release(const struct batches *batches, struct task *task)

@@ -40,7 +40,7 @@ struct worker_options {
     struct key_guard *key_guard; /* of the process; NULL: keys are not compared */
     struct open_stores *stores;  /* of the process; NULL: no stores are listed */
     struct standby *standby;     /* of the process; NULL: it keeps no copies. It needs `stores`. */
-    struct tap *tap;             /* tap.h; NULL in all but a trial run */
+    struct tap *tap;             /* tap.h; NULL in all but `topology try` */
     struct clock *clock;
     struct threads *threads; /* NULL if the broker answers at once, as the embedded one does. */
     uint64_t seed;

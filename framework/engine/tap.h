@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Tap: takes the results of a trial run (`topology try`) in place of the broker, and tells messages
+ * Tap: takes the results of `topology try` in place of the broker, and tells messages
  * where a record came from. Such a run has one worker, and each of its topics has one partition.
  *
  * A worker with a tap sends nothing to sinks and dead letters, and each topic of `topic_by` exists.

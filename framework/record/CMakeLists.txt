@@ -4,7 +4,7 @@ add_library(leat_json STATIC
     base64.c
     json.c
     json_escape.c
-    json_shapes.c
+    json_layouts.c
     json_writer.c
     loopback.c
     number.c

@@ -28,7 +28,7 @@ struct scan {
     /* The last backslash and the last white space so far, or else the beginning of the text. */
     const char *escape, *space;
     uint64_t number; /* of this scan, for picks */
-    struct json_shapes *shapes;
+    struct json_layouts *layouts;
 };
 
 static struct scan scan_of(leat_bytes text)
@@ -539,19 +539,20 @@ static const char *pick_below(struct scan *scan, const char *at, int depth,
     return more ? pick_members(scan, at, depth, parent) : at;
 }
 
-/* ---- Picks by shape -------------------------------------------------------------------------- */
+/* ---- Picks by layout
+ * -------------------------------------------------------------------------- */
 
-/* An object that is being scanned by shape. */
-struct shaped {
+/* An object that is being scanned by layout. */
+struct open_object {
     const char *start;
     int depth;
     const struct leat_json_pick *parent; /* may be NULL */
 };
 
 /* Scans a lead that is not at `*place`, and adds it there. Returns it with `*at` at its value.
- * NULL: the object has ended or was scanned to its end without shapes, and `*at` is the result. */
-static struct json_lead *learn_lead(struct scan *scan, const char **at, const struct shaped *object,
-                                    struct json_lead **place)
+ * NULL: the object has ended or was scanned to its end without layouts, and `*at` is the result. */
+static struct json_lead *learn_lead(struct scan *scan, const char **at,
+                                    const struct open_object *object, struct json_lead **place)
 {
     const char *from = *at;
     bool more;
@@ -562,7 +563,8 @@ static struct json_lead *learn_lead(struct scan *scan, const char **at, const st
     if (!more || *at == NULL) {
         return NULL;
     }
-    struct json_lead *lead = leat_json_shapes_add(scan->shapes, place, from, (size_t)(*at - from));
+    struct json_lead *lead =
+        leat_json_layouts_add(scan->layouts, place, from, (size_t)(*at - from));
     if (lead == NULL) {
         *at = object->parent == NULL ? scan_members(scan, member, object->depth)
                                      : pick_members(scan, member, object->depth, object->parent);
@@ -576,8 +578,8 @@ static struct json_lead *learn_lead(struct scan *scan, const char **at, const st
     return lead;
 }
 
-static const char *pick_shaped(struct scan *scan, const struct shaped *object,
-                               struct json_lead **place);
+static const char *pick_by_layout(struct scan *scan, const struct open_object *object,
+                                  struct json_lead **place);
 
 /* Scans the value after a lead, of any kind and after any more white space. */
 __attribute__((noinline)) static const char *follow_lead(struct scan *scan, const char *at,
@@ -587,13 +589,13 @@ __attribute__((noinline)) static const char *follow_lead(struct scan *scan, cons
     if (!is_at(at, scan->end, '{')) {
         return pick_value(scan, at, scan->end, depth, lead->pick);
     }
-    const struct shaped inner = {at, depth + 1, lead->pick};
-    const char *behind = pick_shaped(scan, &inner, &lead->inner);
+    const struct open_object inner = {at, depth + 1, lead->pick};
+    const char *behind = pick_by_layout(scan, &inner, &lead->inner);
     return lead->pick == NULL ? behind : pick_take(scan, at, behind, lead->pick);
 }
 
-static const char *pick_shaped(struct scan *scan, const struct shaped *object,
-                               struct json_lead **place)
+static const char *pick_by_layout(struct scan *scan, const struct open_object *object,
+                                  struct json_lead **place)
 {
     const char *at = object->start, *end = scan->end;
     while (at != NULL && !is_at(at, end, '}')) {
@@ -651,16 +653,16 @@ void leat_json_pick_add(struct leat_json_pick *parent, struct leat_json_pick *ch
     parent->sizes |= UINT64_C(1) << child->name.size % 64;
 }
 
-const char *leat_json_pick(leat_bytes text, struct leat_json_pick *root, struct json_shapes *shapes,
-                           size_t *at)
+const char *leat_json_pick(leat_bytes text, struct leat_json_pick *root,
+                           struct json_layouts *layouts, size_t *at)
 {
     struct scan scan = scan_of(text);
     scan.number = ++root->scan;
-    scan.shapes = shapes;
+    scan.layouts = layouts;
     const char *start = scan_space(&scan, text.data, scan.end);
-    if (shapes != NULL && is_at(start, scan.end, '{') && json_shapes_begin_scan(shapes)) {
-        const struct shaped object = {start, 1, root};
-        return scan_finish(&scan, text, pick_shaped(&scan, &object, &shapes->first), at);
+    if (layouts != NULL && is_at(start, scan.end, '{') && json_layouts_begin_scan(layouts)) {
+        const struct open_object object = {start, 1, root};
+        return scan_finish(&scan, text, pick_by_layout(&scan, &object, &layouts->first), at);
     }
     const char *behind = is_at(start, scan.end, '{') || is_at(start, scan.end, '[')
                              ? pick_below(&scan, start, 1, root)

@@ -4,7 +4,7 @@
 #define LEAT_RECORD_JSON_H
 
 #include "leat/json.h"
-#include "record/json_shapes.h"
+#include "record/json_layouts.h"
 
 /** The object or array that a scanned text is. For other values the kind is LEAT_JSON_ABSENT. */
 leat_json_field leat_json_root(leat_bytes text);
@@ -31,9 +31,9 @@ struct leat_json_pick {
 
 /** No two children have the same name or index. */
 void leat_json_pick_add(struct leat_json_pick *parent, struct leat_json_pick *child);
-/** As leat_json_scan, for the picks below `root`. `shapes` only saves time; it may be NULL. */
-const char *leat_json_pick(leat_bytes text, struct leat_json_pick *root, struct json_shapes *shapes,
-                           size_t *at);
+/** As leat_json_scan, for the picks below `root`. `layouts` only saves time; it may be NULL. */
+const char *leat_json_pick(leat_bytes text, struct leat_json_pick *root,
+                           struct json_layouts *layouts, size_t *at);
 
 /** Scans as leat_json_object does, without its warning of a name that is a path. */
 leat_status leat_json_scan_object(leat_context *ctx, leat_bytes value, leat_json_field *fields,

@@ -32,7 +32,7 @@ struct leat_json_pick *leat_picks_step(struct leat_picks *picks, struct leat_jso
         made->name = (leat_bytes){memcpy(name, step->name.data, step->name.size), step->name.size};
     }
     leat_json_pick_add(parent, made);
-    leat_json_shapes_clear(&picks->shapes);
+    leat_json_layouts_clear(&picks->layouts);
     return made;
 }
 
@@ -48,7 +48,7 @@ static void free_children(struct leat_json_pick *parent)
 
 void leat_picks_clear(struct leat_picks *picks)
 {
-    leat_json_shapes_clear(&picks->shapes);
+    leat_json_layouts_clear(&picks->layouts);
     free_children(&picks->root);
 }
 

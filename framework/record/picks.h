@@ -14,7 +14,7 @@
 /** All zero is an empty tree. */
 struct leat_picks {
     struct leat_json_pick root;
-    struct json_shapes shapes;
+    struct json_layouts layouts;
     const void *scanned; /* The text of the last scan. Set it to NULL when the text may change. */
     const char *wrong;   /* NULL if that text is JSON. */
     size_t wrong_at;
@@ -31,7 +31,7 @@ static inline bool leat_picks_scan(struct leat_picks *picks, leat_bytes text)
 {
     if (picks->scanned != text.data) {
         picks->scanned = text.data;
-        picks->wrong = leat_json_pick(text, &picks->root, &picks->shapes, &picks->wrong_at);
+        picks->wrong = leat_json_pick(text, &picks->root, &picks->layouts, &picks->wrong_at);
     }
     return picks->wrong == NULL;
 }

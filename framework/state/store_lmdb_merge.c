@@ -23,7 +23,7 @@ enum {
     PUTS_PER_PAGE = 3, /* So many puts take as much CPU time in runs as one changed page does. */
     WRITE_FACTOR = 10, /* Each byte of a put is written about so often. */
     SCAN_WRITES = 8,   /* A merged scan takes the time that so many writes save. */
-    SCAN_DEBT_LIMIT = 4096,
+    SCAN_REMOVAL_LIMIT = 4096,
     LEAST_STEP_MEMORY = 1 << 20,
     MOST_STEP_MEMORY = 8 << 20
 };
@@ -62,7 +62,7 @@ void lmdb_watch_splits(struct lmdb_table *table)
     int64_t pages = leaf_pages(&tree);
     int64_t splits = pages - usage->watched_pages;
     if (usage->current.puts > 1 && pages >= LARGE_TABLE_PAGES &&
-        usage->scan_debt < SCAN_DEBT_LIMIT / 4 && splits > WATCH_PUTS / 2 &&
+        usage->scan_debt < SCAN_REMOVAL_LIMIT / 4 && splits > WATCH_PUTS / 2 &&
         splits * PAGE_SIZE > (usage->current.size - usage->watched_size) * WRITE_FACTOR) {
         usage->buffering = true;
     }
@@ -96,9 +96,9 @@ static bool should_buffer(struct lmdb_usage *usage, const MDB_stat *tree)
     int64_t pages = leaf_pages(tree);
     int64_t debt =
         usage->scan_debt + current->scans * SCAN_WRITES - current->puts - current->removals;
-    usage->scan_debt = smaller(larger(debt, 0), (int64_t)tree->ms_entries + SCAN_DEBT_LIMIT);
+    usage->scan_debt = smaller(larger(debt, 0), (int64_t)tree->ms_entries + SCAN_REMOVAL_LIMIT);
     if (usage->buffering) {
-        return usage->scan_debt < SCAN_DEBT_LIMIT && pages >= LARGE_TABLE_PAGES / 2 &&
+        return usage->scan_debt < SCAN_REMOVAL_LIMIT && pages >= LARGE_TABLE_PAGES / 2 &&
                current->puts < 2 * pages * PUTS_PER_PAGE;
     }
     return puts_are_scattered(usage) && usage->scan_debt == 0 && pages >= LARGE_TABLE_PAGES;

@@ -10,7 +10,7 @@
  *   preview  an early call of `process`, to find the records of a batch further downstream
  *   sorter   a buffer that puts a node's records in order of time
  *
- * For example, an HTTP lookup is about to get offset 7 of its input, which is a lane. answers_reach
+ * For example, an HTTP lookup is about to get offset 7 of its input, which is a lane. answers_seek
  * finds no turn 7, so the caller makes a batch with answers_begin. It passes offsets 7 to 106
  * through the upstream nodes, calls answers_add for each record that arrives, and
  * answers_end_turn after each offset. answers_fetch then makes all requests in one call. When the
@@ -215,6 +215,8 @@ void answers_rewind_preview(struct instance *instance, uint32_t lane)
 
 /* ---- The calls of the operator ---- */
 
+/* Implements leat_prepare: keeps the function, and puts process_prepared in front of the operator's
+   `process`. */
 leat_status answers_declare(leat_context *context, leat_prepare_fn *prepare, size_t most)
 {
     struct instance *instance = context->instance;
@@ -284,7 +286,7 @@ size_t answers_most(const struct instance *instance)
 
 /* ---- Making a batch ---- */
 
-bool answers_reach(struct instance *instance, struct turn turn)
+bool answers_seek(struct instance *instance, struct turn turn)
 {
     struct batch *batch = batch_of(instance, turn.lane);
     return find_turn(batch, &batch->next, turn.id);
@@ -326,7 +328,7 @@ void answers_add(struct instance *instance, uint32_t lane, const leat_record *re
     batch->answers[batch->count++] = (leat_answer){.status = NO_ANSWER};
 }
 
-void answers_take_back(struct instance *instance, uint32_t lane)
+void answers_discard_turn(struct instance *instance, uint32_t lane)
 {
     struct batch *batch = batch_of(instance, lane);
     batch->count = first_record_of(batch, batch->turn_count);
@@ -364,6 +366,8 @@ static void replace_answers(const struct instance *instance, struct batch *batch
     }
 }
 
+/* Calls the operator's function for the next records of the batch, and keeps copies of the
+   answers. */
 enum status answers_fetch(struct instance *instance, uint32_t lane, size_t most, int64_t wall_ms,
                           struct error *error)
 {

@@ -49,8 +49,8 @@ size_t answers_most(const struct instance *instance);
 /* ---- Making a batch, between two work items ---- */
 
 /** Returns whether the batch of the lane has this turn. It forgets the turns before it. */
-bool answers_reach(struct instance *instance, struct turn turn);
-/** Returns whether the turn that answers_reach has found will abort its transaction. */
+bool answers_seek(struct instance *instance, struct turn turn);
+/** Returns whether the turn that answers_seek has found will abort its transaction. */
 bool answers_will_abort(const struct instance *instance, uint32_t lane);
 
 /** Begins an empty batch in place of that of the lane. */
@@ -58,7 +58,7 @@ void answers_begin(struct instance *instance, uint32_t lane);
 /** Adds a copy of a record to the turn that is being looked at. */
 void answers_add(struct instance *instance, uint32_t lane, const leat_record *record);
 /** Forgets the records that were added since the last turn has ended. */
-void answers_take_back(struct instance *instance, uint32_t lane);
+void answers_discard_turn(struct instance *instance, uint32_t lane);
 /** Ends that turn, and returns how many records the batch has. */
 size_t answers_end_turn(struct instance *instance, struct turn turn);
 /** Returns whether some records of the batch have not been given to the operator yet. */

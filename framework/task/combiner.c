@@ -133,6 +133,8 @@ static struct task_output **emit_combined(struct combiner *combiner, size_t numb
     return &combined->output.next;
 }
 
+/* Moves the outputs that can be merged out of the list. A held record goes back into the list
+   before any other record of its key, so that the key keeps its order. */
 size_t combiner_absorb(struct combiner *combiner, struct task_output **outputs)
 {
     size_t before = combiner->keys.arena.total;

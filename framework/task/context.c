@@ -597,7 +597,7 @@ static leat_status host_timer_cancel(leat_context *context, leat_time_kind kind,
 static int64_t host_stream_time(leat_context *context)
 {
     const struct instance *instance = instance_of(context);
-    int64_t time = task_stream_time(instance->task, instance->node);
+    int64_t time = task_event_time(instance->task, instance->node);
     /* In ABI 0.1 a timer sees a watermark that has reached it, and may close windows by that. */
     if (has_abi_0_1(instance) || instance->phase == INSTANCE_INIT ||
         instance->phase == INSTANCE_READING) {
@@ -661,6 +661,8 @@ static const char *host_node(leat_context *context)
 {
     return instance_of(context)->graph_node->name;
 }
+/* Records what this task has seen under an id, and returns what all tasks of the node have seen
+   (record/extensions/sightings.h). */
 static unsigned host_sight(leat_context *context, const char *id, unsigned flags)
 {
     return warnings_sight(instance_of(context)->task->program->warnings, host_node(context), id,
@@ -772,6 +774,8 @@ static bool is_late_taken(const struct instance *instance, uint32_t output)
     return false;
 }
 
+/* Counts a late record in the metrics, and notes for the warning which grace it would have
+   needed. */
 static void host_report_late(leat_context *context, uint32_t output, int64_t grace_ms)
 {
     struct instance *instance = instance_of(context);
@@ -792,7 +796,7 @@ static void host_report_late(leat_context *context, uint32_t output, int64_t gra
                                                    : METER_LATE_DROPPED;
     meters_add(task->meters, meter_slot(instance->node, meter), 1);
     if (!taken) {
-        int64_t time = task_stream_time(task, instance->node);
+        int64_t time = task_event_time(task, instance->node);
         late_note(task->program->late, instance->node,
                   instance->time_ms < 0 ? 0 : time - instance->time_ms, grace_ms);
     }

@@ -9,6 +9,8 @@
  *   work item     the processing of one record or timer, which succeeds or is undone as a whole
  *   part          a node that Leat adds for a clause of a node, such as `where`, under the same
  *                 name
+ *   level         the first half of the stored key. A continuation stores its own continuations
+ *                 one level lower, so they run before all older ones, as on a stack.
  */
 #include "task/continuation.h"
 
@@ -38,6 +40,7 @@ static uint32_t hash_of_name(const char *name)
     return hash_crc32c(0, name, strlen(name));
 }
 
+/* Returns which kind of part a node is, or UINT8_MAX if it is not an operator of the task. */
 static uint32_t part_of(const struct task *task, uint32_t node)
 {
     return task->by_node[node] == NULL ? UINT8_MAX : (uint32_t)task->by_node[node]->config->part;
@@ -59,7 +62,8 @@ static uint32_t hash_of_node(const struct task *task, uint32_t node)
 
 /* ---- Storing ---- */
 
-/* Encodes a record with all that the running work item knows of its origin (C2). */
+/* Encodes a record with its topic, offset, time and sort key, so that it later runs as it would
+   have run now. */
 static struct bytes encode_item(struct task *task, const leat_record *record)
 {
     const struct work *work = task->work;
@@ -111,6 +115,8 @@ enum status continuation_postpone(struct task *task, const struct graph_edge *ed
     return store_continuation(task, edge->node, &given, (leat_bytes){"", 0});
 }
 
+/* Registers the operator's callback for resuming. Returns how many bytes of results one callback
+   should give before it suspends. */
 static size_t declare(leat_context *context, leat_resume *resume)
 {
     struct instance *instance = context->instance;
@@ -132,12 +138,12 @@ static leat_status suspend(leat_context *context, const leat_record *record, lea
 
 const struct leat_continuations continuations_extension = {declare, suspend};
 
-/* Ends the work item for the continuations. A commit frees the results so far. The one after the
-   last continuation tells other tasks. */
-void continuations_finish_work(struct task *task, bool clean)
+/* Updates the count of continuations after a work item, and asks for a commit. That frees the
+   memory of the results so far, and after the last continuation it lets other tasks go on. */
+void continuations_finish_work(struct task *task, bool succeeded)
 {
     struct work *work = task->work;
-    if (clean) {
+    if (succeeded) {
         task->continuation_count += work->continuations_stored;
         task->continuation_count -= work->continuation != NULL ? 1 : 0;
         task->commit_requested |= work->continuations_stored > 0 || task->continuation_count == 0;
@@ -148,6 +154,7 @@ void continuations_finish_work(struct task *task, bool clean)
 
 /* ---- Reading ---- */
 
+/* Opens a cursor on the stored continuations, in the order in which they are to run. */
 static enum status scan(const struct task *task, struct store_cursor **cursor, struct error *error)
 {
     return store_scan(task->tables[ORDER_TABLE].table, bytes_of(CONTINUATION_PREFIX),
@@ -190,6 +197,7 @@ static struct graph_output find_port(const struct task *task, uint32_t node_hash
     return (struct graph_output){0};
 }
 
+/* Restores the topic, partition and input of a stored record from the hash of its topic. */
 static void find_topic(const struct task *task, struct sort_item *item)
 {
     item->input = (uint16_t)node_times_input(task->times);
@@ -260,6 +268,8 @@ void continuation_remove(struct task *task)
     (void)task_write(task, ORDER_TABLE, bytes_of(task->work->continuation->key), (struct bytes){0});
 }
 
+/* Resumes the suspended operator, or delivers the postponed record. It fails the record if the
+   topology file no longer has the node. */
 static void resume_or_deliver(struct task *task, const leat_record *record)
 {
     const struct continuation *own = task->work->continuation;

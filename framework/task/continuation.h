@@ -12,7 +12,7 @@
  * Invariants
  *  C1. Continuations run before all other work of their task, in the order of one work item.
  *  C2. Each runs with the topic, offset, record time and sort key that it was stored with.
- *  C3. While a task has any, its fired times stand, and other tasks do not see it idle.
+ *  C3. While a task has any, the watermarks that it publishes stay, and it does not count as idle.
  *
  * A *work item* is the processing of one record or timer in all nodes that it reaches.
  */
@@ -34,13 +34,14 @@ enum status continuation_postpone(struct task *task, const struct graph_edge *ed
 /** Makes the first continuation the subject of the running work item. A failure is that of the
  *  store. */
 enum status continuation_begin(struct task *task, struct error *error);
-/** The operator that this continuation is for, or NULL. */
+/** Returns the operator that the running continuation is for, or NULL. */
 struct instance *continuation_instance(const struct task *task);
-/** Removes it from the store. */
+/** Removes the running continuation from the store. */
 void continuation_remove(struct task *task);
-/** Processes its record, with these further flags (record/extensions/flags.h). */
+/** Processes the record of the running continuation, and adds `flags` to it
+ *  (record/extensions/flags.h). */
 void continuation_run(struct task *task, uint32_t flags);
 /** Ends a work item that has stored or begun a continuation. */
-void continuations_finish_work(struct task *task, bool clean);
+void continuations_finish_work(struct task *task, bool succeeded);
 
 #endif

@@ -34,6 +34,7 @@ void task_take_time(struct task *task, uint32_t input, struct record_time time,
     }
 }
 
+/* Processes one input record in all nodes that it reaches, and undoes it if any of them fails. */
 enum status task_run_record(struct task *task, uint32_t node, const leat_record *record,
                             int64_t wall_ms, struct error *error)
 {
@@ -155,7 +156,7 @@ void task_stage(struct task *task, uint32_t topic, const leat_record *record)
     output->record = task_copy_record(&task->arena, record);
     uint32_t node = task->program->graph->topics[topic].node;
     if (task->program->graph->topics[topic].timed) {
-        output->time_ms = task_stream_time(task, node);
+        output->time_ms = task_event_time(task, node);
         output->sort_key = task->program->graph->topics[topic].sorted
                                ? sort_key_encode(order_key(task->order), &task->arena)
                                : (struct bytes){0};
@@ -311,6 +312,8 @@ static enum status sort_or_call(struct instance *instance, const struct graph_ed
                : call_with_key(instance, record, edge->lookup, outcome == SORT_IN_TURN);
 }
 
+/* Gives a record to each node that reads the output. Once an operator has suspended its record
+   (continuation.h), the deliveries are stored instead, so that they keep their order. */
 enum status task_deliver(struct task *task, const struct graph_output *output,
                          const leat_record *record)
 {

@@ -234,6 +234,7 @@ static void require_planned(struct instance *instance)
     }
 }
 
+/* Calls the operator's init, and checks its declarations against the plan. */
 enum status instance_open(struct instance *instance, struct error *error)
 {
     ensure(instance->phase == INSTANCE_CLOSED && instance->ticks == NULL);

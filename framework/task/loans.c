@@ -68,6 +68,8 @@ void *loans_exact(struct instance *instance, size_t size)
     return memory;
 }
 
+/* Frees the views that a write to this table makes invalid, so that a test notices their later
+   use. */
 void loans_note_write(struct instance *instance, uint32_t table)
 {
     for (struct exact_loan **link = &instance->loans.exact_short; *link != NULL;) {
@@ -164,6 +166,7 @@ static bool reserve_copy(struct instance *instance, size_t size)
     return false;
 }
 
+/* Returns a stored value as the operator gets it: a copy, unless it needs none. */
 leat_bytes loans_view(struct instance *instance, uint32_t table, leat_bytes value)
 {
     struct loans *loans = &instance->loans;

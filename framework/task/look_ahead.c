@@ -146,7 +146,7 @@ static void run_record(struct task *task, struct look *look, const leat_record *
     task->work->look = NULL;
     meters_end_unit(task->meters, false);
     if (task->work->failed || look->blocked) {
-        answers_take_back(look->target, look->turn.lane);
+        answers_discard_turn(look->target, look->turn.lane);
     }
     task->abort_reason = STATUS_OK;
     task_end_work(task);

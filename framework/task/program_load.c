@@ -171,7 +171,7 @@ static const bool *first_inputs(const struct plugin *plugin)
 static enum status build_graph(struct program *program, struct error *error)
 {
     size_t count = program->config->operator_count;
-    struct graph_shape *operators = memory_allocate((count + 1) * sizeof *operators);
+    struct graph_operator *operators = memory_allocate((count + 1) * sizeof *operators);
     const char ***names = memory_allocate((2 * count + 1) * sizeof *names);
     for (size_t i = 0; i < count; i++) {
         const struct plugin *plugin = program->plugins[i];
@@ -180,7 +180,7 @@ static enum status build_graph(struct program *program, struct error *error)
         }
         names[2 * i] = port_names(plugin->inputs, plugin->input_count);
         names[2 * i + 1] = port_names(plugin->outputs, plugin->output_count);
-        operators[i] = (struct graph_shape){
+        operators[i] = (struct graph_operator){
             .inputs = names[2 * i],
             .input_count = plugin->input_count,
             .first = first_inputs(plugin),

@@ -3,7 +3,7 @@
  * Holds what the tasks of one process share for each node, under one mutex for each node. Chiefly
  * that is the object of leat_shared: something costly, such as a loaded model, that the first init
  * makes and all others use. It also keeps resolved paths, the result of the node's dry run
- * (dry_run.h), and the time spent initialising the node again after failed records (renew.c).
+ * (dry_run.h), and the time spent initialising the node again after failed records (reinit.c).
  */
 #include "task/shared.h"
 
@@ -28,7 +28,7 @@ struct shared_node {
     struct path *paths;
     char *dry_run_failure;
     uint32_t dry_run_declarations;
-    atomic_llong renewals_us;
+    atomic_llong reinit_us;
 };
 
 struct shared {
@@ -139,8 +139,8 @@ const char *shared_dry_run_failure(const struct shared *shared, size_t node, uin
     return own->dry_run_declarations < declarations ? own->dry_run_failure : NULL;
 }
 
-int64_t shared_add_renewal_us(struct shared *shared, size_t node, int64_t took_us)
+int64_t shared_add_reinit_us(struct shared *shared, size_t node, int64_t took_us)
 {
     ensure(shared != NULL && node < shared->count);
-    return atomic_fetch_add(&shared->nodes[node].renewals_us, took_us) + took_us;
+    return atomic_fetch_add(&shared->nodes[node].reinit_us, took_us) + took_us;
 }

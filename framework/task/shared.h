@@ -2,7 +2,7 @@
 /*
  * Holds what the tasks of one process share for each node: the object of leat_shared, the paths of
  * leat_param_path, the result of the node's dry run (dry_run.h), and the time spent initialising it
- * again after failed records (renew.c). Any thread may call these functions.
+ * again after failed records (reinit.c). Any thread may call these functions.
  *
  * A node is named by its index in config->operators, since a dry run has a graph of its own.
  */
@@ -33,7 +33,7 @@ void shared_note_dry_run(struct shared *shared, size_t node, uint32_t declaratio
 /** Returns why the dry run failed if it made fewer than `declarations`, and else NULL. The job was
  *  then planned without some of them. */
 const char *shared_dry_run_failure(const struct shared *shared, size_t node, uint32_t declarations);
-/** Adds to the time that the node's instances have spent in renewals, and returns the sum. */
-int64_t shared_add_renewal_us(struct shared *shared, size_t node, int64_t took_us);
+/** Adds to the time that the node's instances have spent in reinit.c, and returns the sum. */
+int64_t shared_add_reinit_us(struct shared *shared, size_t node, int64_t took_us);
 
 #endif

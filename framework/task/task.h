@@ -21,7 +21,7 @@
  *  5. Once there is a reason to abort, every call returns it until the caller has aborted.
  *  6. Records and timers reach open instances only.
  *  7. An instance that wrote to a store in an undone work item has been initialised again
- *     (renew.c).
+ *     (reinit.c).
  *
  * Further terms
  *
@@ -188,7 +188,7 @@ struct task {
     struct node_times *times;
     int64_t quiet_until_ms;    /* Nothing is due before this wall time: see task_reschedule. */
     struct instance *stepping; /* It holds a step in memory, or NULL. time/timer.c writes it. */
-    int64_t removal_debt;      /* Writes of timers that may lag: see time/scheduler.h. */
+    int64_t removal_writes;    /* Writes of timers that may lag: see time/scheduler.h. */
     size_t continuation_count; /* of those in the store. continuation.c writes it. */
 
     bool closing; /* The input is complete, and windows are being closed. */
@@ -246,7 +246,7 @@ void task_detach_store(struct task *task);
 
 /** Stores each node's extra grace, and finds the watermark that the node had reached under the
  *  former one. Call it in the first transaction after the task was assigned. */
-enum status task_settle_grace(struct task *task, struct error *error);
+enum status task_store_grace(struct task *task, struct error *error);
 /** Finds that time for one instance, and writes nothing. */
 enum status task_read_grace(struct instance *instance, struct error *error);
 
@@ -307,7 +307,7 @@ void task_note_store_error(struct task *task, enum error_code code);
 bool task_is_full(const struct task *task);
 /** Forgets the transaction's changes once the broker has committed it. They stay in the store. */
 void task_committed(struct task *task);
-/** The broker has committed a transaction without this task, which frees what it kept for one. */
+/** Frees the memory for changes, after a transaction in which this task took no part. */
 void task_stayed_idle(struct task *task);
 /** Writes a value, or removes the key if the value is null. Every write goes through here, so that
  *  it reaches the changelog and can be undone. */
@@ -328,7 +328,7 @@ enum status instance_open(struct instance *instance, struct error *error);
 void instance_close(struct instance *instance);
 /** Closes and opens the instances that wrote in a work item that was undone. A failure aborts the
  *  transaction. */
-void task_renew_writers(struct task *task);
+void task_reinit_writers(struct task *task);
 /** Notes whether a sink of a new task has a format or `topic_by`, and makes the codec. */
 void task_prepare_sinks(struct task *task);
 /** Stages a copy of a record for a topic of the graph. */

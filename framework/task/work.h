@@ -52,8 +52,8 @@ void task_destroy_work(struct task *task);
 /** Returns whether the running work item has written to the table. */
 bool task_has_written(const struct task *task, uint32_t table);
 /** Writes as task_put does, but no undo of the running work item takes it back. */
-enum status task_put_lasting(struct task *task, uint32_t table, struct bytes key,
-                             struct bytes value, struct error *error);
+enum status task_put_without_undo(struct task *task, uint32_t table, struct bytes key,
+                                  struct bytes value, struct error *error);
 /** Lets an undone work item go on, so that it can remove the timer that has failed. */
 void task_clear_failure(struct task *task);
 /** Undoes the work item if it failed, and returns its status. */
@@ -70,7 +70,7 @@ void task_end_callback(struct instance *instance);
 
 /** Returns the event time of a node before its extra grace (time/grace.c) is taken off, or
  *  NO_TIME. */
-static inline int64_t task_stream_time(const struct task *task, uint32_t node)
+static inline int64_t task_event_time(const struct task *task, uint32_t node)
 {
     int64_t fired = node_times_fired(task->times, node);
     return fired > task->work->record_time.ms ? fired : task->work->record_time.ms;

@@ -134,6 +134,7 @@ static enum status write_store(struct task *task, const struct change *change, s
                               : store_put(table, change->key, value, error);
 }
 
+/* Writes a value, and records it for the changelog and for an undo. */
 enum status task_write(struct task *task, uint32_t table, struct bytes key, struct bytes value)
 {
     ensure(value.data != NULL || value.size == 0);
@@ -199,8 +200,8 @@ enum status task_put(struct task *task, uint32_t table, struct bytes key, struct
     return status;
 }
 
-enum status task_put_lasting(struct task *task, uint32_t table, struct bytes key,
-                             struct bytes value, struct error *error)
+enum status task_put_without_undo(struct task *task, uint32_t table, struct bytes key,
+                                  struct bytes value, struct error *error)
 {
     size_t undo_count = task->work->undo_count;
     enum status status = task_put(task, table, key, value, error);
@@ -346,38 +347,40 @@ void task_keep_committed(struct task *task)
     task->writing = false;
 }
 
+/* Ends a work item. If it has failed, this undoes its writes and initialises the operators that
+   wrote again, since they may have cached what was undone. */
 enum status task_finish_work(struct task *task, struct error *error)
 {
     ensure(!task->work->failed || task->work->failure.status != STATUS_OK);
-    bool clean = !task->work->failed && task->abort_reason == STATUS_OK;
-    meters_end_unit(task->meters, clean);
+    bool succeeded = !task->work->failed && task->abort_reason == STATUS_OK;
+    meters_end_unit(task->meters, succeeded);
     if (task->order != NULL) {
-        task_finish_sorting(task, clean);
+        task_finish_sorting(task, succeeded);
     }
     if (task->work->continuations_stored > 0 || task->work->continuation != NULL) {
-        continuations_finish_work(task, clean);
+        continuations_finish_work(task, succeeded);
     }
     if (task->has_buffers) {
-        write_buffers_settle(task, clean);
+        write_buffers_settle(task, succeeded);
     }
     if (task->work->assigned) {
         task->work->assigned = false;
-        node_times_end_assign(task->times, clean);
+        node_times_end_assign(task->times, succeeded);
         task_update_time(task);
     }
-    if (task->work->removes || task->removal_debt > 0) {
+    if (task->work->removes || task->removal_writes > 0) {
         task_count_removal(task);
     }
     task->commit_requested =
         task->commit_requested || (task->work->undo_count > 0 && task_is_full(task));
-    if (clean) {
+    if (succeeded) {
         return STATUS_OK;
     }
     if (task->abort_reason == STATUS_OK) {
         undo_work(task);
     }
     if (task->abort_reason == STATUS_OK && task->work->undo_count > 0) {
-        task_renew_writers(task);
+        task_reinit_writers(task);
     }
     *error = task->work->failure;
     return task->abort_reason != STATUS_OK ? task->abort_reason : STATUS_BAD_RECORD;
@@ -431,6 +434,8 @@ void task_end_callback(struct instance *instance)
     loans_end(instance);
 }
 
+/* Ends an operator's callback, and turns a status other than LEAT_OK into the work item's
+   failure. */
 enum status task_leave(struct instance *instance, leat_status returned)
 {
     struct task *task = instance->task;

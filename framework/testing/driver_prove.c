@@ -251,7 +251,7 @@ static bool look_ahead(leat_driver *twin, const struct driver_call *calls, size_
     for (struct instance *instance = task->instances;
          instance < task->instances + task->instance_count; instance++) {
         size_t most = answers_most(instance);
-        bool goes_on = most > 1 && !answers_reach(instance, first);
+        bool goes_on = most > 1 && !answers_seek(instance, first);
         if (goes_on) {
             look_ahead_begin(instance, first.lane);
         }

@@ -77,7 +77,7 @@ static bool hides_nodes(const struct config_node *root, const struct config *con
 }
 
 static enum status parse(struct config_reader *reader, const char *text, size_t size,
-                         const struct config_overrides *overrides, enum config_trial trial,
+                         const struct config_overrides *overrides, enum config_try_mode mode,
                          struct config *config, struct error *error)
 {
     reader->root = config_node_add(reader->arena, NULL, NULL);
@@ -87,7 +87,7 @@ static enum status parse(struct config_reader *reader, const char *text, size_t 
     }
     if (status == STATUS_OK) {
         config_node_drop(reader->root, "$schema"); /* It is meant for editors. */
-        config_prune_for_trial(reader, trial, overrides == NULL || overrides->set_count == 0);
+        config_prune_for_try(reader, mode, overrides == NULL || overrides->set_count == 0);
         status = config_expand(reader, reader->root, error);
     }
     if (status == STATUS_OK) {
@@ -97,7 +97,7 @@ static enum status parse(struct config_reader *reader, const char *text, size_t 
         return STATUS_NOT_FOUND; /* variables that are not set: their values are not known */
     }
     if (status == STATUS_OK) {
-        config_prune_for_trial(reader, trial, true);
+        config_prune_for_try(reader, mode, true);
         status = config_read_keys(reader, reader->root, config_keys, config, error);
     }
     if (status == STATUS_OK && hides_nodes(reader->root, config)) {
@@ -148,7 +148,7 @@ static const struct config_overrides *copy_overrides(struct arena *arena,
 }
 
 static enum status make_config(const char *text, size_t size, const char *file,
-                               const struct config_overrides *overrides, enum config_trial trial,
+                               const struct config_overrides *overrides, enum config_try_mode mode,
                                struct config **config, struct error *error)
 {
     struct owned_config *owned = memory_allocate(sizeof *owned);
@@ -163,7 +163,7 @@ static enum status make_config(const char *text, size_t size, const char *file,
                                    .mistakes = overrides == NULL ? NULL : overrides->mistakes};
     owned->config.mistakes = reader.mistakes;
     owned->config.directory = *directory == 0 ? config_copy(&owned->arena, ".", 1) : directory;
-    enum status status = parse(&reader, text, size, overrides, trial, &owned->config, error);
+    enum status status = parse(&reader, text, size, overrides, mode, &owned->config, error);
     if (status != STATUS_OK) {
         config_destroy(&owned->config);
         return status;
@@ -179,20 +179,20 @@ enum status config_parse(const char *text, size_t size, const char *file,
                          const struct config_overrides *overrides, struct config **config,
                          struct error *error)
 {
-    return make_config(text, size, file, overrides, TRIAL_NONE, config, error);
+    return make_config(text, size, file, overrides, TRY_MODE_NONE, config, error);
 }
 
-enum status config_parse_trial_again(const struct config *config, enum config_trial trial,
-                                     struct config **again, struct error *error)
+enum status config_parse_again_for_try(const struct config *config, enum config_try_mode mode,
+                                       struct config **again, struct error *error)
 {
-    return make_config(config->text.data, config->text.size, config->file, config->overrides, trial,
+    return make_config(config->text.data, config->text.size, config->file, config->overrides, mode,
                        again, error);
 }
 
 enum status config_parse_again(const struct config *config, struct config **again,
                                struct error *error)
 {
-    return config_parse_trial_again(config, TRIAL_NONE, again, error);
+    return config_parse_again_for_try(config, TRY_MODE_NONE, again, error);
 }
 
 /* At most one byte more than a file may have, so that config_parse sees that it is too long. */
@@ -213,11 +213,12 @@ static bool read_all(int file, struct buffer *text)
 enum status config_load(const char *file, const struct config_overrides *overrides,
                         struct config **config, struct error *error)
 {
-    return config_load_trial(file, overrides, TRIAL_NONE, config, error);
+    return config_load_for_try(file, overrides, TRY_MODE_NONE, config, error);
 }
 
-enum status config_load_trial(const char *file, const struct config_overrides *overrides,
-                              enum config_trial trial, struct config **config, struct error *error)
+enum status config_load_for_try(const char *file, const struct config_overrides *overrides,
+                                enum config_try_mode mode, struct config **config,
+                                struct error *error)
 {
     ensure(file != NULL && config != NULL);
     int descriptor = open(file, O_RDONLY | O_CLOEXEC | O_NOCTTY);
@@ -231,11 +232,10 @@ enum status config_load_trial(const char *file, const struct config_overrides *o
     int reason = errno;
     (void)close(descriptor);
     enum status status =
-        good
-            ? make_config((const char *)text.data, text.size, file, overrides, trial, config, error)
-            : error_set(error, STATUS_BAD_CONFIG, ERROR_IO,
-                        "%s: expected a topology file, found one that cannot be read: %s", file,
-                        strerror(reason));
+        good ? make_config((const char *)text.data, text.size, file, overrides, mode, config, error)
+             : error_set(error, STATUS_BAD_CONFIG, ERROR_IO,
+                         "%s: expected a topology file, found one that cannot be read: %s", file,
+                         strerror(reason));
     buffer_finish(&text);
     return status;
 }

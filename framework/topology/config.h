@@ -309,20 +309,22 @@ enum status config_parse_again(const struct config *config, struct config **agai
 /** Takes NULL. */
 void config_destroy(struct config *config);
 
-/** How `topology try` reads the file. What a trial does not use is taken out before variables and
- *  secrets are looked up. A sink with a plugin becomes one that writes a topic of its name. */
-enum config_trial {
-    TRIAL_NONE, /* The file stays whole. */
-    TRIAL_RUN,  /* It has no broker, and its sinks have no formats. */
-    TRIAL_READ, /* It keeps the broker, whose topics are read. */
-    TRIAL_CASE  /* It keeps the formats, which a test case shows the effect of. */
+/** How `topology try` reads the file. What `topology try` does not use is taken out before
+ *  variables and secrets are looked up. A sink with a plugin becomes one that writes a topic of its
+ * name. */
+enum config_try_mode {
+    TRY_MODE_NONE, /* The file stays whole. */
+    TRY_MODE_RUN,  /* It has no broker, and its sinks have no formats. */
+    TRY_MODE_READ, /* It keeps the broker, whose topics are read. */
+    TRY_MODE_CASE  /* It keeps the formats, which a test case shows the effect of. */
 };
 
 /** As config_load and config_parse_again. */
-enum status config_load_trial(const char *file, const struct config_overrides *overrides,
-                              enum config_trial trial, struct config **config, struct error *error);
-enum status config_parse_trial_again(const struct config *config, enum config_trial trial,
-                                     struct config **again, struct error *error);
+enum status config_load_for_try(const char *file, const struct config_overrides *overrides,
+                                enum config_try_mode mode, struct config **config,
+                                struct error *error);
+enum status config_parse_again_for_try(const struct config *config, enum config_try_mode mode,
+                                       struct config **again, struct error *error);
 
 /** STATUS_BAD_CONFIG if `queries` cannot be answered at this address: there is none, or other
  * machines reach it and there is no token. */

@@ -59,16 +59,17 @@ static void set_owner(const struct config *config, struct graph_node *node)
 }
 
 /* A sink has no output; sources and repartitions have one without a name. */
-static void add_outputs(struct graph_node *node, const struct graph_shape *shape)
+static void add_outputs(struct graph_node *node, const struct graph_operator *described)
 {
-    ensure((node->kind == GRAPH_OPERATOR) == (shape != NULL));
+    ensure((node->kind == GRAPH_OPERATOR) == (described != NULL));
     if (node->kind == GRAPH_SINK) {
         return;
     }
-    node->output_count = shape != NULL && shape->output_count > 0 ? shape->output_count : 1;
+    node->output_count =
+        described != NULL && described->output_count > 0 ? described->output_count : 1;
     node->outputs = memory_allocate(node->output_count * sizeof *node->outputs);
-    for (uint32_t i = 0; shape != NULL && i < shape->output_count; i++) {
-        node->outputs[i].name = shape->outputs[i];
+    for (uint32_t i = 0; described != NULL && i < described->output_count; i++) {
+        node->outputs[i].name = described->outputs[i];
     }
 }
 
@@ -102,7 +103,8 @@ static void add_nodes(struct graph_build *build)
     build->names = memory_allocate(size * sizeof *build->names);
     for (uint32_t i = 0; i < graph->node_count; i++) {
         struct graph_node *node = &graph->nodes[i];
-        add_outputs(node, node->kind == GRAPH_OPERATOR ? &build->shapes[node->config_index] : NULL);
+        add_outputs(node,
+                    node->kind == GRAPH_OPERATOR ? &build->operators[node->config_index] : NULL);
         set_owner(config, node);
         if (!graph_is_part(graph, i)) {
             build->names[build->name_count++] = (struct graph_name){node->name, i};
@@ -141,8 +143,8 @@ static enum status unknown_feed(const struct graph_build *build, const struct fe
 
 static bool is_unknown(const struct graph_build *build, const struct graph_node *node)
 {
-    ensure(node->kind != GRAPH_OPERATOR || build->shapes != NULL);
-    return node->kind == GRAPH_OPERATOR && build->shapes[node->config_index].output_count == 0;
+    ensure(node->kind != GRAPH_OPERATOR || build->operators != NULL);
+    return node->kind == GRAPH_OPERATOR && build->operators[node->config_index].output_count == 0;
 }
 
 /* The number of `port` among the `names`, which an error calls `what`. */
@@ -179,12 +181,13 @@ static enum status find_output(const struct graph_build *build, const struct fee
                            "expected \"%s\" alone, for a %s has no ports, found \"%s.%.60s\"",
                            node->name, kind_names[node->kind], node->name, port);
     }
-    ensure(build->shapes != NULL);
+    ensure(build->operators != NULL);
     char what[160];
     (void)snprintf(what, sizeof what, "output of \"%s\"", node->name);
-    const struct graph_shape *shape = &build->shapes[node->config_index];
-    ensure(shape->output_count == node->output_count);
-    return find_port(build, feed->place, port, what, shape->outputs, shape->output_count, output);
+    const struct graph_operator *described = &build->operators[node->config_index];
+    ensure(described->output_count == node->output_count);
+    return find_port(build, feed->place, port, what, described->outputs, described->output_count,
+                     output);
 }
 
 static void append_edge(struct graph_output *output, struct graph_edge edge)
@@ -299,10 +302,10 @@ static struct graph_edge link_parts(const struct graph_build *build,
 
 static enum status resolve_operator(const struct graph_build *build, uint32_t reader)
 {
-    ensure(build->shapes != NULL);
+    ensure(build->operators != NULL);
     uint32_t index = build->graph->nodes[reader].config_index;
     const struct config_operator *reading = &build->config->operators[index];
-    const struct graph_shape *shape = &build->shapes[index];
+    const struct graph_operator *described = &build->operators[index];
     enum status status = STATUS_OK;
     ensure(reading->input_count > 0 || reading->owner != NULL || build->config->mistakes != NULL);
     if (reading->after != NULL) {
@@ -311,10 +314,10 @@ static enum status resolve_operator(const struct graph_build *build, uint32_t re
     }
     for (size_t i = 0; i < reading->input_count && status == STATUS_OK; i++) {
         const struct config_input *input = &reading->inputs[i];
-        uint32_t port = shape->input_count == 0 ? (uint32_t)i : 0;
-        if (shape->input_count > 0 && input->port != NULL) {
+        uint32_t port = described->input_count == 0 ? (uint32_t)i : 0;
+        if (described->input_count > 0 && input->port != NULL) {
             status = find_port(build, input->from.place, input->port, "input of the operator",
-                               shape->inputs, shape->input_count, &port);
+                               described->inputs, described->input_count, &port);
         }
         if (status == STATUS_OK) {
             struct graph_edge entry = link_parts(build, input, (struct graph_edge){reader, port});
@@ -348,9 +351,9 @@ static enum status check_use(const struct graph_build *build)
 {
     const struct config *config = build->config;
     bool useful = config->sink_count > 0;
-    ensure(config->operator_count == 0 || build->shapes != NULL);
+    ensure(config->operator_count == 0 || build->operators != NULL);
     for (size_t i = 0; i < config->operator_count && !useful; i++) {
-        useful = build->shapes[i].store_count > 0 || build->shapes[i].timers;
+        useful = build->operators[i].store_count > 0 || build->operators[i].timers;
     }
     if (!useful) {
         return place_error(&(struct place){config->file, 1, "$"}, build->error,
@@ -373,12 +376,13 @@ static enum status check_use(const struct graph_build *build)
     return status;
 }
 
-enum status graph_build(const struct config *config, const struct graph_shape *shapes,
+enum status graph_build(const struct config *config, const struct graph_operator *operators,
                         struct graph **graph, struct error *error)
 {
-    ensure(config != NULL && (shapes != NULL || config->operator_count == 0));
+    ensure(config != NULL && (operators != NULL || config->operator_count == 0));
     struct graph *made = memory_allocate(sizeof *made);
-    struct graph_build build = {.config = config, .shapes = shapes, .graph = made, .error = error};
+    struct graph_build build = {
+        .config = config, .operators = operators, .graph = made, .error = error};
     made->config = config;
     add_nodes(&build);
     enum status status = resolve_all(&build);

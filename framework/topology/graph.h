@@ -59,7 +59,7 @@ struct graph_topic {
 
 /** What the graph must know of an operator's descriptor; from the plugin, given by the caller in
  * the order of config->operators. All zero: the operator is not known, and any port is taken. */
-struct graph_shape {
+struct graph_operator {
     const char *const *inputs; /* port names */
     uint32_t input_count;
     const char *const *outputs;
@@ -233,7 +233,7 @@ struct graph {
 /** STATUS_BAD_CONFIG with place and fix: unknown names (nearest one named), cycles (all nodes of
  * it named), an unread source or repartition, a doubled feed, a sink fed by a sink, nothing to do.
  * With config->mistakes (see config_load) they go there; the graph is NULL when there are any. */
-enum status graph_build(const struct config *config, const struct graph_shape *shapes,
+enum status graph_build(const struct config *config, const struct graph_operator *operators,
                         struct graph **graph, struct error *error);
 void graph_destroy(struct graph *graph);
 /** Whether tasks read the records of the topic, and commit offsets of it. */

@@ -16,7 +16,7 @@ struct graph_name {
 
 struct graph_build {
     const struct config *config;
-    const struct graph_shape *shapes;
+    const struct graph_operator *operators;
     struct graph *graph;
     struct graph_name *names; /* of all nodes but parts, in byte order */
     uint32_t name_count;

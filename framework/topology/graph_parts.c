@@ -246,9 +246,9 @@ static void add_members(const struct graph_build *build)
         part->nodes = memory_resize(part->nodes, (part->node_count + 1) * sizeof *part->nodes);
         part->nodes[part->node_count++] = index;
         if (node->kind == GRAPH_OPERATOR) {
-            const struct graph_shape *shape = &build->shapes[node->config_index];
-            node->has_store = shape->store_count > 0;
-            node->has_timers = shape->timers;
+            const struct graph_operator *described = &build->operators[node->config_index];
+            node->has_store = described->store_count > 0;
+            node->has_timers = described->timers;
             part->stateful = part->stateful || node->has_store || node->has_timers;
         }
     }
@@ -266,12 +266,12 @@ static void mark_first(const struct graph_build *build)
             for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
                 const struct graph_edge *edge = &node->outputs[o].edges[e];
                 const struct graph_node *reader = &graph->nodes[edge->node];
-                const struct graph_shape *shape =
-                    reader->kind == GRAPH_OPERATOR ? &build->shapes[reader->config_index] : NULL;
+                const struct graph_operator *described =
+                    reader->kind == GRAPH_OPERATOR ? &build->operators[reader->config_index] : NULL;
                 first[index] =
                     first[index] ||
-                    (shape != NULL &&
-                     (first[edge->node] || (shape->first != NULL && shape->first[edge->input])));
+                    (described != NULL && (first[edge->node] || (described->first != NULL &&
+                                                                 described->first[edge->input])));
             }
         }
     }

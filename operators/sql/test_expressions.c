@@ -149,8 +149,8 @@ static void write_expression(uint64_t *dice, sqlite3_str *text, unsigned depth)
                                         "CASE WHEN @ THEN abs(@) WHEN @ THEN @ ELSE @ END",
                                         "CASE WHEN @ THEN @ || @ ELSE @ END",
                                         "date(@, 'unixepoch')"};
-    unsigned shape = depth == 0 ? 0 : roll(dice, 11);
-    if (shape >= 8) {
+    unsigned form = depth == 0 ? 0 : roll(dice, 11);
+    if (form >= 8) {
         for (const char *at = PICK(dice, forms); *at != 0; at++) {
             if (*at == '@') {
                 write_expression(dice, text, depth - 1);
@@ -160,17 +160,17 @@ static void write_expression(uint64_t *dice, sqlite3_str *text, unsigned depth)
         }
         return;
     }
-    if (shape == 0) {
+    if (form == 0) {
         sqlite3_str_appendall(text, PICK(dice, operands));
         return;
     }
-    sqlite3_str_appendall(text, shape == 1 ? "(NOT " : shape == 2 ? "(" : "");
+    sqlite3_str_appendall(text, form == 1 ? "(NOT " : form == 2 ? "(" : "");
     write_expression(dice, text, depth - 1);
-    sqlite3_str_appendall(text, shape == 3 ? PICK(dice, lists) : PICK(dice, infixes));
-    if (shape != 3) {
+    sqlite3_str_appendall(text, form == 3 ? PICK(dice, lists) : PICK(dice, infixes));
+    if (form != 3) {
         write_expression(dice, text, depth - 1);
     }
-    sqlite3_str_appendall(text, shape <= 2 ? ")" : "");
+    sqlite3_str_appendall(text, form <= 2 ? ")" : "");
 }
 
 enum { VALUE_SIZE = 80 };

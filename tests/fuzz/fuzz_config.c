@@ -350,16 +350,16 @@ static void check_build(struct config *config)
     static const char *const one[] = {"in"};
     static const char *const two[] = {"left", "right"};
     static const char *const outputs[] = {"out", "rest"};
-    static const struct graph_shape kinds[] = {{one, 1, outputs, 1, 0, false},
-                                               {one, 1, outputs, 2, 1, false},
-                                               {two, 2, outputs, 1, 2, true},
-                                               {one, 1, outputs, 1, 0, true}};
+    static const struct graph_operator kinds[] = {{one, 1, outputs, 1, 0, false},
+                                                  {one, 1, outputs, 2, 1, false},
+                                                  {two, 2, outputs, 1, 2, true},
+                                                  {one, 1, outputs, 1, 0, true}};
     struct error error = {0};
     ensure(plan_add_parts(config, NULL, &error) == STATUS_OK);
-    struct graph_shape *shapes = memory_allocate((config->operator_count + 1) * sizeof *shapes);
+    struct graph_operator *shapes = memory_allocate((config->operator_count + 1) * sizeof *shapes);
     for (size_t i = 0; i < config->operator_count; i++) {
         const char *use = config->operators[i].use;
-        shapes[i] = use == NULL ? (struct graph_shape){0} : kinds[(unsigned char)*use % 4];
+        shapes[i] = use == NULL ? (struct graph_operator){0} : kinds[(unsigned char)*use % 4];
     }
     struct graph *graph = NULL;
     if (graph_build(config, shapes, &graph, &error) == STATUS_OK) {

@@ -137,7 +137,7 @@ static void check_other_ways(const char *name, const char *text, size_t size)
 
 enum { PICKS = 4 };
 
-static void compare_scans(struct leat_json_pick picks[PICKS], struct json_shapes *shapes,
+static void compare_scans(struct leat_json_pick picks[PICKS], struct json_layouts *shapes,
                           struct bytes part)
 {
     char *text = fuzz_exact(part);
@@ -164,7 +164,7 @@ static void check_shapes(const char *name, const char *text, size_t size)
     const leat_bytes named = {name, strlen(name)};
     struct leat_json_pick picks[PICKS] = {
         {.index = 0}, {.name = named}, {.name = named}, {.index = 1}};
-    struct json_shapes shapes = {0};
+    struct json_layouts shapes = {0};
     leat_json_pick_add(&picks[0], &picks[1]);
     leat_json_pick_add(&picks[1], &picks[2]);
     leat_json_pick_add(&picks[1], &picks[3]);
@@ -178,7 +178,7 @@ static void check_shapes(const char *name, const char *text, size_t size)
             start = at + 1;
         }
     }
-    leat_json_shapes_clear(&shapes);
+    leat_json_layouts_clear(&shapes);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

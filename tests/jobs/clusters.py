@@ -67,7 +67,7 @@ class Commands(Case):
         self.assertIn('cluster "shop": ', self.job.run(code=1))
         self.assertFalse((self.shop.folder / "shop.data").exists())
 
-    def test_trials_and_cases_see_the_bare_name_in_sql(self):
+    def test_try_and_cases_see_the_bare_name_in_sql(self):
         operators = {"n": {"use": "sql", "from": "in", "params": {"select": "SELECT topic AS value FROM record"}}}
         self.write(operators=operators)
         self.shop.create_topics()

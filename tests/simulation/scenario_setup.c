@@ -140,32 +140,33 @@ static void make_program(struct scenario *scenario, struct process *process, con
     struct program *program = &process->program;
     static const char *const ports[] = {"in"};
     static const char *const outputs[] = {"out", "late"};
-    const struct graph_shape shape = {.inputs = ports,
-                                      .input_count = 1,
-                                      .outputs = outputs,
-                                      .output_count = scenario->chain->output_count,
-                                      .store_count = scenario->chain->store_count,
-                                      .timers = scenario->chain->descriptor.timer != NULL};
+    const struct graph_operator shape = {.inputs = ports,
+                                         .input_count = 1,
+                                         .outputs = outputs,
+                                         .output_count = scenario->chain->output_count,
+                                         .store_count = scenario->chain->store_count,
+                                         .timers = scenario->chain->descriptor.timer != NULL};
     ensure(plan_add_parts(process->config, NULL, &error) == STATUS_OK);
     static const char *const front_inputs[] = {"in", "table"};
     static const char *const front_outputs[] = {"out", "round"};
-    struct graph_shape shapes[OPERATORS] = {shape, shape};
+    struct graph_operator shapes[OPERATORS] = {shape, shape};
     static const bool table_first[] = {false, true};
     bool regroups = scenario->front == FRONT_REGROUPED;
     size_t last = process->config->operator_count - 1;
     size_t front = scenario->front == FRONT_NONE ? SIZE_MAX : last - regroups;
     if (regroups) {
-        shapes[last] = (struct graph_shape){
+        shapes[last] = (struct graph_operator){
             .inputs = ports, .input_count = 1, .outputs = outputs, .output_count = 1};
     }
     if (front != SIZE_MAX) {
-        shapes[front] = (struct graph_shape){.inputs = front_inputs,
-                                             .input_count = scenario->front_plugin->input_count,
-                                             .outputs = front_outputs,
-                                             .output_count = scenario->front_plugin->output_count,
-                                             .store_count = scenario->front_plugin->store_count,
-                                             .first = regroups ? table_first : NULL,
-                                             .timers = scenario->front == FRONT_WAIT};
+        shapes[front] =
+            (struct graph_operator){.inputs = front_inputs,
+                                    .input_count = scenario->front_plugin->input_count,
+                                    .outputs = front_outputs,
+                                    .output_count = scenario->front_plugin->output_count,
+                                    .store_count = scenario->front_plugin->store_count,
+                                    .first = regroups ? table_first : NULL,
+                                    .timers = scenario->front == FRONT_WAIT};
     }
     program->config = process->config;
     ensure(process->config->operator_count <= OPERATORS);

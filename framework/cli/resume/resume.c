@@ -71,7 +71,8 @@ int resume_check_usage(const struct command_line *line, size_t first_input)
 }
 
 /* Adds to the error how far this call has come. */
-static enum status add_progress(const struct loader *loader, bool has_command, struct error *error)
+static enum status add_committed_count(const struct loader *loader, bool has_command,
+                                       struct error *error)
 {
     const char *position = has_command ? from_command_position(loader) : "";
     uint64_t written = loader_written(loader);
@@ -121,7 +122,7 @@ enum status resume_run(struct produce_target *target, const char *name, const ch
         failures = loader_written(loader) > before ? 0 : failures;
         status = start_again(loader, &failures, error);
     }
-    status = status == STATUS_OK ? status : add_progress(loader, command != NULL, error);
+    status = status == STATUS_OK ? status : add_committed_count(loader, command != NULL, error);
     loader_destroy(loader);
     return status;
 }

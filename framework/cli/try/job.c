@@ -69,13 +69,13 @@ static size_t add_sink(struct config *config, const char *feed)
     return config->sink_count++;
 }
 
-static void add_shown(struct trial_job *job, const char *name, size_t sink)
+static void add_shown(struct try_job *job, const char *name, size_t sink)
 {
     job->shown = memory_resize(job->shown, (job->shown_count + 1) * sizeof *job->shown);
     job->shown[job->shown_count++] = (struct shown){name, sink};
 }
 
-static void show_named(struct trial_job *job, const char *name)
+static void show_named(struct try_job *job, const char *name)
 {
     for (size_t i = 0; i < job->shown_count; i++) {
         if (strcmp(job->shown[i].name, name) == 0) {
@@ -90,7 +90,7 @@ static void show_named(struct trial_job *job, const char *name)
 }
 
 /* A source or repartition needs a reader even if it is not shown. */
-static void end_if_unread(struct trial_job *job, const char *node, bool shown, bool needs_reader)
+static void end_if_unread(struct try_job *job, const char *node, bool shown, bool needs_reader)
 {
     if ((shown || needs_reader) && !is_read(job->config, node)) {
         size_t sink = add_sink(job->config, node);
@@ -100,7 +100,7 @@ static void end_if_unread(struct trial_job *job, const char *node, bool shown, b
     }
 }
 
-void trial_job_show(struct trial_job *job, const char *const *names, size_t count)
+void try_job_show(struct try_job *job, const char *const *names, size_t count)
 {
     const struct config *config = job->config;
     job->own_sink_count = config->sink_count;
@@ -124,7 +124,7 @@ void trial_job_show(struct trial_job *job, const char *const *names, size_t coun
     }
 }
 
-uint32_t trial_job_node(const struct trial_job *job, const struct shown *shown)
+uint32_t try_job_node(const struct try_job *job, const struct shown *shown)
 {
     const struct graph *graph = job->program->graph;
     return graph->node_count - (uint32_t)(job->config->sink_count - shown->sink);
@@ -137,7 +137,7 @@ static void set_one_partition(int32_t *partitions)
     *partitions = *partitions > 0 ? 1 : 0;
 }
 
-/* Logs why a run of the job may give other results than the trial. */
+/* Logs why a run of the job may give other results than `topology try`. */
 static void log_notes(const struct program *program)
 {
     json_t *notes = describe_notes(program);
@@ -154,17 +154,18 @@ static void warn_of_own_topics(const struct graph *graph)
         for (uint32_t t = 0; input->role == TOPIC_SOURCE && t < graph->topic_count; t++) {
             if (graph->topics[t].role == TOPIC_SINK &&
                 strcmp(graph->topics[t].name, input->name) == 0) {
-                log_warn("try",
-                         "source \"%s\" reads topic %s, which sink \"%s\" writes; in a trial, it "
-                         "does not get what that sink writes",
-                         graph->nodes[input->node].name, input->name,
-                         graph->nodes[graph->topics[t].node].name);
+                log_warn(
+                    "try",
+                    "source \"%s\" reads topic %s, which sink \"%s\" writes; in topology try, it "
+                    "does not get what that sink writes",
+                    graph->nodes[input->node].name, input->name,
+                    graph->nodes[graph->topics[t].node].name);
             }
         }
     }
 }
 
-enum status trial_job_load(struct trial_job *job, const char *directory, struct error *error)
+enum status try_job_load(struct try_job *job, const char *directory, struct error *error)
 {
     struct config *config = job->config;
     config->broker.directory = text_in(config, memory_format("%s/broker", directory));
@@ -190,15 +191,15 @@ enum status trial_job_load(struct trial_job *job, const char *directory, struct 
     for (size_t i = 0; i < config->operator_count; i++) {
         if (strcmp(job->program->plugins[i]->descriptor.name, "http_lookup") == 0) {
             log_warn("try",
-                     "node \"%s\" sends its real requests, since http_lookup runs in a trial",
+                     "node \"%s\" sends its real requests, since http_lookup runs in topology try",
                      config->operators[i].name);
         }
     }
     return STATUS_OK;
 }
 
-enum status trial_job_open_broker(const struct trial_job *job, struct broker **broker,
-                                  struct error *error)
+enum status try_job_open_broker(const struct try_job *job, struct broker **broker,
+                                struct error *error)
 {
     static const struct broker_property unlimited[] = {{"retention.ms", "-1", false},
                                                        {"max.message.bytes", "17825792", false}};
@@ -216,7 +217,7 @@ enum status trial_job_open_broker(const struct trial_job *job, struct broker **b
     return STATUS_OK;
 }
 
-void trial_job_finish(struct trial_job *job)
+void try_job_finish(struct try_job *job)
 {
     program_destroy(job->program);
     config_destroy(job->config);
@@ -228,7 +229,7 @@ void trial_job_finish(struct trial_job *job)
 enum { ENDS_IN_TABLE = 1, ENDS_ELSEWHERE = 2 };
 
 /* `ends` is known of all nodes downstream. A sink of --show changes nothing. */
-static unsigned end_of_edge(const struct trial_job *job, const struct graph_edge *edge,
+static unsigned end_of_edge(const struct try_job *job, const struct graph_edge *edge,
                             const unsigned *ends)
 {
     const struct graph_node *reader = &job->program->graph->nodes[edge->node];
@@ -242,7 +243,7 @@ static unsigned end_of_edge(const struct trial_job *job, const struct graph_edge
     return ends[edge->node] == 0 ? ENDS_ELSEWHERE : ends[edge->node];
 }
 
-bool trial_job_feeds_only_tables(const struct trial_job *job, size_t source)
+bool try_job_feeds_only_tables(const struct try_job *job, size_t source)
 {
     const struct graph *graph = job->program->graph;
     AUTO_FREE unsigned *ends = memory_allocate(graph->node_count * sizeof *ends);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Trial job: the user's job, made fit for one partition of a temporary broker. Each output that is
+ * Try job: the user's job, made fit for one partition of a temporary broker. Each output that is
  * to be shown gets a sink. The operators and the plan stay as they are.
  */
 #ifndef LEAT_CLI_TRY_JOB_H
@@ -15,7 +15,7 @@ struct shown {
     size_t sink; /* Its index in the config. */
 };
 
-struct trial_job {
+struct try_job {
     struct config *config;
     struct program *program;
     size_t own_sink_count; /* Those of the file come first. */
@@ -25,17 +25,17 @@ struct trial_job {
 
 /** Chooses what is shown: the `names` of --show, which must outlive the job, or else the
  * default. */
-void trial_job_show(struct trial_job *job, const char *const *names, size_t count);
+void try_job_show(struct try_job *job, const char *const *names, size_t count);
 /** Loads the program, which will keep its broker and its state in `directory`. */
-enum status trial_job_load(struct trial_job *job, const char *directory, struct error *error);
+enum status try_job_load(struct try_job *job, const char *directory, struct error *error);
 /** Opens the temporary broker, with the topics of the job. Close it in any case. */
-enum status trial_job_open_broker(const struct trial_job *job, struct broker **broker,
-                                  struct error *error);
-void trial_job_finish(struct trial_job *job);
+enum status try_job_open_broker(const struct try_job *job, struct broker **broker,
+                                struct error *error);
+void try_job_finish(struct try_job *job);
 
 /** The node of the graph that a shown output is written to. */
-uint32_t trial_job_node(const struct trial_job *job, const struct shown *shown);
+uint32_t try_job_node(const struct try_job *job, const struct shown *shown);
 /** Whether every way from a source ends in a table. */
-bool trial_job_feeds_only_tables(const struct trial_job *job, size_t source);
+bool try_job_feeds_only_tables(const struct try_job *job, size_t source);
 
 #endif

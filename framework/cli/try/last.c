@@ -8,7 +8,7 @@
 #include "base/bounds.h"
 #include "base/clock.h"
 #include "base/log.h"
-#include "cli/progress.h"
+#include "cli/progress_bar.h"
 
 #include <inttypes.h>
 
@@ -65,9 +65,9 @@ static enum status take_record(const struct reading *reading, const struct consu
         return STATUS_OK;
     }
     if (read->offset % SHOW_EVERY == 0) {
-        progress_show("reading", reading->request->topic,
-                      (uint64_t)(read->offset - partition->from),
-                      (uint64_t)(partition->until - partition->from));
+        progress_bar_show("reading", reading->request->topic,
+                          (uint64_t)(read->offset - partition->from),
+                          (uint64_t)(partition->until - partition->from));
     }
     if (reading->sort == NULL) {
         partition->count += 1;

@@ -87,7 +87,7 @@ static enum status print_record(void *self, const struct record_input *record, c
     return printer->text.size < WRITE_SIZE ? STATUS_OK : write_text(&printer->text, error);
 }
 
-enum status print_results(const struct trial_job *job, const struct results *results,
+enum status print_results(const struct try_job *job, const struct results *results,
                           enum print_format format, bool updates, struct error *error)
 {
     enum status status = STATUS_OK;

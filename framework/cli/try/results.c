@@ -3,7 +3,7 @@
 
 #include "base/log.h"
 #include "base/text.h"
-#include "cli/progress.h"
+#include "cli/progress_bar.h"
 #include "cli/spool/external_sort.h"
 #include "engine/failures.h"
 #include "leat/json.h"
@@ -20,7 +20,7 @@ struct kept {
 
 struct results {
     struct tap tap; /* first */
-    const struct trial_job *job;
+    const struct try_job *job;
     const struct graph *graph;
     struct origins *origins;
     const struct metrics *metrics;
@@ -79,7 +79,7 @@ static void end_transaction(struct tap *tap, bool committed)
     for (uint32_t source = 0; source < results->job->config->source_count; source++) {
         read += (uint64_t)metrics_meter(results->metrics, source, METER_IN);
     }
-    progress_show("running", results->job->config->application, read, results->record_count);
+    progress_bar_show("running", results->job->config->application, read, results->record_count);
 }
 
 static void name(struct tap *tap, struct tap_origin origin, char *place, size_t size)
@@ -89,10 +89,10 @@ static void name(struct tap *tap, struct tap_origin origin, char *place, size_t 
 
 static struct kept *kept_of(const struct results *results, const struct shown *shown)
 {
-    return &results->kept[results->graph->nodes[trial_job_node(results->job, shown)].topic];
+    return &results->kept[results->graph->nodes[try_job_node(results->job, shown)].topic];
 }
 
-struct results *results_create(const struct trial_job *job, struct origins *origins,
+struct results *results_create(const struct try_job *job, struct origins *origins,
                                const struct metrics *metrics, uint64_t record_count)
 {
     const struct graph *graph = job->program->graph;
@@ -240,7 +240,7 @@ enum status results_each(const struct results *results, const struct shown *show
                          results_visit *visit, void *self, struct error *error)
 {
     const struct plan *plan = results->job->program->plan;
-    enum plan_rows rows = plan->nodes[trial_job_node(results->job, shown)].rows;
+    enum plan_rows rows = plan->nodes[try_job_node(results->job, shown)].rows;
     struct visitor visitor = {visit, self, .by_window = rows == PLAN_ROWS_BY_KEY_AND_WINDOW};
     if (!updates && rows == PLAN_ROWS_UNKNOWN) {
         log_warn("try",

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Results: the tap (engine/tap.h) of a trial. It keeps on disk what the shown sinks get, and the
- * dead letters, until the run has ended.
+ * Results: the tap (engine/tap.h) of `topology try`. It keeps on disk what the shown sinks get, and
+ * the dead letters, until the run has ended.
  */
 #ifndef LEAT_CLI_TRY_RESULTS_H
 #define LEAT_CLI_TRY_RESULTS_H
@@ -14,7 +14,7 @@
 struct results;
 
 /** All three must outlive it. The progress bar compares the metrics with `record_count`. */
-struct results *results_create(const struct trial_job *job, struct origins *origins,
+struct results *results_create(const struct try_job *job, struct origins *origins,
                                const struct metrics *metrics, uint64_t record_count);
 /** Takes NULL. */
 void results_destroy(struct results *results);

@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "cli/produce_input.h"
-#include "cli/progress.h"
+#include "cli/progress_bar.h"
 #include "cli/try/last.h"
 #include "cli/try/save.h"
 #include "engine/failures.h"
@@ -22,7 +22,7 @@ enum { WAIT_MS = 100, SHOW_EVERY = 4096, FLUSH_MS = 60000 };
 /* One topic of the temporary broker, while it is filled. */
 struct filling {
     struct sample *sample;
-    const struct trial_job *job;
+    const struct try_job *job;
     struct origins *origins;
     struct producer *producer;
     int64_t now_ms; /* The timestamp of all records that have none. */
@@ -194,7 +194,7 @@ static enum status read_topic(struct filling *filling, struct error *error)
     for (int32_t p = 0; p < facts.partition_count; p++) {
         (void)add_input(filling, memory_format("topic %s partition %" PRId32 " offset", name, p));
     }
-    bool whole = trial_job_feeds_only_tables(filling->job, filling->topic->node);
+    bool whole = try_job_feeds_only_tables(filling->job, filling->topic->node);
     const struct last_request request = {sample->broker,
                                          sample->consumer,
                                          bare,
@@ -256,7 +256,7 @@ static enum status write_topic(const struct filling *filling, struct error *erro
     for (uint64_t offset = 0; offset < count; offset++) {
         struct spooled_record next;
         if (offset % SHOW_EVERY == 0) {
-            progress_show("sorting", filling->topic->name, offset, count);
+            progress_bar_show("sorting", filling->topic->name, offset, count);
         }
         TRY(time_sort_next(filling->sort, &next, error));
         struct record_input *record = &next.record;
@@ -291,7 +291,7 @@ static enum status fill_topic(struct filling filling, uint32_t index, struct err
     return status;
 }
 
-enum status sample_write(struct sample *sample, const struct trial_job *job, struct broker *broker,
+enum status sample_write(struct sample *sample, const struct try_job *job, struct broker *broker,
                          struct origins *origins, struct error *error)
 {
     const struct graph *graph = job->program->graph;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Sample: the input of a trial. It reads the files of each source, or else the source's real
+ * Sample: the input of `topology try`. It reads the files of each source, or else the source's real
  * topics, and writes the records to the temporary broker in order of time.
  */
 #ifndef LEAT_CLI_TRY_SAMPLE_H
@@ -38,7 +38,7 @@ bool sample_has_files(const struct sample *sample, size_t source);
  *  with a pattern its topics. */
 enum status sample_choose_topics(struct sample *sample, struct config *config, struct error *error);
 /** Fills the topics of `broker`, and closes the job's own. */
-enum status sample_write(struct sample *sample, const struct trial_job *job, struct broker *broker,
+enum status sample_write(struct sample *sample, const struct try_job *job, struct broker *broker,
                          struct origins *origins, struct error *error);
 void sample_finish(struct sample *sample);
 /** Makes `broker` the one that has the real topics of the source. */

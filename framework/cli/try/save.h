@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Save: makes a case of `topology test` from the sample of a trial. A case lists each result after
- * the step that makes it, so the test driver runs the sample once more, as --bless does.
+ * Save: makes a case of `topology test` from the sample of `topology try`. A case lists each result
+ * after the step that makes it, so the test driver runs the sample once more, as --bless does.
  */
 #ifndef LEAT_CLI_TRY_SAVE_H
 #define LEAT_CLI_TRY_SAVE_H

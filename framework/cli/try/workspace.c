@@ -2,7 +2,7 @@
 #include "cli/try/workspace.h"
 
 #include "cli/cli.h"
-#include "cli/progress.h"
+#include "cli/progress_bar.h"
 #include "cli/spool/spool.h"
 
 #include <errno.h>
@@ -92,7 +92,7 @@ void workspace_stop(void)
 {
     static const char text[] = "topology: stopped before the end, so results are missing\n";
     remove_now();
-    progress_erase();
+    progress_bar_erase();
     ssize_t written = write(STDERR_FILENO, text, sizeof text - 1);
     (void)written;
     _exit(EXIT_DONE); /* as `run` does */

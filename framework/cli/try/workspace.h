@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Workspace: the private directory of a trial, for its broker and its state. A child process
+ * Workspace: the private directory of `topology try`, for its broker and its state. A child process
  * removes it when this one ends, so a plugin that crashes leaves nothing behind either.
  */
 #ifndef LEAT_CLI_TRY_WORKSPACE_H
@@ -14,7 +14,7 @@ enum status workspace_open(const char **directory, struct error *error);
 void workspace_close(void);
 /** SIGINT and SIGTERM now call workspace_stop. Call it again after a run, which takes them. */
 void workspace_take_signals(void);
-/** Says that the trial was stopped, removes the directory and ends the process. */
+/** Says that `topology try` was stopped, removes the directory and ends the process. */
 _Noreturn void workspace_stop(void);
 
 #endif

@@ -167,7 +167,8 @@ static bool is_outdated(const struct check *check, const struct committed_offset
     return false;
 }
 
-/* Sets `valid` of each offset, and `incomplete` of the check. */
+/* Marks the offsets that still describe their task's state, and notes if any offset describes too
+   little. */
 static void mark_valid_offsets(struct check *check)
 {
     FOR_EACH_COMMITTED (committed, check) {
@@ -480,6 +481,8 @@ static void check_tables(const struct check *check)
     }
 }
 
+/* Gives each stateful node its verdict. It begins as new, and each committed entry that describes
+   its state can only raise it. */
 enum status compatibility_check(struct compatibility *compatibility, const struct graph *graph,
                                 struct broker *broker, const struct topic_facts *topics,
                                 enum continue_from from, struct error *error)

@@ -21,6 +21,7 @@ static const char *group_of(const struct graph *graph, const struct graph_outlet
                         : graph->config->sinks[graph->nodes[sink->node].config_index].group;
 }
 
+/* Returns whether the group reads this topic of the graph. */
 static bool subscribes_to(const struct graph *graph, const struct graph_outlet *sink,
                           uint32_t topic)
 {

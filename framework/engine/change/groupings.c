@@ -87,7 +87,7 @@ void groupings_write_removed(const struct removed_groupings *removed,
     }
 }
 
-/* Returns whether a run with this node may have followed one of `shape`. The offsets of older
+/* Returns whether the node may have run after the version `shape` of the file. The offsets of older
    releases do not tell, so it is true for them. */
 static bool may_have_run_since(const struct graph *graph, const struct graph_node *node,
                                struct job_shape shape, const struct broker_offset *offsets,

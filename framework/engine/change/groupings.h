@@ -15,7 +15,8 @@
 #include "broker/broker.h"
 #include "topology/graph.h"
 
-/** Appends the entries of an input to the metadata of its offset. False: they do not fit. */
+/** Appends the groupings of the nodes downstream of a source to the metadata of its offset. Returns
+ *  false if they do not fit. */
 bool groupings_write(const struct graph *graph, const struct graph_topic *topic,
                      char metadata[BROKER_METADATA_SIZE]);
 

@@ -18,8 +18,8 @@ enum status growth_refuse(const struct graph *graph, const struct graph_topic *t
 /** Asks the broker now whether an input of the sub-topology has grown, and refuses that. */
 enum status growth_find(const struct environment *env, const struct graph_sub_topology *sub,
                         struct error *error);
-/** Returns growth_find of all stateful sub-topologies. If an input has grown, that replaces the
- * cause in `error`, which otherwise stays. */
+/** Checks whether an input of any stateful sub-topology has grown. If so, that becomes the cause in
+ *  `error`, which otherwise stays. */
 enum status growth_explain(const struct environment *env, struct error *error);
 /** Returns whether the records of the input `topic` reach `repartition`. */
 bool growth_feeds_repartition(const struct graph *graph, uint32_t topic, uint32_t repartition);

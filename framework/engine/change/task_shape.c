@@ -132,6 +132,8 @@ static enum status check_signatures(const struct assigned_task *assigned, struct
     return STATUS_OK;
 }
 
+/* Reads the committed entries and checks them. After a mismatch the process also leaves the group,
+   so that the other version gets its partitions at once. */
 enum status task_shape_read(struct assigned_task *assigned, const struct broker_offset *offsets,
                             struct error *error)
 {
@@ -217,6 +219,8 @@ struct job_shape task_shape_get(const struct assigned_task *assigned)
     return assigned->shape->shape;
 }
 
+/* Appends the shape, the task entry and the node entries to an offset's metadata. The task entry
+   says whether all node entries fitted, so that a missing one is not taken for a new node. */
 enum status task_shape_write(struct assigned_task *assigned, char metadata[BROKER_METADATA_SIZE],
                              struct error *error)
 {

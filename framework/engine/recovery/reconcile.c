@@ -464,7 +464,7 @@ static enum status write_claim(struct reconciler *reconciler, bool started, bool
         TRY(check_format(reconciler, &task->tables[t], continue_from(reconciler, started), error));
     }
     if (reconciler->replacement == NULL) {
-        TRY(task_settle_grace(assigned->task, error));
+        TRY(task_store_grace(assigned->task, error));
         TRY(try_operators(reconciler, error));
         TRY(task_open_sorters(assigned->task, error));
         return watermark_claim_first(assigned, error);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Time request: what a worker asks the broker about event time, in the background. It consists of
- * a fetch (progress.h), and of the ends of the worker's silent inputs.
+ * a fetch (fetch.h), and of the ends of the worker's silent inputs.
  *
  * librdkafka 2.0 cannot ask where logs end without waiting, so a thread makes the calls. From
  * time_request_send until time_request_wait, that thread owns the request. It writes nothing else.
@@ -9,7 +9,7 @@
 #ifndef LEAT_ENGINE_TIME_REQUEST_H
 #define LEAT_ENGINE_TIME_REQUEST_H
 
-#include "engine/time/progress.h"
+#include "engine/time/fetch.h"
 
 struct time_request {
     const struct worker_options *options;

@@ -15,7 +15,7 @@
 #ifndef LEAT_ENGINE_SORT_LIMITS_H
 #define LEAT_ENGINE_SORT_LIMITS_H
 
-#include "engine/time/progress.h"
+#include "engine/time/fetch.h"
 #include "task/task.h"
 
 struct sort_limits;

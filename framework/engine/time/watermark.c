@@ -4,7 +4,7 @@
 #include "base/log.h"
 #include "engine/change/groupings.h"
 #include "engine/checkpoint.h"
-#include "engine/time/progress.h"
+#include "engine/time/fetch.h"
 #include "engine/time/request.h"
 #include "engine/time/sort_limits.h"
 #include "task/time/closing.h"
@@ -494,7 +494,7 @@ static int64_t least_fired(const struct task *task)
 static bool is_closed(struct assigned_task *assigned, uint32_t node)
 {
     const struct watermarks *all = assigned->watermark->all;
-    return all->options->close_windows && progress_needs_mark(all->graph, node) &&
+    return all->options->close_windows && fetch_needs_mark(all->graph, node) &&
            !assigned->override.replacing &&
            task_is_closed(assigned->task, node, env_wall_ms(all->env));
 }
@@ -566,7 +566,7 @@ static void publish_summary(const struct input *input, int64_t least, char *meta
             (void)publish_node(assigned, index, INT64_MIN, metadata);
             continue;
         }
-        closed = closed && (!progress_needs_mark(all->graph, index) || is_closed(assigned, index));
+        closed = closed && (!fetch_needs_mark(all->graph, index) || is_closed(assigned, index));
         for (uint32_t f = 0; f < node->follow_count; f++) {
             int64_t *summary = &summaries[node->follows[f].clock];
             if (!node->follows[f].holds) {
@@ -674,7 +674,7 @@ void watermark_restore(struct assigned_task *assigned, const struct broker_offse
         for (uint32_t c = 0; c < task->sub->clock_count; c++) {
             const struct graph_clock *clock = &task->sub->clocks[c];
             if (clock->input == input->position) {
-                int64_t time = progress_clock(graph, &input->metadata, offsets[i].metadata, clock);
+                int64_t time = fetch_clock(graph, &input->metadata, offsets[i].metadata, clock);
                 node_times_restore_clock(task->times, c, watch->timed ? NO_TIME : time);
             }
         }
@@ -683,9 +683,9 @@ void watermark_restore(struct assigned_task *assigned, const struct broker_offse
         const struct graph_node *node = &graph->nodes[task->sub->nodes[n]];
         int64_t fired = NO_TIME;
         for (size_t i = 0; i < assigned->input_count; i++) {
-            fired = larger(fired, progress_published(graph, &assigned->inputs[i].metadata,
-                                                     offsets[i].metadata, node,
-                                                     assigned->inputs[i].position));
+            fired = larger(fired, fetch_published(graph, &assigned->inputs[i].metadata,
+                                                  offsets[i].metadata, node,
+                                                  assigned->inputs[i].position));
         }
         node_times_restore_fired(task->times, task->sub->nodes[n], fired);
     }
@@ -720,7 +720,7 @@ static void warn_stalled(struct fetch *fetch, const struct input *input)
 {
     const struct watermarks *all = input->assigned->watermark->all;
     struct topic_watch *topic = &all->topics[input->index];
-    const struct node_progress *found = fetch_time(fetch, input->node);
+    const struct fetched_node *found = fetch_time(fetch, input->node);
     int64_t now_us = all->env->now_us;
     if (found->most - STALLED_MS <= found->time || topic->stalled_time != found->time) {
         topic->stalled_time = found->time;
@@ -963,7 +963,7 @@ static void take_found(struct fetch *fetch, const struct input *input)
     const struct watermarks *all = input->assigned->watermark->all;
     const struct topic_watch *topic = &all->topics[input->index];
     if (watch->timed) {
-        const struct node_progress *found = fetch_time(fetch, input->node);
+        const struct fetched_node *found = fetch_time(fetch, input->node);
         int64_t end = fetch->partitions[fetch_place(fetch, input->index, input->partition)].end;
         bool idle = found->idle && !watch->asked.busy_since;
         int64_t due_ms = idle ? fetch_first_due(fetch, input->node) : NO_TIME;

@@ -93,6 +93,8 @@ static void warn_equal(const struct disorder *disorder, const struct last_record
         now->timestamp_ms, source_name(disorder->graph, now->source));
 }
 
+/* Compares a record with the last one of its key, and remembers it. Returns whether it is out of
+   order. */
 bool disorder_take(struct disorder *disorder, const leat_record *record, const struct sort_key *key,
                    int64_t time_ms, int64_t missed_ms)
 {

@@ -68,7 +68,8 @@ static enum status update_entry(struct instance *instance, struct error *error)
     return task_put(task, FORMAT_TABLE, bytes_of(key), (struct bytes){entry, sizeof entry}, error);
 }
 
-enum status task_settle_grace(struct task *task, struct error *error)
+/* Updates the entry of each node whose watermark is stored. */
+enum status task_store_grace(struct task *task, struct error *error)
 {
     for (size_t i = 0; i < task->instance_count; i++) {
         struct instance *instance = &task->instances[i];

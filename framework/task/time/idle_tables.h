@@ -2,8 +2,8 @@
 /*
  * Decides how long a join waits for its lookup table while the table's source is idle. Open windows
  * and timers upstream of the table may still add rows to it. So the join's records wait from the
- * time of the first such result on, and do not wait if there is none (S11 in
- * docs/internals/protocol.md).
+ * time of the first such result on, and do not wait if there is none. The section
+ * "Order" of docs/internals/protocol.md has the rule, as S11.
  */
 #ifndef LEAT_TASK_IDLE_TABLES_H
 #define LEAT_TASK_IDLE_TABLES_H

@@ -114,6 +114,8 @@ void node_times_copy(struct node_times *to, const struct node_times *from)
 
 /* ---- Inputs ---- */
 
+/* Raises the input's clock to the time of its next record. The clock of a timed repartition stays,
+   since it follows the watermarks of the tasks that write it. */
 bool node_times_take_record(struct node_times *times, uint32_t input, struct record_time time)
 {
     int64_t *latest = &times->clocks[input].time;
@@ -186,8 +188,8 @@ static int64_t first_due_upstream(const void *opaque, const struct graph_follow 
     return input->idle ? input->first_due_ms : NO_TIME;
 }
 
-/* An idle table can get no row before the first result that is due upstream, so the join may go on
-   up to there. Returns whether that time has changed. */
+/* Lets a join go on up to the first result that is due upstream of its idle lookup table, since the
+   table can get no row before that. Returns whether that time has changed. */
 bool node_times_pass_idle_table(struct node_times *times, uint32_t join, int64_t first_due_ms)
 {
     const struct graph_node *node = &times->graph->nodes[join];
@@ -347,6 +349,7 @@ static void close_ordered_readers(struct node_times *times, const struct graph_n
     }
 }
 
+/* Raises the watermark of a node without input, so that its results up to `time` are written. */
 void node_times_close(struct node_times *times, uint32_t node, int64_t time)
 {
     const struct graph_node *own = &times->graph->nodes[node];
@@ -428,11 +431,11 @@ struct record_time node_times_assign(struct node_times *times, uint32_t node, in
     return before;
 }
 
-void node_times_end_assign(struct node_times *times, bool clean)
+void node_times_end_assign(struct node_times *times, bool succeeded)
 {
     for (uint32_t i = times->sub->input_count; i < times->sub->clock_count; i++) {
         struct time_clock *clock = &times->clocks[i];
-        clock->time = clean ? larger(clock->time, clock->assigning) : clock->time;
+        clock->time = succeeded ? larger(clock->time, clock->assigning) : clock->time;
         clock->assigning = NO_TIME;
     }
 }
@@ -487,6 +490,8 @@ bool node_times_is_saved(const struct graph_node *node)
            (!node->time_use.unused || node->waiting.sorter);
 }
 
+/* Sets a node back to the fired time in its committed offsets. A node whose watermark is stored
+   with its state is set back later, by node_times_restore_watermark. */
 void node_times_restore_fired(struct node_times *times, uint32_t node, int64_t fired)
 {
     const struct graph_node *planned = &times->graph->nodes[node];

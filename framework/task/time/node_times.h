@@ -96,7 +96,7 @@ void node_times_set_input(struct node_times *times, uint32_t input);
 struct record_time node_times_assign(struct node_times *times, uint32_t node, int64_t timestamp_ms,
                                      struct record_time before);
 /** Keeps what was assigned, or forgets it if the record failed. */
-void node_times_end_assign(struct node_times *times, bool clean);
+void node_times_end_assign(struct node_times *times, bool succeeded);
 
 /* ---- Commit and recovery ---- */
 

@@ -80,6 +80,8 @@ void order_take_carried(struct order *order, struct bytes carried)
     order->carried = carried;
 }
 
+/* Sets the current sort key for an input record. A record of a source gets a new key, and a record
+   of a repartition keeps the one that it has carried. */
 void order_begin_record(struct order *order, uint32_t input, int64_t time_ms, int64_t offset)
 {
     const struct sort_source source = {order->sub->inputs[input], order->partition};
@@ -97,9 +99,10 @@ void order_begin_release(struct order *order, const struct sort_key *key, int64_
     order->current = &order->own;
 }
 
-/* Raises the last key only to the start of the node's timers of this time. A timer without a result
-   may set others for its own time with smaller ids, as a closing window does for its keys. These
-   keep their own keys, or their order would depend on which of them share a task. */
+/* Sets the current sort key for a timer. The node's last key rises only to the start of its timers
+   of this time. A timer without a result may set others for its own time with smaller ids, as a
+   closing window does for its keys. These keep their own keys, or their order would depend on which
+   of them share a task. */
 void order_begin_timer(struct order *order, uint32_t node, struct sort_timer timer, bool is_past)
 {
     struct node_order *own = &order->nodes[node];
@@ -124,6 +127,7 @@ void order_note_timer_result(struct order *order, uint32_t node)
 
 /* ---- The callbacks that it reaches ---- */
 
+/* Sets the current sort key for the callback of a record, and returns the previous one. */
 const struct sort_key *order_enter(struct order *order, uint32_t node, bool in_turn)
 {
     struct node_order *own = &order->nodes[node];
@@ -162,7 +166,8 @@ static struct bytes entry_name(const struct graph *graph, uint32_t node, struct 
     return (struct bytes){name->data, name->size};
 }
 
-/* Ignores the entry of a node that the topology no longer has. It stays, as its timers do. */
+/* Restores a node's last key from its stored entry. The entry of a node that the topology no longer
+   has is ignored. It stays in the store, as that node's timers do. */
 bool order_load(struct order *order, struct bytes name, struct bytes value)
 {
     const uint8_t *data = value.data;
@@ -181,7 +186,9 @@ bool order_load(struct order *order, struct bytes name, struct bytes value)
     return stored.time_ms >= 0;
 }
 
-/* Counts the release as of the last input, since 0.3.0 did so for the results of late records. */
+/* Raises a node's last key to that of the last record that its sorter has released, since release
+   0.3.0 stored no last keys. The key sorts after all inputs, as the results of late records did in
+   that release. */
 void order_load_release(struct order *order, uint32_t node, const struct sort_key *key,
                         int64_t time_ms)
 {
@@ -194,6 +201,7 @@ void order_load_release(struct order *order, uint32_t node, const struct sort_ke
     }
 }
 
+/* Writes the last keys that have changed to the store. */
 enum status order_save(struct order *order, struct sort_writer writer, struct arena *arena,
                        struct error *error)
 {

@@ -7,8 +7,9 @@
  *   timer    a stored timer for a key (timer.h)
  *   tick     a periodic timer, which is kept in memory only
  *   release  a record leaves the *sorter*, the buffer that puts a node's records in order
- *   debt     the writes of timers that only remove expired state. At a limit these timers pause
- *            until other work has reduced the debt, so that they do not hold records up.
+ *   removal  a timer that only removes expired state, and so *may lag*. The task counts the writes
+ *            of removals, and pauses them at a limit, so that they do not hold records up. All
+ *            other work lowers that count.
  */
 #include "task/time/scheduler.h"
 
@@ -23,7 +24,7 @@
 
 /* ---- Timers that may lag ---- */
 
-enum { DEBT_LIMIT = 1024, PAID_PER_WRITE = 3 };
+enum { REMOVAL_LIMIT = 1024, REMOVALS_PER_WRITE = 3 };
 
 static bool may_lag(const struct instance *instance, leat_time_kind kind)
 {
@@ -32,30 +33,30 @@ static bool may_lag(const struct instance *instance, leat_time_kind kind)
 
 bool task_removal_lags(const struct task *task)
 {
-    return task->removal_debt >= DEBT_LIMIT;
+    return task->removal_writes >= REMOVAL_LIMIT;
 }
 
-/* Reduces the debt, which may let paused timers run again. */
-static void pay_debt(struct task *task, int64_t writes)
+/* Lowers the count of the removals' writes, which may let paused removals run again. */
+static void offset_removals(struct task *task, int64_t writes)
 {
     if (task_removal_lags(task)) {
         task_reschedule(task);
     }
-    task->removal_debt = larger(task->removal_debt - writes, 0);
+    task->removal_writes = larger(task->removal_writes - writes, 0);
 }
 
 void task_allow_removal(struct task *task)
 {
-    pay_debt(task, task->removal_debt);
+    offset_removals(task, task->removal_writes);
 }
 
 void task_count_removal(struct task *task)
 {
     int64_t writes = (int64_t)task->work->undo_count;
     if (task->work->removes) {
-        task->removal_debt += writes;
+        task->removal_writes += writes;
     } else {
-        pay_debt(task, 1 + PAID_PER_WRITE * writes);
+        offset_removals(task, 1 + REMOVALS_PER_WRITE * writes);
     }
 }
 
@@ -81,7 +82,7 @@ static int64_t present_time(const struct instance *instance, leat_time_kind kind
                                node_times_watermark(instance->task->times, instance->node));
 }
 
-/* Takes a timer or tick as the first, if it is due and earlier than all before. */
+/* Makes `one` the first due work, if it is due and earlier than `first`. */
 static inline void consider(struct due *first, leat_time_kind kind, int64_t now_ms, struct due one)
 {
     one.earliest_ms = first->earliest_ms = smaller(first->earliest_ms, one.time_ms);
@@ -109,13 +110,15 @@ static void consider_release(struct due *first, struct instance *instance)
     }
 }
 
+/* Returns false if the operator surely has no timer to run, which saves a search of the store. */
 static bool may_have_timers(const struct instance *instance, leat_time_kind kind)
 {
     return (timer_bound(instance, kind) != INT64_MAX || instance->ticks != NULL) &&
            !(task_removal_lags(instance->task) && may_lag(instance, kind));
 }
 
-/* Visits all candidates in the order that breaks their ties. Instances are in graph order. */
+/* Finds the earliest due work among all operators. They are visited in graph order, so at equal
+   times the upstream node wins. */
 static enum status search_instances(struct task *task, leat_time_kind kind, int64_t wall_ms,
                                     struct due *due, struct error *error)
 {
@@ -298,6 +301,8 @@ static enum status call_timer(const struct due *due, const leat_timer *timer,
     return task_finish_work(task, error);
 }
 
+/* Calls the operator for a periodic timer, and moves that on to its next time if the call
+   succeeds. */
 static enum status run_tick(const struct due *due, leat_time_kind kind,
                             const struct failed_timer *failed_timers, struct error *error)
 {
@@ -312,8 +317,8 @@ static enum status run_tick(const struct due *due, leat_time_kind kind,
 }
 
 /* Removes a stored timer and calls its operator. A timer that fails is put back. */
-static enum status run_durable(const struct due *due, leat_time_kind kind,
-                               const struct failed_timer *failed_timers, struct error *error)
+static enum status run_stored_timer(const struct due *due, leat_time_kind kind,
+                                    const struct failed_timer *failed_timers, struct error *error)
 {
     leat_timer timer;
     TRY(timer_take(due->instance, kind, &timer, error));
@@ -322,6 +327,7 @@ static enum status run_durable(const struct due *due, leat_time_kind kind,
     return status;
 }
 
+/* Processes the first record of the operator's sorter. */
 static enum status run_release(struct instance *instance, const struct failed_timer *failed_timers,
                                struct error *error)
 {
@@ -335,6 +341,7 @@ static enum status run_release(struct instance *instance, const struct failed_ti
     return task_finish_work(task, error);
 }
 
+/* Runs the next part of a record whose processing an operator has suspended (continuation.h). */
 static enum status run_continuation(struct task *task, const struct failed_timer *failed_timers,
                                     struct error *error)
 {
@@ -359,14 +366,14 @@ enum status task_run_timer(struct task *task, int64_t wall_ms,
     }
     struct due due;
     if (find_immediate(task, &due)) {
-        return run_durable(&due, LEAT_WALL_TIME, failed_timers, error);
+        return run_stored_timer(&due, LEAT_WALL_TIME, failed_timers, error);
     }
     for (leat_time_kind kind = LEAT_STREAM_TIME; kind <= LEAT_WALL_TIME; kind++) {
         if (find_due(task, kind, wall_ms, &due, error) != STATUS_OK) {
             return task_store_failed(task, error);
         }
         if (due.what == DUE_TIMER) {
-            return run_durable(&due, kind, failed_timers, error);
+            return run_stored_timer(&due, kind, failed_timers, error);
         }
         TRY(task_save_step(task, error));
         if (due.what != DUE_NOTHING) {

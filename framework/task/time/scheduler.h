@@ -9,8 +9,8 @@
  * results of a time before its own timers of that time fire. Work of wall time follows.
  *
  * The exception are timers that *may lag* (record/extensions/timer_roles.h), on which no result
- * depends. Their writes add to a *debt* of the task, and above a limit they are not due. All other
- * work pays off more than it writes, so removal keeps up with any input.
+ * depends. The task counts their writes, and above a limit they are not due. All other work lowers
+ * the count by more than it writes, so removal keeps up with any input.
  */
 #ifndef LEAT_TASK_SCHEDULER_H
 #define LEAT_TASK_SCHEDULER_H
@@ -38,7 +38,7 @@ enum status task_drop_timer(struct task *task, uint32_t flags, struct error *err
 bool task_removal_lags(const struct task *task);
 /** Lets the next portion of these timers run. It is for a caller that has nothing else to do. */
 void task_allow_removal(struct task *task);
-/** Counts the writes of the work item that ends, for the debt. It is for task/ only. */
+/** Updates that count after a record or timer. It is for task/ only. */
 void task_count_removal(struct task *task);
 /** Returns whether a timer or tick is due (cheap). */
 bool task_timer_due(struct task *task, int64_t wall_ms);
@@ -49,7 +49,8 @@ bool task_waits_for_time(const struct task *task);
 /** Returns whether a record or timer that has run is still to give results with its time and sort
  *  key. */
 bool task_is_unfinished(struct task *task);
-/** Moves the fired times as far as the timers have run. */
+/** Raises each node's fired time, the watermark that a commit publishes, up to the first timer that
+ *  has yet to run. */
 void task_note_fired(struct task *task);
 /** Returns whether no timer is due, and no node of the task up to this one has results to
  *  release. */

@@ -317,6 +317,7 @@ bool sort_queue_has_passed(const struct sort_queue *queue, const struct sort_key
     return queue->has_last && sort_key_compare(sort_key_view(key), key_of(queue->last)) < 0;
 }
 
+/* Appends an item to the newest run, or begins a new run if it would be out of order there. */
 void sort_queue_add(struct sort_queue *queue, struct bytes encoded)
 {
     uint8_t head[HEAD_LIMIT];
@@ -475,6 +476,8 @@ static void add_block(struct sort_queue *queue, struct bytes key, struct bytes v
     heap_push(&queue->heap, run);
 }
 
+/* Loads one stored entry. The entry whose key is only the queue's name holds the counters and the
+   last released item. Every other entry is a block. */
 bool sort_queue_load(struct sort_queue *queue, struct bytes key, struct bytes value)
 {
     const uint8_t *data = value.data;
@@ -546,6 +549,8 @@ static enum status write_blocks(struct sort_queue *queue, struct sort_writer wri
     return block.size == 0 ? STATUS_OK : write_block(queue, &block, writer, error);
 }
 
+/* Removes the blocks that are fully released, writes new items as blocks, and writes the
+   counters. */
 enum status sort_queue_save(struct sort_queue *queue, struct sort_writer writer,
                             struct error *error)
 {

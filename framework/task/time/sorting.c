@@ -101,6 +101,7 @@ static void open_sorter(struct instance *instance)
     open_sorting(task);
 }
 
+/* Updates this sorter's share of the metric sort_waiting. */
 static void report_waiting(struct task *task, struct sorter *sorter, int64_t count)
 {
     meters_publish(task->meters, sorter->waiting_slot, count - sorter->reported);
@@ -176,6 +177,7 @@ static bool needs_sorter(const struct graph_node *node)
     return node->waiting.sorter || node->disorder.watched;
 }
 
+/* Returns whether the task writes a repartition whose records are sorted downstream. */
 static bool writes_sort_keys(const struct task *task)
 {
     const struct graph *graph = task->program->graph;
@@ -187,6 +189,7 @@ static bool writes_sort_keys(const struct task *task)
     return needs;
 }
 
+/* Creates the sorters of a task, and loads the records that wait in its store. */
 enum status task_open_sorters(struct task *task, struct error *error)
 {
     task_close_sorters(task);
@@ -300,6 +303,8 @@ bool task_sorter_takes(const struct instance *instance, const struct graph_edge 
            instance_sorts_input(instance, edge);
 }
 
+/* Decides whether a record waits in the sorter. If so, it is encoded now, but joins the queue only
+   when its work item has succeeded, so a failure has nothing to undo. */
 enum sort_outcome task_sort_record(struct instance *instance, const leat_record *record)
 {
     struct task *task = instance->task;
@@ -343,9 +348,11 @@ enum sort_outcome task_sort_record(struct instance *instance, const leat_record 
     return SORT_WAITS;
 }
 
-void task_finish_sorting(struct task *task, bool clean)
+/* Applies a successful work item to the queues: the released record leaves, and the new ones
+   join. */
+void task_finish_sorting(struct task *task, bool succeeded)
 {
-    if (clean && task->work->releasing != NULL) {
+    if (succeeded && task->work->releasing != NULL) {
         struct sorter *sorter = task->work->releasing->sorter;
         task->sorting->growth_size -= (int64_t)sort_queue_pop(sorter->queue);
         sorter->draining = sorter->draining && sort_queue_count(sorter->queue) > 0;
@@ -353,7 +360,7 @@ void task_finish_sorting(struct task *task, bool clean)
     }
     for (; task->sorting->admitted != NULL;
          task->sorting->admitted = task->sorting->admitted->next) {
-        if (clean) {
+        if (succeeded) {
             sort_queue_add(task->sorting->admitted->sorter->queue, task->sorting->admitted->item);
             task->sorting->growth_size += (int64_t)task->sorting->admitted->item.size;
             task_reschedule(task);

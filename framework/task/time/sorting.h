@@ -65,7 +65,7 @@ enum sort_outcome {
 /** Offers the sorter a record of an input that is sorted. */
 enum sort_outcome task_sort_record(struct instance *instance, const leat_record *record);
 /** Ends the running work item for the sorters. */
-void task_finish_sorting(struct task *task, bool clean);
+void task_finish_sorting(struct task *task, bool succeeded);
 /** Returns the due time of the first record in the sorter of an instance; INT64_MAX: there is
  *  none. */
 int64_t task_next_release(const struct instance *instance);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Ticks: the periodic timers of one instance (leat_schedule). They are in memory only, so they
- * count anew after a restart or an abort. Of several ticks that were missed, only the newest fires.
+ * Keeps the periodic timers (*ticks*) that one operator has set with leat_schedule. They are in
+ * memory only, so they count anew after a restart or an abort. Of several ticks that were missed,
+ * only the newest fires.
  */
 #ifndef LEAT_TASK_TICKS_H
 #define LEAT_TASK_TICKS_H

@@ -192,8 +192,8 @@ enum status task_save_step(struct task *task, struct error *error)
     }
     const struct buffer *step = &task->stepping->timers->step;
     task->stepping = NULL;
-    return task_put_lasting(task, TIMER_TABLE, (struct bytes){step->data, step->size}, empty,
-                            error);
+    return task_put_without_undo(task, TIMER_TABLE, (struct bytes){step->data, step->size}, empty,
+                                 error);
 }
 
 void timer_note_set(struct instance *instance, leat_time_kind kind, int64_t time_ms)
@@ -376,6 +376,7 @@ static uint32_t count_timer(struct task *task, struct bytes key, struct open_tim
     return GRAPH_NONE;
 }
 
+/* Counts each node's pending timers and open windows, for the metrics and the warnings. */
 enum status task_count_timers(struct task *task, struct open_timers *counts, int64_t *budget,
                               struct error *error)
 {
@@ -427,6 +428,8 @@ enum status timer_find_any(struct instance *instance, leat_time_kind kind, bool 
 
 /* ---- Firing ---- */
 
+/* Removes the instance's first timer, from memory if it is a step and else from the store, and
+   fills `timer` for the callback. */
 enum status timer_take(struct instance *instance, leat_time_kind kind, leat_timer *timer,
                        struct error *error)
 {
@@ -452,12 +455,15 @@ enum status timer_take(struct instance *instance, leat_time_kind kind, leat_time
     return STATUS_OK;
 }
 
-/* Writes the timer, because the undo does not bring back a step that was only in memory. */
+/* Stores a failed timer again. The undo alone would not bring back a step that was only in
+   memory. */
 enum status timer_put_back(struct task *task, struct error *error)
 {
-    return task_put_lasting(task, TIMER_TABLE, task->work->timer, empty, error);
+    return task_put_without_undo(task, TIMER_TABLE, task->work->timer, empty, error);
 }
 
+/* Removes a failed timer for good. A failed step has not set the next one, so it is replaced by a
+   timer that tells the operator to go on after its key. */
 void timer_drop(struct task *task)
 {
     leat_timer timer;

@@ -58,11 +58,11 @@ const char *config_secret_file(const struct config_reader *reader, const struct 
 enum status config_apply(const struct config_reader *reader,
                          const struct config_overrides *overrides, struct error *error);
 
-/* config/trial.c */
+/* config/try.c */
 /** It is called before variables are expanded, and again once --set is applied. `overridden`: no
  *  --set is still to come. */
-void config_prune_for_trial(const struct config_reader *reader, enum config_trial trial,
-                            bool overridden);
+void config_prune_for_try(const struct config_reader *reader, enum config_try_mode mode,
+                          bool overridden);
 
 /* config/rules.c */
 /** Fills the defaults that depend on other keys, then checks the rules that join several keys.

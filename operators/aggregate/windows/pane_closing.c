@@ -5,7 +5,7 @@
  * key alone, and a commit may fall between any two. The key of each timer is the window's end and a
  * record key.
  *
- * The *progress* is one entry in the store `windows`, which exists while `panes` has any:
+ * The *bounds* are one entry in the store `windows`, which exists while `panes` has any:
  *  - Windows close in order and once, also if `grace` changes, when their timers may not.
  *  - It has the hash of the parameters where init looks for it.
  *  - Release 0.2.0 does not know `panes`, and stops only at a store of its own that is not empty.
@@ -30,13 +30,13 @@ struct closing {
 };
 
 /* Both are the ends of windows. */
-struct progress {
+struct bounds {
     int64_t closed; /* the last that has begun to close, or INT64_MIN */
     int64_t next;   /* the first that waits, or INT64_MAX */
 };
 
 /* It is shorter than any K T, and sorts before them. */
-static const leat_bytes progress_key = {"\0\0\0\0\0\0\0\0", 8};
+static const leat_bytes bounds_key = {"\0\0\0\0\0\0\0\0", 8};
 
 /* Call it only in a callback that has moved no key, since an undo would bring that one back. */
 static leat_status look_for_old(const struct windows *windows, leat_context *ctx)
@@ -70,45 +70,45 @@ void closing_forget(struct closing *closing)
     closing->merge.key.data = NULL;
 }
 
-/* ---- Progress ---- */
+/* ---- Bounds ---- */
 
-static leat_status load_progress(const struct windows *windows, leat_context *ctx,
-                                 struct progress *progress)
+static leat_status load_bounds(const struct windows *windows, leat_context *ctx,
+                               struct bounds *bounds)
 {
     leat_bytes value;
-    *progress = (struct progress){INT64_MIN, INT64_MAX};
-    leat_status status = leat_get(windows->store, progress_key, &value);
+    *bounds = (struct bounds){INT64_MIN, INT64_MAX};
+    leat_status status = leat_get(windows->store, bounds_key, &value);
     if (status == LEAT_OK) {
         status = windows_take_hash(windows, ctx, &value, &(size_t){0});
-        (void)stored_take_time(&value, &progress->closed);
-        (void)stored_take_time(&value, &progress->next);
+        (void)stored_take_time(&value, &bounds->closed);
+        (void)stored_take_time(&value, &bounds->next);
     }
     return status == LEAT_NOT_FOUND ? LEAT_OK : status;
 }
 
 leat_status closing_find_last(const struct windows *windows, leat_context *ctx, int64_t *end)
 {
-    struct progress progress;
-    leat_status status = load_progress(windows, ctx, &progress);
-    *end = progress.closed;
+    struct bounds bounds;
+    leat_status status = load_bounds(windows, ctx, &bounds);
+    *end = bounds.closed;
     return status;
 }
 
-static leat_status save_progress(const struct windows *windows, leat_context *ctx,
-                                 struct progress progress)
+static leat_status save_bounds(const struct windows *windows, leat_context *ctx,
+                               struct bounds bounds)
 {
     unsigned char value[4 + 8 + 8];
     stored_put(value, windows->hash, 4);
-    stored_put(value + 4, (uint64_t)progress.closed, 8);
-    stored_put(value + 12, (uint64_t)progress.next, 8);
+    stored_put(value + 4, (uint64_t)bounds.closed, 8);
+    stored_put(value + 12, (uint64_t)bounds.next, 8);
     TRY(leat_raise_format(ctx, windows->store));
-    return leat_put(windows->store, progress_key, (leat_bytes){value, sizeof value});
+    return leat_put(windows->store, bounds_key, (leat_bytes){value, sizeof value});
 }
 
 /* The first window from `end` on that has not begun to close. */
-static int64_t first_unclosed(const struct windows *windows, struct progress progress, int64_t end)
+static int64_t first_unclosed(const struct windows *windows, struct bounds bounds, int64_t end)
 {
-    return end > progress.closed ? end : pane_plus(windows, progress.closed, windows->advance);
+    return end > bounds.closed ? end : pane_plus(windows, bounds.closed, windows->advance);
 }
 
 /* Sets a timer for the close of the window that ends at `end`, but not before `earliest`. */
@@ -121,13 +121,13 @@ static leat_status set_timer(const struct windows *windows, leat_context *ctx, u
 }
 
 /* Lets the window wait for its timer. */
-static leat_status schedule(const struct windows *windows, leat_context *ctx,
-                            struct progress progress, int64_t end, int64_t earliest)
+static leat_status schedule(const struct windows *windows, leat_context *ctx, struct bounds bounds,
+                            int64_t end, int64_t earliest)
 {
-    end = first_unclosed(windows, progress, end);
+    end = first_unclosed(windows, bounds, end);
     leat_status status = set_timer(windows, ctx, PANE_TIMER_WINDOW, end, (leat_bytes){0}, earliest);
-    return status == LEAT_OK && end < progress.next
-               ? save_progress(windows, ctx, (struct progress){progress.closed, end})
+    return status == LEAT_OK && end < bounds.next
+               ? save_bounds(windows, ctx, (struct bounds){bounds.closed, end})
                : status;
 }
 
@@ -154,20 +154,20 @@ leat_status closing_find_old(const struct windows *windows, leat_context *ctx, l
 leat_status closing_add_pane(const struct windows *windows, leat_context *ctx, int64_t start,
                              bool *late)
 {
-    struct progress progress;
-    leat_status status = load_progress(windows, ctx, &progress);
-    *late = pane_plus(windows, start, windows->size) <= progress.closed;
+    struct bounds bounds;
+    leat_status status = load_bounds(windows, ctx, &bounds);
+    *late = pane_plus(windows, start, windows->size) <= bounds.closed;
     if (status != LEAT_OK || *late) {
         return status;
     }
-    int64_t end = first_unclosed(windows, progress, pane_plus(windows, start, windows->advance));
+    int64_t end = first_unclosed(windows, bounds, pane_plus(windows, start, windows->advance));
     if (pane_due_time(windows, end) > leat_stream_time(ctx)) {
-        return schedule(windows, ctx, progress, end, INT64_MIN);
+        return schedule(windows, ctx, bounds, end, INT64_MIN);
     }
     /* The window is over for this record, but another partition of the source may still bring some
        of it. Its timer finds out. */
     TRY(set_timer(windows, ctx, PANE_TIMER_WINDOW, end, (leat_bytes){0}, INT64_MIN));
-    return save_progress(windows, ctx, progress);
+    return save_bounds(windows, ctx, bounds);
 }
 
 /* ---- One key of a window ---- */
@@ -293,24 +293,24 @@ static leat_status find_time(const struct windows *windows, leat_context *ctx, i
 /* After the last key: schedules the next window that has a mark or a pane. */
 static leat_status finish_window(const struct windows *windows, leat_context *ctx, int64_t now)
 {
-    const struct progress progress = {windows->closing->end, INT64_MAX};
+    const struct bounds bounds = {windows->closing->end, INT64_MAX};
     pane_merge_close(&windows->closing->merge);
     int64_t time = PANE_MARK;
     leat_status status = windows->closing->has_old ? look_for_old(windows, ctx) : LEAT_OK;
     status = status == LEAT_OK ? set_sweep(windows, ctx) : status;
     status = status == LEAT_OK ? find_time(windows, ctx, &time) : status;
     if (status == LEAT_OK) {
-        return schedule(windows, ctx, progress, progress.closed, now);
+        return schedule(windows, ctx, bounds, bounds.closed, now);
     }
     time = 0;
     status = status == LEAT_NOT_FOUND ? find_time(windows, ctx, &time) : status;
     if (status == LEAT_OK) {
         int64_t end = pane_plus(windows, pane_local_start(windows, time), windows->advance);
-        return schedule(windows, ctx, progress, end, now);
+        return schedule(windows, ctx, bounds, end, now);
     }
     return status != LEAT_NOT_FOUND    ? status
            : windows->closing->has_old ? LEAT_OK
-                                       : leat_remove(windows->store, progress_key);
+                                       : leat_remove(windows->store, bounds_key);
 }
 
 /* Sets the step for the key that the merge stands on. */
@@ -350,17 +350,17 @@ static leat_status step(const struct windows *windows, leat_context *ctx, const 
 /* If `grace` was lowered, an earlier window may still wait for its timer. Then that closes
  * first. */
 static leat_status begin_window(const struct windows *windows, leat_context *ctx,
-                                struct progress progress, int64_t end, int64_t now)
+                                struct bounds bounds, int64_t end, int64_t now)
 {
-    end = end < progress.next ? end : progress.next;
-    TRY(save_progress(windows, ctx, (struct progress){end, INT64_MAX}));
+    end = end < bounds.next ? end : bounds.next;
+    TRY(save_bounds(windows, ctx, (struct bounds){end, INT64_MAX}));
     TRY(open_merge(windows, ctx, end, (leat_bytes){0}));
     return go_on(windows, ctx, now);
 }
 
-/* The timer of an earlier release, for the next window of one key. The progress does not know that
+/* The timer of an earlier release, for the next window of one key. The bounds do not know that
  * window before, so a later one may have come first. */
-static leat_status adopt(const struct windows *windows, leat_context *ctx, struct progress progress,
+static leat_status adopt(const struct windows *windows, leat_context *ctx, struct bounds bounds,
                          int64_t end, leat_bytes key, int64_t now)
 {
     size_t moved_size = 0;
@@ -374,7 +374,7 @@ static leat_status adopt(const struct windows *windows, leat_context *ctx, struc
                        "had state of an earlier release, so a window that was open then may have "
                        "no result; to compute the windows again, use topology reset");
     }
-    return status == LEAT_OK ? schedule(windows, ctx, progress, end, now) : status;
+    return status == LEAT_OK ? schedule(windows, ctx, bounds, end, now) : status;
 }
 
 static leat_status sweep(const struct windows *windows, leat_context *ctx)
@@ -403,8 +403,8 @@ leat_status closing_timer(const struct windows *windows, leat_context *ctx, cons
     if (pane_due_time(windows, end) > now) { /* `grace` was less when it was set. */
         return set_timer(windows, ctx, timer->id, end, key, now);
     }
-    struct progress progress;
-    TRY(load_progress(windows, ctx, &progress));
+    struct bounds bounds;
+    TRY(load_bounds(windows, ctx, &bounds));
     int64_t stream_time = leat_stream_time(ctx);
     /* With emit "update" the timer may lag, and closing only removes panes. */
     bool past = stream_time >= now && !(windows->update && timer->id == PANE_TIMER_WINDOW);
@@ -413,10 +413,10 @@ leat_status closing_timer(const struct windows *windows, leat_context *ctx, cons
         end = pane_plus(windows, end, windows->advance);
     }
     if (timer->id != PANE_TIMER_WINDOW) {
-        return adopt(windows, ctx, progress, end, key, now);
+        return adopt(windows, ctx, bounds, end, key, now);
     }
     if (past) {
-        return schedule(windows, ctx, progress, end, now);
+        return schedule(windows, ctx, bounds, end, now);
     }
-    return end > progress.closed ? begin_window(windows, ctx, progress, end, now) : LEAT_OK;
+    return end > bounds.closed ? begin_window(windows, ctx, bounds, end, now) : LEAT_OK;
 }

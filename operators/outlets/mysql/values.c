@@ -291,9 +291,9 @@ static bool pack_geometry(leat_context *ctx, leat_bytes object, struct cell *cel
     for (int i = 0; i < 4; i++) {
         bytes[i] = (unsigned char)((uint64_t)srid >> 8 * i);
     }
-    leat_bytes shape = leat_base64_decode(text, LEAT_BASE64_PADDED, bytes + 4);
-    *cell = (struct cell){MYSQL_TYPE_BLOB, {bytes, shape.size + 4}};
-    return shape.data != NULL;
+    leat_bytes geometry = leat_base64_decode(text, LEAT_BASE64_PADDED, bytes + 4);
+    *cell = (struct cell){MYSQL_TYPE_BLOB, {bytes, geometry.size + 4}};
+    return geometry.data != NULL;
 }
 
 leat_status values_convert(leat_context *ctx, struct place place, const char *name,

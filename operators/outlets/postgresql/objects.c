@@ -9,29 +9,30 @@
 enum { MOST_NUMBERS = 3 };
 
 /* Each ? of a form stands for the next field. */
-static const struct shape {
+static const struct geometry {
     Oid oid;
     const char *form;
     size_t count;
     const char *fields[MOST_NUMBERS];
-} shapes[] = {{TYPE_POINT, "(?,?)", 2, {"x", "y"}},
-              {TYPE_LINE, "{?,?,?}", 3, {"a", "b", "c"}},
-              {TYPE_CIRCLE, "<(?,?),?>", 3, {"center.x", "center.y", "radius"}}};
+} geometries[] = {{TYPE_POINT, "(?,?)", 2, {"x", "y"}},
+                  {TYPE_LINE, "{?,?,?}", 3, {"a", "b", "c"}},
+                  {TYPE_CIRCLE, "<(?,?),?>", 3, {"center.x", "center.y", "radius"}}};
 
-static leat_bytes encode_shape(const struct shape *shape, leat_context *ctx, leat_bytes object)
+static leat_bytes encode_geometry(const struct geometry *geometry, leat_context *ctx,
+                                  leat_bytes object)
 {
     leat_json_field fields[MOST_NUMBERS] = {0};
     size_t at = 0;
-    for (size_t i = 0; i < shape->count; i++) {
-        fields[i] = (leat_json_field){.name = shape->fields[i], .path = true};
+    for (size_t i = 0; i < geometry->count; i++) {
+        fields[i] = (leat_json_field){.name = geometry->fields[i], .path = true};
     }
-    if (leat_json_scan(object, fields, shape->count, &at) != NULL) {
+    if (leat_json_scan(object, fields, geometry->count, &at) != NULL) {
         return object;
     }
-    char *text = leat_scratch(ctx, object.size + strlen(shape->form));
+    char *text = leat_scratch(ctx, object.size + strlen(geometry->form));
     char *end = text;
     const leat_json_field *field = fields;
-    for (const char *sign = shape->form; *sign != 0; sign++) {
+    for (const char *sign = geometry->form; *sign != 0; sign++) {
         if (*sign != '?') {
             *end++ = *sign;
         } else if (field->kind == LEAT_JSON_NUMBER || field->kind == LEAT_JSON_STRING) {
@@ -79,9 +80,9 @@ static leat_bytes encode_hstore(leat_context *ctx, leat_bytes object)
 
 leat_bytes objects_encode(const struct type *type, leat_context *ctx, leat_bytes text)
 {
-    for (size_t i = 0; i < sizeof shapes / sizeof *shapes; i++) {
-        if (type->base == shapes[i].oid) {
-            return encode_shape(&shapes[i], ctx, text);
+    for (size_t i = 0; i < sizeof geometries / sizeof *geometries; i++) {
+        if (type->base == geometries[i].oid) {
+            return encode_geometry(&geometries[i], ctx, text);
         }
     }
     return type->hstore ? encode_hstore(ctx, text) : text;

@@ -47,8 +47,8 @@ static void make_program(struct program *program)
 {
     static const char *const in[] = {"in"};
     static const char *const out[] = {"out"};
-    static const struct graph_shape shapes[] = {{in, 1, out, 1, 0, false},
-                                                {in, 1, out, 1, 1, false}};
+    static const struct graph_operator shapes[] = {{in, 1, out, 1, 0, false},
+                                                   {in, 1, out, 1, 1, false}};
     struct error error = {0};
     struct config *config = config_good(text, NULL);
     program->config = config;

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 leat_add_test(json LABEL operator LINK leat::json)
-leat_add_test(json_shapes LINK leat_base leat_json)
+leat_add_test(json_layouts LINK leat_base leat_json)
 leat_add_test(json_writer LINK leat_testing)
 leat_add_test(partitioner LINK leat_base RdKafka::RdKafka)
 add_executable(test_time_lines test_time_lines.c)

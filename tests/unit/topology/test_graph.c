@@ -16,9 +16,9 @@ static const char *const two_in[] = {"left", "right"};
 static const char *const two_out[] = {"out", "late"};
 
 /* `use` says the shape: plain, store, timer, join (two inputs), fork (two outputs). */
-static struct graph_shape shape_of(const char *use)
+static struct graph_operator shape_of(const char *use)
 {
-    struct graph_shape shape = {one_in, 1, one_out, 1, 0, false};
+    struct graph_operator shape = {one_in, 1, one_out, 1, 0, false};
     if (strcmp(use, "store") == 0) {
         shape.store_count = 1;
     } else if (strcmp(use, "timer") == 0) {
@@ -35,7 +35,7 @@ static struct graph_shape shape_of(const char *use)
 
 static enum status build(const struct config *config, struct graph **graph, struct error *error)
 {
-    struct graph_shape shapes[64];
+    struct graph_operator shapes[64];
     cr_assert_leq(config->operator_count, 64);
     for (size_t i = 0; i < config->operator_count; i++) {
         shapes[i] = shape_of(config->operators[i].use);

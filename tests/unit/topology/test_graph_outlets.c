@@ -22,7 +22,7 @@ TestSuite(graph_outlets, .fini = clean_up);
 /* The sections of a file, in JSON with ' for ". All operators have one input and one output. */
 static enum status build(const char *nodes, struct error *error)
 {
-    static const struct graph_shape shapes[8];
+    static const struct graph_operator shapes[8];
     char text[1000];
     (void)snprintf(text, sizeof text, "{ 'application': 'app', %s }", nodes);
     for (char *at = text; *at != 0; at++) {

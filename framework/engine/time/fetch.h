@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Progress: how far the tasks of all instances are, as the broker shows it. A *fetch* asks for the
+ * Finds how far the tasks of all instances are, as the broker shows it. A *fetch* asks for the
  * committed offsets with their metadata and for the ends of the logs, and derives from both which
  * partitions are idle and what time each node has. T1 to T8 are the invariants in watermark.h.
  */
-#ifndef LEAT_ENGINE_PROGRESS_H
-#define LEAT_ENGINE_PROGRESS_H
+#ifndef LEAT_ENGINE_FETCH_H
+#define LEAT_ENGINE_FETCH_H
 
 #include "engine/environment.h"
 #include "engine/offset_metadata.h"
@@ -35,7 +35,7 @@ struct seen_partition {
 };
 
 /* How far all tasks of a timed node are, or all that write to a timed repartition. */
-struct node_progress {
+struct fetched_node {
     bool known;
     bool idle;    /* all of them are */
     int64_t time; /* the smallest time of those that are not; else `most` */
@@ -58,8 +58,8 @@ struct fetch {
     int64_t *ends;                     /* as offsets */
     struct seen_partition *partitions; /* as offsets */
     size_t count;
-    struct seen_topic *topics;   /* by index of graph->topics */
-    struct node_progress *nodes; /* by index of graph->nodes */
+    struct seen_topic *topics;  /* by index of graph->topics */
+    struct fetched_node *nodes; /* by index of graph->nodes */
 };
 
 /** What stands for a clock in the metadata of its input. */
@@ -68,14 +68,14 @@ static inline uint32_t clock_hash(const struct graph *graph, const struct graph_
     return clock->assigner == GRAPH_NONE ? 0 : graph->nodes[clock->assigner].name_hash;
 }
 /** Whether --close-windows waits for a mark of this node: timers may still send something to it. */
-bool progress_needs_mark(const struct graph *graph, uint32_t node);
+bool fetch_needs_mark(const struct graph *graph, uint32_t node);
 /** What a task has committed of a node's fired time, with the offset of the input at `position`. */
-int64_t progress_published(const struct graph *graph, const struct offset_metadata *parsed,
-                           const char *metadata, const struct graph_node *node, uint32_t position);
+int64_t fetch_published(const struct graph *graph, const struct offset_metadata *parsed,
+                        const char *metadata, const struct graph_node *node, uint32_t position);
 /** The same of the largest timestamp of a clock that is not a timed repartition. A renamed node
  * has no entry, and the record time alone may be years ahead of what it assigns. */
-int64_t progress_clock(const struct graph *graph, const struct offset_metadata *parsed,
-                       const char *metadata, const struct graph_clock *clock);
+int64_t fetch_clock(const struct graph *graph, const struct offset_metadata *parsed,
+                    const char *metadata, const struct graph_clock *clock);
 
 struct fetch fetch_begin(struct fetch_history *all);
 void fetch_end(struct fetch *fetch);
@@ -94,7 +94,7 @@ enum status fetch_ask(struct fetch *fetch, struct error *error);
 void fetch_evaluate(struct fetch *fetch);
 
 /** Nodes form no cycle, so this ends also where a task reads what it writes. */
-const struct node_progress *fetch_time(struct fetch *fetch, uint32_t node);
+const struct fetched_node *fetch_time(struct fetch *fetch, uint32_t node);
 /** When the first result for a lookup table is due in the tasks upstream of the node, or
  *  INT64_MAX. */
 int64_t fetch_first_due(const struct fetch *fetch, uint32_t node);

@@ -35,8 +35,8 @@ def script(statements, **keys):
     return {"use": SCRIPT, "from": "in", "params": {"do": statements}, **keys}
 
 
-class TrialCase(harness.TestCase):
-    """No trial may leave a temporary file."""
+class TryCase(harness.TestCase):
+    """No call may leave a temporary file."""
 
     def setUp(self):
         super().setUp()
@@ -68,7 +68,7 @@ class TrialCase(harness.TestCase):
         return [value[name] for _, value in self.rows(*words, **options)]
 
 
-class Files(TrialCase):
+class Files(TryCase):
     def test_an_unsorted_file_gives_the_batch_answer(self):
         self.define(windows=WINDOWS)
         done = self.call("in.csv")
@@ -143,7 +143,7 @@ class Files(TrialCase):
         self.assertIn('"timestamp"', self.job.call("produce", "out", "in.csv", "--sort", code=2).stderr)
 
 
-class Outputs(TrialCase):
+class Outputs(TryCase):
     def test_a_table_gives_its_final_rows_in_key_order(self):
         self.define(totals=TOTALS | {"having": "total < 26"})
         self.job.write_file("more.csv", "t,k\n1,c\n2,A\n30,b\n")
@@ -164,7 +164,7 @@ class Outputs(TrialCase):
         self.define(totals=TOTALS, keyed={"use": "sql", "from": "totals", "params": {"select": "SELECT 'x' AS key FROM record"}})
         self.assertIn("each update is printed", self.call("in.csv").stderr)
 
-    def test_what_a_trial_leaves_out_is_announced(self):
+    def test_what_try_leaves_out_is_announced(self):
         self.define(sink={"topic": "in"}, totals=TOTALS)
         self.assertIn('source "in" reads topic in, which sink "out" writes', self.call("in.csv").stderr)
         self.define(top={"sinks": {}}, totals=TOTALS)
@@ -226,7 +226,7 @@ class Outputs(TrialCase):
         self.assertTrue(self.on_terminal("produce", "in").endswith("\r\x1b[K"))
 
 
-class Failures(TrialCase):
+class Failures(TryCase):
     def test_bad_input_names_its_file_and_line(self):
         self.define(totals=TOTALS)
         for name, text, line in (("cells.csv", "t,k\n1,a\n2\n", 3), ("cut.jsonl", '{"t":1}\n\n{"t":', 3),
@@ -265,7 +265,7 @@ class Failures(TrialCase):
         self.assertIn("skipped stdin: line 3: ", done.stderr)
 
 
-class Topics(TrialCase):
+class Topics(TryCase):
     def fill(self, topic, times, partition=0):
         self.job.produce(topic, [{"key": "a", "value": {"t": t, "k": "a"}, "partition": partition} for t in times])
 
@@ -327,7 +327,7 @@ class Topics(TrialCase):
         self.assertEqual(list(registry.subjects), ["in-value"])
 
 
-class Plugins(TrialCase):
+class Plugins(TryCase):
     def test_no_sink_is_opened_and_no_secret_is_needed(self):
         sink = {"use": "postgres", "params": {"connection": "${LEAT_UNSET}", "password": {"env": "LEAT_UNSET"}}, "workers": 4}
         broker = {"kind": "kafka", "properties": {"sasl.password": {"file": "none"}}}
@@ -354,7 +354,7 @@ class Plugins(TrialCase):
         self.assertTrue(registry.requests)
 
 
-class Traces(TrialCase):
+class Traces(TryCase):
     def start(self, *words, **options):
         process = self.job.start("try", *words, stderr=subprocess.PIPE, text=True, **options)
         harness.wait_until(lambda: list(self.temporary.glob("*/broker")), process.poll)
@@ -397,7 +397,7 @@ class Traces(TrialCase):
         self.assertEqual((self.job.call("topics", "list").stdout, len(self.job.consume("out")), run.poll()), (topics, 4, None))
 
 
-class Large(TrialCase):
+class Large(TryCase):
     def test_memory_does_not_follow_the_file(self):
         count, chance = 1_000_000, random.Random(1)
         times = [chance.randrange(50_000) for _ in range(count)]

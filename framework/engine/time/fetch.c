@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/time/progress.h"
+#include "engine/time/fetch.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -52,7 +52,7 @@ void fetch_history_destroy(struct fetch_history *all)
 
 /* ---- What the metadata of an offset say ---- */
 
-bool progress_needs_mark(const struct graph *graph, uint32_t node)
+bool fetch_needs_mark(const struct graph *graph, uint32_t node)
 {
     const struct graph_node *own = &graph->nodes[node];
     bool needs = graph_releases(own);
@@ -63,8 +63,8 @@ bool progress_needs_mark(const struct graph *graph, uint32_t node)
     return needs;
 }
 
-int64_t progress_published(const struct graph *graph, const struct offset_metadata *parsed,
-                           const char *metadata, const struct graph_node *node, uint32_t position)
+int64_t fetch_published(const struct graph *graph, const struct offset_metadata *parsed,
+                        const char *metadata, const struct graph_node *node, uint32_t position)
 {
     if (!parsed->known) {
         return NO_TIME;
@@ -104,8 +104,8 @@ static bool waiting_in(const struct graph *graph, const char *metadata, uint32_t
     return waiting;
 }
 
-int64_t progress_clock(const struct graph *graph, const struct offset_metadata *parsed,
-                       const char *metadata, const struct graph_clock *clock)
+int64_t fetch_clock(const struct graph *graph, const struct offset_metadata *parsed,
+                    const char *metadata, const struct graph_clock *clock)
 {
     return clock->assigner == GRAPH_NONE || !parsed->known
                ? parsed->record_time
@@ -122,7 +122,7 @@ struct fetch fetch_begin(struct fetch_history *all)
         .graph = all->graph,
         .asked_us = all->env->now_us,
         .topics = memory_allocate(all->graph->topic_count * sizeof(struct seen_topic)),
-        .nodes = memory_allocate(all->graph->node_count * sizeof(struct node_progress)),
+        .nodes = memory_allocate(all->graph->node_count * sizeof(struct fetched_node)),
     };
 }
 
@@ -281,7 +281,7 @@ int64_t fetch_first_due(const struct fetch *fetch, uint32_t node)
 }
 
 /* One task of a node, as its committed offsets show it. */
-struct task_progress {
+struct task_time {
     bool present;      /* it has an input that the node follows */
     bool silent;       /* these inputs are, and so is everything upstream of them */
     bool closed;       /* --close-windows has closed the node */
@@ -322,7 +322,7 @@ static int64_t clock_time(const void *opaque, const struct graph_follow *follow)
     }
     size_t at = fetch_place(fetch, topic, task->partition);
     const struct offset_metadata *parsed = &fetch->partitions[at].parsed;
-    return smaller(progress_clock(fetch->graph, parsed, fetch->offsets[at].metadata, clock),
+    return smaller(fetch_clock(fetch->graph, parsed, fetch->offsets[at].metadata, clock),
                    parsed->record_time);
 }
 
@@ -352,12 +352,12 @@ static int64_t table_time(const void *opaque, const struct graph_follow *follow)
                : larger(time, graph_idle_table_time(join, clock_time, first_due_upstream, &task));
 }
 
-static struct task_progress find_progress(struct fetch *fetch, const struct graph_node *node,
-                                          int32_t partition)
+static struct task_time find_task_time(struct fetch *fetch, const struct graph_node *node,
+                                       int32_t partition)
 {
     const struct graph *graph = fetch->graph;
     const struct fetched_task task = {fetch, node, partition};
-    struct task_progress progress = {.silent = true, .published = NO_TIME, .reachable = NO_TIME};
+    struct task_time fetched = {.silent = true, .published = NO_TIME, .reachable = NO_TIME};
     for (uint32_t i = 0; i < node->follow_count; i++) {
         uint32_t topic = followed_topic(graph, node, i);
         if (partition >= fetch_partitions(fetch, topic)) {
@@ -370,35 +370,34 @@ static struct task_progress find_progress(struct fetch *fetch, const struct grap
             &graph->sub_topologies[node->sub_topology].clocks[node->follows[i].clock];
         int64_t time = clock_time(&task, &node->follows[i]);
         if (graph->topics[topic].timed) {
-            progress.silent &= fetch_time(fetch, graph->topics[topic].node)->idle;
+            fetched.silent &= fetch_time(fetch, graph->topics[topic].node)->idle;
         }
-        progress.present = true;
-        progress.silent &= seen->silent;
-        progress.closed |= closed_in(offset->metadata, node);
-        progress.waiting |= waiting_in(graph, offset->metadata, (uint32_t)(node - graph->nodes));
-        progress.backlog |= seen->backlog;
-        progress.overrun |= offset->offset > fetch_log_end(fetch, topic, partition);
-        progress.published =
-            larger(progress.published,
-                   progress_published(graph, &seen->parsed, offset->metadata, node, clock->input));
-        progress.reachable = larger(progress.reachable, node->follows[i].holds ? NO_TIME : time);
+        fetched.present = true;
+        fetched.silent &= seen->silent;
+        fetched.closed |= closed_in(offset->metadata, node);
+        fetched.waiting |= waiting_in(graph, offset->metadata, (uint32_t)(node - graph->nodes));
+        fetched.backlog |= seen->backlog;
+        fetched.overrun |= offset->offset > fetch_log_end(fetch, topic, partition);
+        fetched.published =
+            larger(fetched.published,
+                   fetch_published(graph, &seen->parsed, offset->metadata, node, clock->input));
+        fetched.reachable = larger(fetched.reachable, node->follows[i].holds ? NO_TIME : time);
     }
     if (node->limited && !fetch->all->options->close_windows) {
-        progress.reachable =
-            smaller(progress.reachable, graph_table_limit(node, table_time, &task));
+        fetched.reachable = smaller(fetched.reachable, graph_table_limit(node, table_time, &task));
     }
-    return progress;
+    return fetched;
 }
 
 /* Whether a task has nothing to read and has published all that it knows, so that no timer is due.
    Only the end of a run waits for an operator, and not for what came after its start. */
-static bool is_task_idle(const struct fetch *fetch, uint32_t node, struct task_progress progress)
+static bool is_task_idle(const struct fetch *fetch, uint32_t node, struct task_time fetched)
 {
-    bool overrun = progress.overrun && fetch->graph->nodes[node].kind == GRAPH_OPERATOR;
-    bool open = fetch->all->options->close_windows && !progress.closed &&
-                progress_needs_mark(fetch->graph, node);
-    return progress.silent && !open && (!progress.waiting || overrun) &&
-           (progress.published >= progress.reachable || overrun);
+    bool overrun = fetched.overrun && fetch->graph->nodes[node].kind == GRAPH_OPERATOR;
+    bool open = fetch->all->options->close_windows && !fetched.closed &&
+                fetch_needs_mark(fetch->graph, node);
+    return fetched.silent && !open && (!fetched.waiting || overrun) &&
+           (fetched.published >= fetched.reachable || overrun);
 }
 
 /* Whether the timed operators upstream of a node in its task are idle too. A table moves a join
@@ -416,8 +415,8 @@ static bool is_idle_above(struct fetch *fetch, uint32_t node, int32_t partition)
         const struct graph_node *upstream = &graph->nodes[n];
         if (n != node && upstream->timed && upstream->kind == GRAPH_OPERATOR &&
             graph_reaches(graph, n, node, GRAPH_IN_TASK)) {
-            struct task_progress progress = find_progress(fetch, upstream, partition);
-            if (progress.present && !is_task_idle(fetch, n, progress)) {
+            struct task_time fetched = find_task_time(fetch, upstream, partition);
+            if (fetched.present && !is_task_idle(fetch, n, fetched)) {
                 return false;
             }
         }
@@ -425,25 +424,25 @@ static bool is_idle_above(struct fetch *fetch, uint32_t node, int32_t partition)
     return true;
 }
 
-const struct node_progress *fetch_time(struct fetch *fetch, uint32_t node)
+const struct fetched_node *fetch_time(struct fetch *fetch, uint32_t node)
 {
-    struct node_progress *found = &fetch->nodes[node];
+    struct fetched_node *found = &fetch->nodes[node];
     if (found->known) {
         return found;
     }
     int64_t least = INT64_MAX;
-    *found = (struct node_progress){.known = true, .idle = true, .most = NO_TIME};
+    *found = (struct fetched_node){.known = true, .idle = true, .most = NO_TIME};
     for (int32_t p = 0;; p++) {
-        struct task_progress progress = find_progress(fetch, &fetch->graph->nodes[node], p);
-        if (!progress.present) {
+        struct task_time fetched = find_task_time(fetch, &fetch->graph->nodes[node], p);
+        if (!fetched.present) {
             break;
         }
-        found->most = larger(found->most, progress.published);
-        if (progress.published <= least &&
-            !(is_task_idle(fetch, node, progress) && is_idle_above(fetch, node, p))) {
-            found->last = progress.published < least ? p : found->last;
+        found->most = larger(found->most, fetched.published);
+        if (fetched.published <= least &&
+            !(is_task_idle(fetch, node, fetched) && is_idle_above(fetch, node, p))) {
+            found->last = fetched.published < least ? p : found->last;
             found->idle = false;
-            least = progress.published;
+            least = fetched.published;
         }
     }
     found->time = found->idle ? found->most : least;
@@ -489,11 +488,11 @@ struct slowest fetch_slowest(struct fetch *fetch, uint32_t node)
         bool counts = n == node || (upstream->kind == GRAPH_REPARTITION &&
                                     graph_reaches(graph, n, node, GRAPH_IN_TIME));
         for (int32_t p = 0; counts; p++) {
-            struct task_progress progress = find_progress(fetch, upstream, p);
-            if (progress.backlog && progress.published < slowest.time) {
-                slowest = (struct slowest){progress.published, upstream->sub_topology, p};
+            struct task_time fetched = find_task_time(fetch, upstream, p);
+            if (fetched.backlog && fetched.published < slowest.time) {
+                slowest = (struct slowest){fetched.published, upstream->sub_topology, p};
             }
-            counts = progress.present;
+            counts = fetched.present;
         }
     }
     return slowest;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Config trial: takes out of the tree what a trial does not use. See config.h. */
+/* Takes out of the tree what `topology try` does not use. See config.h. */
 #include "topology/config/read.h"
 
 static struct config_node *first_entry(const struct config_reader *reader, const char *section)
@@ -51,18 +51,18 @@ static void empty_clusters(const struct config_reader *reader)
     }
 }
 
-void config_prune_for_trial(const struct config_reader *reader, enum config_trial trial,
-                            bool overridden)
+void config_prune_for_try(const struct config_reader *reader, enum config_try_mode mode,
+                          bool overridden)
 {
     static const char *const unused[] = {"instance", "state",    "workers", "commit",
                                          "http",     "http_tls", "queries", "internal_topics"};
-    if (trial == TRIAL_NONE) {
+    if (mode == TRY_MODE_NONE) {
         return;
     }
     for (size_t i = 0; i < sizeof unused / sizeof *unused; i++) {
         config_node_drop(reader->root, unused[i]);
     }
-    if (trial != TRIAL_READ) {
+    if (mode != TRY_MODE_READ) {
         config_node_drop(reader->root, "broker");
         empty_clusters(reader);
     }
@@ -74,7 +74,7 @@ void config_prune_for_trial(const struct config_reader *reader, enum config_tria
                 config_node_drop(sink, key->name);
             }
         }
-        if (sink->kind == NODE_OBJECT && trial != TRIAL_CASE) {
+        if (sink->kind == NODE_OBJECT && mode != TRY_MODE_CASE) {
             config_node_drop(sink, "format");
             config_node_drop(sink, "key_format");
         }
@@ -86,7 +86,7 @@ void config_prune_for_trial(const struct config_reader *reader, enum config_tria
         config_node_drop(reader->root, "registry");
     }
     struct config_node *registry = config_node_child(reader->root, "registry");
-    if (registry != NULL && trial == TRIAL_CASE) { /* A case asks no registry. */
+    if (registry != NULL && mode == TRY_MODE_CASE) { /* A case asks no registry. */
         config_node_drop(registry, "user");
         config_node_drop(registry, "password");
         config_node_drop(registry, "token");

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Shapes: the names and punctuation of the objects that the scanner has seen. Most records repeat
+ * Layouts: the names and punctuation of the objects that the scanner has seen. Most records repeat
  * those of an earlier one, and comparing bytes is cheaper than scanning a name and looking it up.
  *
  * The *lead* of a member is all from the opening brace, or from the end of the previous value, to
- * the member's own value, such as `, "price": `. Shapes are a trie of leads. A lead was scanned
+ * the member's own value, such as `, "price": `. Layouts are a trie of leads. A lead was scanned
  * when it was added, so equal bytes at the same place of the trie are valid and mean the same.
  */
-#ifndef LEAT_RECORD_JSON_SHAPES_H
-#define LEAT_RECORD_JSON_SHAPES_H
+#ifndef LEAT_RECORD_JSON_LAYOUTS_H
+#define LEAT_RECORD_JSON_LAYOUTS_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -26,30 +26,30 @@ struct json_lead {
     char text[];      /* at least 16 bytes, filled up with zeros */
 };
 
-/** All zero is empty. Shapes point into one tree of picks: clear them when that changes. */
-struct json_shapes {
+/** All zero is empty. Layouts point into one tree of picks: clear them when that changes. */
+struct json_layouts {
     struct json_lead *first;
     uint32_t count;
     int32_t scans_left; /* of the present round */
     uint32_t refusals;  /* how often a lead was not added in it */
-    bool paused;        /* It scans without shapes. */
+    bool paused;        /* It scans without layouts. */
 };
 
-void leat_json_shapes_clear(struct json_shapes *shapes);
+void leat_json_layouts_clear(struct json_layouts *layouts);
 
 /** Adds a lead to those at `*place`. NULL if a limit is reached or memory is short. */
-struct json_lead *leat_json_shapes_add(struct json_shapes *shapes, struct json_lead **place,
-                                       const char *text, size_t size);
+struct json_lead *leat_json_layouts_add(struct json_layouts *layouts, struct json_lead **place,
+                                        const char *text, size_t size);
 
-void leat_json_shapes_next_round(struct json_shapes *shapes);
+void leat_json_layouts_next_round(struct json_layouts *layouts);
 
-/** Call it before each scan. False: of late too many texts had no known shape, so scan plainly. */
-static inline bool json_shapes_begin_scan(struct json_shapes *shapes)
+/** Call it before each scan. False: of late too many texts had no known layout, so scan plainly. */
+static inline bool json_layouts_begin_scan(struct json_layouts *layouts)
 {
-    if (--shapes->scans_left < 0) {
-        leat_json_shapes_next_round(shapes);
+    if (--layouts->scans_left < 0) {
+        leat_json_layouts_next_round(layouts);
     }
-    return !shapes->paused;
+    return !layouts->paused;
 }
 
 /** The one of `lead` and its others that the text begins with, or NULL. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/progress.h"
+#include "cli/progress_bar.h"
 
 #include "base/clock.h"
 #include "base/log.h"
@@ -26,27 +26,27 @@ static void write_text(const void *text, size_t size)
     (void)written;
 }
 
-void progress_erase(void)
+void progress_bar_erase(void)
 {
     if (atomic_exchange(&drawn, false)) {
         write_text(ERASE, strlen(ERASE));
     }
 }
 
-void progress_print_line(const char *line)
+void progress_bar_print_line(const char *line)
 {
     AUTO_FREE char *text = memory_format("%s\n", line);
-    progress_erase();
+    progress_bar_erase();
     write_text(text, strlen(text));
 }
 
 static void print_log_line(void *unused, const char *line)
 {
     (void)unused;
-    progress_print_line(line);
+    progress_bar_print_line(line);
 }
 
-void progress_begin(void)
+void progress_bar_begin(void)
 {
     const char *terminal = getenv("TERM");
     if (isatty(STDERR_FILENO) && (terminal == NULL || strcmp(terminal, "dumb") != 0)) {
@@ -62,7 +62,7 @@ static size_t terminal_columns(void)
                                                                            : USUAL_COLUMNS;
 }
 
-void progress_show(const char *verb, const char *name, uint64_t done, uint64_t total)
+void progress_bar_show(const char *verb, const char *name, uint64_t done, uint64_t total)
 {
     int64_t now_ms = clock_monotonic_ms(clock_system());
     if (now_ms < due_ms) {

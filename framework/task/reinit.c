@@ -4,8 +4,8 @@
  * of that *work item* are undone, but an operator may have cached them in its own memory. A new
  * init makes it read what the store really holds.
  *
- * Only operators that wrote are renewed. The undo list tells which did, so a work item that
- * succeeds pays nothing for this.
+ * Only operators that wrote are initialised again. The undo list tells which did, so a work item
+ * that succeeds pays nothing for this.
  */
 #include "base/clock.h"
 #include "task/shared.h"
@@ -14,7 +14,7 @@
 
 #include <stdlib.h>
 
-enum { RENEWS_SINCE = 4 /* the ABI that has LEAT_NODE_NO_CACHE */, WARN_AFTER_US = 1000000 };
+enum { REINIT_SINCE = 4 /* the ABI that has LEAT_NODE_NO_CACHE */, WARN_AFTER_US = 1000000 };
 
 /* Returns whether the failed work item wrote to a store of the instance. */
 static bool has_written(const struct instance *instance)
@@ -29,7 +29,7 @@ static bool has_written(const struct instance *instance)
 /* Closes an instance and initialises it again. The periodic timers are not replaced by those of the
    new init: they would count anew, so frequent failures would keep them from ever firing.
    task->work->tick also points at one. */
-static enum status renew(struct instance *instance, struct error *error)
+static enum status reinit(struct instance *instance, struct error *error)
 {
     struct ticks *ticks = instance->ticks;
     struct instance_keys keys = instance->keys;
@@ -47,7 +47,7 @@ static enum status renew(struct instance *instance, struct error *error)
     return STATUS_OK;
 }
 
-/* Adds up the time that the node's renewals take, and warns when it reaches a second. */
+/* Adds up the time that close and init take here, and warns when it reaches a second. */
 static void note_time(const struct instance *instance, int64_t took_us)
 {
     const struct program *program = instance->task->program;
@@ -55,7 +55,7 @@ static void note_time(const struct instance *instance, int64_t took_us)
         return; /* A test has put the program together. */
     }
     int64_t sum_us =
-        shared_add_renewal_us(program->shared, instance->graph_node->config_index, took_us);
+        shared_add_reinit_us(program->shared, instance->graph_node->config_index, took_us);
     if (sum_us >= WARN_AFTER_US && sum_us - took_us < WARN_AFTER_US) {
         warnings_once(
             program->warnings, instance->graph_node->name, "renewals",
@@ -66,20 +66,22 @@ static void note_time(const struct instance *instance, int64_t took_us)
     }
 }
 
-void task_renew_writers(struct task *task)
+/* Initialises each operator again that wrote in the failed work item and may have a cache. If that
+   fails, the transaction must abort. */
+void task_reinit_writers(struct task *task)
 {
     ensure(task->work->failed && task->abort_reason == STATUS_OK);
     for (size_t i = 0; i < task->instance_count && task->abort_reason == STATUS_OK; i++) {
         struct instance *instance = &task->instances[i];
         if ((instance->flags & LEAT_NODE_NO_CACHE) != 0 ||
-            instance->plugin->descriptor.abi_version < RENEWS_SINCE || !has_written(instance)) {
+            instance->plugin->descriptor.abi_version < REINIT_SINCE || !has_written(instance)) {
             continue;
         }
         struct error error;
         int64_t began_us = clock_monotonic_us(clock_system());
         task->work->failed =
             false; /* An init that succeeds leaves the work item's failure as it is. */
-        enum status status = renew(instance, &error);
+        enum status status = reinit(instance, &error);
         task->work->failed = true;
         note_time(instance, clock_monotonic_us(clock_system()) - began_us);
         if (status != STATUS_OK) {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A scan by shape must give what the plain scan gives, whatever texts came before it. */
+/* A scan by layout must give what the plain scan gives, whatever texts came before it. */
 #include "base/random.h"
 #include "record/picks.h"
 
@@ -10,7 +10,7 @@
 
 #define ONE_OF(random, list) (list)[random_below(random, sizeof(list) / sizeof *(list))]
 
-/* Two equal trees. The shapes of the plain one stay empty. */
+/* Two equal trees. The layouts of the plain one stay empty. */
 static struct leat_picks shaped, plain;
 
 static void clear(void)
@@ -19,7 +19,7 @@ static void clear(void)
     leat_picks_clear(&plain);
 }
 
-TestSuite(json_shapes, .fini = clear);
+TestSuite(json_layouts, .fini = clear);
 
 static void add_path(const char *path)
 {
@@ -51,7 +51,7 @@ static bool compare(const char *text, size_t size)
     char *copy = memcpy(malloc(size == 0 ? 1 : size), text, size);
     const leat_bytes bytes = {copy, size};
     size_t at = 0, plain_at = 0;
-    const char *wrong = leat_json_pick(bytes, &shaped.root, &shaped.shapes, &at);
+    const char *wrong = leat_json_pick(bytes, &shaped.root, &shaped.layouts, &at);
     const char *plain_wrong = leat_json_pick(bytes, &plain.root, NULL, &plain_at);
     if (strcmp(wrong == NULL ? "" : wrong, plain_wrong == NULL ? "" : plain_wrong) != 0 ||
         at != plain_at || !have_same_children(&shaped.root, &plain.root)) {
@@ -67,9 +67,9 @@ static bool compare_text(const char *text)
     return compare(text, strlen(text));
 }
 
-/* Names and white space are drawn from `shape`, and values from `values`. */
+/* Names and white space are drawn from `layout`, and values from `values`. */
 struct writer {
-    struct random shape, values;
+    struct random layout, values;
     char text[1 << 16];
     size_t size;
 };
@@ -83,9 +83,9 @@ static void put(struct writer *writer, const char *text)
 static void put_mark(struct writer *writer, const char *mark)
 {
     static const char *const spaces[] = {"", "", "", "", "", "", "", "", "", " ", "\n\t"};
-    put(writer, ONE_OF(&writer->shape, spaces));
+    put(writer, ONE_OF(&writer->layout, spaces));
     put(writer, mark);
-    put(writer, ONE_OF(&writer->shape, spaces));
+    put(writer, ONE_OF(&writer->layout, spaces));
     put(writer, random_below(&writer->values, 200) == 0 ? " " : "");
 }
 
@@ -118,10 +118,10 @@ static void put_object(struct writer *writer, int depth)
                                          "{ }",
                                          "{\"b\":1}"};
     put_mark(writer, "{");
-    for (uint64_t left = 1 + random_below(&writer->shape, 4); left > 0; left--) {
-        put(writer, ONE_OF(&writer->shape, names));
+    for (uint64_t left = 1 + random_below(&writer->layout, 4); left > 0; left--) {
+        put(writer, ONE_OF(&writer->layout, names));
         put_mark(writer, ":");
-        if (depth < 3 && random_below(&writer->shape, 3) == 0) {
+        if (depth < 3 && random_below(&writer->layout, 3) == 0) {
             put_object(writer, depth + 1);
         } else {
             put(writer, ONE_OF(&writer->values, values));
@@ -146,7 +146,7 @@ static void damage(struct writer *writer)
     }
 }
 
-Test(json_shapes, random_streams_give_the_answers_of_the_plain_scan)
+Test(json_layouts, random_streams_give_the_answers_of_the_plain_scan)
 {
     enum { STREAMS = 200, TEXTS = 150 };
     static const char *const paths[] = {"a",
@@ -163,11 +163,11 @@ Test(json_shapes, random_streams_give_the_answers_of_the_plain_scan)
     for (uint64_t seed = 0; seed < STREAMS; seed++) {
         random_init(&writer.values, seed);
         for (int i = 0; i < TEXTS; i++) {
-            if (i % 50 == 0) { /* Paths also join a tree that has shapes already. */
+            if (i % 50 == 0) { /* Paths also join a tree that has layouts already. */
                 add_path(ONE_OF(&writer.values, paths));
                 add_path(ONE_OF(&writer.values, paths));
             }
-            random_init(&writer.shape, seed * 1000 + random_below(&writer.values, 1 + seed % 12));
+            random_init(&writer.layout, seed * 1000 + random_below(&writer.values, 1 + seed % 12));
             writer.size = 0;
             put_object(&writer, 1);
             if (random_below(&writer.values, 3) == 0) {
@@ -175,23 +175,23 @@ Test(json_shapes, random_streams_give_the_answers_of_the_plain_scan)
             }
             valid += compare(writer.text, writer.size);
         }
-        cr_assert_gt(shaped.shapes.count, 0);
+        cr_assert_gt(shaped.layouts.count, 0);
         clear();
     }
     cr_assert(valid > STREAMS * TEXTS * 2 / 3 && valid < STREAMS * TEXTS * 9 / 10, "%d", valid);
 }
 
-Test(json_shapes, a_known_shape_is_not_learnt_again)
+Test(json_layouts, a_known_layout_is_not_learnt_again)
 {
     add_path("b.c");
     cr_assert(compare_text("{\"a\": 1, \"b\": {\"c\": \"x\", \"c\": 2}}"));
-    cr_assert_eq(shaped.shapes.count, 4);
+    cr_assert_eq(shaped.layouts.count, 4);
     cr_assert(compare_text("{\"a\": null, \"b\": {\"c\": 10.5, \"c\": []}}"));
-    cr_assert(shaped.shapes.count == 4 && shaped.shapes.refusals == 0);
+    cr_assert(shaped.layouts.count == 4 && shaped.layouts.refusals == 0);
     cr_assert_eq(shaped.root.children->children->value.text.size, strlen("10.5"));
 }
 
-Test(json_shapes, wide_long_and_deep_texts_pass_the_limits)
+Test(json_layouts, wide_long_and_deep_texts_pass_the_limits)
 {
     static char text[8192];
     add_path("n299");
@@ -202,11 +202,11 @@ Test(json_shapes, wide_long_and_deep_texts_pass_the_limits)
                              i == 0 ? '{' : ',', i, round);
         }
         (void)snprintf(text + size, sizeof text - (size_t)size, "}");
-        cr_assert(compare_text(text) && shaped.shapes.count == 256);
+        cr_assert(compare_text(text) && shaped.layouts.count == 256);
     }
-    leat_json_shapes_clear(&shaped.shapes);
+    leat_json_layouts_clear(&shaped.layouts);
     (void)snprintf(text, sizeof text, "{\"%0200d\":1,\"n299\":2}", 0);
-    cr_assert(compare_text(text) && shaped.shapes.count == 0);
+    cr_assert(compare_text(text) && shaped.layouts.count == 0);
     for (int depth = 127; depth <= 130; depth++) {
         int size = 0;
         for (int i = 0; i < depth; i++) {
@@ -218,16 +218,16 @@ Test(json_shapes, wide_long_and_deep_texts_pass_the_limits)
     }
 }
 
-Test(json_shapes, names_that_do_not_repeat_pause_the_shapes_until_they_are_learnt_anew)
+Test(json_layouts, names_that_do_not_repeat_pause_the_layouts_until_they_are_learnt_anew)
 {
     char text[32];
     for (int i = 0; i < 300; i++) {
         (void)snprintf(text, sizeof text, "{\"old%d\":1}", i);
         (void)compare_text(text);
     }
-    cr_assert(shaped.shapes.paused && shaped.shapes.count == 0);
+    cr_assert(shaped.layouts.paused && shaped.layouts.count == 0);
     for (int i = 0; i < 17000; i++) {
         (void)compare_text("{\"new\":1}");
     }
-    cr_assert(!shaped.shapes.paused && shaped.shapes.count == 1);
+    cr_assert(!shaped.layouts.paused && shaped.layouts.count == 1);
 }
