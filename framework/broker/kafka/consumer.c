@@ -13,6 +13,7 @@
 #include "base/log.h"
 #include "broker/kafka/error.h"
 #include "broker/kafka/reader.h"
+#include "broker/kafka/timing.h"
 
 #include <stdlib.h>
 
@@ -99,9 +100,7 @@ static void kafka_release(struct consumer *base, struct broker_record *record)
 {
     struct kafka_consumer *consumer = of(base);
     ensure(record->handle != NULL && consumer->records > 0);
-    bool parsing = atomic_load_explicit(&consumer->member.parsing, memory_order_relaxed) ||
-                   atomic_load_explicit(&consumer->reader.parsing, memory_order_relaxed);
-    kafka_used_add(&consumer->used, record, parsing ? consumer->broker->prefetch_size / 2 : 0);
+    rd_kafka_message_destroy(record->handle);
     free((void *)(uintptr_t)record->headers);
     consumer->records--;
     record->handle = NULL;
@@ -253,7 +252,9 @@ static rd_kafka_message_t *next_message(struct kafka_consumer *consumer, rd_kafk
         return rd_kafka_consume_queue(consumer->queue, timeout_ms);
     }
     atomic_store_explicit(&consumer->member.busy, timeout_ms == 0, memory_order_relaxed);
+    kafka_timing.mode = timeout_ms == 0 ? KAFKA_TIMING_COARSE : KAFKA_TIMING_PLAIN;
     rd_kafka_message_t *message = rd_kafka_consumer_poll(rk, timeout_ms);
+    kafka_timing.mode = KAFKA_TIMING_PLAIN;
     atomic_store_explicit(&consumer->member.busy, true, memory_order_relaxed);
     return message;
 }
@@ -475,7 +476,6 @@ static void close_idle_reader(struct kafka_consumer *consumer)
             return;
         }
     }
-    kafka_used_free(&consumer->used);
     kafka_handle_close(&consumer->reader);
 }
 
@@ -554,7 +554,6 @@ static void kafka_close(struct consumer *base)
 {
     struct kafka_consumer *consumer = of(base);
     ensure(consumer->records == 0); /* their handle cannot be destroyed under them */
-    kafka_used_finish(&consumer->used);
     consumer->closing = true;
     struct error error;
     (void)replace_slots(consumer, NULL, 0, &error);

@@ -7,7 +7,6 @@
 
 #include "broker/kafka/handle.h"
 #include "broker/kafka/slots.h"
-#include "broker/kafka/used.h"
 
 struct kafka_consumer {
     struct consumer base;
@@ -16,7 +15,6 @@ struct kafka_consumer {
     struct kafka_handle reader; /* rk NULL: nothing to read yet */
     rd_kafka_queue_t *queue;    /* for all slots but restore */
     struct kafka_refill refill; /* of that queue */
-    struct kafka_used used;
     struct kafka_slots slots;
     int64_t reader_partitions; /* The `partition_count` of a plain reader's options. */
     char *group;

@@ -3,6 +3,8 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "broker/kafka/pool.h"
+#include "broker/kafka/timing.h"
 #include "broker/kafka/token.h"
 
 #include <errno.h>
@@ -227,8 +229,8 @@ static enum status fill_conf(rd_kafka_conf_t *conf, struct broker_kafka *broker,
                         partition_fetch_size(broker, use.partition_count), error));
     }
     if (use.transactional_id != NULL) {
-        /* A commit flushes, so this delays no result. librdkafka 2.0.2 spins through the last
-           millisecond of each linger, and a broker takes large batches with less CPU. */
+        /* A commit flushes, so this delays no result. A broker takes large batches with less
+           CPU. */
         TRY(set_integer(conf, "linger.ms", clamp(broker->transaction_timeout_ms / 10, 0, 100),
                         error));
     }
@@ -415,7 +417,7 @@ static rd_kafka_resp_err_t on_response(rd_kafka_t *rk, int fd, const char *name,
     } else if (key == LEAVE_GROUP) {
         atomic_fetch_add(&handle->leaves, 1);
     } else if (key == FETCH && size >= SMALL_FETCH_SIZE) {
-        atomic_store_explicit(&handle->parsing, true, memory_order_relaxed);
+        kafka_pool_wanted = true; /* The thread's next poll clears it. */
     } else if (key == FETCH && code == RD_KAFKA_RESP_ERR_NO_ERROR &&
                rd_kafka_version() == KAFKA_MEASURED_VERSION) {
         hold_fetch(handle);
@@ -423,14 +425,15 @@ static rd_kafka_resp_err_t on_response(rd_kafka_t *rk, int fd, const char *name,
     return RD_KAFKA_RESP_ERR_NO_ERROR;
 }
 
-static rd_kafka_resp_err_t on_request(rd_kafka_t *rk, int fd, const char *name, int32_t id,
-                                      int16_t key, int16_t version, int32_t correlation,
-                                      size_t size, void *opaque)
+static rd_kafka_resp_err_t on_thread_start(rd_kafka_t *rk, rd_kafka_thread_type_t type,
+                                           const char *name, void *opaque)
 {
-    (void)rk, (void)fd, (void)name, (void)id, (void)key, (void)version, (void)correlation;
-    (void)size;
-    struct kafka_handle *handle = opaque;
-    atomic_store_explicit(&handle->parsing, false, memory_order_relaxed);
+    (void)name, (void)opaque;
+    if (type == RD_KAFKA_THREAD_MAIN) {
+        kafka_timing.mode = KAFKA_TIMING_MAIN_THREAD;
+    } else if (type == RD_KAFKA_THREAD_BROKER && rd_kafka_type(rk) == RD_KAFKA_PRODUCER) {
+        kafka_timing.mode = KAFKA_TIMING_SENDING_THREAD;
+    }
     return RD_KAFKA_RESP_ERR_NO_ERROR;
 }
 
@@ -446,7 +449,7 @@ static rd_kafka_resp_err_t on_new(rd_kafka_t *rk, const rd_kafka_conf_t *conf, v
     ensure(opaque != NULL);
     (void)conf, (void)words, (void)size;
     rd_kafka_resp_err_t code =
-        rd_kafka_interceptor_add_on_request_sent(rk, "leat", on_request, opaque);
+        rd_kafka_interceptor_add_on_thread_start(rk, "leat", on_thread_start, opaque);
     ensure(code == RD_KAFKA_RESP_ERR_NO_ERROR);
     code = rd_kafka_interceptor_add_on_destroy(rk, "leat", on_destroy, opaque);
     ensure(code == RD_KAFKA_RESP_ERR_NO_ERROR);
@@ -511,7 +514,6 @@ void kafka_handle_close_unbounded(struct kafka_handle *handle)
        some events, and drops the answer to others, whose sender then waits forever. */
     rd_kafka_destroy_flags(handle->rk, RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE);
     handle->rk = NULL;
-    atomic_store(&handle->parsing, false);
 }
 
 struct watchdog {

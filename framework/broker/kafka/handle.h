@@ -50,9 +50,8 @@ struct kafka_handle {
     struct kafka_login *login; /* The handles of a role share it, since they are replaced. */
     void *owner;               /* its struct kafka_producer or kafka_consumer */
     atomic_bool suspect;       /* A request that writes got no answer, and may still arrive. */
-    atomic_bool busy;    /* of a member: its owner does something else than wait for records */
-    atomic_bool parsing; /* A large fetch response has come, and no request was sent since. */
-    atomic_uint leaves;  /* LeaveGroup requests that have ended, with or without an answer */
+    atomic_bool busy;   /* of a member: its owner does something else than wait for records */
+    atomic_uint leaves; /* LeaveGroup requests that have ended, with or without an answer */
     /* Of the present transaction: when the broker first answered about its partitions (0 = not
        yet), and whether it refused them. */
     atomic_llong added_us;
