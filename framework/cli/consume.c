@@ -166,6 +166,7 @@ static enum status partitions_assign(struct consume *consume, struct error *erro
 {
     ensure(consume->partition_count > 0);
     size_t count = (size_t)consume->partition_count;
+    free(consume->partitions);
     consume->partitions = memory_allocate(count * sizeof *consume->partitions);
     struct consumer_assignment *assignment = memory_allocate(count * sizeof *assignment);
     enum status status = STATUS_OK;
@@ -208,8 +209,28 @@ static enum status consume_open(struct consume *consume, struct error *error)
     }
     consume->partition_count = consume->only < 0 ? facts.partition_count : 1;
     const struct consumer_options plain = {.uncommitted = consume->uncommitted};
-    status = consumer_open(consume->broker, &plain, &consume->consumer, error);
-    return status == STATUS_OK ? partitions_assign(consume, error) : status;
+    if (consume->consumer == NULL) {
+        TRY(consumer_open(consume->broker, &plain, &consume->consumer, error));
+    }
+    return partitions_assign(consume, error);
+}
+
+/* Repeats consume_open after temporary errors. A broker that has just started answers requests
+   before it leads its partitions again. */
+static enum status open_with_retries(struct consume *consume, int64_t timeout_ms,
+                                     struct error *error)
+{
+    int64_t until_ms = clock_monotonic_ms(clock_system()) + timeout_ms;
+    enum status status = consume_open(consume, error);
+    if (status == STATUS_RETRY) {
+        log_info("consume", "trying again: %s", error->text);
+    }
+    while (status == STATUS_RETRY && clock_monotonic_ms(clock_system()) < until_ms) {
+        clock_sleep_ms(clock_system(), WAIT_MS);
+        consume->stopped = stop_asked();
+        status = consume->stopped ? STATUS_OK : consume_open(consume, error);
+    }
+    return status;
 }
 
 static enum status record_take(struct consume *consume, int32_t partition,
@@ -394,7 +415,9 @@ static int run_consume(const struct command_line *line)
     if (good && !command_flag(line, "raw")) {
         consume.decoder = topic_format_create(config, consume.job_topic);
     }
-    good = good && consume_open(&consume, &error) == STATUS_OK &&
+    good = good &&
+           open_with_retries(&consume, settings_connect_timeout(config, SETTINGS_READ), &error) ==
+               STATUS_OK &&
            consume_all(&consume, &error) == STATUS_OK;
     code = good ? EXIT_DONE : command_failed(&error);
     topic_format_destroy(consume.decoder);

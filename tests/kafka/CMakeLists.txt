@@ -150,6 +150,7 @@ leat_add_script_test(kafka_two_clusters LABEL kafka prove TIMEOUT 1200
     COMMAND "${PROJECT_SOURCE_DIR}/build/tools/peers/bin/python3" -B "${CMAKE_CURRENT_SOURCE_DIR}/two_clusters.py" KafkaHome EmbeddedHome)
 set_tests_properties(kafka_two_clusters PROPERTIES RUN_SERIAL TRUE)
 
+leat_add_script_test(kafka_consume_restart LABEL kafka prove TIMEOUT 600 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/consume_restart.py")
 leat_add_script_test(kafka_try LABEL kafka prove TIMEOUT 600 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/try_command.py")
 leat_add_script_test(kafka_operations LABEL kafka prove TIMEOUT 900 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/operations.py")
 
