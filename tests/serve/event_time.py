@@ -17,7 +17,8 @@ class Hourly(Run):
     topology = {
         "application": "shop", "instance": "a",
         "sources": {"orders": {"topic": "orders", "timestamp": "at"}},
-        "operators": {"hourly": {"use": "aggregate", "from": "orders", "params": {"window": "tumbling", "size": "1h"}}},
+        "operators": {"hourly": {"use": "aggregate", "from": "orders",
+                                 "params": {"window": "tumbling", "size": "1h", "emit": "update"}}},
         "sinks": {"totals": {"topic": "totals", "from": "hourly"}}}
     sent = 0
 
@@ -27,9 +28,10 @@ class Hourly(Run):
     def node(self):
         return next(node for node in self.status()["nodes"] if node["name"] == "hourly")
 
-    def order(self, partition, times):
+    def order(self, partition, times, **fields):
         """Returns when the node has counted them."""
-        records = [{"key": f"k{partition}", "value": json.dumps({"at": at}), "partition": partition} for at in times]
+        records = [{"key": f"k{partition}", "value": json.dumps({"at": at}), "partition": partition, **fields}
+                   for at in times]
         self.call("produce", "t.json", "orders", "--format", "json", given="".join(json.dumps(one) + "\n" for one in records))
         self.sent += len(records)
         self.wait(lambda: self.node()["records_in"] == self.sent, f"{self.sent} records")
@@ -75,10 +77,25 @@ def check_late(run):
     run.expect_late(2, amber=False)
 
 
+def check_tiles(run):
+    """Old timestamps give no figure for the latency, and no tile cuts its text off on a narrow screen."""
+    with Browser() as browser:
+        browser.call("Page.navigate", url=f"http://127.0.0.1:{run.port}/")
+        run.wait(lambda: run.order(0, [START_MS + 9000], timestamp_ms=START_MS) or "over 1 h old" in browser.text(),
+                 "the note on old timestamps")
+        expect("1 h p99" not in browser.text(), "the age of the timestamps is shown as a latency")
+        for width in (780, 900, 1100):
+            browser.screen(width, 900, "light")
+            expect(browser.value("[...document.querySelectorAll('.tile dd')].every(one => one.scrollWidth <= one.clientWidth)"),
+                   f"a tile is clipped at {width} pixels")
+
+
 def main():
     with Hourly() as run:
         check_watermark(run)
         check_late(run)
+        if "--browser" in sys.argv:
+            check_tiles(run)
     print("event time is shown")
 
 
