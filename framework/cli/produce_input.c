@@ -17,7 +17,7 @@ struct produce_input {
     struct reader *reader; /* during a pass */
     int file;              /* the named file, during a pass; else -1 */
     int copy;              /* what the first pass read, if the input is no regular file; else -1 */
-    bool checked;
+    bool checked, defers_warnings;
     uint64_t checked_size;
     struct stat checked_file;
 };
@@ -65,6 +65,11 @@ void produce_input_destroy(struct produce_input *input)
         (void)close(input->copy);
     }
     free(input);
+}
+
+void produce_input_defer_warnings(struct produce_input *input)
+{
+    input->defers_warnings = true;
 }
 
 static enum status failed(struct error *error)
@@ -133,7 +138,8 @@ enum status produce_input_begin(struct produce_input *input, enum pass pass,
     struct reader_options options = input->options;
     options.target = target;
     options.never_pauses = pass != PASS_WRITE;
-    options.name = input->checked ? NULL : options.name;
+    bool warns = input->defers_warnings ? input->checked : !input->checked;
+    options.name = warns ? options.name : NULL;
     options.stream.size = input->checked ? input->checked_size : UINT64_MAX;
     options.stream.copy = pass == PASS_CHECK ? input->copy : -1;
     input->reader = reader_open(file, &options);

@@ -26,6 +26,8 @@ struct file_kind file_kind_of(const char *path);
  * each pass. Nothing is opened yet. */
 struct produce_input *produce_input_create(const char *path, const struct reader_options *options);
 void produce_input_destroy(struct produce_input *input);
+/** Moves the warnings about the content from the first pass to the second, which may never come. */
+void produce_input_defer_warnings(struct produce_input *input);
 /** Begins a pass; PASS_CHECK may be left out. `target` is as in struct reader_options.
  *  The reader lives until produce_input_end. */
 enum status produce_input_begin(struct produce_input *input, enum pass pass,

@@ -293,6 +293,9 @@ static enum status check_file(const struct files *files, struct file *file, json
     read_identity(name, file->identity);
     file->stored = position_of(file->key, json_object_get(files->stored, file->key));
     file->passes = produce_input_create(name, file->options);
+    if (file->stored.prefix.count > 0) {
+        produce_input_defer_warnings(file->passes);
+    }
     return read_file(files, file, PASS_CHECK, error);
 }
 

@@ -3,11 +3,14 @@
 
 #include "base/log.h"
 #include "base/text.h"
+#include "cli/progress_bar.h"
 #include "cli/resume/from_command.h"
 #include "cli/resume/from_files.h"
 #include "cli/stop.h"
 
+#include <stdio.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 enum { NAME_MOST = 64, FAILURES_MOST = 10 };
 
@@ -105,6 +108,19 @@ static enum status start_again(struct loader *loader, int *failures, struct erro
     return status;
 }
 
+/* Prints how many records this call has written. Without a terminal it does so only for files with
+   new records: cron mails all output, and a command shares stderr. */
+static void print_count(uint64_t written, bool has_command)
+{
+    if (isatty(STDERR_FILENO) || (written > 0 && !has_command)) {
+        AUTO(buffer_finish) struct buffer count = {0};
+        text_print_count(&count, (int64_t)written);
+        progress_bar_erase();
+        (void)fprintf(stderr, "topology: %s new record%s written\n", buffer_text(&count),
+                      written == 1 ? " was" : "s were");
+    }
+}
+
 enum status resume_run(struct produce_target *target, const char *name, const char *command,
                        const struct reader_options *inputs, size_t input_count, struct error *error)
 {
@@ -122,7 +138,11 @@ enum status resume_run(struct produce_target *target, const char *name, const ch
         failures = loader_written(loader) > before ? 0 : failures;
         status = start_again(loader, &failures, error);
     }
-    status = status == STATUS_OK ? status : add_committed_count(loader, command != NULL, error);
+    if (status == STATUS_OK) {
+        print_count(loader_written(loader), command != NULL);
+    } else {
+        status = add_committed_count(loader, command != NULL, error);
+    }
     loader_destroy(loader);
     return status;
 }

@@ -41,11 +41,18 @@ class Files(Case):
     def test_a_file_is_known_by_any_spelling_and_after_gzip(self):
         self.job.write_file("a.csv", "n\n1\n2\n")
         (self.job.folder / "link.csv").symlink_to("a.csv")
-        self.assertEqual(self.load("a.csv", "./a.csv"), "")
+        self.assertEqual(self.load("a.csv", "./a.csv"), "topology: 2 new records were written\n")
         self.job.write_file("a.csv", "n\r\n1\r\n2\r\n3\r\n")
         self.load(self.job.folder / "link.csv")
         self.load(self.job.write_file("a.csv.gz", gzip.compress(b"n\n1\n2\n3\n4\n")))
         self.assertEqual(self.values(), '{"n":1}{"n":2}{"n":3}{"n":4}')
+
+    def test_only_a_file_with_new_records_gives_warnings(self):
+        self.assertEqual(self.load(self.job.write_file("a.csv", "n,m\n1,1\nNA,2\n")).count('"NA" stays text'), 1)
+        self.assertEqual(self.load("a.csv"), "")
+        log = self.load(self.job.write_file("a.csv", "n,m\n1,1\nNA,2\n3,NA\n"))
+        self.assertEqual(log.count('column "m" has numbers'), 1)
+        self.assertIn("1 new record was written", log)
 
     def test_a_rotated_file_goes_on_if_the_file_system_has_birth_times(self):
         self.load(self.job.write_file("log", "a\n"))
