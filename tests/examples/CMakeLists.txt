@@ -41,6 +41,7 @@ foreach(document readme getting-started try filter-and-reshape windows joins tab
     leat_add_script_test(document_${document} LABEL engine
         COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/examples.py" ${document})
 endforeach()
+leat_add_script_test(document_clickhouse LABEL engine prove TIMEOUT 600 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/clickhouse.py")
 leat_add_script_test(document_replay LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/replay.py")
 leat_add_script_test(document_links LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/links.py")
 leat_add_script_test(document_chart LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/chart.py")
