@@ -11,7 +11,7 @@ groups:
         annotations:
           summary: Leat at {{ $labels.instance }} does not answer.
           description: >-
-            Look whether the process runs (systemctl status 'leat@*') and read the end of its log. Exit code 2 names a mistake
+            Look whether the process runs (systemctl status 'leat@*') and read the end of its log. Exit code 2 names an error
             in the topology file, 3 a second instance of the same name; neither starts again by itself. Another instance
             takes over the partitions meanwhile, if there is one.
       - alert: LeatRestarts

@@ -130,7 +130,7 @@ enum status lmdb_check_meta(const struct lmdb_file *file, struct lmdb_facts *fac
     /* The size again: a living writer makes the file longer before a meta page says so. */
     if (!newest_meta(file->file, &meta) || fstat(file->file, &stat) != 0) {
         return error_set(error, STATUS_FATAL, ERROR_CORRUPT,
-                         "%s %s cannot be trusted: %s is no LMDB 0.9 file or is damaged at its "
+                         "%s %s cannot be trusted: %s is not an LMDB 0.9 file or is damaged at its "
                          "begin",
                          file->kind, file->path, LMDB_FILE);
     }

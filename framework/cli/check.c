@@ -199,7 +199,7 @@ static int print_mistakes(const struct command_line *line, const struct error_li
             (void)fprintf(stderr, "topology: and %zu more\n", list->count - MISTAKES_SHOWN);
         }
         if (list->count > 1) {
-            (void)fprintf(stderr, "topology: %zu mistakes\n", list->count);
+            (void)fprintf(stderr, "topology: %zu errors\n", list->count);
         }
     }
     free(sorted);

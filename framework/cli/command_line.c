@@ -173,7 +173,7 @@ static enum status take_words(struct command_line *line, int argc, const char *c
         } else if (word[1] != '-') {
             return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
                              "%s: expected options with two dashes, found \"%.60s\" (what begins "
-                             "with a dash and is no option goes after --)",
+                             "with a dash and is not an option goes after --)",
                              line->command->name, word);
         } else {
             enum status status = take_option(line, argc, argv, &i, error);

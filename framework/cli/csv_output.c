@@ -180,7 +180,7 @@ static void skip(struct csv_output *output, int32_t partition, const struct brok
     struct bytes value = record->value.data == NULL ? bytes_of("null") : record->value;
     AUTO_FREE char *place = place_of(output, partition, record->offset);
     log_warn(command_of(output),
-             "%s: the record is left out, because its value is no JSON "
+             "%s: the record is left out, because its value is not a JSON "
              "object with fields; it begins with \"%s\"; %s prints all values",
              place, leat_utf8_excerpt(value.data, value.size).text, cure_of(output));
 }

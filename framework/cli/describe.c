@@ -487,7 +487,7 @@ static void describe_topic(const struct graph *graph, const struct graph_topic *
                       : topic->partition == CONFIG_PARTITION_ALL
                           ? "the topics that are read with it"
                       : follows_other_inputs(graph, topic) ? "the inputs of its node without by"
-                                                           : "the largest source above it");
+                                                           : "the largest source upstream");
     }
     buffer_append_text(text, changelog ? ", compacted\n" : "\n");
     (void)json_array_append_new(

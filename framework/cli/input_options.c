@@ -11,10 +11,11 @@ static int parse_separator(const struct command_line *line, char *separator)
     }
     text = strcmp(text, "tab") == 0 || strcmp(text, "\\t") == 0 ? "\t" : text;
     if (strlen(text) != 1 || (unsigned char)*text >= 0x80 || strchr("\"\r\n", *text) != NULL) {
-        return command_usage(line,
-                             "--separator expects tab, or one ASCII character that is no quote or "
-                             "line end, found \"%s\"",
-                             text);
+        return command_usage(
+            line,
+            "--separator expects tab, or one ASCII character that is not a quote or "
+            "line end, found \"%s\"",
+            text);
     }
     *separator = *text;
     return EXIT_DONE;

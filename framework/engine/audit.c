@@ -28,7 +28,7 @@ enum status audit_change(struct audit *audit, const struct broker_record *record
     if (!changelog_split(record->key, table, key)) {
         return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
                          "changelog %s partition %" PRId32 " offset %" PRId64
-                         " is no changelog record: does something else write to this topic?",
+                         " is not a changelog record: does something else write to this topic?",
                          audit->changelog, audit->partition, record->offset);
     }
     if (record->offset != audit->last_offset + 1) {

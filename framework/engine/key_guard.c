@@ -399,8 +399,8 @@ static void describe(const struct guarded_node *node, const struct shared_key *s
     /* The store of a table's rows comes before what "by" repartitions. */
     const char *fix = node->is_part ? "Put a repartition in front of the node"
                       : is_join(node)
-                          ? "Regroup each input by this key, with \"by\" or a repartition"
-                          : "Regroup the node by this key, with \"by\" or a repartition";
+                          ? "Repartition each input by this key, with \"by\" or a repartition"
+                          : "Repartition the node by this key, with \"by\" or a repartition";
     buffer_format(text,
                   ". %s%s, then run topology reset FILE --to beginning --execute. If this is on "
                   "purpose, set \"per_partition\": true",

@@ -445,7 +445,7 @@ static enum status take_response(struct lookup *lookup, enum transport_outcome o
     if (status != STATUS_RETRY) {
         return status;
     }
-    (void)snprintf(problem, sizeof problem, "its answer is no schema, and begins with \"%s\"",
+    (void)snprintf(problem, sizeof problem, "its answer is not a schema, and begins with \"%s\"",
                    quote((leat_bytes){response->body.data, response->body.size}).text);
     return try_later(lookup, 0, problem);
 }

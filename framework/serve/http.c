@@ -360,7 +360,7 @@ enum status http_open(const struct value_address *address, struct watch *watch,
     if (reads && !loopback && config->queries.token == NULL) {
         (void)close(fd);
         return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
-                         "http: %s is no loopback address here, so queries needs a token", name);
+                         "http: %s is not a loopback address here, so queries needs a token", name);
     }
     struct http *http = memory_allocate(sizeof *http);
     *http = (struct http){.watch = watch,

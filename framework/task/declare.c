@@ -213,7 +213,27 @@ static void count_filtered(leat_context *context)
     }
 }
 
-const struct leat_parts declare_parts = {ask_for_parts, keep_advice, is_mixed, count_filtered};
+/* Records the parameters that the node's signature depends on. */
+static void keep_state_parameters(leat_context *context, const char *names)
+{
+    struct declared *declared = declared_of(context, "leat_name_state_parameters");
+    if (declared != NULL) {
+        declared->signature.parameters = names;
+    }
+}
+
+/* Records the field that tells the operator's records apart. If the node is repartitioned by that
+   field, the key does the same without a scan of the value. */
+static void keep_id_field(leat_context *context, const char *path)
+{
+    const struct config_clauses *by = &context->instance->config->by;
+    bool is_key = by->count == 1 && by->items->given.value.item_count == 1 &&
+                  strcmp(by->items->given.value.items[0], path) == 0;
+    context->instance->id_field = is_key ? NULL : path;
+}
+
+const struct leat_parts declare_parts = {ask_for_parts,  keep_advice,           is_mixed,
+                                         count_filtered, keep_state_parameters, keep_id_field};
 
 static void keep_timer_roles(leat_context *context, const struct leat_timer_roles *roles)
 {

@@ -136,6 +136,7 @@ struct instance {
     struct sorter *sorter;   /* NULL: it has none, or is closed. sorting.c writes it. */
     struct answers *answers; /* NULL: it does not prepare. answers.c writes it. */
     const struct leat_write_buffer *buffer; /* as init has declared it, or NULL */
+    const char *id_field; /* of leat_name_id_field, or NULL. declare.c writes it. */
     struct instance_keys keys;
     int busy_before;                /* what the worker did before the running callback */
     int64_t time_ms;                /* of what the running callback handles; < 0 = it has none */

@@ -467,7 +467,7 @@ enum status task_leave(struct instance *instance, leat_status returned)
         return task_fail(task, instance->node, STATUS_FATAL, ERROR_OPERATOR, "%s", why);
     default:
         return task_fail(task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
-                         "its callback returned %" PRId32 ", which is no status: %s", returned,
+                         "its callback returned %" PRId32 ", which is not a status: %s", returned,
                          why);
     }
 }

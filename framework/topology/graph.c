@@ -222,7 +222,7 @@ static enum status add_edge(const struct graph_build *build, const struct feed *
     for (uint32_t i = output->edge_count; i > 0 && output->edges[i - 1].node == feed->reader; i--) {
         if (output->edges[i - 1].input == feed->input && !is_unknown(build, node)) {
             return place_error(feed->place, build->error,
-                               "expected every feed once, found \"%s\" again", feed->name);
+                               "expected every input once, found \"%s\" again", feed->name);
         }
     }
     append_edge(output, (struct graph_edge){feed->reader, feed->input});

@@ -153,6 +153,7 @@ struct graph_signature {
     uint32_t value; /* 0: it has declared none. */
     uint32_t *older;
     uint32_t older_count;
+    const char *parameters; /* The names of those that it depends on, or NULL. */
 };
 
 struct graph_node {

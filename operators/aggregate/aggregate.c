@@ -10,6 +10,7 @@
 #include "base/try.h"
 #include "declarations.h"
 #include "reader.h"
+#include "record/extensions/parts.h"
 #include "record/extensions/store_format.h"
 #include "tables.h"
 #include "ttl.h"
@@ -67,6 +68,7 @@ static leat_status running_open(leat_context *ctx, struct aggregate *aggregate)
 {
     aggregate->sum = strcmp(leat_param_string(ctx, "function"), "sum") == 0;
     leat_declare_state(ctx, aggregate->sum ? SIGNATURE_SUM : SIGNATURE_COUNT, NULL, 0);
+    leat_name_state_parameters(ctx, "function, window, columns, table");
     TRY(parameters_check_window(ctx));
     TRY(numbers_open(&aggregate->numbers, ctx, "sum", NULL));
     return leat_store_open(ctx, "state", &aggregate->state);

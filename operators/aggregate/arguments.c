@@ -96,10 +96,10 @@ enum argument_kind arguments_kind_of(leat_context *ctx, const char *text, bool r
     }
     if (computed || distinct) {
         warn(ctx, "argument", text,
-             distinct ? "is read as the member of that name, because only count takes DISTINCT; "
+             distinct ? "is read as the field of that name, because only count takes DISTINCT; "
                         "set(x) lists the distinct values"
-                      : "is no valid expression, so it is read as the member of that name. If it "
-                        "is meant as SQL, put it in a second pair of brackets to see the mistake");
+                      : "is not a valid expression, so it is read as the field of that name. If it "
+                        "is meant as SQL, put it in a second pair of brackets to see the error");
     }
     return ARGUMENT_FIELD;
 }
@@ -214,10 +214,11 @@ static void warn_of_failure(struct arguments *arguments, leat_context *ctx, size
 {
     if (!arguments->list[index].warned_of_failure) {
         arguments->list[index].warned_of_failure = true;
-        warn(ctx, "argument", arguments->fields[index].name,
-             "is no member of a record, and gives no value for it as an expression, as when the "
-             "key is no JSON. Such records do not count for the column. To make them fail, put the "
-             "argument in a second pair of brackets");
+        warn(
+            ctx, "argument", arguments->fields[index].name,
+            "is not a field of a record, and gives no value for it as an expression, as when the "
+            "key is not JSON. Such records do not count for the column. To make them fail, put the "
+            "argument in a second pair of brackets");
     }
 }
 
@@ -229,8 +230,8 @@ static void watch_for_mix(struct arguments *arguments, leat_context *ctx, size_t
     if (argument->had_member && argument->had_result && !argument->warned_of_mix) {
         argument->warned_of_mix = true;
         warn(ctx, "mixed", arguments->fields[index].name,
-             "is a member of some records, and was computed as an expression for others. To read "
-             "the member alone, write it in double quotes and give the node a new name");
+             "is a field of some records, and was computed as an expression for others. To read "
+             "the field alone, write it in double quotes and give the node a new name");
     }
 }
 

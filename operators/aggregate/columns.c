@@ -26,7 +26,7 @@ static leat_status refuse_form(leat_context *ctx, const char *text)
 {
     return refuse(
         ctx, text,
-        "is no column; write a field alone, or a function like \"sum(amount) AS total\" "
+        "is not a column; write a field alone, or a function like \"sum(amount) AS total\" "
         "or \"count(*) FILTER (WHERE amount > 5) AS n\", with count, sum, min, max, avg, "
         "stddev, median, percentile, first, last, earliest, latest, list, set, top, row_number, "
         "rank, min_text or max_text. "
@@ -310,7 +310,7 @@ static leat_status check_ranking(leat_context *ctx, const struct columns *column
     for (size_t i = 0; i < columns->count; i++) {
         if (strcmp(columns->column[i].name, "rank") == 0) {
             return leat_fail(ctx, LEAT_ERR_FATAL,
-                             "columns: \"rank\" is the name of the member that %s adds to each "
+                             "columns: \"rank\" is the name of the field that %s adds to each "
                              "result; choose another name",
                              columns->ranking->function->name);
         }

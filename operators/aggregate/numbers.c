@@ -39,7 +39,7 @@ static void warn_of_rounding(struct numbers *numbers, leat_context *ctx, leat_by
     int size = (int)decimal_write(rounded, numbers->places, result);
     leat_warn_once(ctx, "places",
                    "%s is %s, which counts as %.*s, since numbers are rounded to `places` (%d) "
-                   "digits behind the point; `places` may be up to %d",
+                   "digits after the point; `places` may be up to %d",
                    subject_of(numbers).text, leat_utf8_excerpt(text.data, text.size).text, size,
                    result, numbers->places, NUMBERS_MOST_PLACES);
     numbers->warned = true;

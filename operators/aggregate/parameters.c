@@ -33,8 +33,7 @@ const leat_param aggregate_parameters[] = {
     {"ttl", LEAT_PARAM_DURATION, "0ms",
      "without a window: how long a key is kept after its last record, in event time; 0ms = for "
      "ever"},
-    {"places", LEAT_PARAM_INT, "9",
-     "digits behind the point to which numbers are rounded, 0 to 18"},
+    {"places", LEAT_PARAM_INT, "9", "digits after the point to which numbers are rounded, 0 to 18"},
     {"list_limit", LEAT_PARAM_INT, "1000", "how many items a list or set keeps at most"},
     {"window_key", LEAT_PARAM_BOOL, "false",
      "the key of a result is KEY@START, with the start of its window in ms"},

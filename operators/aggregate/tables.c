@@ -176,7 +176,7 @@ static leat_status apply(struct group *group, leat_bytes change)
     uint64_t flags = 0;
     if (!stored_take(&change, &flags, 1) || flags == 0 || flags > (CHANGE_REMOVES | CHANGE_ADDS)) {
         return leat_fail(group->ctx, LEAT_ERR_FATAL,
-                         "a record is no change of a table, so `table` was added while records "
+                         "a record is not a change of a table, so `table` was added while records "
                          "were on their way; give the node a new name or restore its parameters");
     }
     leat_status status = LEAT_OK;

@@ -165,7 +165,7 @@ Test(arguments, that_named_a_member_in_a_release_stop_nothing)
         (void)snprintf(text, sizeof text, "{'%s':5}", cases[i][0]);
         (void)snprintf(result, sizeof result, "%s {'x':5,'n':3};", cases[i][1]);
         step(driver, cases[i][1], text, 1, result);
-        expect_warning(driver, cases[i][2], "member");
+        expect_warning(driver, cases[i][2], "field");
         leat_driver_destroy(driver);
     }
 }
@@ -247,10 +247,10 @@ Test(columns, with_a_mistake_are_refused)
         {"", "'columns':['sum(rond(a)) AS x']", "the most similar name is round"},
         {"", "'columns':['sum(a * count(b)) AS x']", "aggregate"},
         {"", "'columns':['sum(a) FILTER (WHERE b =) AS x']", "in its FILTER"},
-        {"", "'columns':['sum(a) FILTER (b) AS x']", "is no column"},
-        {"", "'columns':['a * b AS x']", "is no column"},
-        {"", "'columns':['max(a) - min(a) AS x']", "is no column"},
-        {"", "'columns':['sum(a) AS x, count(*) AS n']", "is no column"},
+        {"", "'columns':['sum(a) FILTER (b) AS x']", "is not a column"},
+        {"", "'columns':['a * b AS x']", "is not a column"},
+        {"", "'columns':['max(a) - min(a) AS x']", "is not a column"},
+        {"", "'columns':['sum(a) AS x, count(*) AS n']", "is not a column"},
         {"", "'columns':['sum((a = \\'paid\\')) AS x']", "a text is written"},
         {"'by':'a, b',", "", "are a list"},
         {"", "'columns':['items[0]']", "add AS"},

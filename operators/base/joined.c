@@ -125,7 +125,7 @@ leat_status joined_held(leat_context *ctx, leat_bytes place, leat_bytes stored, 
         return LEAT_OK;
     }
     return leat_fail(ctx, LEAT_ERR_FATAL,
-                     "a store holds what is no record; was it written by another operator?");
+                     "a store holds what is not a record; was it written by another operator?");
 }
 
 /* ---- The result ---- */

@@ -147,7 +147,7 @@ static leat_status open_select(struct clause *clause, leat_context *ctx)
         return leat_fail(ctx, LEAT_ERR_FATAL,
                          "select: the column key is not possible here, since this output is a "
                          "table, and its tombstones would keep their old key; write key AS NAME "
-                         "for a member, or set the key in a node after this one");
+                         "for a field, or set the key in a node after this one");
     }
     if (clause->select.assigns_time) {
         leat_declare_time(ctx, LEAT_TIME_ASSIGNS, 0);

@@ -82,6 +82,9 @@ static leat_status distinct_init(leat_context *ctx, void **self)
     leat_declare_passes_fields(ctx, 0);
     leat_declare_output(ctx, 0, LEAT_PORT_KEEPS_KEY, 0);
     const char *field = leat_param_string(ctx, "field");
+    if (field[0] != 0) {
+        leat_name_id_field(ctx, fields_without_root(field));
+    }
     struct distinct *distinct = calloc(1, sizeof *distinct);
     if (distinct == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");

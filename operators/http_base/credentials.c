@@ -144,7 +144,7 @@ static bool take_output(struct web_credentials *credentials, leat_context *ctx, 
     }
     bool is_json = *output == '{';
     if (is_json && leat_json_scan((leat_bytes){output, size}, fields, FIELD_COUNT, &at) != NULL) {
-        return fail(credentials, "\"token_command\": expected JSON, found a mistake at byte %zu",
+        return fail(credentials, "\"token_command\": expected JSON, found an error at byte %zu",
                     at);
     }
     const char *user = credentials->now.user, *session_token = "";

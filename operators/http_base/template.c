@@ -73,12 +73,12 @@ static bool is_parameter(const struct template *template, leat_context *ctx, siz
     int size = (int)strcspn(colon + 1, "/?&:; ");
     if (in_word && known && strchr("kvh", colon[1]) != NULL) {
         leat_warn_once(ctx, label,
-                       "\"%s\" has :%.*s directly after a letter or digit, so it is no "
+                       "\"%s\" has :%.*s directly after a letter or digit, so it is not a "
                        "parameter and is sent as it stands",
                        label, size, colon + 1);
     } else if (!in_word && !known) {
         leat_warn_once(ctx, label,
-                       "\"%s\" has :%.*s, which is no parameter and is sent as it stands", label,
+                       "\"%s\" has :%.*s, which is not a parameter and is sent as it stands", label,
                        size, colon + 1);
     }
     return known && !in_word;

@@ -36,7 +36,7 @@ static leat_status fail_foreign(leat_context *ctx)
 {
     return leat_fail(
         ctx, LEAT_ERR_FATAL,
-        "a store holds what is no block of records; was it written by another operator?");
+        "a store holds what is not a block of records; was it written by another operator?");
 }
 
 leat_status blocks_take_item(leat_context *ctx, leat_bytes *rest, struct block_item *item)

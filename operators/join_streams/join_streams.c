@@ -301,7 +301,7 @@ static leat_status record_of(leat_context *ctx, const struct block_item *item, l
     *record = (leat_record){.key = item->key, .timestamp_ms = item->time};
     return stored_record_take(ctx, item->stored, record)
                ? LEAT_OK
-               : leat_fail(ctx, LEAT_ERR_FATAL, "a block holds what is no record");
+               : leat_fail(ctx, LEAT_ERR_FATAL, "a block holds what is not a record");
 }
 
 /* ---- After a change of `type`: the blocks of a side that is now reported become singles ---- */

@@ -129,6 +129,7 @@ static leat_status table_init(leat_context *ctx, void **self)
     leat_declare_keys(ctx, 0);
     leat_declare_state(ctx, join->history > 0 ? SIGNATURE_VERSIONS : SIGNATURE_ROWS,
                        &(uint32_t){SIGNATURE_ROWS}, join->history > 0 ? 1 : 0);
+    leat_name_state_parameters(ctx, "history");
     declare_ports(join, ctx);
     leat_status status = leat_store_open(ctx, "table", &join->table);
     if (status == LEAT_OK) {

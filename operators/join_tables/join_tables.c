@@ -8,6 +8,7 @@
  */
 #include "base/joined.h"
 #include "base/try.h"
+#include "record/extensions/parts.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -47,6 +48,7 @@ static leat_status tables_init(leat_context *ctx, void **self)
     leat_declare_keys(ctx, 0);
     /* The store by_key is an index of this field. */
     leat_declare_state(ctx, stored_hash(STORED_HASH_START, fields_without_root(key)), NULL, 0);
+    leat_name_state_parameters(ctx, "key");
     join->needed[JOINED_LEFT] = !outer;
     join->needed[JOINED_RIGHT] = strcmp(type, "inner") == 0;
     leat_status status = leat_store_open(ctx, "left", &join->tables[JOINED_LEFT]);

@@ -77,7 +77,7 @@ def read_settings(folder: str, origin: str) -> dict[str, str]:
     except OSError as error:
         cure = ("give the folder that holds pyvenv.cfg" if os.path.isfile(folder)
                 else f"make one with {sys.executable} -m venv {folder}")
-        raise Mistake(f"venv: {origin} is no virtual environment: {error.filename}: {error.strerror}; {cure}") from None
+        raise Mistake(f"venv: {origin} is not a virtual environment: {error.filename}: {error.strerror}; {cure}") from None
 
 
 class Packages:

@@ -444,7 +444,7 @@ class Loading(Case):
                 (good, {"args": {"a": 1}}, r'expected a list such as \["name=text"\], found an object'),
                 ("", {}, "defines no function process"), ("def process(record, ctx): yield", {}, "has a yield"),
                 (good, {"file": "g.py"}, "cannot read .*g.py"), (good, {"args": ["a"]}, 'expected "name=text"'),
-                (good, {"batch": 0}, "1 to 10000"), (good, {"venv": "absent"}, "is no virtual environment")):
+                (good, {"batch": 0}, "1 to 10000"), (good, {"venv": "absent"}, "is not a virtual environment")):
             self.write(source, **params)
             self.assertRegex(self.job.check(code=2), text)
 

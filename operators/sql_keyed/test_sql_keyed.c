@@ -274,7 +274,7 @@ Test(sql_keyed, refuses_what_cannot_work)
     expect_refused(PARAMS("state", "1 +\n \"valu\""),
                    "state: no such column: \"valu\", at line 2, column 2");
     expect_refused(PARAMS("state", "1", "until", "state + ttl"),
-                   "until: ttl is no field of key or state, at line 1, column 9");
+                   "until: ttl is not a field of key or state, at line 1, column 9");
     expect_refused(PARAMS("state", ""), "state: ");
 }
 

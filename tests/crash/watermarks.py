@@ -117,7 +117,7 @@ def check_warnings(broker):
         send_events(application, times, right)
         said = "\n".join(run(application))
         grace = re.search(r'29 late records were dropped; .*"grace": "(\w+)"', said)
-        expect(grace and '1 windows of node "hours" are still open' in said, said)
+        expect(grace and '1 window of node "hours" is still open' in said, said)
     with application_of(({"hours": window("events", grace=grace[1])}, {}), broker) as application:
         send_events(application, times, collections.Counter())
         expect(run(application, "--close-windows") == [], "the grace of the warning is too small")

@@ -590,7 +590,7 @@ Test(engine_restart, stops_where_something_else_wrote_to_the_changelog)
     run_all(&run, NULL);
     run_send(&run, "t-s-changelog", 0, 1, "foreign", "x");
     cr_assert_eq(run_to_end(&run, NULL), 1);
-    run_expect_log(&run, "is no changelog record: does something else write to this topic?");
+    run_expect_log(&run, "is not a changelog record: does something else write to this topic?");
 }
 
 Test(engine_restart, rebuilds_a_damaged_store_from_the_changelog)

@@ -250,7 +250,7 @@ Test(engine_units, that_return_no_status_stop_the_run_and_name_the_value)
 {
     say("status 4711");
     cr_assert_eq(run_to_end(&run, "--set on_error=skip"), 1);
-    run_expect_log(&run, "node \"n\": its callback returned 4711, which is no status");
+    run_expect_log(&run, "node \"n\": its callback returned 4711, which is not a status");
     say("fwd x");
 }
 
@@ -258,7 +258,7 @@ Test(engine_units, that_return_a_status_below_the_known_ones_stop_the_run)
 {
     say("status -4");
     cr_assert_eq(run_to_end(&run, "--set on_error=skip"), 1);
-    run_expect_log(&run, "its callback returned -4, which is no status");
+    run_expect_log(&run, "its callback returned -4, which is not a status");
 }
 
 Test(engine_units, that_ask_for_a_retry_for_ever_do_not_hinder_a_stop)

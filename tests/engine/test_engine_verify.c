@@ -215,7 +215,7 @@ Test(engine_verify, finds_what_others_wrote_to_the_changelog)
                   " partition 0: what lies after its last commit marker, up to offset 13, belongs "
                   "to no transaction: does something else write to this topic?");
     write_changelog(bytes_of("garbage"), bytes_of("7"));
-    expect_damage("changelog " CHANGELOG " partition 0 offset 14 is no changelog record");
+    expect_damage("changelog " CHANGELOG " partition 0 offset 14 is not a changelog record");
 }
 
 Test(engine_verify, finds_a_changelog_that_was_made_anew)

@@ -54,7 +54,7 @@ class NewProject(harness.TestCase):
             self.job.write_file("mine/close.jsonl", harness.json_lines(steps))
             log = self.shell("cmake --build build --target mine && topology test topology.json close.jsonl").stderr
             self.assertIn('a field that is named "user.country", and finds none', log)
-            self.assertIn('1 timers of node "third" have not fired yet', log)
+            self.assertIn('1 timer of node "third" has not fired yet', log)
 
         with self.subTest("AddressSanitizer sees an overrun after the sorter"):
             self.change("mine.c", "    count++;\n", """    count++;

@@ -88,7 +88,7 @@ static void check_stream(uint8_t choice, struct bytes bytes)
     if (options.raw && status == STATUS_OK) {
         ensure(bytes_equal((struct bytes){window.text, window.size}, bytes));
     } else if (options.raw) {
-        ensure(window.size == 0 && strstr(error.text, "this is no text but ") != NULL);
+        ensure(window.size == 0 && strstr(error.text, "this is not text but ") != NULL);
     }
     stream_close(stream);
     (void)close(file);

@@ -85,7 +85,7 @@ CHANGES = [
     refused("the running count gets columns", job({}), job(), PARAMETERS),
     refused("the running count becomes a sum", job({}), job({"function": "sum"}), PARAMETERS),
     Change("the first stateful node is added", COPY, job(), {"totals": "new"}, 1),
-    refused("the window gets another size", job(HOURLY), job({**HOURLY, "size": "2h"}), PARAMETERS),
+    refused("the window gets another size", job(HOURLY), job({**HOURLY, "size": "2h"}), "one of these: window, size, "),
     refused("the node gets another operator", job(), job({}, use="distinct"), PARAMETERS),
     Change("a table is removed", job(table="users"), job(), {**KEPT, None: "unused"}, said="shop-orders-changelog"),
     Change("a stateful node is added", job(), job(beside=SECOND), {**KEPT, "other": "new"}),
@@ -175,7 +175,8 @@ class Changes(harness.TestCase):
         self.start(job())
         self.go_on(COPY)
         self.job.write(job({}))
-        self.assertTrue(self.job.run(code=2).endswith(f'node "totals": {PARAMETERS}. Nothing was processed.\n'))
+        self.assertRegex(self.job.run(code=2),
+                         f'node "totals": {PARAMETERS}.*"use" or in one of these: function, .* Nothing was processed.\n$')
         self.assertIn("is used again", self.go_on(job()))
         self.assert_counts(2)
 
@@ -269,7 +270,7 @@ class Changes(harness.TestCase):
     def test_an_old_reset_does_not_hide_that_parameters_changed(self):
         both = self.reset_with_a_source_that_then_goes(job({}))
         self.job.write({**both, "operators": {"totals": {**both["operators"]["totals"], "params": {"function": "sum"}}}})
-        self.assertRegex(self.job.run(code=2), f"(?s)topology reset FILE --to beginning.*{PARAMETERS}")
+        self.assertRegex(self.job.run(code=2), f"{PARAMETERS}.*topology reset FILE --to beginning")
         self.go_on(both)
         self.assert_counts(3)
 

@@ -161,7 +161,7 @@ class Mistakes(Job):
 
     def test_all_are_reported_at_once(self):
         self.write({**PASS, "where": "(", "having": ")", "retries": -1})
-        self.assertIn("3 mistakes", self.call("check", code=2))
+        self.assertIn("3 errors", self.call("check", code=2))
 
     def test_a_table_keeps_its_tombstones_meaningful(self):
         self.refused({**JOIN, "by": {"right": "id"}}, "by.right", "only its key")

@@ -115,7 +115,7 @@ class TimersAtTheEnd(Natural):
     def test_both_kinds_count_although_windows_are_closed(self):
         warnings = self.warnings("--close-windows")
         self.assertRegex(warnings, "2 timers of node .* wall clock")
-        self.assertRegex(warnings, "1 timers of node .* LEAT_TIME_RELEASES")
+        self.assertRegex(warnings, "1 timer of node .* LEAT_TIME_RELEASES")
 
     def test_no_wall_timer_fires_early(self):
         self.assertRegex(self.warnings("--close-windows", time=RELEASES), r"\A.*2 timers of node .* wall clock.*\Z")

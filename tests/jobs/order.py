@@ -108,6 +108,22 @@ class Order(Runs):
         self.assertRegex(log, rf'timestamp {T + 20 * SECOND} in different partitions.*"timestamp" of source "in"')
         self.assertIn("step.out_of_order=1", log)
 
+    def test_distinct_warns_only_of_ties_between_records_with_one_id(self):
+        once = {"use": "distinct", "from": "in", "by": "device", "params": {"field": "v"}}
+        self.write({"once": once})
+        self.job.create_topics(partitions=2)
+        self.job.produce("in", [reading(1, 1, 0), reading(1, 2, 1)])
+        self.assertNotIn("level=warn", self.job.run())
+        self.job.produce("in", [reading(2, 3, 0), {**reading(2, 3, 1), "value": {"device": "a", "v": 3, "again": True}}])
+        self.assertIn("in different partitions", self.job.run())
+
+    def test_distinct_warns_of_all_ties_if_a_node_downstream_needs_their_order(self):
+        self.write({"once": {"use": "distinct", "from": "in", "by": "device", "params": {"field": "v"}},
+                    "step": {"use": "sql_keyed", "from": "once", "params": BEFORE}})
+        self.job.create_topics(partitions=2)
+        self.job.produce("in", [reading(1, 1, 0), reading(1, 2, 1)])
+        self.assertIn("in different partitions", self.job.run())
+
     def test_without_a_duration_a_partition_keeps_its_order_and_nothing_warns(self):
         self.start([reading(90, 1), reading(30, 2), reading(60, 3)])
         self.assertNotIn("level=warn", self.job.run())

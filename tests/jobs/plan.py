@@ -129,7 +129,7 @@ class Order(PlanCase):
         self.define(j=join("join_tables", ["a", "c"], "b", by=BOTH), n=count("j", by="left.shop", table=True))
         self.assertEqual(self.sorted_nodes(), {"j"})
         self.define(rows=sql(["a", "c"], table=True))
-        self.assertIn("from several topics or feeds", self.job.call("check").stderr)
+        self.assertIn("from several topics or nodes", self.job.call("check").stderr)
 
     def test_arrival_takes_the_sorter_from_the_readers_too(self):
         self.define(n=count("a", by="shop", order="arrival"), k=keyed("n", by="'all'"))

@@ -8,6 +8,7 @@ import json
 import os
 import pty
 import random
+import re
 import signal
 import subprocess
 import sys
@@ -177,6 +178,21 @@ class Outputs(TryCase):
                         "sinks": {"out": {"topic": "out", "from": "in"}}})
         self.job.write_file("in.csv", "a\n1\n")
         self.assertIn('note: with "idle_advance"', self.call("in.csv").stderr)
+
+    def test_no_note_names_a_sink_that_only_shows_a_node(self):
+        self.define(totals=TOTALS)
+        log = self.call("in.csv", "--show", "totals").stderr
+        self.assertIn('they matter to "out"', log)
+        self.job.write({"application": "t", "sources": {"in": TIMED}, "operators": {"totals": TOTALS}})
+        self.assertNotIn("/show", log + self.call("in.csv").stderr)
+
+    def test_the_sql_in_warnings_on_csv_works_as_it_stands(self):
+        self.job.write_file("in.csv", "t,zip,unit price,paid\n1,012,1,TRUE\n2,123,NA,false\n")
+        self.define()
+        advised = re.findall(r"write (.*) in SQL", self.call("in.csv").stderr)
+        columns = ", ".join(f"{sql} AS c{i}" for i, sql in enumerate(advised))
+        self.define(fixed={"use": "sql", "from": "in", "params": {"select": f"SELECT {columns} FROM record"}})
+        self.assertEqual([list(value.values()) for _, value in self.rows("in.csv")], [["012", 1, True], ["123", None, False]])
 
     def test_any_output_can_be_shown(self):
         self.define(windows=WINDOWS | {"select": "k, n"})

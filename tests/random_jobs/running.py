@@ -94,7 +94,7 @@ class Trial:
         try:
             value = parse(fields["value"]) if isinstance(fields["value"], str) else fields["value"]
         except (KeyError, ValueError):
-            raise AssertionError(f"{topic} has a value that is no JSON: {fields}") from None
+            raise AssertionError(f"{topic} has a value that is not JSON: {fields}") from None
         return Record(fields.get("key"), value, fields.get("timestamp_ms"))
 
     # ---- Without a broker ----

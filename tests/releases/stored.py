@@ -216,7 +216,8 @@ def check(release, ending, keep_state=True):
         feed(job, parts[3])
         log = job.run()
         # The input leaves windows and the probe's timers open, with or without an upgrade.
-        harmless = (" level=info ", " are still open", 'timers of node "probe" have not fired')
+        harmless = (" level=info ", " are still open", " is still open", 'timers of node "probe" have not fired',
+                    'timer of node "probe" has not fired')
         assert all(any(text in line for text in harmless) for line in log.splitlines()), f"the upgrade warns:\n{log}"
         restored = any(" restored records=" in line and " records=0 " not in line for line in log.splitlines())
         assert keep_state or restored, f"nothing was restored from the changelogs:\n{log}"

@@ -207,8 +207,8 @@ static void note_missing(struct csv *csv, struct column *column, struct bytes te
         column->warned_missing = true;
         warn(csv, column->missing_line,
              "column %.80s has numbers, but \"%s\" stays text; if it means a missing value, empty "
-             "those cells, or use nullif(value->>'NAME', '%s') in sql",
-             column->name, column->missing, column->missing);
+             "those cells, or write nullif(value.%.80s, '%s') in SQL",
+             column->name, column->missing, column->name, column->missing);
     }
 }
 
@@ -250,8 +250,8 @@ static void note_width(struct csv *csv, struct column *column, struct bytes text
         column->warned_widths = true;
         warn(csv, line,
              "column %.80s has codes that stay text because they begin with 0, and others that "
-             "become numbers; compare CAST(NAME AS TEXT) in SQL",
-             column->name);
+             "become numbers; to make all of them text, write value.%.80s::text in SQL",
+             column->name, column->name);
     }
 }
 
@@ -260,7 +260,7 @@ static bool is_word(struct bytes text, const char *word)
     return text.size == strlen(word) && strncasecmp(text.data, word, text.size) == 0;
 }
 
-/* As a condition of SQL, the text "true" is false. */
+/* Notes a column of true and false, since results would have them as strings. */
 static void note_truth(struct column *column, struct bytes text, uint64_t line)
 {
     column->has_other = column->has_other || !(is_word(text, "true") || is_word(text, "false"));
@@ -288,9 +288,9 @@ static void warn_at_end(const struct csv *csv)
         }
         if (column->truth_line != 0 && !column->has_other) {
             warn(csv, column->truth_line,
-                 "column %.80s has only true and false, which stay text; as a condition write "
-                 "lower(NAME) = 'true'",
-                 column->name);
+                 "column %.80s has only true and false, which stay text; they work as a "
+                 "condition, and for a JSON boolean write value.%.80s::boolean in SQL",
+                 column->name, column->name);
         }
     }
     if (csv->total_line != 0) {

@@ -131,7 +131,7 @@ static enum status take_key(struct reader *reader, struct record_input *record, 
     const char *wrong = leat_json_find(value, &field, 1, &at);
     if (wrong != NULL) {
         return line_error(error, line,
-                          "--key: the value is no JSON at byte %zu: %s; it begins with \"%s\"", at,
+                          "--key: the value is not JSON at byte %zu: %s; it begins with \"%s\"", at,
                           wrong, leat_utf8_excerpt(value.data, value.size).text);
     }
     if (field.kind == LEAT_JSON_ABSENT) {

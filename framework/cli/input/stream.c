@@ -231,7 +231,7 @@ static void choose_decoding(struct stream *stream)
             return;
         }
         if (signature->format != NULL && (stream->options.text_only || signature->of_records)) {
-            fail(stream, "this is no text but %s", signature->format);
+            fail(stream, "this is not text but %s", signature->format);
             return;
         }
         if (signature->format != NULL) {

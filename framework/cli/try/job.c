@@ -63,6 +63,7 @@ static size_t add_sink(struct config *config, const char *feed)
     sinks[config->sink_count] =
         (struct config_sink){.name = text_in(config, memory_format("%.200s/show", feed)),
                              .topic = "leat-try-shown",
+                             .only_shows = true,
                              .from = {names, &place, 1, place},
                              .place = place};
     config->sinks = sinks;

@@ -353,7 +353,13 @@ static void check_signature(const struct graph_signature *signature, uint32_t st
             "new columns count from now on; the old file cannot read this state afterwards");
         break;
     case SIGNATURE_OTHER:
-        raise_verdict(change, VERDICT_REFUSED, SHAPE_PARAMETERS_CHANGED);
+        /* Only a hash of the old values is stored, so the one that differs is not known. */
+        raise_verdict(change, VERDICT_REFUSED,
+                      "its parameters changed; restore them, or give the node a new name to start "
+                      "it empty. The change is in \"use\" or in %s%s. To compute all results "
+                      "again with this file, run topology reset FILE --to beginning --execute",
+                      signature->parameters == NULL ? "" : "one of these: ",
+                      signature->parameters == NULL ? "\"params\"" : signature->parameters);
         break;
     }
 }

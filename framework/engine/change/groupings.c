@@ -230,8 +230,8 @@ static enum status refuse_state(const struct graph *graph, const struct graph_no
     if (!is_changelog(topic, graph->config->application)) {
         return STATUS_OK;
     }
-    log_info("topics", "node %s is new or regrouped; looking for its state in topic=%s", node->name,
-             topic);
+    log_info("topics", "node %s is new or has other keys; looking for its state in topic=%s",
+             node->name, topic);
     TRY(search_changelog(broker, reader, topic, node->name, &found, error));
     if (!found) {
         return STATUS_OK;

@@ -64,7 +64,4 @@ enum signature_match { SIGNATURE_SAME, SIGNATURE_OLDER, SIGNATURE_OTHER };
  *  signature counts as having the same one. */
 enum signature_match shape_match(const struct graph_signature *signature, uint32_t stored);
 
-#define SHAPE_PARAMETERS_CHANGED                                                                   \
-    "its parameters changed; restore them, or give the node a new name to start it empty"
-
 #endif

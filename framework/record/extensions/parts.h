@@ -40,6 +40,8 @@ struct leat_parts {
     void (*advise)(leat_context *, const char *text);
     bool (*is_mixed)(leat_context *);
     void (*count_filtered)(leat_context *);
+    void (*name_state_parameters)(leat_context *, const char *names);
+    void (*name_id_field)(leat_context *, const char *path);
 };
 
 /** In init, and by the parameters alone. `order_ms` is for LEAT_PARTS_SORTER, and else 0. */
@@ -74,6 +76,26 @@ static inline void leat_count_filtered(leat_context *ctx)
     const struct leat_parts *parts = leat_extension(ctx, LEAT_PARTS);
     if (parts != NULL) {
         parts->count_filtered(ctx);
+    }
+}
+
+/** In init, after leat_declare_state. Lists the parameters that the signature depends on, for the
+ *  message about a refused change. `names` must be a string literal. */
+static inline void leat_name_state_parameters(leat_context *ctx, const char *names)
+{
+    const struct leat_parts *parts = leat_extension(ctx, LEAT_PARTS);
+    if (parts != NULL) {
+        parts->name_state_parameters(ctx, names);
+    }
+}
+
+/** In init. Says that order matters to the operator only among records that agree in this field, so
+ *  that others cause no warning. `path` must last as long as the parameters. */
+static inline void leat_name_id_field(leat_context *ctx, const char *path)
+{
+    const struct leat_parts *parts = leat_extension(ctx, LEAT_PARTS);
+    if (parts != NULL) {
+        parts->name_id_field(ctx, path);
     }
 }
 

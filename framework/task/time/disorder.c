@@ -9,6 +9,7 @@
 
 #include "base/bounds.h"
 #include "base/hash.h"
+#include "leat/json.h"
 
 #include <inttypes.h>
 
@@ -26,19 +27,42 @@ struct disorder {
     const struct graph_node *node;
     struct warnings *warnings;
     int64_t passed_ms;
+    const char *id_field; /* If set, only records that also agree in it are compared. */
     bool warned_out_of_order, warned_equal;
     struct last_record keys[KEYS];
 };
 
+/* Returns whether a node downstream needs order too, and so relies on the check of this one. */
+static bool feeds_ordered_node(const struct graph *graph, uint32_t node)
+{
+    for (uint32_t other = 0; other < graph->node_count; other++) {
+        if (other != node && graph->nodes[other].needs_order &&
+            graph_reaches(graph, node, other, GRAPH_IN_TASK)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 struct disorder *disorder_create(const struct graph *graph, uint32_t node,
-                                 struct warnings *warnings, int64_t passed_ms)
+                                 struct warnings *warnings, int64_t passed_ms, const char *id_field)
 {
     struct disorder *disorder = memory_allocate(sizeof *disorder);
     disorder->graph = graph;
     disorder->node = &graph->nodes[node];
     disorder->warnings = warnings;
     disorder->passed_ms = passed_ms;
+    disorder->id_field = feeds_ordered_node(graph, node) ? NULL : id_field;
     return disorder;
+}
+
+/* Hashes the field that tells the node's records apart. Returns 0 if there is none. */
+static uint32_t hash_id(const struct disorder *disorder, leat_bytes value)
+{
+    leat_json_field id = {.name = disorder->id_field, .path = true};
+    size_t at = 0;
+    bool found = id.name != NULL && leat_json_scan(value, &id, 1, &at) == NULL && id.text.size > 0;
+    return found ? hash_crc32c(0, id.text.data, id.text.size) : 0;
 }
 
 /* Returns the name of a source, or "?". The record may have waited while the file lost a source. */
@@ -104,7 +128,8 @@ bool disorder_take(struct disorder *disorder, const leat_record *record, const s
         !sort_key_source(key, &now.source)) {
         return false;
     }
-    now.hash = hash_table(record->key.data, record->key.size) + record->input;
+    now.hash = hash_table(record->key.data, record->key.size) + record->input +
+               hash_id(disorder, record->value);
     if (!disorder->warned_equal) {
         now.value_hash = hash_crc32c(0, record->value.data, record->value.size);
     }

@@ -15,9 +15,11 @@
 struct disorder;
 
 /** Creates the check of one node. `passed_ms` is the time up to which its sorter (sorting.h) has
- *  already released records, or -1. Release it with free. */
+ *  already released records, or -1. With an `id_field`, which may be NULL, the node needs order
+ *  only among records that agree in that field. Release the check with free. */
 struct disorder *disorder_create(const struct graph *graph, uint32_t node,
-                                 struct warnings *warnings, int64_t passed_ms);
+                                 struct warnings *warnings, int64_t passed_ms,
+                                 const char *id_field);
 /** Checks a record as the node gets it, with its sort key and record time. `missed_ms` is how far
  * the sorter was past that key, or -1. True: the record is, or may be, earlier than the last one of
  * its key. */

@@ -241,7 +241,7 @@ void late_warn(struct late *late, uint32_t node, struct late_counts counts, int6
             buffer_format(&text,
                           "; node \"%s\" sets the timestamp, but the watermark follows only the "
                           "\"timestamp\" of a source, or of a sql node with no repartition or "
-                          "timed node above it",
+                          "timed node upstream",
                           graph->nodes[upstream].name);
         }
     }
@@ -291,26 +291,29 @@ bool late_wants_timers(const struct graph_node *node)
     return node->has_timers && (node->time_use.releases || !node->time_use.expires);
 }
 
+static void warn_of_timers(const struct graph_node *node, int64_t count, const char *advice)
+{
+    log_warn("task", "%" PRId64 " timer%s of node \"%s\" %s not fired yet; %s", count,
+             count == 1 ? "" : "s", node->name, count == 1 ? "has" : "have", advice);
+}
+
 void late_warn_open(const struct graph_node *node, int64_t timers, int64_t wall_timers)
 {
     if (timers > 0 && node->time_use.releases) {
         log_warn("task",
-                 "%" PRId64 " windows of node \"%s\" are still open, so their results are not "
-                 "written yet; if the input is complete, run again with --until-end "
-                 "--close-windows",
-                 timers, node->name);
+                 "%" PRId64 " window%s of node \"%s\" %s still open. If more input will come, "
+                 "nothing needs to be done: a window gives its result once newer records pass its "
+                 "end. If the input is complete, run again with --until-end --close-windows, "
+                 "which closes all windows for good",
+                 timers, timers == 1 ? "" : "s", node->name, timers == 1 ? "is" : "are");
     } else if (timers > 0) {
-        log_warn("task",
-                 "%" PRId64 " timers of node \"%s\" have not fired yet; --close-windows fires them "
-                 "if its operator declares LEAT_TIME_RELEASES, and with LEAT_TIME_EXPIRES no "
-                 "result waits for them",
-                 timers, node->name);
+        warn_of_timers(node, timers,
+                       "--close-windows fires timers if their operator declares "
+                       "LEAT_TIME_RELEASES, and with LEAT_TIME_EXPIRES no result waits for them");
     }
     if (wall_timers > 0) {
-        log_warn("task",
-                 "%" PRId64
-                 " timers of node \"%s\" have not fired yet, since they wait for the wall "
-                 "clock; --close-windows does not fire them, but a run at a later time does",
-                 wall_timers, node->name);
+        warn_of_timers(node, wall_timers,
+                       "--close-windows does not fire timers that wait for the wall clock, but a "
+                       "run at a later time does");
     }
 }

@@ -271,8 +271,9 @@ static void watch_order(struct instance *instance, const leat_record *record,
     if (sorter->disorder == NULL) {
         struct sort_key last;
         sort_queue_last_key(sorter->queue, &last);
-        sorter->disorder = disorder_create(task->program->graph, instance->node,
-                                           task->program->warnings, last.time_ms);
+        sorter->disorder =
+            disorder_create(task->program->graph, instance->node, task->program->warnings,
+                            last.time_ms, instance->id_field);
     }
     bool back = disorder_take(sorter->disorder, record, key, time_ms, missed_ms);
     if (back) {

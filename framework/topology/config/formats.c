@@ -165,10 +165,11 @@ static enum status read_separator(const struct site *site, struct error *error)
         return STATUS_OK;
     }
     const struct config_node *node = config_node_child(site->node, "separator");
-    return config_node_error(site->reader, node, error,
-                             "expected tab, or one ASCII character that is no quote or line end, "
-                             "found %s",
-                             config_node_found(site->reader->arena, node));
+    return config_node_error(
+        site->reader, node, error,
+        "expected tab, or one ASCII character that is not a quote or line end, "
+        "found %s",
+        config_node_found(site->reader->arena, node));
 }
 
 /* ---- Schema files ---- */
@@ -183,7 +184,8 @@ static enum status read_bytes(const char *path, struct buffer *text, struct erro
         return error_set(error, errno == ENOENT ? STATUS_NOT_FOUND : STATUS_BAD_CONFIG, ERROR_IO,
                          "%s", strerror(errno));
     }
-    const char *wrong = fstat(file, &facts) == 0 && S_ISREG(facts.st_mode) ? NULL : "it is no file";
+    const char *wrong =
+        fstat(file, &facts) == 0 && S_ISREG(facts.st_mode) ? NULL : "it is not a file";
     for (ssize_t got = 1; got > 0 && wrong == NULL;) {
         got = read(file, buffer_extend(text, PIECE), PIECE);
         text->size -= (size_t)(PIECE - (got > 0 ? got : 0));

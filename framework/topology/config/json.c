@@ -269,7 +269,7 @@ static enum status read_strict(const struct config_reader *reader, const char *t
             *jargon = 0;
         }
         return place_error(&(struct place){source, reason.line < 1 ? 1 : reason.line, "$"}, error,
-                           "expected JSON, found a mistake at column %d: %s", reason.column,
+                           "expected JSON, found an error at column %d: %s", reason.column,
                            reason.text);
     }
     enum status status = read_value(&reading, json, root, 1);

@@ -189,11 +189,12 @@ static void warn_of_looped_tables(struct planning *planning)
     for (uint32_t t = 0; t < graph->topic_count; t++) {
         const struct graph_topic *topic = &graph->topics[t];
         if (topic->first && topic->looped && graph_is_part(graph, topic->node)) {
-            findings_add(planning, PLAN_WARNING, topic->node, "looped_table",
-                         "its tasks regroup the table %s themselves, so they cannot wait for it, "
-                         "and a record may come before its row; give the other inputs \"by\" too, "
-                         "and nodes that share a source or sink with it",
-                         findings_name(planning, topic->node));
+            findings_add(
+                planning, PLAN_WARNING, topic->node, "looped_table",
+                "its tasks repartition the table %s themselves, so they cannot wait for it, "
+                "and a record may come before its row; give the other inputs \"by\" too, "
+                "and nodes that share a source or sink with it",
+                findings_name(planning, topic->node));
         }
     }
 }

@@ -73,6 +73,9 @@ static void check_inputs(struct planning *planning, uint32_t index)
 {
     const struct graph_node *node = &planning->graph->nodes[index];
     const struct flow *flow = planning->nodes[index].inputs;
+    if (node->kind == GRAPH_SINK && planning->graph->config->sinks[node->config_index].only_shows) {
+        return;
+    }
     if (planning_is_operator(planning, index)) {
         check_operator(planning, index);
     } else if (node->kind == GRAPH_SINK && flow->unstable_table_by != GRAPH_NONE &&
@@ -87,7 +90,7 @@ static void check_inputs(struct planning *planning, uint32_t index)
             findings_name(planning, index));
     } else if (node->kind == GRAPH_SINK && flow->table_by != GRAPH_NONE && flow->merged) {
         findings_add(planning, PLAN_NOTE, flow->table_by, "merged_rows",
-                     "rows reach \"%s\" from several topics or feeds, so if these share a key, an "
+                     "rows reach \"%s\" from several topics or nodes, so if these share a key, an "
                      "older update may come last; put an aggregate with latest(x) before the sink",
                      findings_name(planning, index));
     }

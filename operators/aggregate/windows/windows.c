@@ -4,6 +4,7 @@
 #include "aggregate/functions/ranks.h"
 #include "base/stored.h"
 #include "base/try.h"
+#include "record/extensions/parts.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -159,6 +160,15 @@ leat_status windows_plan(leat_context *ctx, struct windows *windows)
     return open_zone(ctx, windows);
 }
 
+/* The parameters that hash_of covers, for each kind of window. */
+static const char *const state_parameters[] = {
+    [WINDOW_NONE] = "window, columns, function, places, table",
+    [WINDOW_TUMBLING] = "window, size, offset, time_zone, columns, function, places",
+    [WINDOW_HOPPING] = "window, size, advance, offset, time_zone, columns, function, places",
+    [WINDOW_SESSION] = "window, gap, columns, function, places",
+    [WINDOW_SLIDING] = "window, size, columns, function, places",
+};
+
 static leat_status open_with(leat_context *ctx, const char *store, struct windows *windows)
 {
     leat_status status = windows_plan(ctx, windows);
@@ -166,6 +176,7 @@ static leat_status open_with(leat_context *ctx, const char *store, struct window
         const struct columns *columns = &windows->columns;
         leat_declare_state(ctx, windows->hash, columns->hashes,
                            columns->table ? 0 : (uint32_t)columns->shown - 1);
+        leat_name_state_parameters(ctx, state_parameters[windows->kind]);
         status = open_store(windows, ctx, store, &windows->store);
     }
     return status == LEAT_NOT_FOUND ? LEAT_OK : status;

@@ -125,7 +125,7 @@ static leat_status read_word(struct session *session, leat_context *ctx, char *n
     } else if (strcmp(name, "password") == 0) {
         return leat_fail(
             ctx, LEAT_ERR_FATAL,
-            "\"connection\" holds \"password\", but it is no secret: give \"password\" "
+            "\"connection\" holds \"password\", but it is not a secret: give \"password\" "
             "beside it, like {\"file\": \"secrets/shop\"}");
     } else {
         return leat_fail(

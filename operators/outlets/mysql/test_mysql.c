@@ -269,12 +269,12 @@ Test(mysql, a_text_that_is_no_number_finds_no_row_by_its_first_digits)
     (void)ask("INSERT INTO numbered VALUES (0, 0), (5, 0), (6, 0), (7, 0)");
     static const char *const keys[] = {"abc", "5x", "5e", "-", ".", "5-1"};
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
-        cases_expect(&db, PARAMS("upsert", "numbered"), keys[i], "failed at 0: is no number");
+        cases_expect(&db, PARAMS("upsert", "numbered"), keys[i], "failed at 0: is not a number");
         cases_expect(&db, PARAMS("write", "DELETE FROM numbered WHERE id = :key"), keys[i],
-                     "failed at 0: is no number");
+                     "failed at 0: is not a number");
     }
     cases_expect(&db, PARAMS("write", "DELETE FROM numbered WHERE id = :key AND EXISTS (SELECT 1)"),
-                 "5x {}", "failed at 0: is no number");
+                 "5x {}", "failed at 0: is not a number");
     cases_expect_rows(&db, "DELETE FROM numbered WHERE id = :key", "006 {}\n+0.7e1 {}",
                       "SELECT id FROM numbered ORDER BY id", "0 5");
 }
@@ -550,7 +550,7 @@ Test(mysql, mistakes_are_found_when_it_opens)
         "\"delete\": Table");
     trial_expect_refused(&trial, PARAMS("write", "INSERT INTO t VALUES (1)", "password", "wrong"),
                          "Access denied");
-    trial_expect_refused(&trial, PARAMS("write", "x", "connection", secret), "it is no secret");
+    trial_expect_refused(&trial, PARAMS("write", "x", "connection", secret), "it is not a secret");
     trial_expect_refused(&trial, PARAMS("write", "x", "connection", remote),
                          "tls=verify or tls=off");
     trial_expect_refused(&trial, PARAMS("write", "x", "connection", "hots=a"),

@@ -232,8 +232,8 @@ leat_status values_check_compared(leat_context *ctx, struct place place, const c
         return LEAT_OK;
     }
     return leat_fail(ctx, LEAT_ERR_RECORD,
-                     "%s: \"%s\" is no number, but it is compared with a column for numbers", name,
-                     leat_utf8_excerpt(value->bytes.data, value->bytes.size).text);
+                     "%s: \"%s\" is not a number, but it is compared with a column for numbers",
+                     name, leat_utf8_excerpt(value->bytes.data, value->bytes.size).text);
 }
 
 /* The server rounds what it stores in a column for integers, and says nothing. A product may well

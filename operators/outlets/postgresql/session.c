@@ -109,10 +109,11 @@ static leat_status check_options(const PQconninfoOption *said, const PQconninfoO
     bool local = *option(said, "service") == 0;
     for (int i = 0; i < 2; i++) {
         if (*option(said, secrets[i]) != 0) {
-            return leat_fail(ctx, LEAT_ERR_FATAL,
-                             "\"connection\" holds \"%s\", but it is no secret: give \"password\" "
-                             "beside it, like {\"file\": \"secrets/shop\"}",
-                             secrets[i]);
+            return leat_fail(
+                ctx, LEAT_ERR_FATAL,
+                "\"connection\" holds \"%s\", but it is not a secret: give \"password\" "
+                "beside it, like {\"file\": \"secrets/shop\"}",
+                secrets[i]);
         }
         const char *hosts = option(said, places[i]);
         local = local && are_local(*hosts != 0 ? hosts : option(usual, places[i]));

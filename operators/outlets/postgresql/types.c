@@ -313,7 +313,7 @@ leat_status type_encode(const struct type *type, struct encoding encoding, leat_
     if (type->base == TYPE_INTERVAL && query_is_json(value, '{')) {
         return leat_fail(
             ctx, LEAT_ERR_RECORD,
-            "%s: an object is no interval; if it is Debezium's StructuredDuration, set "
+            "%s: an object is not an interval; if it is Debezium's StructuredDuration, set "
             "another time.precision.mode on the connector",
             name);
     }

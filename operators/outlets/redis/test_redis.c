@@ -408,7 +408,7 @@ Test(redis, mistakes_are_found_when_it_opens)
     trial_expect_refused(&trial, PARAMS("write", " "), "is empty");
     trial_expect_refused(&trial, PARAMS("write", "x()", "password", "wrong"), "WRONGPASS");
     trial_expect_refused(&trial, PARAMS("write", "x()", "connection", "redis://a:b@localhost"),
-                         "it is no secret");
+                         "it is not a secret");
     trial_expect_refused(&trial, PARAMS("write", "x()", "connection", "redis://db1.example:6379"),
                          "rediss://");
     trial_expect_refused(&trial, PARAMS("write", "x()", "connection", "localhost:6379"),

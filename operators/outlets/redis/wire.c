@@ -70,9 +70,10 @@ leat_status wire_address_read(struct wire_address *address, leat_context *ctx)
     address->user = host == NULL ? "" : text;
     host = host == NULL ? text : cut(host);
     if (strchr(address->user, ':') != NULL) {
-        return leat_fail(ctx, LEAT_ERR_FATAL,
-                         "\"connection\" holds a password, but it is no secret: give \"password\" "
-                         "beside it, like {\"file\": \"secrets/shop\"}");
+        return leat_fail(
+            ctx, LEAT_ERR_FATAL,
+            "\"connection\" holds a password, but it is not a secret: give \"password\" "
+            "beside it, like {\"file\": \"secrets/shop\"}");
     }
     char *path = strchr(host, '/');
     if (path == host && !is_number(path + 1)) {

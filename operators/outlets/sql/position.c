@@ -63,9 +63,10 @@ const char *position_text(leat_context *ctx, enum position_statement statement,
 
 leat_status position_refuse(leat_context *ctx, const char *table, const char *why)
 {
-    return leat_fail(ctx, LEAT_ERR_FATAL,
-                     "\"table\" names where the sink keeps its positions, and %s is no such table "
-                     "(%s); leave \"table\" out, and name the table for records in \"write\" or "
-                     "\"upsert\"",
-                     table, why);
+    return leat_fail(
+        ctx, LEAT_ERR_FATAL,
+        "\"table\" names where the sink keeps its positions, and %s is not such a table "
+        "(%s); leave \"table\" out, and name the table for records in \"write\" or "
+        "\"upsert\"",
+        table, why);
 }

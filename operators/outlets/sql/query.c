@@ -201,10 +201,11 @@ static void warn_of_quoted(leat_context *ctx, const char *name, struct sql_token
             (i == 1 || strchr("kvh", at[1]) != NULL)) {
             char id[32];
             (void)snprintf(id, sizeof id, "quoted:%s", name);
-            leat_warn_once(ctx, id,
-                           "\"%s\" has %.*s inside quotes, where it is no parameter but that very "
-                           "text; write it outside the quotes",
-                           name, (int)spelling_size(at + 1) + 1, at);
+            leat_warn_once(
+                ctx, id,
+                "\"%s\" has %.*s inside quotes, where it is not a parameter but that very "
+                "text; write it outside the quotes",
+                name, (int)spelling_size(at + 1) + 1, at);
             return;
         }
     }

@@ -136,7 +136,7 @@ static leat_status align_string(leat_context *ctx, const char *name, bool reused
     const leat_bytes string = value->bytes;
     if (!make_number(ctx, value)) {
         return leat_fail(ctx, LEAT_ERR_RECORD,
-                         "%s: \"%s\" is no number, but it is compared with the number in %s; to "
+                         "%s: \"%s\" is not a number, but it is compared with the number in %s; to "
                          "compare texts, write CAST(%s AS TEXT), or AS CHAR in MySQL",
                          name, leat_utf8_excerpt(string.data, string.size).text, other, other);
     }

@@ -336,9 +336,9 @@ static void check_numbers_for_times(const struct database *database)
         (void)snprintf(record, sizeof record, "1 {\"due\":%s}", numbers[i]);
         cases_expect(database, PARAMS("upsert", "event"), record, "failed at 0: is a number, not");
         cases_expect(database, PARAMS("write", "UPDATE event SET at = coalesce(:value.due, at)"),
-                     record, "failed at 0: a number is no time");
+                     record, "failed at 0: a number is not a time");
         cases_expect(database, PARAMS("write", "DELETE FROM event WHERE due = :value.due"), record,
-                     "failed at 0: a number is no time");
+                     "failed at 0: a number is not a time");
     }
     cases_expect_warning(database, PARAMS("upsert", "event"), "{\"id\":1,\"due\":20240229}",
                          "digits:due", NULL);

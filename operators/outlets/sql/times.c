@@ -36,10 +36,11 @@ static leat_status refuse_number(leat_context *ctx, struct time_place place, con
                          name, number, name, name, name);
     }
     bool mysql = place.dialect == SQL_MYSQL;
-    return leat_fail(ctx, LEAT_ERR_RECORD,
-                     "%s: %s is a number, and a number is no time; for milliseconds write %s%s%s",
-                     name, number, mysql ? "TIMESTAMP('1970-01-01') + INTERVAL " : "to_timestamp(",
-                     name, mysql ? " / 1000 SECOND" : " / 1000.0)");
+    return leat_fail(
+        ctx, LEAT_ERR_RECORD,
+        "%s: %s is a number, and a number is not a time; for milliseconds write %s%s%s", name,
+        number, mysql ? "TIMESTAMP('1970-01-01') + INTERVAL " : "to_timestamp(", name,
+        mysql ? " / 1000 SECOND" : " / 1000.0)");
 }
 
 leat_status times_check_number(leat_context *ctx, struct time_place place,

@@ -139,7 +139,7 @@ static void check_pair(const struct statement *statement, int earlier, int later
     const char *place = place_of(&tree->select->columns.items[later]);
     if ((gives_members(first) && second->role == COLUMN_VALUE) ||
         (gives_members(second) && first->role == COLUMN_VALUE)) {
-        tree_refuse(tree, place, "a member stands beside the column value",
+        tree_refuse(tree, place, "a field stands beside the column value",
                     "write * to keep the record's fields, value.value for a field of that name, or "
                     "json_set(...) AS value");
     }

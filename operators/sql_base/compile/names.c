@@ -66,7 +66,7 @@ static void make_field(struct tree *tree, struct database *database, struct node
     }
     if (database->state_alone && source != FIELD_OF_KEY && source != FIELD_OF_STATE) {
         tree_refuse(tree, node->text.data,
-                    tree_format(tree, "%s is no field of key or state", written.text),
+                    tree_format(tree, "%s is not a field of key or state", written.text),
                     "only these two can be read here");
     }
     tree->has_fields = true;

@@ -195,7 +195,7 @@ static void resolve_compound_term(struct resolver *resolver, const struct node *
     if (term->type == NODE_COLLATE) {
         resolve_compound_term(resolver, query, term->children[0]);
     } else if (term->type != NODE_LITERAL) {
-        tree_refuse(tree, term->text.data, "this term of ORDER BY is no result column",
+        tree_refuse(tree, term->text.data, "this term of ORDER BY is not a result column",
                     "write the name or the number of one");
     }
 }

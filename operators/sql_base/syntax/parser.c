@@ -53,7 +53,7 @@ struct token parser_name(struct parser *parser)
     struct token token = parser->token;
     if (token.kind == TOKEN_PATH) {
         tree_refuse(parser->tree, token.at,
-                    tree_format(parser->tree, "%.*s is no name", token.size, token.at),
+                    tree_format(parser->tree, "%.*s is not a name", token.size, token.at),
                     "write it in double quotes");
     }
     if ((token.kind != TOKEN_NAME && token.kind != TOKEN_STRING) || token_is_reserved(token)) {

@@ -91,7 +91,7 @@ Test(command_line, unknown_commands_and_options_bring_the_nearest_one)
                      "mean \"--log-level\"?");
     cr_expect_str_eq(bad(WORDS("paint", "f", "-q")),
                      "paint: expected options with two dashes, found \"-q\" (what begins with a "
-                     "dash and is no option goes after --)");
+                     "dash and is not an option goes after --)");
 }
 
 Test(command_line, values_are_checked_against_the_table)

@@ -107,7 +107,7 @@ Test(describe, text_shows_parts_nodes_stores_topics_and_settings)
         "  operator     words: plain 0.1, from lines, on_error fail\n",
         "  repartition  by_word: topic app-by_word-repartition, from words\n",
         "\ninternal topics\n"
-        "  app-again-repartition: as many partitions as the largest source above it\n"
+        "  app-again-repartition: as many partitions as the largest source upstream\n"
         "  app-by_word-repartition: 4 partitions\n"
         "  app-by_word-changelog: 4 partitions, compacted\n",
         "\nsettings\n  application = app\n",

@@ -106,7 +106,7 @@ Test(outlet_commands, check_counts_them_and_tries_their_statements)
                           "\"INSRT\": syntax error\n"
                           "topology: both.json:6: $.sinks.words: sink \"words\": sqlite: no such "
                           "table: wrods\n"
-                          "topology: 2 mistakes\n");
+                          "topology: 2 errors\n");
     cr_assert_eq(run("check alone.json --online --set sinks.rows.params.file=none.db"), 1);
     cr_expect_not_null(strstr(err, "topology: sink \"rows\": sqlite: "), "%s", err);
     cr_expect_not_null(strstr(err, "none.db: unable to open"), "%s", err);
@@ -147,7 +147,7 @@ Test(outlet_commands, describe_shows_what_they_read_and_as_whom)
              "  group        app/words\n");
     must_say("describe both.json",
              "\ninternal topics\n"
-             "  app-words-repartition: as many partitions as the largest source above it\n");
+             "  app-words-repartition: as many partitions as the largest source upstream\n");
     must_say("describe alone.json", "\nsink rows: sqlite 1.0, from lines, ");
     cr_expect_null(strstr(out, "sub-topology"), "%s", out);
     cr_expect_null(strstr(out, "internal topics"), "%s", out);

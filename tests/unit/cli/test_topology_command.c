@@ -213,7 +213,7 @@ Test(topology_command, check_tells_all_mistakes_in_the_order_of_lines)
                                            "t.json:6: $.operators.odd: init of node",
                                            "t.json:8: $.operators.a.retry: ",
                                            "t.json:8: $.operators.a: expected no cycle",
-                                           "6 mistakes"};
+                                           "6 errors"};
     cr_expect_eq(RUN("check", "t.json"), 2);
     cr_expect_str_eq(here.out, "");
     char *at = here.err;
@@ -249,7 +249,7 @@ Test(topology_command, check_shows_twenty_mistakes_at_most)
     cr_expect_eq(RUN("check", "t.json"), 2);
     cr_expect_not_null(strstr(here.err, "t.json:21: $.sources.s19: "));
     cr_expect_null(strstr(here.err, "t.json:22: "));
-    cr_expect_not_null(strstr(here.err, "\ntopology: and 3 more\ntopology: 23 mistakes\n"));
+    cr_expect_not_null(strstr(here.err, "\ntopology: and 3 more\ntopology: 23 errors\n"));
 }
 
 Test(topology_command, check_online_asks_for_the_topics)

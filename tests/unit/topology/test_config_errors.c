@@ -25,7 +25,7 @@ static bool matches(const char *found, const char *expected)
 {
     size_t size = strlen(expected);
     if (size > 3 && strcmp(expected + size - 3, "...") == 0 &&
-        strstr(expected, "mistake") != NULL) {
+        strstr(expected, "found an error") != NULL) {
         return strncmp(found, expected, size - 3) == 0;
     }
     return strcmp(found, expected) == 0;
@@ -125,7 +125,7 @@ Test(config_errors, every_bad_file_gives_its_error)
 
 Test(config_errors, an_empty_file_and_a_byte_order_mark_alone_are_no_json)
 {
-    const char *expected = "topology.json:1: $: expected JSON, found a mistake at";
+    const char *expected = "topology.json:1: $: expected JSON, found an error at";
     cr_assert(strncmp(config_bad("", NULL), expected, strlen(expected)) == 0);
     cr_assert(strncmp(config_bad("\xef\xbb\xbf", NULL), expected, strlen(expected)) == 0);
 }

@@ -214,7 +214,7 @@ Test(config_text, mistakes_among_comments_have_their_line_and_column)
     static const char *const bad[][2] = {
         {"{\n/* open\n}", "topology.json:2: $: expected JSON, found a comment that no */ closes"},
         {"{\n/*/ }", "topology.json:2: $: expected JSON, found a comment that no */ closes"},
-        {"{ /*\n\xc3\xa9*/ ? }", "topology.json:2: $: expected JSON, found a mistake at column 5:"},
+        {"{ /*\n\xc3\xa9*/ ? }", "topology.json:2: $: expected JSON, found an error at column 5:"},
         {"{\n,}", "topology.json:2: $: expected JSON"},
         {"{\"x-a\": [1,\n,]}", "topology.json:2: $: expected JSON"},
         {"{\"x-a\": 1/**/2}", "topology.json:1: $: expected JSON"},

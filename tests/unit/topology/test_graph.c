@@ -310,10 +310,10 @@ Test(graph, a_feed_given_twice_is_refused)
 {
     expect_error(SOURCE SINK("['in', 'in']"),
                  "topology.json:3: $.sinks.out.from[1]: expected every "
-                 "feed once, found \"in\" again");
+                 "input once, found \"in\" again");
     expect_error(SOURCE
                  "'operators': { 'f': { 'use': 'fork', 'from': 'in' } },\n" SINK("['f', 'f.out']"),
-                 "topology.json:4: $.sinks.out.from[1]: expected every feed once, found \"f.out\" "
+                 "topology.json:4: $.sinks.out.from[1]: expected every input once, found \"f.out\" "
                  "again");
 }
 
