@@ -15,7 +15,8 @@
 
 enum {
     RUN_PIECE = LONG_SCAN,
-    TREE_PIECE = 64,              /* It is about a page, as much as the search has read. */
+    TREE_PIECE = 32,
+    UNCACHED_TREE_PIECE = 256, /* Its prefetched pages take about as long as one single read. */
     TREE_FILTERS_LIMIT = 32 << 20 /* bytes for the process; further trees go without a filter */
 };
 
@@ -29,7 +30,7 @@ void key_filter_clear(struct key_filter *filter)
     *filter = (struct key_filter){0};
 }
 
-static enum status extend(struct lmdb_table *table, int holder, struct key_filter *filter,
+static enum status extend(struct lmdb_table *table, int holder, struct key_filter *filter, int key_count,
                           struct error *error)
 {
     const struct bytes from = {filter->from.data, filter->from.size};
@@ -37,7 +38,7 @@ static enum status extend(struct lmdb_table *table, int holder, struct key_filte
     struct merged_scan *scan =
         merged_scan_open(table, holder, holder + 1, from, (struct bytes){0}, false);
     struct bytes key = {0};
-    for (int i = 0; i < (holder == HOLDER_TREE ? TREE_PIECE : RUN_PIECE); i++) {
+    for (int i = 0; i < key_count; i++) {
         enum status status = merged_scan_next(scan, &key, NULL, error);
         if (status != STATUS_OK) {
             filter->complete = status == STATUS_NOT_FOUND;
@@ -59,7 +60,7 @@ enum status lmdb_extend_run_filter(struct lmdb_table *table, int index, struct e
     if (run->filter.bloom.words == NULL) {
         run->filter.bloom = bloom_create(run->capacity);
     }
-    return extend(table, index, &run->filter, error);
+    return extend(table, index, &run->filter, RUN_PIECE, error);
 }
 
 /* The tree's filter begins with twelve bits for each key. It is built again when added keys have
@@ -82,6 +83,6 @@ enum status lmdb_extend_tree_filter(struct lmdb_table *table, struct error *erro
         }
         *filter = (struct key_filter){.bloom = bloom_create(capacity), .reserved_size = size};
     }
-    lmdb_prefetch(table, (struct bytes){filter->from.data, filter->from.size});
-    return extend(table, HOLDER_TREE, filter, error);
+    bool uncached = lmdb_prefetch(table, (struct bytes){filter->from.data, filter->from.size});
+    return extend(table, HOLDER_TREE, filter, uncached ? UNCACHED_TREE_PIECE : TREE_PIECE, error);
 }

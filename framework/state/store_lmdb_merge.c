@@ -280,7 +280,7 @@ static enum status step(struct lmdb_table *table, int merge, struct span sources
         }
         TRY(status);
         if (merge == INTO_TREE && *allowance % PREFETCH_EVERY == 0) {
-            lmdb_prefetch(table, key);
+            (void)lmdb_prefetch(table, key);
         }
         TRY(write_entry(table, merge == INTO_TREE ? NULL : first - 1, key, value, error));
     } while (--*allowance > rest && lmdb_store_of(table)->dirty.size < memory);

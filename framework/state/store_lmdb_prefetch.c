@@ -120,10 +120,10 @@ static bool had_page_fault(struct lmdb_table *table)
 }
 
 /* Leaves that follow each other in the file share a request. */
-void lmdb_prefetch(struct lmdb_table *table, struct bytes from)
+bool lmdb_prefetch(struct lmdb_table *table, struct bytes from)
 {
     if (!had_page_fault(table)) {
-        return;
+        return false;
     }
     const struct lmdb_store *store = (struct lmdb_store *)table->base.store;
     const struct lmdb_leaves leaves = lmdb_leaves_from(table, from);
@@ -135,4 +135,5 @@ void lmdb_prefetch(struct lmdb_table *table, struct bytes from)
             first = end;
         }
     }
+    return true;
 }

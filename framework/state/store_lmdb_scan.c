@@ -185,7 +185,7 @@ enum status lmdb_tree_next(struct store_cursor *base, struct bytes *key, struct 
     }
     if (++cursor->returned % PREFETCH_EVERY == 0 && cursor->returned >= LONG_SCAN &&
         !cursor->reverse) {
-        lmdb_prefetch(cursor->table, next);
+        (void)lmdb_prefetch(cursor->table, next);
     }
     struct buffer old = cursor->last;
     cursor->last = cursor->work;
