@@ -22,7 +22,10 @@ target_link_libraries(topology PRIVATE leat_flags leat_admin leat_input leat_reg
     leat_topology leat_base Jansson::Jansson)
 set_source_files_properties(new.c PROPERTIES COMPILE_DEFINITIONS LEAT_DATADIR="${CMAKE_INSTALL_DATADIR}")
 if(NOT LEAT_SANITIZE) # A sanitizer brings its own allocator.
-    target_sources(topology PRIVATE calloc.c interpose.c)
+    target_sources(topology PRIVATE calloc.c)
+    if(NOT LEAT_PROFILE STREQUAL "generate") # The profiler's counters may call malloc themselves.
+        target_sources(topology PRIVATE interpose.c)
+    endif()
     # The compiler would turn malloc and memset into a call of calloc itself.
     set_source_files_properties(calloc.c interpose.c PROPERTIES COMPILE_OPTIONS "-fno-builtin;-fno-lto")
 endif()
