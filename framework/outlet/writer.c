@@ -730,13 +730,16 @@ static enum status turn(struct writer *writer, struct error *error)
     }
     struct consumer_event event;
     enum status status = consumer_poll(sink->consumer, 0, &event, error);
+    bool busy = status == STATUS_OK && event.kind == CONSUMER_RECORD;
     if (status == STATUS_OK && event.kind == CONSUMER_NOTHING) {
         status = consumer_poll(sink->consumer, wait_ms(writer), &event, error);
     }
     if (status != STATUS_OK && status != STATUS_RETRY) {
         return status;
     }
-    writer->now_us = clock_monotonic_us(sink->options.clock);
+    /* The exact clock is too slow to read for each record of a backlog. */
+    int64_t now_us = (busy ? clock_coarse_us : clock_monotonic_us)(sink->options.clock);
+    writer->now_us = now_us > writer->now_us ? now_us : writer->now_us;
     if (status == STATUS_RETRY) { /* The broker is away, which does not concern the positions. */
         if (may_log(writer, &writer->broker_logged_us)) {
             log_warn("outlet", "%s sink=%s", error->text, sink->config->name);

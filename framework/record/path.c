@@ -93,8 +93,7 @@ static bool follow(leat_json_field *value, const char *path)
     return true;
 }
 
-/* Gives a field that the scanner did not find the readings of its name that are left. */
-static void find_rest(leat_bytes text, leat_json_field *field)
+void leat_path_find_rest(leat_bytes text, leat_json_field *field)
 {
     if (strpbrk(field->name, ".[\"") == NULL) {
         return;
@@ -117,7 +116,7 @@ const char *leat_json_find(leat_bytes text, leat_json_field *fields, size_t coun
     const char *wrong = leat_json_scan(text, fields, count, at);
     for (size_t i = 0; wrong == NULL && i < count; i++) {
         if (fields[i].kind == LEAT_JSON_ABSENT) {
-            find_rest(text, &fields[i]);
+            leat_path_find_rest(text, &fields[i]);
         }
     }
     return wrong;
@@ -129,7 +128,7 @@ leat_status leat_json_read(leat_context *ctx, leat_bytes value, leat_json_field 
     leat_status status = leat_json_scan_object(ctx, value, fields, count);
     for (size_t i = 0; status == LEAT_OK && i < count; i++) {
         if (fields[i].kind == LEAT_JSON_ABSENT) {
-            find_rest(value, &fields[i]);
+            leat_path_find_rest(value, &fields[i]);
         }
     }
     return status;
@@ -138,7 +137,7 @@ leat_status leat_json_read(leat_context *ctx, leat_bytes value, leat_json_field 
 /* Warns if a name that the scan has not found is the path of a nested field. */
 static void warn_of_path(leat_context *ctx, leat_bytes value, leat_json_field field)
 {
-    find_rest(value, &field);
+    leat_path_find_rest(value, &field);
     if (field.kind != LEAT_JSON_ABSENT) {
         leat_warn_once(
             ctx, "json_path",

@@ -15,5 +15,7 @@ struct leat_path_step {
 const char *leat_path_step(const char *path, const char *at, struct leat_path_step *step);
 /** Whether all of the text is a path. */
 bool leat_path_is_valid(const char *path);
+/** Gives a field that the scanner did not find the readings of its name that are left. */
+void leat_path_find_rest(leat_bytes text, leat_json_field *field);
 
 #endif

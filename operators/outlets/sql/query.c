@@ -108,9 +108,26 @@ static bool make_room(struct query *query)
 {
     void *parameters = realloc(query->parameters, (query->count + 1) * sizeof *query->parameters);
     query->parameters = parameters != NULL ? parameters : query->parameters;
-    void *fields = realloc(query->fields, (query->count + 1) * sizeof *query->fields);
-    query->fields = fields != NULL ? fields : query->fields;
-    return parameters != NULL && fields != NULL;
+    return parameters != NULL;
+}
+
+/* Splits the path at its dots, as leat_json_read does at first. False: memory is short. */
+static bool add_pick(struct query *query, struct query_parameter *field)
+{
+    enum { STEP_LIMIT = 200 }; /* The scanner refuses JSON that is nested so deeply. */
+    if (query->picks[field->part] == NULL) {
+        query->picks[field->part] = calloc(1, sizeof(struct leat_picks));
+    }
+    struct leat_picks *picks = query->picks[field->part];
+    struct leat_json_pick *pick = picks == NULL ? NULL : &picks->root;
+    const char *at = field->path;
+    for (int count = 0; pick != NULL && at != NULL && count < STEP_LIMIT; count++) {
+        const struct leat_path_step step = {.name = {at, strcspn(at, ".")}};
+        pick = leat_picks_step(picks, pick, &step);
+        at = at[step.name.size] == 0 ? NULL : at + step.name.size + 1;
+    }
+    field->pick = pick;
+    return pick != NULL;
 }
 
 /* Refuses a name that goes on behind the parameter, because the database would take the rest for
@@ -166,14 +183,16 @@ leat_status query_add(struct query *query, leat_context *ctx, const char *name, 
     if (spelling == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
     }
-    query->parameters[query->count++] = (struct query_parameter){
+    struct query_parameter *added = &query->parameters[query->count++];
+    *added = (struct query_parameter){
         .part = parts[i].part, .name = spelling, .path = path ? spelling + first + 2 : NULL};
+    if (query_is_field(added) && !add_pick(query, added)) {
+        return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
+    }
     *size = whole + 1;
     /* Other signs may follow a parameter in a template or in Lua, but not in SQL. After a closing
        quote a dash cannot be part of the name. */
-    return at[*size] == '-' && at[whole] != '"'
-               ? check_end(ctx, name, &query->parameters[query->count - 1], at + *size)
-               : LEAT_OK;
+    return at[*size] == '-' && at[whole] != '"' ? check_end(ctx, name, added, at + *size) : LEAT_OK;
 }
 
 bool query_is_field(const struct query_parameter *parameter)
@@ -270,7 +289,12 @@ void query_finish(struct query *query)
         free(query->parameters[i].name);
     }
     free(query->parameters);
-    free(query->fields);
+    for (int part = QUERY_KEY; part <= QUERY_VALUE; part++) {
+        if (query->picks[part] != NULL) {
+            leat_picks_clear(query->picks[part]);
+            free(query->picks[part]);
+        }
+    }
     free(query->text);
     *query = (struct query){0};
 }
@@ -338,22 +362,31 @@ leat_bytes query_as_json(const struct query_value *value)
 static leat_status bind_fields(const struct query *query, leat_context *ctx, enum query_part part,
                                leat_bytes json, struct query_value *values)
 {
-    leat_json_field *fields = query->fields;
-    size_t count = 0;
-    for (size_t i = 0; i < query->count; i++) {
-        if (query->parameters[i].part == part && query->parameters[i].path != NULL) {
-            fields[count++] = (leat_json_field){.name = query->parameters[i].path, .path = true};
-        }
-    }
-    if (count == 0 || json.data == NULL) {
+    struct leat_picks *picks = query->picks[part];
+    if (picks == NULL || json.data == NULL) {
         return LEAT_OK;
     }
-    TRY(leat_json_read(ctx, json, fields, count));
-    for (size_t i = 0, f = 0; i < query->count; i++) {
-        if (query->parameters[i].part == part && query->parameters[i].path != NULL) {
-            fields_observe(ctx, &query->parameters[i].watch, json, &fields[f]);
-            values[i] = query_field_value(ctx, &fields[f++]);
+    picks->scanned = NULL;
+    if (!leat_picks_scan(picks, json) || *(const char *)json.data != '{') {
+        TRY(leat_json_read(ctx, json, NULL, 0)); /* It says why the text is not an object. */
+    }
+    for (size_t i = 0; i < query->count; i++) {
+        struct query_parameter *parameter = &query->parameters[i];
+        if (parameter->part != part || parameter->pick == NULL) {
+            continue;
         }
+        bool found = parameter->pick->scan == picks->root.scan;
+        if (found && parameter->watch.settled) {
+            values[i] = query_field_value(ctx, &parameter->pick->value);
+            continue;
+        }
+        leat_json_field field = found ? parameter->pick->value : (leat_json_field){.path = true};
+        field.name = parameter->path;
+        if (!found) {
+            leat_path_find_rest(json, &field);
+        }
+        fields_observe(ctx, &parameter->watch, json, &field);
+        values[i] = query_field_value(ctx, &field);
     }
     return LEAT_OK;
 }

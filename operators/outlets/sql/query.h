@@ -13,6 +13,7 @@
 #include "base/fields.h"
 #include "base/scratch.h"
 #include "leat/outlet.h"
+#include "record/picks.h"
 #include "record/sql_lexer.h"
 #include "record/utf8.h"
 
@@ -33,6 +34,7 @@ struct query_parameter {
     char *name;       /* as the user wrote it, with its colon */
     const char *path; /* of a field "a.b", or the name of a header; NULL: the whole */
     size_t offset;    /* of its mark in the query's text */
+    const struct leat_json_pick *pick; /* NULL unless it is a field. */
     struct field_watch watch;
     bool keeps_stored; /* The statement takes the stored column where this is NULL. */
 };
@@ -41,7 +43,7 @@ struct query {
     char *text; /* as the database takes it; NULL: the user gave none */
     struct query_parameter *parameters;
     size_t count;
-    leat_json_field *fields; /* room for query_bind, the same for each record */
+    struct leat_picks *picks[QUERY_VALUE + 1]; /* The fields of key and value; NULL: none. */
 };
 
 /** Reads the statement in the outlet's parameter `name`. LEAT_ERR_FATAL says what is wrong: an

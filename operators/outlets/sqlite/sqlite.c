@@ -203,6 +203,13 @@ static leat_status choose_foreign_keys(struct outlet *outlet, leat_context *ctx)
     return status;
 }
 
+/* SQLite's statistics of its memory take a lock for each allocation, and each row makes some. They
+   can be turned off only before its first use. */
+__attribute__((constructor)) static void turn_statistics_off(void)
+{
+    (void)sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
+}
+
 static leat_status connect_file(struct outlet *outlet, leat_context *ctx)
 {
     const char *file = leat_param_string(ctx, "file");
