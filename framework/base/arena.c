@@ -53,7 +53,8 @@ __attribute__((noinline)) static void free_surplus(struct arena *arena)
 void arena_reset(struct arena *arena)
 {
     const struct arena_block *first = arena->first;
-    if (first != NULL && (first->next != NULL || first->size > arena->keep)) {
+    /* No block was added since the last reset if the first is still the current one. */
+    if (first != NULL && (first != arena->current || first->size > arena->keep)) {
         free_surplus(arena);
     }
     arena->current = arena->first;

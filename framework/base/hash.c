@@ -54,6 +54,20 @@ uint32_t hash_crc32c(uint32_t crc, const void *data, size_t size)
     return ~crc32c_bytewise(~crc, data, size);
 }
 
+/* Reads up to 7 bytes as a number. The loads overlap, which is faster than a memcpy of any size. */
+static uint64_t read_tail(const uint8_t *at, size_t size)
+{
+    if (size >= 4) {
+        uint32_t low, high;
+        memcpy(&low, at, 4);
+        memcpy(&high, at + size - 4, 4);
+        return low | (uint64_t)high << 8 * (size - 4);
+    }
+    return size == 0 ? 0
+                     : at[0] | (uint64_t)at[size / 2] << 8 * (size / 2) |
+                           (uint64_t)at[size - 1] << 8 * (size - 1);
+}
+
 uint64_t hash_table(const void *data, size_t size)
 {
     ensure(data != NULL || size == 0);
@@ -65,11 +79,7 @@ uint64_t hash_table(const void *data, size_t size)
         h = (h ^ chunk) * 0x9fb21c651e98df25u;
         h ^= h >> 32;
     }
-    uint64_t tail = 0;
-    if (size > 0) {
-        memcpy(&tail, at, size);
-    }
-    h = (h ^ tail) * 0xd6e8feb86659fd93u;
+    h = (h ^ read_tail(at, size)) * 0xd6e8feb86659fd93u;
     h ^= h >> 32;
     h *= 0xd6e8feb86659fd93u;
     return h ^ (h >> 29);

@@ -116,13 +116,15 @@ static leat_bytes copy_bytes(struct arena *arena, leat_bytes bytes)
     return (leat_bytes){arena_copy(arena, bytes.data, bytes.size), bytes.size};
 }
 
-leat_record task_copy_record(struct arena *arena, const leat_record *record)
+/* It fills the copy in place. A struct that is returned is written in words and then read in larger
+   pieces, which stalls the processor. */
+static inline void copy_record(struct arena *arena, const leat_record *record, leat_record *copy)
 {
     ensure(record->header_count == 0 || record->headers != NULL);
-    leat_record copy = {.key = copy_bytes(arena, record->key),
-                        .value = copy_bytes(arena, record->value),
-                        .header_count = record->header_count,
-                        .timestamp_ms = record->timestamp_ms};
+    *copy =
+        (leat_record){.header_count = record->header_count, .timestamp_ms = record->timestamp_ms};
+    copy->key = copy_bytes(arena, record->key);
+    copy->value = copy_bytes(arena, record->value);
     if (record->header_count > 0) {
         leat_header *headers = arena_take(arena, record->header_count * sizeof *headers);
         for (uint32_t i = 0; i < record->header_count; i++) {
@@ -130,8 +132,14 @@ leat_record task_copy_record(struct arena *arena, const leat_record *record)
             headers[i].name = arena_copy(arena, name, strlen(name) + 1);
             headers[i].value = copy_bytes(arena, record->headers[i].value);
         }
-        copy.headers = headers;
+        copy->headers = headers;
     }
+}
+
+leat_record task_copy_record(struct arena *arena, const leat_record *record)
+{
+    leat_record copy;
+    copy_record(arena, record, &copy);
     return copy;
 }
 
@@ -153,7 +161,7 @@ void task_stage(struct task *task, uint32_t topic, const leat_record *record)
     int32_t partition =
         all ? 0 : output_partition(task, topic, task->partitions[topic], record->key);
     struct task_output *output = add_output(task, topic, partition);
-    output->record = task_copy_record(&task->arena, record);
+    copy_record(&task->arena, record, &output->record);
     uint32_t node = task->program->graph->topics[topic].node;
     if (task->program->graph->topics[topic].timed) {
         output->time_ms = task_event_time(task, node);
@@ -189,7 +197,7 @@ static enum status stage_routed(struct task *task, const struct graph_node *sink
     }
     struct task_output *output = add_output(task, sink->topic, partition);
     output->route = route;
-    output->record = task_copy_record(&task->arena, record);
+    copy_record(&task->arena, record, &output->record);
     meters_add(task->meters, meter_slot(sink->owner, METER_IN), 1);
     return STATUS_OK;
 }

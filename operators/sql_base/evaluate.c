@@ -280,14 +280,16 @@ static bool evaluate_between(struct node *node, struct database *database, struc
 /* Gives the index of the first equal operand. Without one it gives 0, or NULL if any was NULL. */
 static bool evaluate_match(struct node *node, struct database *database, struct sql_value *value)
 {
-    *value = sql_integer(0);
+    value->kind = KIND_INTEGER;
+    value->integer = 0;
     if (node->count > 1 && !compute(node->children[0], database)) {
         return false;
     }
     for (int i = 1; i < node->count; i++) {
         int outcome = compare_with(node, database, node->children[i]);
         if (outcome == FAILED || outcome == OUTCOME_EQUAL) {
-            *value = sql_integer(i);
+            value->kind = KIND_INTEGER;
+            value->integer = i;
             return outcome != FAILED;
         }
         value->kind = outcome == 0 ? KIND_NULL : value->kind;
