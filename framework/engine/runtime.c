@@ -13,6 +13,7 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <malloc.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -90,6 +91,16 @@ static void raise_file_limit(void)
         limit.rlim_cur = limit.rlim_max;
         (void)setrlimit(RLIMIT_NOFILE, &limit);
     }
+}
+
+/* Fetches and transactions free many megabytes and soon need them again. By default glibc would
+   give them back to the kernel each time, and every page would fault anew. */
+static void keep_freed_memory(void)
+{
+#ifdef M_TRIM_THRESHOLD
+    (void)mallopt(M_MMAP_THRESHOLD, 16 << 20);
+    (void)mallopt(M_TRIM_THRESHOLD, 32 << 20);
+#endif
 }
 
 /* Adds the records of a topic that the group has not committed yet. False: the broker does not say.
@@ -467,6 +478,7 @@ enum status runtime_run(const struct program *program, struct broker *broker,
     (void)signal(SIGINT, SIG_DFL);
     (void)signal(SIGPIPE, SIG_IGN); /* A plugin may write to a connection that is closed. */
     raise_file_limit();
+    keep_freed_memory();
     TRY(lock_instance(program->config, &lock, error));
     const struct shape_wait wait = {program,
                                     broker,
