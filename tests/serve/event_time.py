@@ -45,8 +45,7 @@ class Hourly(Run):
 
     def expect_late(self, count, amber):
         self.wait(lambda: self.node()["late_dropped"] == count, f"{count} late records")
-        # The windows stay open, which the summary adds after some seconds.
-        summary = self.status()["summary"].split(" No output after ")[0]
+        summary = self.status()["summary"]
         expect(summary.endswith(SENTENCE) if amber else "late" not in summary, f"{count} of {self.sent} are late: {summary}")
         if "--browser" in sys.argv:
             with Browser() as browser:
