@@ -54,7 +54,10 @@ struct assigned_task {
     /* inputs.c */
     const struct input *inputs;
     size_t input_count;
+    const struct input *put_back; /* Its first buffered record is the task's next; or NULL. */
     const struct changelog_reader *changelog; /* NULL unless the task restores */
+    /* process.c */
+    bool interrupted; /* It has left timers due, which come before all its other work. */
     /* transaction.c */
     bool in_transaction;
     size_t changes_counted; /* bytes of its changes that the transaction's size includes */

@@ -62,6 +62,7 @@ struct worker_options {
     struct transport *registry_transport; /* NULL: HTTP */
     int64_t sort_lead_size; /* for tests: in place of the 64 MiB of sort_limits.h, unless it is 0 */
     bool summarize_watermarks; /* for tests: as if they did not fit into the offset metadata */
+    bool interrupts_always;    /* for tests: as if each timer used up a slice (process.h) */
     enum status (*store_open)(const char *directory, const struct store_options *options,
                               struct store **store, struct error *error);
 };

@@ -127,6 +127,9 @@ static void drop_buffer(struct inputs *inputs, struct input *input)
         input->held = NULL;
         inputs_show_wait(input, NULL);
     }
+    if (input->assigned->put_back == input) {
+        input->assigned->put_back = NULL;
+    }
     input->buffered = 0;
     input->private->size = 0;
     input->private->paused = input->private->throttled = false;
@@ -557,8 +560,7 @@ enum status inputs_unhold(struct inputs *inputs, const struct input *input,
     return STATUS_OK;
 }
 
-static inline void push(struct inputs *inputs, const struct input *input,
-                        const struct buffered_record *record)
+static inline void grow_if_full(const struct input *input)
 {
     struct input_private *buffer = input->private;
     if (input->buffered == buffer->capacity) {
@@ -572,6 +574,13 @@ static inline void push(struct inputs *inputs, const struct input *input,
         buffer->capacity = capacity;
         buffer->first = 0;
     }
+}
+
+static inline void push(struct inputs *inputs, const struct input *input,
+                        const struct buffered_record *record)
+{
+    struct input_private *buffer = input->private;
+    grow_if_full(input);
     struct buffered_record *kept = buffered(input, writable(input)->buffered++);
     *kept = *record;
     kept->number = inputs->pushed++;
@@ -710,7 +719,19 @@ struct buffered_record inputs_pop(const struct input *input)
     buffer->first = (buffer->first + 1) % buffer->capacity;
     buffer->size -= (int64_t)(record->record.key.size + record->record.value.size);
     writable(input)->buffered -= 1;
+    input->assigned->put_back = NULL;
     return *record;
+}
+
+void inputs_put_back(const struct input *input, const struct buffered_record *record)
+{
+    struct input_private *buffer = input->private;
+    grow_if_full(input);
+    buffer->first = (buffer->first + buffer->capacity - 1) % buffer->capacity;
+    buffer->ring[buffer->first] = *record;
+    buffer->size += (int64_t)(record->record.key.size + record->record.value.size);
+    writable(input)->buffered += 1;
+    input->assigned->put_back = input;
 }
 
 bool inputs_are_pressing(const struct inputs *inputs, const struct input *input)

@@ -175,6 +175,9 @@ const struct input *inputs_next(const struct inputs *inputs, const struct assign
 const struct buffered_record *inputs_peek(const struct input *input, size_t index);
 /** Takes the first record from the buffer. */
 struct buffered_record inputs_pop(const struct input *input);
+/** Keeps a record that has just been popped, or has passed an empty buffer. The task's `put_back`
+ * names the input until the record is popped again or dropped. */
+void inputs_put_back(const struct input *input, const struct buffered_record *record);
 /** Releases a record from inputs_pop, and a pack with its last one. */
 void inputs_release_record(struct inputs *inputs, struct broker_record *record);
 /** Whether the buffer is half full, or a full one of other records has come since its first. */

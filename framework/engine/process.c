@@ -14,7 +14,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { CLOSE_SLICE_US = 100000, PACK_SLICE_US = 100000, REMOVAL_SLICE_US = 50000 };
+enum {
+    CLOSE_SLICE_US = 100000,
+    PACK_SLICE_US = 100000,
+    REMOVAL_SLICE_US = 50000,
+    TIMER_SLICE_US = 200000, /* It counts from `advance_began_us`, for all tasks together. */
+    LEAST_SLICE_US = 5000    /* A task gets this even if others have used up the slice. */
+};
 
 struct process {
     struct environment *env;
@@ -29,6 +35,8 @@ struct process {
     bool may_call; /* The task that advances may prepare one more batch. */
     enum process_urge urge;
     int64_t advance_began_us; /* when the worker began to advance its tasks */
+    int64_t resume_us;        /* While input waits, interrupted tasks do not go on before this. */
+    bool resumes;             /* The present advance began at `resume_us` or later. */
 };
 
 struct process *process_create(struct environment *env, struct inputs *inputs,
@@ -279,22 +287,41 @@ static bool timer_is_due(const struct process *process, const struct assigned_ta
     return task_timer_due(assigned->task, env_wall_ms(process->env));
 }
 
-/* Runs the timers that are due, unless a stop is requested. Without `all`, it leaves those behind
-   a batch for which the worker must poll first. */
+/* Leaves the task's due timers for a later slice. Waiting input first gets a slice of its own, or
+   the other tasks would take one record for each slice of this one. */
+static void interrupt(struct process *process, struct assigned_task *assigned)
+{
+    assigned->interrupted = true;
+    process->resume_us = process->env->now_us + TIMER_SLICE_US;
+    raise_urge(process, URGE_WHEN_DRAINED);
+}
+
+/* Runs the timers that are due, and interrupts the task at a stop or at the end of the slice.
+   Without `all`, it leaves those behind a batch for which the worker must poll first. */
 static enum status run_timers(struct process *process, struct assigned_task *assigned, bool all,
                               struct error *error)
 {
+    const struct environment *env = process->env;
+    int64_t until_us =
+        env->options.interrupts_always
+            ? env->now_us
+            : larger(process->advance_began_us + TIMER_SLICE_US, env->now_us + LEAST_SLICE_US);
+    assigned->interrupted = false;
     while (timer_is_due(process, assigned) &&
            (all || !must_poll_first(process, release_needs_call(process, assigned->task)))) {
         enum status status = run_timer(process, assigned, error);
         if (status != STATUS_OK) {
             return status == STATUS_NOT_FOUND ? STATUS_OK : status;
         }
+        /* A timer that is to run again has committed all work, and no other may come between. */
+        bool finished = transaction_has_work(process->transaction);
         TRY(commit_if_due(process, assigned->task, error));
-        if (!transaction_is_open(process->transaction)) { /* A long series of timers is no hang. */
-            recorder_heartbeat(process->env->recorder, process->env->now_us);
+        if (!transaction_is_open(process->transaction)) { /* A series of retries is no hang. */
+            recorder_heartbeat(env->recorder, env->now_us);
         }
-        if (env_stop(process->env)) {
+        if ((env_stop(env) || (finished && env->now_us >= until_us)) &&
+            timer_is_due(process, assigned)) {
+            interrupt(process, assigned);
             break;
         }
     }
@@ -337,20 +364,12 @@ static bool take_time(const struct process *process, const struct input *input, 
     return true;
 }
 
-/* A stop may leave timers due. The record that made them due must not overtake them. */
-static enum status run_timers_before(struct process *process, struct assigned_task *assigned,
-                                     struct error *error)
+static void put_back(const struct input *input, const struct broker_record *read, int64_t time_ms,
+                     const struct writer_schemas *schemas)
 {
-    TRY(commit_if_old(process, error));
-    if (!timer_is_due(process, assigned)) {
-        return STATUS_OK;
-    }
-    TRY(run_timers(process, assigned, true, error));
-    if (env_stop(process->env) && timer_is_due(process, assigned)) {
-        return error_set(error, STATUS_RETRY, ERROR_STOPPED,
-                         "stopped before the timers ahead of a record had run");
-    }
-    return STATUS_OK;
+    const struct buffered_record record = {*read, time_ms,
+                                           schemas == NULL ? (struct writer_schemas){0} : *schemas};
+    inputs_put_back(input, &record);
 }
 
 /* Calls the operators until they succeed. STATUS_BAD_RECORD: no retry is left. */
@@ -374,7 +393,8 @@ static enum status call_operators(struct process *process, const struct origin *
     }
 }
 
-/* `time_ms` is the timestamp that was extracted while the record was buffered, or NOT_EXTRACTED. */
+/* `time_ms` is the timestamp that was extracted while the record was buffered, or NOT_EXTRACTED.
+   If the timers ahead of the record are interrupted, it is put back and must not be released. */
 static enum status run_record(struct process *process, const struct input *input,
                               const struct broker_record *read, int64_t time_ms,
                               const struct writer_schemas *schemas, struct error *error)
@@ -389,7 +409,14 @@ static enum status run_record(struct process *process, const struct input *input
     struct error invalid;
     bool valid = decode(process, input, schemas, &record, &invalid) &&
                  take_time(process, input, &record, time_ms, &invalid);
-    TRY(run_timers_before(process, assigned, error));
+    TRY(commit_if_old(process, error));
+    if (timer_is_due(process, assigned)) {
+        TRY(run_timers(process, assigned, true, error));
+        if (assigned->interrupted) {
+            put_back(input, read, valid ? record.timestamp_ms : NOT_EXTRACTED, schemas);
+            return STATUS_OK;
+        }
+    }
 
     const struct failure *failure = failures_find(process->failures, &origin);
     bool refused = failure != NULL && failure->refused;
@@ -437,6 +464,22 @@ static enum status run_record(struct process *process, const struct input *input
                                            : STATUS_OK;
 }
 
+/* Runs the first record of an input's buffer. */
+static inline enum status run_first(struct process *process, const struct input *input,
+                                    bool *in_pack, struct error *error)
+{
+    struct buffered_record next = inputs_pop(input);
+    *in_pack = next.record.number > 0;
+    enum status status = run_record(process, input, &next.record, next.time_ms,
+                                    formats_used(input->formats) ? &next.schemas : NULL, error);
+    if (input->assigned->put_back != NULL) {
+        return status;
+    }
+    inputs_release_record(process->inputs, &next.record);
+    TRY(status);
+    return inputs_refill(process->inputs, input, error);
+}
+
 /* Runs the buffered records of a task, as far as their order is certain. A pack may take long, so
    it is left for a stop, and after a slice of time for a poll. */
 static enum status run_buffered(struct process *process, struct assigned_task *assigned,
@@ -445,7 +488,7 @@ static enum status run_buffered(struct process *process, struct assigned_task *a
     const struct environment *env = process->env;
     int64_t until_us = env->now_us + PACK_SLICE_US;
     const struct input *input = NULL;
-    while ((input = inputs_next(process->inputs, assigned))) {
+    while (!assigned->interrupted && (input = inputs_next(process->inputs, assigned))) {
         if (assigned->task->prepares) {
             if (env_stop(process->env) || release_needs_call(process, assigned->task) ||
                 must_poll_first(process, batches_need_call(process->batches, input))) {
@@ -453,13 +496,9 @@ static enum status run_buffered(struct process *process, struct assigned_task *a
             }
             TRY(batches_before_record(process->batches, input, error));
         }
-        struct buffered_record next = inputs_pop(input);
-        enum status status = run_record(process, input, &next.record, next.time_ms,
-                                        formats_used(input->formats) ? &next.schemas : NULL, error);
-        inputs_release_record(process->inputs, &next.record);
-        TRY(status);
-        TRY(inputs_refill(process->inputs, input, error));
-        if (next.record.number > 0 && (env->now_us >= until_us || env_stop(env))) {
+        bool in_pack = false;
+        TRY(run_first(process, input, &in_pack, error));
+        if (in_pack && (env->now_us >= until_us || env_stop(env))) {
             raise_urge(process, URGE_NOW);
             break;
         }
@@ -482,10 +521,16 @@ static int64_t time_for_order(const struct process *process, const struct input 
                : NOT_EXTRACTED;
 }
 
-/* A task that looks ahead first lets its buffer fill. */
+/* A task that looks ahead first lets its buffer fill. An interrupted task that needs no buffer
+   pauses its partition instead, since the full buffers of many tasks would take much memory. */
 static enum status run_or_gather(struct process *process, const struct input *input,
                                  struct error *error)
 {
+    if (input->assigned->interrupted) {
+        return inputs_buffer(input->assigned)
+                   ? STATUS_OK
+                   : inputs_throttle(process->inputs, input, true, error);
+    }
     if (!input->assigned->task->prepares) {
         return run_buffered(process, input->assigned, error);
     }
@@ -498,7 +543,7 @@ static inline enum status take_record(struct process *process, struct consumer *
                                       const struct input *input, struct broker_record *record,
                                       const struct writer_schemas *schemas, struct error *error)
 {
-    if (inputs_buffer(input->assigned) || input->buffered > 0) {
+    if (inputs_buffer(input->assigned) || input->buffered > 0 || input->assigned->interrupted) {
         const struct buffered_record buffered = {
             *record,
             input->extracts_time ? time_for_order(process, input, record, schemas)
@@ -508,7 +553,9 @@ static inline enum status take_record(struct process *process, struct consumer *
         return run_or_gather(process, input, error);
     }
     enum status status = run_record(process, input, record, NOT_EXTRACTED, schemas, error);
-    consumer_release(consumer, record);
+    if (input->assigned->put_back == NULL) {
+        consumer_release(consumer, record);
+    }
     return status;
 }
 
@@ -589,11 +636,26 @@ static enum status close_windows(struct process *process, struct assigned_task *
 {
     const struct environment *env = process->env;
     int64_t until_us = env->now_us + CLOSE_SLICE_US;
-    while (env->now_us < until_us && !env_stop(env) &&
+    while (env->now_us < until_us && !env_stop(env) && !assigned->interrupted &&
            !release_needs_call(process, assigned->task) && task_close_next(assigned->task)) {
         TRY(run_timers(process, assigned, true, error));
     }
     return STATUS_OK;
+}
+
+/* Gives an interrupted task its next slice, and then the record that has waited for the timers.
+   Watermarks come before further records, or one long series after another would keep them out. */
+static enum status resume(struct process *process, struct assigned_task *assigned, bool drained,
+                          struct error *error)
+{
+    if (!drained && !process->resumes) {
+        raise_urge(process, URGE_WHEN_DRAINED);
+        return STATUS_OK;
+    }
+    TRY(run_timers(process, assigned, true, error));
+    return assigned->interrupted || assigned->put_back == NULL
+               ? STATUS_OK
+               : run_first(process, assigned->put_back, &(bool){false}, error);
 }
 
 static enum status advance(struct process *process, struct consumer *consumer,
@@ -601,6 +663,10 @@ static enum status advance(struct process *process, struct consumer *consumer,
 {
     if (transaction_has_many_tasks(process->transaction)) {
         TRY(transaction_commit(process->transaction, error));
+    }
+    TRY(assigned->interrupted ? resume(process, assigned, drained, error) : STATUS_OK);
+    if (assigned->interrupted) {
+        return STATUS_OK;
     }
     TRY(watermark_advance(assigned)
             ? transaction_join(process->transaction, assigned, error)
@@ -645,6 +711,7 @@ const enum process_urge *process_urge(const struct process *process)
 
 void process_begin_advance(struct process *process)
 {
-    process->urge = URGE_NONE;
     process->advance_began_us = process->env->now_us;
+    process->resumes = process->advance_began_us >= process->resume_us;
+    process->urge = URGE_NONE;
 }

@@ -7,13 +7,17 @@
  * retried as `retries` says, and then goes to the error policy (policy/errors.h). Timers that a
  * record makes due run before that record. A timer that is set in the past runs right after the
  * callback that set it.
+ *
+ * A long series of timers runs in *slices* of time. Between two slices the task is *interrupted*:
+ * the worker polls and serves its other tasks, while this one takes no record and no watermark. So
+ * the task does the same work in the same order, wherever the slices end.
  */
 #ifndef LEAT_ENGINE_PROCESS_H
 #define LEAT_ENGINE_PROCESS_H
 
 #include "engine/transaction.h"
 
-/** When process_advance is needed for the next batch of some task (batches.h). */
+/** When process_advance is needed for the next batch (batches.h) or slice of some task. */
 enum process_urge {
     URGE_NONE,
     URGE_WHEN_DRAINED, /* as soon as a poll finds nothing, so the poll must not wait */

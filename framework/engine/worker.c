@@ -217,6 +217,16 @@ static enum status advance_tasks(struct worker *worker, struct error *error)
     return STATUS_OK;
 }
 
+static bool has_interrupted_task(const struct worker *worker)
+{
+    FOR_EACH_TASK (assigned, worker->assignment) {
+        if (assigned->state == TASK_RUNNING && assigned->interrupted) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static enum status on_idle(struct worker *worker, struct error *error)
 {
     struct environment *env = worker->env;
@@ -233,7 +243,7 @@ static enum status on_idle(struct worker *worker, struct error *error)
         return STATUS_OK;
     }
     TRY(transaction_commit_positions(worker->transaction, env->options.until_end, error));
-    if (!env->options.until_end || !worker->joined ||
+    if (!env->options.until_end || !worker->joined || has_interrupted_task(worker) ||
         env->now_us - worker->end_checked_us < END_CHECK_US) {
         return STATUS_OK;
     }

@@ -79,6 +79,36 @@ Test(engine_timers, fire_before_the_record_that_made_them_due_also_around_a_stop
     run_expect(&run, "out", "t=x=old\nt=x=old\nt=x=old\nk=x=new\n");
 }
 
+/* Each timer sets the next one, so the series never ends. */
+Test(engine_timers, of_one_task_hold_up_its_records_but_no_other_task)
+{
+    run_topic(&run, "two", 2);
+    topology(", 'params': {'on_timer': 'mark fired;sleep 20;set s 1 200 again'}");
+    run_send(&run, "two", 0, 100, "k", "set s 1 200 first");
+    run_send(&run, "two", 0, 300, "k", "fwd overtakes");
+    run_send(&run, "two", 0, 100, "k", "fwd overtakes");
+    run_start(&run, "--set sources.s.topic=two");
+    while (run_marks(&run, "fired") == 0) {
+        run_pause(5);
+    }
+    run_send(&run, "two", 1, 100, "k", "fwd other");
+    run_await(&run, "out", 1);
+    cr_assert_eq(run_signal(&run, SIGTERM), 0, "%s", run.log);
+    run_expect(&run, "out", "k=other\n");
+}
+
+Test(engine_timers, that_outlast_a_slice_keep_their_order_and_all_fire_before_the_end)
+{
+    topology(", 'params': {'on_timer': 'sleep 210;fired'}");
+    say(100, "set s 1 200 a;set s 1 210 b");
+    say(300, "fwd one");
+    say(300, "fwd two;set w 1 5 c;set w 1 5 d;set w 1 5 e");
+    run_all(&run, NULL);
+    run_expect(&run, "out",
+               "t=stream 1 200 a\nt=stream 1 210 b\nk=one\nk=two\n"
+               "t=wall 1 c\nt=wall 1 d\nt=wall 1 e\n");
+}
+
 Test(engine_timers, due_at_the_very_time_of_a_record_fire_before_it)
 {
     say(100, "set s 1 200 a");

@@ -152,6 +152,7 @@ static struct worker_options make_options(struct instance *instance, atomic_bool
         .registry_transport = sim_registry_transport(),
         .sort_lead_size = scenario->seed / 10 % 2 == 0 ? 4096 : 0,
         .summarize_watermarks = scenario->seed % 3 == 0,
+        .interrupts_always = scenario->seed % 7 < 2,
         .store_open = scenario->lmdb ? sim_lmdb_open : sim_store_open};
 }
 
