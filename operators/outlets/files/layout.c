@@ -2,6 +2,7 @@
 #include "outlets/files/layout.h"
 
 #include "base/try.h"
+#include "base/unchanged.h"
 #include "http_base/line.h"
 #include "record/extensions/sink_revision.h"
 #include "record/partitioner.h"
@@ -250,6 +251,27 @@ static leat_status find_group(struct division *division, leat_context *ctx,
     return LEAT_OK;
 }
 
+/* A file has no older row whose value could stay, so a large value that Debezium has left out would
+   read as null. A column of its own fails the record, and JSON that lacks it causes a warning. */
+static leat_status check_unchanged(const struct schema *schema, leat_context *ctx,
+                                   const leat_record *record)
+{
+    bool json_lacks = schema->count == 0;
+    for (size_t i = 0; i < schema->count; i++) {
+        TRY(unchanged_check(ctx, record, schema->columns[i].name));
+        json_lacks |= unchanged_find(record, schema->columns[i].name).kind == LEAT_JSON_OBJECT;
+    }
+    if (json_lacks) {
+        leat_bytes note = unchanged_note(record);
+        leat_warn_once(
+            ctx, "unchanged",
+            "the files lack the unchanged large values (TOAST) %.*s, which Debezium left "
+            "out; for whole rows, set REPLICA IDENTITY FULL on the source table",
+            (int)note.size, (const char *)note.data);
+    }
+    return LEAT_OK;
+}
+
 static leat_status place(struct division *division, leat_context *ctx, const leat_record *record,
                          struct placement *placement)
 {
@@ -261,6 +283,9 @@ static leat_status place(struct division *division, leat_context *ctx, const lea
                            "deletions, write \"lines\": \"record\" in place of \"parquet\"");
         }
         return LEAT_OK;
+    }
+    if (layout->values && unchanged_note(record).data != NULL) {
+        TRY(check_unchanged(layout->schema, ctx, record));
     }
     if (layout->reader != NULL) {
         TRY(row_read(layout->reader, ctx, record->value, &placement->row));

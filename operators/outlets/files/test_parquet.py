@@ -9,7 +9,8 @@ from parquet_case import DATABASE, Case, read_with_duckdb
 
 MISFITS = {
     "boolean": ["1", '"true"'], "long": ["1.5", "9223372036854775808", '"1"', "[1]"], "text": ["1", "{}"],
-    "double": ["1e999", "1e-999", "9007199254740993", "true"], "decimal(18,2)": ["12.345", "1e16", "-1e16"],
+    "double": ["1e999", "1e-999", "9007199254740993", "9007199254740993.00", "7" * 39, "true"],
+    "decimal(18,2)": ["12.345", "1e16", "-1e16"],
     "date": ["19844", '"2023-02-29"', '"2024-05-01T10:00:00Z"', '""'], "date(ms)": ["1"], "date(days)": ["0.5", "1e12"],
     "timestamp": ["1", '"1714560101"', '"2024-05-01T10:00:00"', '"2024-05-01T10:00:00.1234567Z"', "true"],
     "timestamp(ns)": ["1001"], "timestamp(us)": ["9223372036854775807"]}
@@ -56,6 +57,23 @@ class Directory(Case):
         log = self.load([*({"n": n, "k": n % 2} for n in range(1001)), None, None, *[{"n": 0, "k": 2, "late": 1}] * 2])
         self.assertEqual([log.count(word) for word in ("level=warn", '"typo"', 'such as "late";', "tombstones")], [3, 1, 1, 1])
         self.assert_rows([{"n": n, "typo": None} for n in (*range(0, 1001, 2), *range(1, 1001, 2), 0, 0)])
+
+    def test_a_fraction_that_is_rounded_gets_a_warning(self):
+        self.write(["x double"])
+        exact = ("0.30000000000000004", "0.10000000000000001", "1152921504606847000", "5e-324", "-0.0e5", str(2**200))
+        self.assertNotIn("level=warn", self.load([f'{{"x":{text}}}' for text in exact]))
+        self.assertIn('such as 1234567890123456.78 in the column "x"', self.load(['{"x":1234567890123456.78}']))
+
+    def test_a_value_that_debezium_left_out_is_not_stored_as_null(self):
+        keys = {"sources": {"in": {"topic": "in", "format": {"type": "connect_json", "unwrap": "debezium"}}}}
+        update = {"op": "u", "source": {}, "before": None, "after": {"n": 1, "bio": "__debezium_unavailable_value"}}
+        self.write(["n long", "bio text"], keys)
+        self.assertRegex(self.load([update], code=1), '"bio" is unavailable.*REPLICA IDENTITY FULL')
+        self.write(["n long"], keys)
+        self.assertNotIn("TOAST", self.load([]))
+        self.assert_rows([{"n": 1}])
+        self.write([], {**keys, "sinks": {"lake": {"from": "in", "use": "files", "params": {"folder": "out"}}}})
+        self.assertIn('the files lack the unchanged large values (TOAST) {"bio":', self.load([update]))
 
     def test_a_directory_keeps_only_the_field_that_it_is_made_of(self):
         self.write(["n long"], path="day=%d/land=:value.country")

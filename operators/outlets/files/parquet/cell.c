@@ -9,6 +9,7 @@
 #include <float.h>
 #include <locale.h>
 #include <math.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -72,25 +73,51 @@ static bool read_short_double(leat_bytes text, double *real)
     return true;
 }
 
-/* Whether a whole number, such as an id, would read back with other digits. Its last zeros do not
- * count, because JavaScript pads large doubles with them. */
+/* Counts the digits from the first to the last that is not zero. */
+static int significant_digits(leat_bytes text)
+{
+    const char *at = text.data;
+    int seen = 0;
+    int count = 0;
+    for (size_t i = 0; i < text.size && at[i] != 'e' && at[i] != 'E'; i++) {
+        if (text_is_digit(at[i]) && (seen > 0 || at[i] != '0')) {
+            seen += 1;
+            count = at[i] == '0' ? count : seen;
+        }
+    }
+    return count;
+}
+
+/* Whether a number would read back with other digits. Its last zeros do not count, because
+ * JavaScript pads large doubles with them. */
 static bool loses_digits(leat_bytes text, double real)
 {
-    __int128 whole = 0;
-    if (strspn(text.data, "-0123456789") < text.size ||
-        leat_number_round(text, 0, &whole) != LEAT_NUMBER_EXACT || whole == 0) {
+    enum { MOST_DIGITS = 767 }; /* No double has more. */
+    int digits = significant_digits(text);
+    if (digits == 0 || (digits <= DBL_DIG && isnormal(real))) {
         return false;
     }
-    __int128 last_place = 1;
-    while (whole / last_place % 10 == 0) {
-        last_place *= 10;
+    if (digits > MOST_DIGITS) {
+        return true;
     }
-    __int128 difference = (__int128)real - whole;
-    return 2 * (difference < 0 ? -difference : difference) > last_place;
+    char printed[MOST_DIGITS + sizeof "-.e-308"];
+    locale_t before = uselocale(newlocale(LC_ALL_MASK, "C", (locale_t)0));
+    int size = snprintf(printed, sizeof printed, "%.*e", digits - 1, real);
+    freelocale(uselocale(before));
+    int order = 0;
+    return !leat_json_compare(text, (leat_bytes){printed, (size_t)size}, &order) || order != 0;
+}
+
+/* Whether a number is written like an id: with no exponent, and no fraction but zeros. */
+static bool is_written_whole(leat_bytes text)
+{
+    size_t size = strspn(text.data, "-0123456789");
+    return size + strspn((const char *)text.data + size, ".0") >= text.size;
 }
 
 /* The number lies within a valid object, so a character follows that ends it for strtod. */
-static const char *to_double(leat_bytes text, double *real)
+static const char *to_double(leat_context *ctx, const struct column *column, leat_bytes text,
+                             double *real)
 {
     if (read_short_double(text, real)) {
         return NULL;
@@ -103,7 +130,17 @@ static const char *to_double(leat_bytes text, double *real)
     if (vanished || isinf(*real)) {
         return NO_ADVICE;
     }
-    return loses_digits(text, *real) ? "; it would lose digits, so choose long or json" : NULL;
+    if (!loses_digits(text, *real)) {
+        return NULL;
+    }
+    if (is_written_whole(text)) {
+        return "; it would lose digits, so choose long or json";
+    }
+    leat_warn_once(ctx, "rounded",
+                   "numbers with more digits than a double has are rounded, such as %s in the "
+                   "column \"%s\"; to keep all digits, choose decimal or json",
+                   leat_utf8_excerpt(text.data, text.size).text, column->name);
+    return NULL;
 }
 
 /* ---- Times ---- */
@@ -196,7 +233,8 @@ static const char *convert(leat_context *ctx, const struct column *column,
         return kind == LEAT_JSON_NUMBER ? to_integer(column, field->text, &cell->integer)
                                         : CAST_ADVICE;
     case COLUMN_DOUBLE:
-        return kind == LEAT_JSON_NUMBER ? to_double(field->text, &cell->real) : CAST_ADVICE;
+        return kind == LEAT_JSON_NUMBER ? to_double(ctx, column, field->text, &cell->real)
+                                        : CAST_ADVICE;
     case COLUMN_TEXT:
         return kind == LEAT_JSON_STRING ? to_text(leat_json_bytes(ctx, field), cell) : CAST_ADVICE;
     case COLUMN_JSON:
