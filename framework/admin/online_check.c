@@ -30,9 +30,13 @@ enum status online_check_parameters(const struct program *program, struct error 
     for (size_t i = 0; i < config->sink_count; i++) {
         const struct outlet_options options = options_of(program, i);
         struct error why;
-        if (options.parameters != NULL && outlet_check(&options, &why) != STATUS_OK) {
+        bool appends = false;
+        if (options.parameters != NULL && outlet_check(&options, &appends, &why) != STATUS_OK) {
             enum status status = place_error(config->sinks[i].place, error, "%s", why.text);
             TRY(error_collect(config->mistakes, status, error));
+        } else if (appends) {
+            plan_note_appending_sink(program->plan, program->graph,
+                                     graph_find(program->graph, options.sink));
         }
     }
     return STATUS_OK;

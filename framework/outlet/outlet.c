@@ -7,6 +7,7 @@
 #include "base/secret_source.h"
 #include "outlet/operator_calls.h"
 #include "record/extensions/secrets.h"
+#include "record/extensions/sink_appends.h"
 #include "record/extensions/sink_pattern.h"
 #include "record/extensions/sink_probe.h"
 #include "record/extensions/sink_revision.h"
@@ -34,6 +35,7 @@ struct leat_context {
     int revision;
     bool has_revisions;
     const struct leat_sink_advice *advice;
+    bool appends;
 };
 
 struct outlet {
@@ -170,6 +172,11 @@ static void host_declare_advice(leat_context *context, const struct leat_sink_ad
     context->advice = advice;
 }
 
+static void host_declare_appends(leat_context *context)
+{
+    context->appends = true;
+}
+
 static int host_revision(leat_context *context)
 {
     return context->revision;
@@ -212,6 +219,10 @@ static const void *host_extension(leat_context *context, const char *id)
     static const struct leat_sink_advice_extension advice = {host_declare_advice};
     if (strcmp(id, LEAT_SINK_ADVICE) == 0) {
         return &advice;
+    }
+    static const struct leat_sink_appends appends = {host_declare_appends};
+    if (strcmp(id, LEAT_SINK_APPENDS) == 0) {
+        return &appends;
     }
     static const struct leat_sink_pattern upstream = {false}, direct = {true};
     enum graph_pattern_feed feed = context->options->pattern_feed;
@@ -314,14 +325,16 @@ static struct outlet *create(const struct outlet_options *options)
     return outlet;
 }
 
-enum status outlet_check(const struct outlet_options *options, struct error *error)
+enum status outlet_check(const struct outlet_options *options, bool *appends, struct error *error)
 {
+    *appends = false;
     if ((options->plugin->outlet.flags & LEAT_OUTLET_CHECKS) == 0) {
         return STATUS_OK;
     }
     struct outlet *outlet = create(options);
     enum status status =
         answer(outlet, options->plugin->outlet.open(begin(outlet), NULL), "open", NULL, error);
+    *appends = outlet->context.appends;
     outlet_close(outlet);
     return status;
 }

@@ -47,8 +47,9 @@ static inline bool outlet_keeps_positions(const struct plugin *plugin,
 
 /** Whether the plugin has a parameter of this name. */
 bool outlet_declares(const struct plugin *plugin, const char *name);
-/** Has the plugin check its parameters, if it can. Nothing is connected. */
-enum status outlet_check(const struct outlet_options *options, struct error *error);
+/** Has the plugin check its parameters, if it can. Nothing is connected. `appends` is set as
+ *  the plugin declares (record/extensions/sink_appends.h). */
+enum status outlet_check(const struct outlet_options *options, bool *appends, struct error *error);
 /** Connects. STATUS_RETRY: not now. STATUS_FATAL: for a reason that stays. */
 enum status outlet_open(const struct outlet_options *options, struct outlet **outlet,
                         struct error *error);

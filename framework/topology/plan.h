@@ -45,6 +45,7 @@ struct plan_node {
     uint32_t sorted_for;       /* The node that needs the order: itself, or one downstream. */
     uint32_t delayed_by;       /* The node whose delay is the reason for the extra grace. */
     enum plan_rows rows;       /* Of a sink. */
+    uint32_t table_by;         /* Of a sink plugin: the node whose table it gets, or GRAPH_NONE. */
 };
 
 enum plan_level {
@@ -90,6 +91,8 @@ enum status plan_make(struct graph *graph, const struct declared *declared, stru
 /** Returns whether it has added a part, so that `graph` is out of date. */
 bool plan_add_partials(struct config *config, const struct graph *graph,
                        const struct declared *declared);
+/** Adds a warning if this sink, whose plugin only appends rows, gets the updates of a table. */
+void plan_note_appending_sink(struct plan *plan, struct graph *graph, uint32_t sink);
 /** Takes NULL. */
 void plan_destroy(struct plan *plan);
 

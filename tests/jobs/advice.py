@@ -127,7 +127,7 @@ class Advice(PlanCase):
 
     def test_each_message_of_the_plan_has_a_case(self):
         code = "".join(file.read_text() for file in (harness.ROOT / "framework" / "topology" / "plan").glob("*.c"))
-        calls = re.findall(r'findings_add\(\s*planning,[^";]*"(\w+)"(?: : "(\w+)")?', code)
+        calls = re.findall(r'findings_add\(\s*&?planning,[^";]*"(\w+)"(?: : "(\w+)")?', code)
         self.assertEqual({name for names in calls for name in names if name}, {case.id for case in CASES})
 
 

@@ -5,6 +5,7 @@
 #include "broker/temporary.h"
 #include "cli/describe.h"
 #include "engine/settings.h"
+#include "record/extensions/notes.h"
 
 enum {
     PATIENCE_MS = 3600000,      /* A plugin may stand in a debugger. */
@@ -189,11 +190,11 @@ enum status try_job_load(struct try_job *job, const char *directory, struct erro
     program_warn(job->program);
     warn_of_own_topics(job->program->graph);
     log_notes(job->program);
-    for (size_t i = 0; i < config->operator_count; i++) {
-        if (strcmp(job->program->plugins[i]->descriptor.name, "http_lookup") == 0) {
-            log_warn("try",
-                     "node \"%s\" sends its real requests, since http_lookup runs in topology try",
-                     config->operators[i].name);
+    for (uint32_t i = 0; i < job->program->graph->node_count; i++) {
+        const struct graph_node *node = &job->program->graph->nodes[i];
+        if ((node->flags & NODE_SENDS_REQUESTS) != 0) {
+            log_warn("try", "node \"%s\" sends its real requests, since %s runs in topology try",
+                     node->name, job->program->plugins[node->config_index]->descriptor.name);
         }
     }
     return STATUS_OK;

@@ -10,6 +10,9 @@
  *  node gets no packs (engine/packer.c). */
 enum { NODE_READS_POSITION = 1 << 29 }; /* task/store_format.c uses the next bit. */
 
+/** Another such flag. The node sends requests to a service, of which `topology try` warns. */
+enum { NODE_SENDS_REQUESTS = 1 << 28 };
+
 /** In init: declares that the node's SQL reads the partition or offset of its records. */
 static inline void leat_declare_reads_position(leat_context *ctx)
 {

@@ -96,29 +96,24 @@ static void check_inputs(struct planning *planning, uint32_t index)
     }
 }
 
-static bool writes_parquet(const struct config_sink *sink)
+static void keep_table_of_sink(struct planning *planning, const struct graph_outlet *sink)
 {
-    bool found = false;
-    for (size_t i = 0; i < sink->param_count; i++) {
-        found = found || strcmp(sink->params[i].name, "parquet") == 0;
-    }
-    return found && sink->use != NULL && strcmp(sink->use, "files") == 0;
+    const struct flow *flow = sink->source == GRAPH_NONE ? planning->nodes[sink->node].inputs
+                                                         : planning->nodes[sink->source].outputs;
+    planning->plan->nodes[sink->node].table_by = flow->table_by;
 }
 
 /* A history of the rows may be what is wanted, so this passes --strict. */
-static void warn_of_appended_updates(struct planning *planning, const struct graph_outlet *sink)
+void plan_note_appending_sink(struct plan *plan, struct graph *graph, uint32_t sink)
 {
-    uint32_t index = sink->node;
-    const struct graph_node *node = &planning->graph->nodes[index];
-    const struct flow *flow = sink->source == GRAPH_NONE ? planning->nodes[index].inputs
-                                                         : planning->nodes[sink->source].outputs;
-    if (flow->table_by != GRAPH_NONE &&
-        writes_parquet(&planning->graph->config->sinks[node->config_index])) {
-        findings_add(planning, PLAN_WARNING, index, "appends_updates",
+    struct planning planning = {.graph = graph, .plan = plan};
+    uint32_t table = plan->nodes[sink].table_by;
+    if (table != GRAPH_NONE) {
+        findings_add(&planning, PLAN_WARNING, sink, "appends_updates",
                      "it writes each update of a row from \"%s\" as a new row and skips "
                      "tombstones, so the files list the updates and are not the table; let readers "
                      "take the newest row of each key, or write the table into a database",
-                     findings_name(planning, flow->table_by))
+                     findings_name(&planning, table))
             ->passes_strict = true;
     }
 }
@@ -220,7 +215,7 @@ void findings_on_tables(struct planning *planning)
         check_inputs(planning, i);
     }
     for (uint32_t i = 0; i < planning->graph->outlet_count; i++) {
-        warn_of_appended_updates(planning, &planning->graph->outlets[i]);
+        keep_table_of_sink(planning, &planning->graph->outlets[i]);
     }
     follow_rows(planning);
 }

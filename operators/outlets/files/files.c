@@ -7,6 +7,7 @@
 #include "outlets/files/bucket.h"
 #include "outlets/files/content.h"
 #include "outlets/files/folder.h"
+#include "record/extensions/sink_appends.h"
 #include "record/extensions/sink_pattern.h"
 #include "record/extensions/sink_probe.h"
 
@@ -82,6 +83,9 @@ static leat_status open_outlet(leat_context *ctx, void **self)
     outlet->layout.values = outlet->content.values;
     outlet->layout.suffix = outlet->content.suffix;
     outlet->layout.schema = &outlet->content.schema;
+    if (outlet->content.schema.count > 0) {
+        leat_declare_sink_appends(ctx);
+    }
     const struct leat_sink_pattern *pattern = leat_extension(ctx, LEAT_SINK_PATTERN);
     if (status == LEAT_OK && !outlet->content.values && pattern != NULL && pattern->is_direct) {
         leat_warn_of_lost_topic(ctx, "the field \"topic\" of each line");
