@@ -143,8 +143,35 @@ leat_record task_copy_record(struct arena *arena, const leat_record *record)
     return copy;
 }
 
+enum { LARGE_WORK_MIB = 64 };
+
+/* The results of a work item wait in memory, so that a failure can undo them all. The warning comes
+   while they grow, since a process that is killed for its memory could not name the record. */
+__attribute__((cold, noinline)) static void warn_of_many_results(struct task *task, uint32_t topic)
+{
+    const struct graph *graph = task->program->graph;
+    const leat_record *origin = task->work->origin;
+    if (task->warned_of_results || graph->topics[topic].node == GRAPH_NONE) {
+        return;
+    }
+    task->warned_of_results = true;
+    AUTO_FREE char *place = origin == NULL
+                                ? memory_format("a timer of task %s", task->name)
+                                : memory_format("topic %s partition %" PRId32 " offset %" PRId64,
+                                                origin->topic, origin->partition, origin->offset);
+    warnings_once(task->program->warnings, graph->nodes[graph->topics[topic].node].name,
+                  "many_results",
+                  "%s takes more than %d MiB with its results, which are all in memory at once; if "
+                  "memory runs out, select fewer fields for each result, or leave such records "
+                  "out with \"where\"",
+                  place, LARGE_WORK_MIB);
+}
+
 static inline struct task_output *add_output(struct task *task, uint32_t topic, int32_t partition)
 {
+    if (task->arena.total > (size_t)LARGE_WORK_MIB << 20) {
+        warn_of_many_results(task, topic);
+    }
     struct task_output *output = arena_take(&task->arena, sizeof *output);
     output->topic = topic;
     output->partition = partition;

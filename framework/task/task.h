@@ -219,9 +219,10 @@ struct task {
     bool round_trip;     /* for tests: what a sink encodes is decoded again */
     bool exact_loans;    /* for tests: see loans.c. It is set before the instances open. */
 
-    bool has_special_sink; /* A sink has a format or `topic_by`. */
-    struct routes *routes; /* The caller sets it before a record runs. */
-    struct random *random; /* the caller's, as are the meters */
+    bool has_special_sink;  /* A sink has a format or `topic_by`. */
+    bool warned_of_results; /* delivery.c writes it. */
+    struct routes *routes;  /* The caller sets it before a record runs. */
+    struct random *random;  /* the caller's, as are the meters */
     struct meters *meters;
 };
 
