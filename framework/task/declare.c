@@ -242,7 +242,13 @@ static void keep_timer_roles(leat_context *context, const struct leat_timer_role
     context->instance->time_use.timers = *roles;
 }
 
-const struct leat_timer_roles_extension declare_timer_roles = {keep_timer_roles};
+static int64_t fired_time(leat_context *context)
+{
+    const struct instance *instance = context->instance;
+    return instance_time(instance, node_times_fired(instance->task->times, instance->node));
+}
+
+const struct leat_timer_roles_extension declare_timer_roles = {keep_timer_roles, fired_time};
 
 /* Records a field that the operator uses, and how. */
 static void keep_field(leat_context *context, enum leat_field_use use, const char *name,

@@ -10,8 +10,7 @@
 
 enum { OUT, LATE };
 
-/* The timers of a `ttl` send tombstones, and a record may still join a session whose timer has not
-   fired. So neither may lag. */
+/* The timers of a `ttl` send tombstones, so they may not lag. */
 static struct leat_timer_roles timer_roles(enum window_kind kind, bool closes)
 {
     return (struct leat_timer_roles){
@@ -20,7 +19,7 @@ static struct leat_timer_roles timer_roles(enum window_kind kind, bool closes)
         .skip_id = PANE_TIMER_SKIP,
         .windows_id = PANE_TIMER_WINDOW,
         .windows_store = PANE_STORE,
-        .may_lag = !closes && kind != WINDOW_NONE && kind != WINDOW_SESSION,
+        .may_lag = !closes && kind != WINDOW_NONE,
     };
 }
 

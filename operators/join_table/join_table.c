@@ -87,7 +87,8 @@ static void declare_time(leat_context *ctx)
 static leat_status declare_timer_roles(const struct join_table *join, leat_context *ctx)
 {
     leat_status status = stored_find_any(join->waiting);
-    bool only_removes = join->expiry.ttl_ms > 0 && join->wait == 0 && status == LEAT_NOT_FOUND;
+    bool expires = join->expiry.ttl_ms > 0 || join->history > 0;
+    bool only_removes = expires && join->wait == 0 && status == LEAT_NOT_FOUND;
     leat_declare_timer_roles(ctx, (struct leat_timer_roles){.first_expiry_id = EXPIRY_TIMER_CHECK,
                                                             .may_lag = only_removes});
     return status == LEAT_NOT_FOUND ? LEAT_OK : status;
@@ -182,6 +183,9 @@ static leat_status change_row(struct join_table *join, leat_context *ctx, const 
     }
     if (status == LEAT_OK && join->history > 0) {
         status = joined_check_time(ctx, record);
+    }
+    if (status == LEAT_OK && join->history > 0) {
+        status = versions_expire_overdue(&join->versions, ctx, record->key, record->timestamp_ms);
     }
     leat_record row = *record;
     if (status == LEAT_OK && unchanged_note(record).data != NULL) {

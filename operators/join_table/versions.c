@@ -3,6 +3,7 @@
 
 #include "base/joined.h"
 #include "base/try.h"
+#include "record/extensions/timer_roles.h"
 
 enum { TIME_SIZE = 8, KEY_END_SIZE = 2, NONE = -1 };
 
@@ -125,28 +126,53 @@ leat_status versions_get(const struct versions *versions, leat_context *ctx, lea
 
 /* ---- Removing ---- */
 
+/* Removes the versions before the one at `last`, unless that one is gone itself. */
+static leat_status remove_ended(const struct versions *versions, leat_context *ctx, leat_bytes last)
+{
+    leat_bytes place, row;
+    leat_status status = leat_get(versions->store, last, &row);
+    if (status != LEAT_OK) {
+        return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+    }
+    if (row.size == 0) { /* A tombstone has nothing left to hide. */
+        TRY(leat_remove(versions->store, last));
+    }
+    leat_cursor *cursor = NULL;
+    leat_bytes key = {last.data, last.size - TIME_SIZE};
+    status = leat_scan(versions->store, key, last, 0, &cursor);
+    while (status == LEAT_OK && (status = leat_next(cursor, &place, &row)) == LEAT_OK) {
+        status = leat_remove(versions->store, joined_bytes(ctx, place, (leat_bytes){"", 0}));
+    }
+    leat_cursor_close(cursor);
+    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+}
+
+leat_status versions_expire_overdue(const struct versions *versions, leat_context *ctx,
+                                    leat_bytes key, int64_t time_ms)
+{
+    if (time_ms + versions->keep_ms >= leat_stream_time(ctx)) {
+        return LEAT_OK;
+    }
+    int64_t kept_from_ms = leat_fired_time(ctx) - versions->keep_ms;
+    leat_bytes first = place_of(ctx, key, 0);
+    if (time_ms >= kept_from_ms || first.size > STORED_KEY_LIMIT) {
+        return LEAT_OK;
+    }
+    struct version last;
+    TRY(find(versions, ctx, first, place_of(ctx, key, kept_from_ms), LEAT_REVERSE, false, &last));
+    return last.time_ms == NONE ? LEAT_OK
+                                : remove_ended(versions, ctx, place_of(ctx, key, last.time_ms));
+}
+
 leat_status versions_expire(const struct versions *versions, leat_context *ctx,
                             const leat_timer *timer)
 {
-    leat_bytes last = timer->key, place, row;
+    leat_bytes last = timer->key;
     if (last.size <= TIME_SIZE) {
         return LEAT_OK; /* It is a timer of an operator that the node had before. */
     }
     if (expiry_of(versions, last) > timer->time_ms) { /* `history` has grown since. */
         return set_timer(versions, ctx, last);
     }
-    leat_cursor *cursor = NULL;
-    leat_bytes key = {last.data, last.size - TIME_SIZE};
-    leat_status status = leat_scan(versions->store, key, last, 0, &cursor);
-    while (status == LEAT_OK && (status = leat_next(cursor, &place, &row)) == LEAT_OK) {
-        status = leat_remove(versions->store, joined_bytes(ctx, place, (leat_bytes){"", 0}));
-    }
-    leat_cursor_close(cursor);
-    if (status == LEAT_NOT_FOUND) {
-        status = leat_get(versions->store, last, &row);
-    }
-    if (status == LEAT_OK && row.size == 0) { /* A tombstone has nothing left to hide. */
-        return leat_remove(versions->store, last);
-    }
-    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+    return remove_ended(versions, ctx, last);
 }

@@ -29,6 +29,10 @@ leat_status versions_put(const struct versions *versions, leat_context *ctx,
  *  `*too_early` says that the key has versions, and all are later. */
 leat_status versions_get(const struct versions *versions, leat_context *ctx, leat_bytes key,
                          int64_t time_ms, leat_bytes *row, bool *too_early);
+/** Timers may lag. Before a row of this time is stored, this removes those versions of its key
+ *  whose timers are overdue, if they could hide the row or remove it later. */
+leat_status versions_expire_overdue(const struct versions *versions, leat_context *ctx,
+                                    leat_bytes key, int64_t time_ms);
 /** Handles a timer with the id VERSIONS_TIMER. */
 leat_status versions_expire(const struct versions *versions, leat_context *ctx,
                             const leat_timer *timer);

@@ -52,6 +52,27 @@ class Removal(harness.TestCase):
         self.assertEqual([json.loads(record["value"])["right"] for record in self.job.consume("out")], [2, None, None])
         self.assertEqual(self.keys_left("table"), 1)
 
+    def test_join_table_with_history(self):
+        """A row that is older than an expired tombstone makes its key exist again, and the tombstone's timer leaves it."""
+        self.create("join_table", ["left", "right"], history="1h", type="left")
+        self.job.produce("right", records(range(KEYS), START) + records(range(KEYS), START + 2, None))
+        self.assertGreater(self.keys_left_at_a_bad_record("left", "versions"), KEYS)
+        self.job.produce("right", records([KEYS - 1], START + 1, 2))
+        self.job.produce("left", records([KEYS - 1, KEYS - 2], LATER))
+        self.job.run("--set", "on_error=skip")
+        self.assertEqual([json.loads(record["value"])["right"] for record in self.job.consume("out")], [2, None])
+        self.assertEqual(self.keys_left("versions"), 1)
+
+    def test_sessions_with_updates(self):
+        """The last record lies within the gap of a session that has expired, and begins a new one."""
+        self.create("aggregate", ["in"], window="session", gap="4h", emit="update", columns=["count(*) AS n"])
+        self.job.produce("in", records(range(KEYS), START))
+        self.assertGreater(self.keys_left_at_a_bad_record("in", "windows"), KEYS / 2)
+        self.job.produce("in", records([KEYS - 1], START + 3 * HOUR))
+        self.job.run("--set", "on_error=skip")
+        self.assertEqual([json.loads(record["value"])["n"] for record in self.job.consume("out")[KEYS:]], [1])
+        self.assertEqual(self.keys_left("windows"), 1)
+
     def test_records_that_still_wait_do_not_lag(self):
         self.create("join_table", ["left", "right"], ttl="1h", type="left")
         self.job.produce("right", records(range(KEYS), START))

@@ -8,7 +8,7 @@
 
 #include "leat/operator.h"
 
-#define LEAT_TIMER_ROLES "leat.timer_roles/1"
+#define LEAT_TIMER_ROLES "leat.timer_roles/2"
 
 /** An id of 0 means that no timer has the role. */
 struct leat_timer_roles {
@@ -24,13 +24,15 @@ struct leat_timer_roles {
     /* This timer stands for as many open windows as the store has keys. The name is static. */
     uint32_t windows_id;
     const char *windows_store;
-    /* All timers of event time only remove what the node ignores anyway by then, and forward
-       nothing. So the host may run them later, among the records (task/time/scheduler.h). */
+    /* All timers of event time only remove what the node ignores or removes itself when a record
+       meets it, and forward nothing. So the host may run them later, among the records
+       (task/time/scheduler.h). */
     bool may_lag;
 };
 
 struct leat_timer_roles_extension {
     void (*declare)(leat_context *, const struct leat_timer_roles *);
+    int64_t (*fired_time)(leat_context *);
 };
 
 /** In init, and by the parameters alone. Only `may_lag` may depend on the stores too. */
@@ -40,6 +42,14 @@ static inline void leat_declare_timer_roles(leat_context *ctx, struct leat_timer
     if (host != NULL) {
         host->declare(ctx, &roles);
     }
+}
+
+/** In `process`: the node's timers up to this time have fired, unless they lag. It is negative if
+ *  there is no such time. leat_stream_time may be later, since it counts the record's time too. */
+static inline int64_t leat_fired_time(leat_context *ctx)
+{
+    const struct leat_timer_roles_extension *host = leat_extension(ctx, LEAT_TIMER_ROLES);
+    return host != NULL ? host->fired_time(ctx) : -1;
 }
 
 #endif

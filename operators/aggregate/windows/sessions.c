@@ -5,6 +5,7 @@
  */
 #include "base/stored.h"
 #include "base/try.h"
+#include "record/extensions/timer_roles.h"
 #include "windows.h"
 
 enum { TOUCHED = 2 /* sessions that a record can join, since they lie apart */ };
@@ -47,6 +48,24 @@ static leat_status find(const struct windows *windows, leat_context *ctx,
     }
     leat_cursor_close(cursor);
     return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+}
+
+/* With emit "update" timers may lag, so those of the sessions that the record meets fire here. A
+   session that is not over yet only gets its timer again. */
+static leat_status find_open(const struct windows *windows, leat_context *ctx,
+                             const struct arrivals *arrivals, struct joined *joined)
+{
+    TRY(find(windows, ctx, arrivals, joined));
+    if (!windows->update || !joined->due) {
+        return LEAT_OK;
+    }
+    for (int i = 0; i < joined->count; i++) {
+        const leat_timer timer = {.time_ms = leat_fired_time(ctx),
+                                  .key =
+                                      windows_key(ctx, arrivals->record->key, joined->starts[i])};
+        TRY(session_timer(windows, ctx, &timer));
+    }
+    return find(windows, ctx, arrivals, joined);
 }
 
 static leat_status set_timer(const struct windows *windows, leat_context *ctx, int64_t last,
@@ -132,7 +151,7 @@ leat_status session_process(const struct windows *windows, leat_context *ctx,
 {
     const leat_record record = arrivals_next(arrivals);
     struct joined joined;
-    leat_status status = find(windows, ctx, arrivals, &joined);
+    leat_status status = find_open(windows, ctx, arrivals, &joined);
     int64_t now = leat_stream_time(ctx);
     if (status == LEAT_OK && session_close_time(windows, joined.last) <= now) {
         return windows_late(windows, ctx, arrivals, now - joined.last - windows->gap);
