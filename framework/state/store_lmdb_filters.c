@@ -16,7 +16,7 @@
 enum {
     RUN_PIECE = LONG_SCAN,
     TREE_PIECE = 32,
-    UNCACHED_TREE_PIECE = 256, /* Its prefetched pages take about as long as one single read. */
+    UNCACHED_TREE_PIECE = 256,    /* Its prefetched pages take about as long as one single read. */
     TREE_FILTERS_LIMIT = 32 << 20 /* bytes for the process; further trees go without a filter */
 };
 
@@ -30,8 +30,8 @@ void key_filter_clear(struct key_filter *filter)
     *filter = (struct key_filter){0};
 }
 
-static enum status extend(struct lmdb_table *table, int holder, struct key_filter *filter, int key_count,
-                          struct error *error)
+static enum status extend(struct lmdb_table *table, int holder, struct key_filter *filter,
+                          int key_count, struct error *error)
 {
     const struct bytes from = {filter->from.data, filter->from.size};
     AUTO(merged_scan_close)
