@@ -198,11 +198,17 @@ Test(kafka_producer, a_record_that_cannot_fit_is_refused_at_once)
     struct producer *producer = cluster_producer(broker, id);
     uint32_t number = topic_of(producer, topic), keyed = topic_of(producer, compacted);
     cr_assert_eq(producer_begin(producer, &error), STATUS_OK);
-    size_t size = 2 << 20;
+    size_t size = 18 << 20;
     char *large = calloc(1, size);
     struct broker_output output = {.topic = number, .value = {large, size}, .timestamp_ms = -1};
     cr_assert_eq(producer_send(producer, &output, &error), STATUS_BAD_RECORD);
     cr_assert_eq(error.code, ERROR_TOO_LARGE);
+    cr_assert(strstr(error.text, "at most 17 MiB") != NULL, "%s", error.text);
+    cr_assert(strstr(error.text, "max.message.bytes") == NULL, "%s", error.text);
+    output.value.size = 2 << 20;
+    cr_assert_eq(producer_send(producer, &output, &error), STATUS_BAD_RECORD);
+    cr_assert_eq(error.code, ERROR_TOO_LARGE);
+    cr_assert(strstr(error.text, "raise its max.message.bytes") != NULL, "%s", error.text);
     cr_assert(strstr(error.text, topic) != NULL, "%s", error.text);
     output.value.size = 1;
     output.timestamp_ms = clock_wall_ms(clock_system()) + 7200000; /* 4.3.1 takes an hour */

@@ -197,14 +197,18 @@ static enum status check_output(struct kafka_producer *producer,
                                 struct error *error)
 {
     const struct kafka_topic_settings *limits = &topic->limits;
-    if (size > KAFKA_RECORD_MAX || (limits->topic.max_message_size >= 0 && !producer->compresses &&
-                                    size > (size_t)limits->topic.max_message_size)) {
+    if (size > KAFKA_RECORD_MAX) {
+        return error_set(error, STATUS_BAD_RECORD, ERROR_TOO_LARGE,
+                         "a record of %zu bytes for topic %s: Leat writes at most %d MiB in one "
+                         "record to Kafka, whatever the topic allows; make the record smaller",
+                         size, topic->name, KAFKA_RECORD_MAX >> 20);
+    }
+    if (limits->topic.max_message_size >= 0 && !producer->compresses &&
+        size > (size_t)limits->topic.max_message_size) {
         return error_set(error, STATUS_BAD_RECORD, ERROR_TOO_LARGE,
                          "a record of %zu bytes for topic %s, which takes %lld: raise its "
                          "max.message.bytes or send less",
-                         size, topic->name,
-                         (long long)(size > KAFKA_RECORD_MAX ? KAFKA_RECORD_MAX
-                                                             : limits->topic.max_message_size));
+                         size, topic->name, (long long)limits->topic.max_message_size);
     }
     if (limits->topic.compacted && output->key.data == NULL) {
         return error_set(error, STATUS_BAD_RECORD, ERROR_OTHER,
