@@ -5,6 +5,7 @@ string(MD5 kafka_hash "${CMAKE_BINARY_DIR}")
 string(SUBSTRING "${kafka_hash}" 0 6 kafka_hash)
 math(EXPR kafka_port "20000 + 0x${kafka_hash} % 2500 * 2")
 set(kafka_directory "${CMAKE_BINARY_DIR}/kafka_broker")
+file(WRITE "${CMAKE_BINARY_DIR}/kafka_address" "127.0.0.1:${kafka_port}") # scripts/test runs wrappers.py on it.
 
 leat_add_script_test(kafka_up LABEL kafka TIMEOUT 300
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/fixture" up ${kafka_port} "${kafka_directory}")

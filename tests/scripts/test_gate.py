@@ -6,26 +6,27 @@ import unittest
 from tree import Tree
 
 STUBS = ["scripts/setup", "scripts/check-format", "scripts/check-includes", "scripts/check-tidy", "scripts/check-lint",
-         "bin/cmake", "bin/ctest", "build/dev/tests/simulate"]
+         "bin/cmake", "bin/ctest", "build/dev/tests/simulate", "tests/kafka/wrappers.py"]
 
 
 class Gate(Tree):
     def setUp(self):
         super().setUp()
         self.copy("scripts/test")
+        self.write("build/asan/kafka_address", "127.0.0.1:1")
         self.write("tests/simulation/failed-seeds.txt", "77 once failed\n")
         for name in STUBS:
             self.stub(name, 'case "${0##*/} $*" in $FAILING) exit 1 ;; esac')
         self.commit()
 
     def test_it_passes_if_all_do(self):
-        self.assertIn("15 passed, 0 failed", self.execute("scripts/test", "--full"))
+        self.assertIn("16 passed, 0 failed", self.execute("scripts/test", "--full"))
 
     def test_it_fails_in_the_step_whose_program_fails(self):
         for step, failing in (("style", "check-includes*"), ("ASan build", "cmake --build build/asan*"),
                               ("parts", "ctest *asan*kills|power*"), ("kills", "ctest *-L ^kills*"),
                               ("simulation", "simulate --seeds 77..77"), ("power", "ctest *-L ^(power*"),
-                              ("lint", "check-lint*")):
+                              ("wrappers", "wrappers.py*"), ("lint", "check-lint*")):
             with self.subTest(step):
                 self.environment["FAILING"] = failing
                 self.assertRegex(self.execute("scripts/test", "--full", code=1), f"(?m)^{step} .* FAILED")
