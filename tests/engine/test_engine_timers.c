@@ -109,6 +109,19 @@ Test(engine_timers, that_outlast_a_slice_keep_their_order_and_all_fire_before_th
                "t=wall 1 c\nt=wall 1 d\nt=wall 1 e\n");
 }
 
+/* Key "d" goes to partition 1, whose worker has nothing to read between two timers. */
+Test(engine_timers, for_wall_time_0_keep_the_other_workers_from_ending)
+{
+    run_topic(&run, "two", 2);
+    run_topology(&run, "'sources': {'s': {'topic': 'two'}}, 'operators': {'n': {'use': 'script',"
+                       "'from': 's', 'params': {'on_timer': 'sleep 210;key d;fwd x'}}},"
+                       "'repartitions': {'r': {'from': 'n'}},"
+                       "'sinks': {'k': {'topic': 'out', 'from': 'r'}}");
+    run_send(&run, "two", 0, 100, "k", "set w 1 0 a;set w 1 0 b;set w 1 0 c;set w 1 0 d");
+    run_all(&run, "--set workers=2 --set broker.session_timeout=6s");
+    run_expect(&run, "out", "d=x\nd=x\nd=x\nd=x\n");
+}
+
 Test(engine_timers, due_at_the_very_time_of_a_record_fire_before_it)
 {
     say(100, "set s 1 200 a");

@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/time/until_end.h"
 
+#include "engine/offset_metadata.h"
 #include "engine/time/open_timers.h"
 #include "task/time/scheduler.h"
 
+/* Checks that the group has committed a topic to its end. An unfinished task (C3) may yet write
+   results that this worker has to read. */
 static enum status check_topic(const struct environment *env, struct consumer *consumer,
                                uint32_t index, bool *done, struct error *error)
 {
@@ -22,7 +25,8 @@ static enum status check_topic(const struct environment *env, struct consumer *c
                             : STATUS_OK);
     TRY(consumer_committed(consumer, offsets, count, 1000, error));
     for (size_t p = 0; p < count; p++) {
-        *done = *done && offsets[p].offset >= larger(ends[p], 0);
+        *done = *done && offsets[p].offset >= larger(ends[p], 0) &&
+                metadata_find(offsets[p].metadata, METADATA_UNFINISHED, 0, 0) == 0;
     }
     return STATUS_OK;
 }

@@ -619,6 +619,14 @@ static bool publish_due(const struct assigned_task *assigned, char *metadata)
     return due_ms == INT64_MAX || metadata_add(metadata, METADATA_DUE, 0, due_ms);
 }
 
+/* Whether what the task has read is still to give results (C3). In a task without an order, a timer
+   for wall time 0 matters only to the end of a run. */
+static bool has_more_results(const struct assigned_task *assigned)
+{
+    return task_is_unfinished(assigned->task) ||
+           (assigned->watermark->all->options->until_end && task_has_timer_at_once(assigned->task));
+}
+
 enum status watermark_publish(const struct input *input, int64_t sequence,
                               char metadata[BROKER_METADATA_SIZE], struct error *error)
 {
@@ -629,7 +637,7 @@ enum status watermark_publish(const struct input *input, int64_t sequence,
     if (input->done > 0) {
         ensure(metadata_add(metadata, METADATA_DONE, 0, input->done));
     }
-    if (task_is_unfinished(input->assigned->task)) {
+    if (has_more_results(input->assigned)) {
         ensure(metadata_add(metadata, METADATA_UNFINISHED, 0, 1));
     }
     if (!groupings_write(env->graph, &env->graph->topics[input->index], metadata) ||

@@ -157,13 +157,24 @@ static inline enum status find_due(struct task *task, leat_time_kind kind, int64
     return may_find ? search_instances(task, kind, wall_ms, due, error) : STATUS_OK;
 }
 
-/* Finds a timer for wall time 0, which means "at once". Its results take the last sort key of its
-   node, so in a task with an order it runs first, and no time passes meanwhile. */
-static bool find_immediate(struct task *task, struct due *due)
+/* Finds a timer for wall time 0, which means "at once". */
+static bool find_at_once(struct task *task, struct due *due)
 {
     struct error ignored; /* The store fails again where that is handled. */
-    return task->order != NULL && find_due(task, LEAT_WALL_TIME, 0, due, &ignored) == STATUS_OK &&
-           due->what == DUE_TIMER;
+    return find_due(task, LEAT_WALL_TIME, 0, due, &ignored) == STATUS_OK && due->what == DUE_TIMER;
+}
+
+bool task_has_timer_at_once(struct task *task)
+{
+    struct due due;
+    return find_at_once(task, &due);
+}
+
+/* The results of such a timer take the last sort key of its node. So in a task with an order it
+   runs first, and no time passes meanwhile. */
+static bool find_immediate(struct task *task, struct due *due)
+{
+    return task->order != NULL && find_at_once(task, due);
 }
 
 /* Searches both kinds. A failed store counts as due work, so that task_run_timer reports it. */

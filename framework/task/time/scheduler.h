@@ -49,6 +49,8 @@ bool task_waits_for_time(const struct task *task);
 /** Returns whether a record or timer that has run is still to give results with its time and sort
  *  key. */
 bool task_is_unfinished(struct task *task);
+/** Returns whether a timer for wall time 0 is still to fire. */
+bool task_has_timer_at_once(struct task *task);
 /** Raises each node's fired time, the watermark that a commit publishes, up to the first timer that
  *  has yet to run. */
 void task_note_fired(struct task *task);
