@@ -249,7 +249,7 @@ struct lmdb_leaves {
 /** The pages in which the last commit has left the entries from that key on, in their order. */
 struct lmdb_leaves lmdb_leaves_from(struct lmdb_table *table, struct bytes from);
 /** Begins to read the leaves of the table's own database from that key on. Work in key order calls
- *  it after each PREFETCH_EVERY entries. False: the store seems to be cached, so nothing is read. */
+ *  it after each PREFETCH_EVERY entries. False: the store seems cached, so nothing is read. */
 bool lmdb_prefetch(struct lmdb_table *table, struct bytes from);
 
 /* store_lmdb_snapshot.c */
