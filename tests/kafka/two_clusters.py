@@ -121,6 +121,8 @@ class KafkaHome(Case):
         database = self.enterContext(contextlib.closing(sqlite3.connect(self.job.folder / "db")))
         database.execute("CREATE TABLE t (at INTEGER)")
         self.create(db={"from": "in", "use": "sqlite", "params": {"file": "db", "write": "INSERT INTO t VALUES (:value.at)"}})
+        # Another test writes its input in transactions, which leaves this topic.
+        earlier = {"__transaction_state"} & set(self.admin.list_topics().topics)
         self.job.check("--online")
         runs = {instance: self.start(instance) for instance in "ab"}
         for turn in range(21):
@@ -142,7 +144,7 @@ class KafkaHome(Case):
         self.expect_exact(runs)
         self.assertEqual(database.execute("SELECT count(*), count(DISTINCT at) FROM t").fetchone(), (len(self.sent),) * 2)
         self.assertIn(f"shop/{self.topic}", self.job.call("lag", "--json").stdout)
-        self.assertFalse([name for name in self.admin.list_topics().topics if not name.startswith("orders_")])
+        self.assertEqual({name for name in self.admin.list_topics().topics if not name.startswith("orders_")}, earlier)
 
     def test_a_partition_is_paused_while_its_task_waits_for_an_input_at_home(self):
         self.create(stateful=False)
