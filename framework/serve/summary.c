@@ -131,7 +131,8 @@ static void say_running(struct view *view)
         if (view->lag_pace >= 0 &&
             view->lag_ms >= LATE_MS) { /* records that stay where they are grow older */
             say(view, ", and falling further behind.");
-        } else if (view->lag_pace < 0) {
+        } else if (view->lag_pace < 0 && (double)view->lag >= -view->lag_pace) {
+            /* Less than a second's worth may be the packs of a repartition, which take longer. */
             say(view, ". At this pace all is read in about %s.",
                 view_time(text, (double)view->lag / -view->lag_pace * 1000));
         } else {

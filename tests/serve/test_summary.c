@@ -115,6 +115,8 @@ Test(summary, of_running)
     view.lag_pace = -8000;
     EXPECT(view, VIEW_RUNNING,
            "Running, 2.4M records behind. At this pace all is read in about 5 min.");
+    view.lag_pace = -1e8;
+    EXPECT(view, VIEW_RUNNING, "Running, 2.4M records behind.");
     view.lag_pace = 0;
     EXPECT(view, VIEW_RUNNING, "Running, 2.4M records behind, and falling further behind.");
     view.lag_pace = 3;
