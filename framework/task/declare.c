@@ -115,7 +115,7 @@ void declare_flags(leat_context *context, uint32_t flags)
     }
 }
 
-/* Keeps the first text, as one line without secrets. */
+/* Copies `text` to `*kept` as one line without secrets, unless `*kept` is already set. */
 static void keep_text(char **kept, const char *text)
 {
     if (*kept != NULL || text == NULL) {
@@ -133,8 +133,8 @@ void declare_note(leat_context *context, const char *text)
     }
 }
 
-/* Makes the stored form of a state signature. With the plugin's name mixed in, two plugins may use
-   the same numbers. The result is stored. */
+/* Returns the stored form of a state signature, which is never 0. The hash includes the plugin's
+   name, so that two plugins may use the same numbers. Existing state depends on this formula. */
 static uint32_t host_signature(const struct instance *instance, uint32_t signature)
 {
     const char *name = instance->plugin->descriptor.name;
@@ -223,8 +223,8 @@ static void keep_state_parameters(leat_context *context, const char *names)
     }
 }
 
-/* Records the field that tells the operator's records apart. If the node is repartitioned by that
-   field, the key does the same without a scan of the value. */
+/* Records the id field: order matters to the operator only among records with the same id. If the
+   node is repartitioned by that field, the key is the id, which saves a scan of the value. */
 static void keep_id_field(leat_context *context, const char *path)
 {
     const struct config_clauses *by = &context->instance->config->by;
@@ -236,12 +236,16 @@ static void keep_id_field(leat_context *context, const char *path)
 const struct leat_parts declare_parts = {ask_for_parts,  keep_advice,           is_mixed,
                                          count_filtered, keep_state_parameters, keep_id_field};
 
+/* Records which of the operator's timer ids Leat treats specially, such as those that expire
+   state. */
 static void keep_timer_roles(leat_context *context, const struct leat_timer_roles *roles)
 {
     (void)declared_of(context, "leat_declare_timer_roles");
     context->instance->time_use.timers = *roles;
 }
 
+/* Returns the time up to which the node's timers have fired, or a negative value if there is
+   none. */
 static int64_t fired_time(leat_context *context)
 {
     const struct instance *instance = context->instance;

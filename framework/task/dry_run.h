@@ -9,8 +9,9 @@
 
 #include "task/task.h"
 
-/* `index` is one of config->operators, whose plugin and parameters the program has. Both functions
-   report a failed init as STATUS_BAD_CONFIG, at its place in the file. */
+/* In all functions, `index` is a position in program->config->operators. That operator's plugin and
+   parameters must be loaded. dry_run_check and dry_run_learn report a failed init as
+   STATUS_BAD_CONFIG, with the location in the topology file. */
 
 /** Checks that init accepts the parameters. The operator's log lines and warnings are written. */
 enum status dry_run_check(const struct program *program, size_t index, struct error *error);
@@ -18,12 +19,13 @@ enum status dry_run_check(const struct program *program, size_t index, struct er
  *  what the operator logs or warns of. A plugin of an ABI without declarations is not called. */
 enum status dry_run_learn(const struct program *program, size_t index, struct declared *declared,
                           struct error *error);
-/** Fills `declared` anew with what the descriptor alone says. */
+/** Resets `declared` to what the plugin's static descriptor says, without calling init. */
 void dry_run_describe(const struct program *program, size_t index, struct declared *declared);
 /** Frees the contents of `declared`, which may also be all zero. */
 void dry_run_forget(struct declared *declared);
 
-/** A task that has the operator as its node 0, and no store. It must not be moved. */
+/** Holds a task that has the operator as its node 0, and no store. The struct must not be moved,
+ *  because it contains pointers to its own fields. */
 struct dry_run {
     struct task *task;
     struct graph_node node;
@@ -36,8 +38,8 @@ struct dry_run {
     struct meters meters;
 };
 
-/** Builds such a task. `declared` becomes program->declaring of the task, and may be NULL. No
- *  instance is open yet. */
+/** Builds the task of a dry run, without calling the operator's init yet. The operator's
+ *  declarations will be recorded in `declared`, unless that is NULL. */
 void dry_run_init(struct dry_run *dry_run, const struct program *program, size_t index,
                   struct declared *declared);
 void dry_run_finish(struct dry_run *dry_run);

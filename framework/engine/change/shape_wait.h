@@ -17,17 +17,18 @@ struct shape_wait {
     const struct program *program;
     struct broker *broker;
     struct clock *clock;
-    struct metrics *metrics; /* It shows how many instances are waited for; may be NULL. */
-    bool until_end;          /* The wait is limited, and the ends of the sources are noted. */
-    enum continue_from continue_from;
+    struct metrics *metrics; /* If not NULL, this gets the number of instances waited for. */
+    bool until_end;          /* --until-end limits the wait and reads the sources' end offsets. */
+    enum continue_from continue_from; /* This is the value of --continue-from. */
     /** Sleeps for `ms`. Returning false ends the wait, with STATUS_RETRY/ERROR_STOPPED. */
     bool (*pause)(void *self, int64_t ms);
     void *self;
 };
 
-/** Waits until the workers may join, and prepares the topics. No worker of this instance may run
- *  meanwhile. `topics` begins as {0}, and is to be finished in any case. Errors are those of
- *  prepare.h, and with `until_end` ERROR_NOT_OWNER. */
+/** Waits until the workers may join the consumer group, and prepares the topics. No worker of this
+ *  instance may run meanwhile. The caller zeroes `topics` first, and frees its contents even after
+ *  a failure. Errors are those of prepare.h, and ERROR_NOT_OWNER if `until_end` is set and the
+ *  other version still runs shortly after the session timeout. */
 enum status shape_wait_and_prepare(const struct shape_wait *wait, struct prepared_topics *topics,
                                    struct error *error);
 

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Records in a task's offset metadata which version of the topology file ran the task, and checks
- * that when the task is assigned. The entries give the file's shape, the task's sub-topology, and
- * each stateful node's signature.
+ * that when the task is assigned. The metadata has entries for the file's shape, the task's
+ * sub-topology, and each stateful node's signature.
  *
  *   shape      a hash of the file's sub-topologies, their inputs and their stateful nodes
  *   signature  a number that stands for the meaning of a node's stored values
  *
- * The state of a node that the file no longer has stays in the changelog, so the task carries its
- * entry on. That holds also for a task that has no stateful node left.
+ * The state of a node that the file no longer has stays in the changelog, so the task keeps
+ * committing that node's entry, even if the task has no stateful node left.
  */
 #ifndef LEAT_ENGINE_TASK_SHAPE_H
 #define LEAT_ENGINE_TASK_SHAPE_H
@@ -18,13 +18,15 @@
 struct task_shape *task_shape_create(const struct environment *env);
 void task_shape_destroy(struct task_shape *shape);
 
-/** Reads and checks the entries of the offsets that recovery has fetched (R4). Call it after
- *  inputs_rewind. The compatibility check has passed before, so a failure means that two shapes
- *  have met in the group: STATUS_FATAL, and the process leaves the group. */
+/** Reads the entries from the committed offsets that recovery has fetched, and checks them against
+ *  the topology file. Call it after inputs_rewind. The file was already checked at startup, so a
+ *  mismatch means that another version runs in the consumer group. The result is then STATUS_FATAL,
+ *  and the process leaves the group. */
 enum status task_shape_read(struct assigned_task *assigned, const struct broker_offset *offsets,
                             struct error *error);
-/** Finds whether the task's first commit after its assignment (R10) gives a signature to state that
- *  had another one, or none. */
+/** Sets `*changes` to whether the task's first commit after its assignment would give existing
+ *  state a new signature. The operators must then accept the state before that commit, or a
+ *  rejected topology file would keep the previous one from running. */
 enum status task_shape_changes_signature(struct assigned_task *assigned, bool *changes,
                                          struct error *error);
 /** Returns the shape that the task commits. */

@@ -4,6 +4,9 @@
  * depend on that order. Each record is compared with the last one of its key, in a fixed table
  * where keys may displace each other. The warning names the setting that would have sorted the
  * record.
+ *
+ *   sorter       a buffer that puts a node's records in order of time (sorting.h)
+ *   record time  the largest timestamp in a record's source partition, up to that record
  */
 #include "task/time/disorder.h"
 
@@ -13,6 +16,8 @@
 
 #include <inttypes.h>
 
+/* KEYS is the size of the table. PAUSE_MS is a margin added to the `idle` that a warning
+   suggests. */
 enum { KEYS = 4096, PAUSE_MS = 2000 };
 
 struct last_record {
@@ -26,7 +31,7 @@ struct disorder {
     const struct graph *graph;
     const struct graph_node *node;
     struct warnings *warnings;
-    int64_t passed_ms;
+    int64_t passed_ms;    /* Records up to this time were released before the check began. */
     const char *id_field; /* If set, only records that also agree in it are compared. */
     bool warned_out_of_order, warned_equal;
     struct last_record keys[KEYS];
@@ -56,7 +61,8 @@ struct disorder *disorder_create(const struct graph *graph, uint32_t node,
     return disorder;
 }
 
-/* Hashes the field that tells the node's records apart. Returns 0 if there is none. */
+/* Returns the hash of the `id_field` in a JSON value, or 0 if that field is not set or not
+   found. */
 static uint32_t hash_id(const struct disorder *disorder, leat_bytes value)
 {
     leat_json_field id = {.name = disorder->id_field, .path = true};
@@ -65,7 +71,8 @@ static uint32_t hash_id(const struct disorder *disorder, leat_bytes value)
     return found ? hash_crc32c(0, id.text.data, id.text.size) : 0;
 }
 
-/* Returns the name of a source, or "?". The record may have waited while the file lost a source. */
+/* Returns the name of a source, or "?" if it is unknown. The source may have been removed from the
+   topology file while the record waited in the sorter. */
 static const char *source_name(const struct graph *graph, struct sort_source source)
 {
     bool known =
@@ -137,7 +144,8 @@ bool disorder_take(struct disorder *disorder, const leat_record *record, const s
     struct last_record last = *slot;
     *slot = now;
     if (last.hash != now.hash && key->time_ms < disorder->passed_ms) {
-        /* Nobody knows any more whether an earlier run had a later record of this key. */
+        /* The table does not cover records released before the check began. Assume that one of
+           those had this key and a later time. */
         last = (struct last_record){now.hash, disorder->passed_ms, {GRAPH_NONE, 0}};
     }
     if (last.hash != now.hash || last.timestamp_ms < now.timestamp_ms) {

@@ -20,9 +20,9 @@ struct disorder;
 struct disorder *disorder_create(const struct graph *graph, uint32_t node,
                                  struct warnings *warnings, int64_t passed_ms,
                                  const char *id_field);
-/** Checks a record as the node gets it, with its sort key and record time. `missed_ms` is how far
- * the sorter was past that key, or -1. True: the record is, or may be, earlier than the last one of
- * its key. */
+/** Returns whether a record is, or may be, older than the last one of its key, and warns of the
+ *  first such record. `key` is its sort key, and `time_ms` the largest timestamp of its source
+ *  partition up to it. `missed_ms` is how far the sorter was already past `key`, or -1. */
 bool disorder_take(struct disorder *disorder, const leat_record *record, const struct sort_key *key,
                    int64_t time_ms, int64_t missed_ms);
 

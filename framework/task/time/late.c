@@ -5,7 +5,7 @@
  * the setting that would have sufficed for all records.
  *
  *   grace        the setting for how long a window takes records after its end
- *   order        the setting for how much disorder within a partition is sorted out
+ *   order        the setting for how much disorder within a partition a sorter corrects
  *   sorter       a buffer that puts a node's records in order of time
  *   record time  the largest timestamp in a record's source partition, up to that record
  */
@@ -78,8 +78,9 @@ static bool reaches_timed_repartition(const struct graph *graph, uint32_t node)
     return reaches;
 }
 
-/* Warns once if older timestamps may be late after a repartition. A plugin that declares nothing
-   may be followed by windows that do not report late records. */
+/* Notes that the node has made a timestamp older. Warns once if the operator does not declare its
+   use of time, and a repartition with windows or timers follows. The records may be late there, and
+   those windows may not report late records themselves. */
 void late_note_backdating(struct late *late, uint32_t node)
 {
     const struct graph *graph = late->graph;
@@ -129,9 +130,9 @@ void late_warn_delay(struct late *late, struct warnings *warnings, uint32_t node
     }
 }
 
-/* Warns once that a backlog and live input can differ. After a repartition, lateness goes by the
-   record time, but timers fire by the watermark. That lags under a backlog, so such a record may
-   still find a window that live input has closed. */
+/* Warns once that a backlog and live input can give different results. After a repartition, the
+   record time decides whether a record is late, but the watermark fires the timers. The watermark
+   lags under a backlog, so a late record may enter a window that live input would have closed. */
 void late_warn_backlog(struct late *late, struct warnings *warnings, uint32_t node,
                        int64_t grace_ms)
 {
@@ -155,7 +156,8 @@ static void append_duration(struct buffer *text, int64_t ms)
     buffer_append_text(text, duration);
 }
 
-/* Returns whether the node changes timestamps that no watermark follows. */
+/* Returns whether the node changes timestamps while the watermark downstream is still computed from
+   the original ones. */
 static bool sets_unfollowed_time(struct late *late, uint32_t index)
 {
     const struct graph_node *node = &late->graph->nodes[index];
@@ -188,8 +190,8 @@ void late_note_disorder(struct late *late, uint32_t node, int64_t order_ms, bool
     }
 }
 
-/* Names the duration that would have sorted all records of the run. The sorter's own warning knows
-   only the first record that was out of order. */
+/* Logs a warning with the duration that would have sorted all records of the run. The earlier
+   warning of disorder.c covers only the first record that was out of order. */
 static void warn_of_disorder(struct late *late, uint32_t node)
 {
     const struct graph_node *own = &late->graph->nodes[node];

@@ -21,7 +21,8 @@ void late_destroy(struct late *late);
 
 /** Records that a record came `lateness_ms` after its time, and would have needed `grace_ms`. */
 void late_note(struct late *late, uint32_t node, int64_t lateness_ms, int64_t grace_ms);
-/** Records that the node has made a timestamp older, which no watermark follows. */
+/** Records that the node has made a timestamp older without changing the watermark, and may
+ *  warn. */
 void late_note_backdating(struct late *late, uint32_t node);
 
 /** Warns once that a timer has forwarded a timestamp with a longer delay than its output
@@ -46,6 +47,7 @@ void late_warn_waiting(struct late *late, uint32_t node);
 /** Records the `order` that a record would have needed, and whether it caused a warning. */
 void late_note_disorder(struct late *late, uint32_t node, int64_t order_ms, bool warned);
 
+/** Counts a node's late records. A `partial` one was late for only some of its hopping windows. */
 struct late_counts {
     int64_t dropped, partial; /* since the process began */
 };

@@ -4,11 +4,13 @@
  * results are the same in every run. A record waits until the watermark shows that no earlier one
  * can come. One that arrives after its place has passed is processed at once.
  *
- *   sorter     the buffer of one node. Its records are in a durable queue (sort_queue.h).
- *   release    a record leaves the sorter and is processed. scheduler.c runs that like a timer.
- *   sort time  the time by which a record is ordered (sort_key.h)
- *   work item  the processing of one record or timer, which succeeds or is undone as a whole
- *   part       a node that Leat adds for a clause of a node, such as `where`, under the same name
+ *   sorter       the buffer of one node. Its records are *items* of a durable queue (sort_queue.h).
+ *   release      a record leaves the sorter and is processed. scheduler.c runs that like a timer.
+ *   sort time    the time by which a record is ordered (sort_key.h)
+ *   record time  the largest timestamp in a record's source partition, up to that record
+ *   work item    the processing of one record or timer, which succeeds or is undone as a whole
+ *   instance     the operator of one node, as one task runs it
+ *   part         a node that Leat adds for a clause of a node, such as `where`, under the same name
  */
 #include "task/time/sorting.h"
 
@@ -27,8 +29,8 @@
 
 enum { RELEASE_MARK = 0x40 }; /* It tells the identity of a release from that of a timer. */
 
-/* A commit copies what the sorters have gained or lost several times, and `commit.size` does not
-   count these copies. So they ask for a commit at this size. */
+/* The sorters request a commit when they have grown or shrunk by this many bytes. A commit copies
+   those bytes several times, and `commit.size` does not count the copies. */
 enum { GROWTH_LIMIT = 16 << 20 };
 
 struct sorter {
@@ -38,7 +40,7 @@ struct sorter {
     bool draining;             /* All records are due, until none is left. */
     struct disorder *disorder; /* NULL until it is needed. */
     uint32_t waiting_slot, disorder_slot;
-    int64_t reported; /* What the metric sort_waiting has of this sorter. */
+    int64_t reported; /* This count was last reported to the metric sort_waiting. */
 };
 
 /* A record that joins its sorter if the running work item succeeds. */
@@ -62,15 +64,15 @@ static int64_t add_capped(int64_t time_ms, int64_t ms)
 
 /* ---- Opening and closing ---- */
 
-/* Makes the name of a sorter's entries. A part has the name of its node, and the node may have a
-   sorter too. */
+/* Allocates the name that begins a sorter's store keys. A part gets a suffix, because it has the
+   name of its node, which may have a sorter too. */
 static char *sorter_name(const struct instance *instance)
 {
     return memory_format("%s%s", instance->graph_node->name,
                          instance->config->owner != NULL ? "/rows" : "");
 }
 
-/* Makes what the sorters of a task share, unless it exists. */
+/* Creates task->order and task->sorting, which all sorters of a task share, unless they exist. */
 static void open_sorting(struct task *task)
 {
     const struct graph *graph = task->program->graph;
@@ -108,8 +110,7 @@ static void report_waiting(struct task *task, struct sorter *sorter, int64_t cou
     sorter->reported = count;
 }
 
-/* Finds the instance whose sorter has this name, or NULL. A node that the plan no longer sorts gets
-   a sorter for the records that still wait. */
+/* Returns the instance that owns the stored sorter of this name, or NULL. */
 static struct instance *find_owner(struct task *task, const char *name)
 {
     for (size_t i = 0; i < task->instance_count; i++) {
@@ -123,8 +124,9 @@ static struct instance *find_owner(struct task *task, const char *name)
     return NULL;
 }
 
-/* Loads one entry of ORDER_TABLE. A sorter's entries begin with its name and 00. The first has no
-   more in its key, and sets `*owner` for the blocks that follow. */
+/* Loads one entry of ORDER_TABLE. A sorter's keys begin with its name and a NUL. The first key ends
+   there, and sets `*owner` for the blocks of records that follow. Keys with an empty name belong to
+   order.c. A node that is no longer sorted gets a sorter if records still wait for it. */
 static enum status load_entry(struct task *task, struct bytes key, struct bytes value,
                               struct instance **owner, struct error *error)
 {
@@ -387,9 +389,10 @@ bool task_waits_for_table(const struct instance *instance)
                node_times_watermark(instance->task->times, instance->node);
 }
 
-/* Returns whether the watermark has passed the first record, or all inputs are idle. Idle inputs
-   must release, because their last records lie at the watermark. Results of closed windows even lie
-   beyond it, and the watermark follows them, so that earlier timers fire first. */
+/* Returns whether the first record may be released: the watermark has passed it, or all inputs are
+   idle and `order_ms` is 0. The watermark never passes the last records of idle inputs, so those
+   would otherwise wait forever. Results of closed windows can even be ahead of the watermark. The
+   watermark is then raised to their time, so that earlier timers fire first. */
 bool task_release_is_due(struct instance *instance, bool upstream_may_send)
 {
     const struct sorter *sorter = instance->sorter;
@@ -410,8 +413,8 @@ bool task_release_is_due(struct instance *instance, bool upstream_may_send)
     return true;
 }
 
-/* Finds the input that an item came by. It goes by the topic's hash, since the file may have
-   changed meanwhile. The result of a timer has none. */
+/* Returns the position of the input that an item came from, or SORT_NO_INPUT, as for a timer's
+   result. It compares hashes of topic names, since the topology file may have changed meanwhile. */
 static uint32_t find_input(const struct task *task, const struct sort_item *item)
 {
     for (uint32_t i = 0; item->topic_hash != 0 && i < task->sub->input_count; i++) {
@@ -471,9 +474,9 @@ uint32_t task_released_number(const struct task *task)
     return task->work->released->pack_number;
 }
 
-/* Processes the released record. The results take the time of the release, or they would be late
-   for the next sorter. A record that was processed at once upstream has a later sort time than
-   record time, and keeps that. */
+/* Processes the released record. Its results get its sort time plus `order_ms`, or they would be
+   late for the next sorter. The record time advances by at most `order_ms`, so a record that came
+   too late for an upstream sorter keeps a record time earlier than its sort time. */
 enum status task_release(struct task *task, uint32_t flags)
 {
     struct instance *instance = task->work->releasing;
@@ -506,10 +509,10 @@ enum status task_release(struct task *task, uint32_t flags)
     return status;
 }
 
-/* ---- For looking ahead ---- */
+/* ---- Reading due records before their release ---- */
 
-/* Returns the sort time up to which records will be released before any other comes. Unlike
-   task_release_is_due, this moves no time. */
+/* Returns the sort time up to which records will be released before a new record arrives. Unlike
+   task_release_is_due, this never raises the watermark. */
 static int64_t due_until(const struct instance *instance)
 {
     const struct sorter *sorter = instance->sorter;

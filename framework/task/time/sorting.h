@@ -3,7 +3,7 @@
  * Sorting: gives a node its records as if one task had read all partitions in order of time
  * (docs/internals/protocol.md, "Order").
  *
- *   sorter   stands in front of a node for which the plan has decided so, and keeps each record
+ *   sorter   a buffer in front of a node that needs its records in order. It keeps each record
  *            until no earlier one can come. Its records are in a queue (sort_queue.h).
  *   D        the disorder within a partition that the sorter also repairs; usually 0
  *   release  a record leaves the sorter. That is a work item of its own, which scheduler.c runs
@@ -22,9 +22,9 @@
 
 #include "task/task.h"
 
-/** Loads what waits in the sorters, and the continuations, as task_open_instances does. A task's
- *  first commit needs that earlier: it publishes watermarks, and these must stay behind the records
- *  that wait. */
+/** Loads the sorters' records and the suspended work items (continuation.h). task_open_instances
+ *  does so too, but a task's first commit needs them earlier: the watermarks that it publishes must
+ *  not pass the records that wait. */
 enum status task_open_sorters(struct task *task, struct error *error);
 
 enum { SORT_ITEM_OVERHEAD = 81 }; /* what a sorter stores beside key, value and headers */
@@ -40,7 +40,8 @@ struct sorter_view task_view_sorter(const struct instance *instance);
 bool task_waits_for_table(const struct instance *instance);
 /** Makes all records due that wait in the sorter, whatever the watermark is. */
 void task_drain_sorter(struct instance *instance);
-/** After task_run_timer: the record of a topic that was released or continued, or NULL. */
+/** Returns the record that task_run_timer has just released or resumed. Returns NULL if there is
+ *  none, or if the record did not come from a topic. */
 const leat_record *task_released_record(const struct task *task);
 /** Returns that record's number among those that were packed into one Kafka record, or 0. */
 uint32_t task_released_number(const struct task *task);
@@ -51,10 +52,12 @@ void task_close_sorters(struct task *task);
 enum status task_save_sorters(struct task *task, struct error *error);
 /** Returns whether the records of this edge usually wait in a sorter. */
 bool task_sorter_takes(const struct instance *instance, const struct graph_edge *edge);
-/** Returns whether the first record in the sorter is due or about to be, and its number. */
+/** Returns whether the first record in the sorter is due or about to be. If so, `*arrival` gets the
+ *  record's sequence number in the queue. */
 bool task_first_due_release(const struct instance *instance, uint64_t *arrival);
 struct sort_peek;
-/** Reads such records into the running work item's arena. A failure is that of the store. */
+/** Copies records that are due or about to be into the running work item's arena, without releasing
+ *  them. It fails only if the store does. */
 enum status task_peek_releases(struct instance *instance, struct sort_peek *peek,
                                struct error *error);
 enum sort_outcome {
@@ -69,11 +72,12 @@ void task_finish_sorting(struct task *task, bool succeeded);
 /** Returns the due time of the first record in the sorter of an instance; INT64_MAX: there is
  *  none. */
 int64_t task_next_release(const struct instance *instance);
-/** Returns whether that record is due. It may raise the watermark of the node. */
+/** Returns whether the sorter's first record is due, and may raise the node's watermark. With
+ *  `upstream_may_send`, upstream windows are still closing, so idle inputs release nothing. */
 bool task_release_is_due(struct instance *instance, bool upstream_may_send);
-/** Makes that record the subject of the running work item. A failure is that of the store. */
+/** Loads the sorter's first record into the running work item. It fails only if the store does. */
 enum status task_begin_release(struct instance *instance, struct error *error);
-/** Processes it, with these further flags (record/extensions/flags.h). */
+/** Processes the record of task_begin_release, with `flags` added (record/extensions/flags.h). */
 enum status task_release(struct task *task, uint32_t flags);
 
 #endif

@@ -4,7 +4,8 @@
  * store's TIMER_TABLE, so it is committed and restored with the state. Memory holds a lower bound
  * of each operator's next timer, which saves most searches. scheduler.c calls the operators.
  *
- *   identity  the stored key: kind of time, time, node name, NUL, id, null mark, user's key
+ *   identity  the stored key: kind of time, time, node name, NUL, id, a byte that is 0 for a
+ *             null key, user's key
  *   instance  the operator of one node, as one task runs it
  *   role      a special meaning that an operator has declared for one of its timer ids
  *   step      a timer that a firing timer sets for its own time, to go on with long work
@@ -128,7 +129,7 @@ struct instance *timer_parse(struct task *task, struct bytes stored, leat_timer 
     timer->id = get_u32(end + 1);
     size_t used = (size_t)(end - data) + 6;
     timer->key = end[5] == 0 ? (leat_bytes){0} : (leat_bytes){data + used, stored.size - used};
-    /* The parts of a node have its name too, but no timers. */
+    /* Nodes that Leat adds for clauses such as `where` share the name, but have no timers. */
     for (size_t i = 0; i < task->instance_count; i++) {
         struct instance *instance = &task->instances[i];
         if (instance->plugin->descriptor.timer != NULL &&
@@ -254,9 +255,10 @@ static enum status timer_from(struct instance *instance, leat_time_kind kind, in
     return status == STATUS_OK ? store_next(*cursor, key, &value, error) : status;
 }
 
-/* Makes the bound exact, or later than `now`. The timers of all nodes lie in one order of time,
-   and another node's watermark may be far behind. So the search goes on where it ended, and not
-   beyond `now`. `stored` may be NULL; else it gets the key of the timer, in the arena. */
+/* Raises the instance's lower bound until it is the time of its first timer, or is after `now`. The
+   table sorts the timers of all nodes by time, so many timers of other nodes may come first. The
+   search therefore resumes at the bound and stops after `now`. If it finds a timer and `stored` is
+   not NULL, `*stored` gets a copy of the timer's identity in the arena. */
 static enum status timer_seek(struct instance *instance, leat_time_kind kind, int64_t now,
                               struct bytes *stored, struct error *error)
 {
@@ -339,8 +341,9 @@ enum status timer_first_result(struct instance *instance, int64_t *time_ms, stru
 
 /* ---- Counting ---- */
 
-/* Raises `*count` to the number of windows that share a timer. They are not added, since the timers
-   of an earlier release may be for the same windows. */
+/* Raises `*count` to the number of open windows, for an operator whose windows share one timer. It
+   takes the maximum and not the sum, since timers stored by an earlier version of Leat may be for
+   the same windows. */
 static enum status count_windows(const struct instance *instance, int64_t *count,
                                  struct error *error)
 {
