@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Host functions for an operator that watches the duration of its callbacks from another thread.
- * They give it the job's `callback_timeout`, a way to log, and whether the process is stopping.
+ * Supports an operator that watches the duration of its callbacks from another thread. The operator
+ * gets the job's `callback_timeout`, a way to log, and whether the process is stopping.
  */
 #include "task/call_limit.h"
 

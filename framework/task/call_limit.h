@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Host functions for an operator that interrupts its own callbacks when they run too long, as the
- * Python operators do. record/extensions/call_limit.h is the operator's side.
+ * Provides functions to an operator that interrupts its own callbacks when they run too long, as
+ * the Python operators do. record/extensions/call_limit.h is the operator's side.
  */
 #ifndef LEAT_TASK_CALL_LIMIT_H
 #define LEAT_TASK_CALL_LIMIT_H

@@ -12,20 +12,20 @@
 #include "base/bytes.h"
 
 struct change {
-    struct bytes key, value; /* in the arena; value.data NULL = removed */
-    struct bytes before;     /* the committed value, if earlier transactions are not flushed yet */
-    size_t capacity;         /* of the value's memory */
+    struct bytes key, value; /* Both are in the arena. A null value means a removed key. */
+    struct bytes before;     /* An abort restores this value. It is set if task->unflushed > 0. */
+    size_t capacity;         /* This many bytes are allocated for the value. */
     uint64_t hash;
     uint32_t table;
-    bool dirty;      /* false: every write to it in this transaction was undone */
+    bool dirty;      /* The transaction has a write to the key that was not undone. */
     bool was_absent; /* The key had no value when the transaction began. */
     bool deferred;   /* The store has the key, but with an older value. */
 };
 
 struct changes {
-    struct change *items; /* in order of first change: the order they are sent in */
+    struct change *items; /* The entries are kept and sent in order of their first change. */
     size_t count, capacity;
-    uint32_t *slots; /* open addressing; 0 = free, else index + 1 */
+    uint32_t *slots; /* Each hash slot holds an index into `items` plus 1, or 0 if free. */
     size_t slot_count;
     size_t deferred_count;
     struct arena arena;
@@ -33,21 +33,21 @@ struct changes {
 
 void changes_init(struct changes *changes);
 void changes_finish(struct changes *changes);
-/** Empties the set. It keeps its memory for the next transaction, unless this one used little of
- *  it. Many tasks that get their records in turns would otherwise each keep their peak. */
+/** Empties the set. The memory is kept for the next transaction, unless little of it was used.
+ *  Otherwise tasks that are busy at different times would all hold their peak memory. */
 void changes_reset(struct changes *changes);
 /** Returns the index of the key's entry. A new key gets an entry that is not dirty and has a null
- *  value. It is an index because the entries may move. */
+ *  value. Unlike a pointer, the index stays valid when the set grows. */
 size_t changes_at(struct changes *changes, uint32_t table, struct bytes key);
-/** Copies the value (data NULL = removed) and sets `dirty`. */
+/** Copies the value into the entry and sets `dirty`. A null value marks the key as removed. */
 void changes_set(struct changes *changes, size_t index, struct bytes value, bool dirty);
 /** Marks the value of an entry as deferred, or as written to the store. */
 void changes_defer(struct changes *changes, size_t index, bool deferred);
-/** Returns the value of a key whose entry is deferred. For any other key its data are NULL. */
+/** Returns the value of a key whose entry is deferred. For any other key the result is null. */
 struct bytes changes_find_deferred(const struct changes *changes, uint32_t table, struct bytes key);
 
-/** Returns whether the changelog needs the entry. It does not for a key that has come and gone, as
- *  most timers do under a backlog. */
+/** Returns whether the entry must be sent to the changelog. A key that was created and removed in
+ *  the same transaction is not sent. That applies to most timers during a backlog. */
 static inline bool change_is_logged(const struct change *change)
 {
     return change->dirty && !(change->was_absent && change->value.data == NULL);

@@ -20,18 +20,18 @@
 
 enum { VALUE_LIMIT = 32 * 1024 }; /* A combined record is sent when it has this size. */
 
-/* A merged record. It has the smallest timestamp and record time of its items. No item was late by
-   its own record time, so none is by that one. The first item need not have it: a task may have
-   several inputs, and a repartition mixes the times of its writers. */
+/* Holds a merged record, with the smallest timestamp and record time of its items. No item was late
+   by its own record time, so none is late by the smallest. The first item's times need not be the
+   smallest: a task may have several inputs, and a repartition topic several producers. */
 struct combined {
     struct task_output output;
-    size_t capacity; /* of the value's memory */
+    size_t capacity; /* This many bytes are allocated for the value. */
 };
 
 struct combiner {
     const struct graph *graph;
-    struct changes keys;    /* It numbers the pairs of topic and key, and has the memory. */
-    struct combined **open; /* by that number; NULL = nothing is held */
+    struct changes keys;    /* This numbers each (topic, key). Its arena holds the records. */
+    struct combined **open; /* Each such number has its held record here, or NULL. */
     size_t open_capacity;
 };
 
@@ -119,7 +119,7 @@ static void add_partials(struct combiner *combiner, size_t number, const struct 
            output->record.value.size - skipped);
 }
 
-/* Inserts the combined record of that number before `*link`. Returns the link after it. */
+/* Inserts the held record of key `number`, if any, before `*link`. Returns the link after it. */
 static struct task_output **emit_combined(struct combiner *combiner, size_t number,
                                           struct task_output **link)
 {

@@ -6,9 +6,9 @@
  * records, and the broker has fewer to carry.
  *
  * Invariants
- *  - It takes only the outputs of records and timers that have succeeded, so nothing is undone.
- *  - What has one key reaches the repartition in the order in which it was forwarded.
- *  - All that it holds is sent before the transaction commits. A watermark that the transaction
+ *  - Only the outputs of successful records and timers are merged, so no merge is ever undone.
+ *  - Records with the same key reach the topic in the order in which they were forwarded.
+ *  - All held records are sent before the transaction commits. A watermark that the transaction
  *    publishes is thus never ahead of a held record.
  */
 #ifndef LEAT_TASK_COMBINER_H
@@ -24,11 +24,12 @@ struct task_output;
 struct combiner *combiner_create(const struct graph *graph, uint32_t sub_topology);
 /** Frees the combiner. NULL is allowed, as in combiner_clear. */
 void combiner_destroy(struct combiner *combiner);
-/** Forgets all that it holds. */
+/** Discards all held records. */
 void combiner_clear(struct combiner *combiner);
 
-/** Takes the partials out of a list of outputs, and puts into it what cannot wait any longer.
- *  Returns the bytes of memory that it has taken for that. */
+/** Removes the mergeable records from `outputs` and holds them. A held record is put back into the
+ *  list when it reaches the size limit, or before a record of its key that cannot be merged.
+ *  Returns the number of bytes newly allocated for held records. */
 size_t combiner_absorb(struct combiner *combiner, struct task_output **outputs);
 /** Returns all held records as a list, for the commit to send. The outputs are valid until
  *  combiner_clear. */

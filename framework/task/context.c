@@ -5,9 +5,11 @@
  * call is allowed at this moment, and converts the status for the operator. delivery.c, writes.c
  * and time/ do the work.
  *
- *   instance  the operator of one node, as one task runs it
- *   dry run   a call of init and close on empty stores, while the job is loaded
- *   view      bytes read from a store, which are valid only within the callback (loans.c)
+ *   instance     the operator of one node, as one task runs it
+ *   dry run      a call of init and close on empty stores, while the job is loaded
+ *   record time  the largest timestamp in a record's source partition, up to that record
+ *   extra grace  a delay that Leat adds to a node's timers, so that it waits for upstream results
+ *   view         bytes read from a store, which are valid only within the callback (loans.c)
  */
 #include "base/log.h"
 #include "base/secret_source.h"
@@ -56,9 +58,8 @@ static leat_status to_leat_status(enum status status)
     }
 }
 
-/* Ends the process if the caller is not the task's thread. A thread of the plugin races with the
-   worker, so it may touch nothing that changes. The worker cannot tell it the failure either, since
-   it may never call the operator again. */
+/* Ends the process if the caller is not the task's thread. The error cannot be recorded in the
+   task: that would race with the worker thread, which also may never call the operator again. */
 static inline void require_thread(const struct instance *instance, const char *call)
 {
     if (instance->task->work->thread != (const void *)&crash_task) {
@@ -66,7 +67,7 @@ static inline void require_thread(const struct instance *instance, const char *c
     }
 }
 
-/* Ends the run with a message, since a call at a wrong moment is a bug of the operator. */
+/* Fails the task fatally and returns false. A call in the wrong phase is a bug of the operator. */
 __attribute__((cold, noinline)) static bool refuse_call(struct instance *instance, const char *call)
 {
     (void)task_fail(instance->task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
@@ -95,8 +96,8 @@ static struct instance *instance_of(const leat_context *context)
     return context->instance;
 }
 
-/* Returns whether the plugin was built for ABI 0.1. ABI 0.2 changed the meaning of two calls. A
-   plugin built before that keeps the old one. */
+/* Returns whether the plugin was built for ABI 0.1. Such a plugin keeps the old behaviour of
+   leat_forward and leat_stream_time, which ABI 0.2 changed. */
 static bool has_abi_0_1(const struct instance *instance)
 {
     return instance->plugin->descriptor.abi_version == 1;
@@ -148,8 +149,8 @@ static const char *host_param_path(leat_context *context, const char *name)
 
 /* ---- Failures ---- */
 
-/* Keeps the operator's reason for a failure. The text goes into dead letters and onto stderr, so it
-   is cleaned as a line of the log is. */
+/* Records the operator's reason for a failure. The text goes into dead letters and onto stderr, so
+   it is reduced to one line without secrets. */
 static leat_status host_fail(leat_context *context, leat_status status, const char *text)
 {
     struct instance *instance = instance_of(context);
@@ -264,7 +265,8 @@ static enum status deliver_assigned(struct instance *instance, const struct grap
     return status;
 }
 
-/* Notes that a timer of event time forwards a result, and warns if its timestamp is too early. */
+/* Notes that an event-time timer forwards a result. Warns if the result's timestamp lags the timer
+   by more than the output's delay, since downstream nodes may then treat the result as late. */
 static void note_timer_result(const struct instance *instance, const struct graph_output *port,
                               int64_t timestamp_ms)
 {
@@ -330,7 +332,7 @@ static leat_status host_forward(leat_context *context, uint32_t output, const le
         return LEAT_OK; /* This is where a filter sends most records. */
     }
     leat_record passed = *record;
-    if (record->timestamp_ms <= 0 && has_abi_0_1(instance)) { /* There 0 is 1970. */
+    if (record->timestamp_ms <= 0 && has_abi_0_1(instance)) { /* In ABI 0.1, 0 means 1970. */
         if (record->timestamp_ms < 0) {
             return to_leat_status(task_fail(task, instance->node, STATUS_BAD_RECORD, ERROR_OPERATOR,
                                             "forwards a record with a timestamp below 0"));
@@ -377,7 +379,7 @@ read_value(leat_store *store, leat_bytes key, leat_bytes *value, const char *cal
         return to_leat_status(task->abort_reason);
     }
     if (table == NULL || key.data == NULL || key.size == 0 || key.size > TASK_KEY_LIMIT) {
-        return LEAT_NOT_FOUND; /* nothing can be stored there */
+        return LEAT_NOT_FOUND; /* The table is missing, or the key is invalid. */
     }
     struct error error;
     struct bytes found = changes_find_deferred(&task->changes, store->table, to_bytes(key));
@@ -530,7 +532,7 @@ static leat_status host_next(leat_cursor *cursor, leat_bytes *key, leat_bytes *v
         *value = (leat_bytes){found_value.data, found_value.size};
         if (cursor->instance->loans.copies_views || key->size > CURSOR_KEY_SIZE) {
             loans_view_entry(cursor, key, value);
-        } else { /* The same without the call, for the shipped operators. */
+        } else { /* This fast path copies only the key, into the space after the cursor. */
             key->data = memcpy(cursor + 1, key->data, key->size);
         }
     } else if (status != STATUS_NOT_FOUND) {
@@ -551,7 +553,7 @@ static void host_cursor_close(leat_cursor *cursor)
             return;
         }
     }
-    bool open = false; /* it was closed before, or its callback is over */
+    bool open = false; /* The cursor was already closed, or its callback has returned. */
     ensure(open);
 }
 
@@ -598,7 +600,8 @@ static int64_t host_stream_time(leat_context *context)
 {
     const struct instance *instance = instance_of(context);
     int64_t time = task_event_time(instance->task, instance->node);
-    /* In ABI 0.1 a timer sees a watermark that has reached it, and may close windows by that. */
+    /* In init, in a state query and under ABI 0.1, the result is at least the watermark. An ABI 0.1
+       timer callback may close windows by comparing their end with the result. */
     if (has_abi_0_1(instance) || instance->phase == INSTANCE_INIT ||
         instance->phase == INSTANCE_READING) {
         int64_t watermark = node_times_watermark(instance->task->times, instance->node);
@@ -645,7 +648,7 @@ static void host_count(leat_context *context, const char *name, int64_t delta)
     if (instance->phase == INSTANCE_CALLBACK || instance->phase == INSTANCE_LOOKING) {
         meters_add(meters, slot, delta);
     } else {
-        meters_count(meters, slot, delta); /* init, prepare and close are no work items */
+        meters_count(meters, slot, delta); /* Init, prepare and close cannot be undone. */
     }
 }
 
@@ -661,8 +664,8 @@ static const char *host_node(leat_context *context)
 {
     return instance_of(context)->graph_node->name;
 }
-/* Records what this task has seen under an id, and returns what all tasks of the node have seen
-   (record/extensions/sightings.h). */
+/* Adds `flags` to those of the node's warning `id`, and returns the flags from all tasks of the
+   process, or 0 once the warning was logged (record/extensions/sightings.h). */
 static unsigned host_sight(leat_context *context, const char *id, unsigned flags)
 {
     return warnings_sight(instance_of(context)->task->program->warnings, host_node(context), id,

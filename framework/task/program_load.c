@@ -2,9 +2,11 @@
 /*
  * Turns a parsed topology file into a *program*, from which tasks can be created. It loads each
  * operator's plugin, checks its parameters, and collects its declarations in a dry run. It then
- * adds the parts that these call for, builds the graph and the plan, and loads the plugins of the
+ * adds the parts that the nodes need, builds the graph and the plan, and loads the plugins of the
  * sinks.
  *
+ *   declare  to tell Leat, in init, how an operator treats its inputs, outputs, state and time
+ *   outlet   a sink plugin, which writes somewhere other than a topic
  *   dry run  a call of init and close on empty stores, while the job is loaded
  *   part     a node that Leat adds for a clause of a node, such as `where`, under the same name
  *   plan     what Leat derives from all declarations, such as where to sort or repartition
@@ -111,7 +113,7 @@ static enum status load_plugin(struct program *program, size_t index, struct err
     const struct plugin_path path = {config->operator_directories,
                                      config->operator_directory_count};
     if (node.use == NULL) {
-        return STATUS_OK; /* refused already, or a topic */
+        return STATUS_OK; /* The node's error is already reported, or the sink writes a topic. */
     }
     struct plugin *plugin = NULL;
     for (size_t i = 0; i < index && plugin == NULL; i++) {
@@ -140,7 +142,7 @@ static enum status check_parameters(struct program *program, size_t index, struc
 {
     struct plugin_node node = plugin_node_at(program->config, index);
     if (program->plugins[index] == NULL || (node.params == NULL && node.param_count > 0)) {
-        return STATUS_OK; /* the plugin or its parameters were refused already */
+        return STATUS_OK; /* An error in the plugin or its parameters is already reported. */
     }
     parameters_destroy(program->parameters[index]);
     const struct parameters_given given = {node.params, node.param_count, node.place,
@@ -206,13 +208,14 @@ static enum status build_graph(struct program *program, struct error *error)
 struct loading {
     struct program *program;
     struct config *config;
-    const leat_operator *descriptor; /* NULL: every operator is found by its "use". */
+    const leat_operator *descriptor; /* If not NULL, this replaces every operator's plugin. */
     struct declared *declared;       /* By index of config->operators. */
 };
 
-/* Records an operator's declarations in a dry run. An init that fails here fails again in its task,
-   which knows what to do about it. But an error in an expression is one of the file, so every
-   command reports it with its line. Where errors are collected, program_check does that. */
+/* Records an operator's declarations in a dry run. A failed init is normally ignored here, because
+   it fails again in the task, which handles the error. For a node that evaluates clauses or routes,
+   the error is in the topology file and is returned with its line, unless errors are being
+   collected in config->mistakes: program_check then reports it. */
 static enum status collect_declarations(const struct loading *loading, size_t index,
                                         struct error *error)
 {
@@ -269,7 +272,7 @@ static enum status load_nodes(const struct loading *loading, size_t first, size_
     return STATUS_OK;
 }
 
-/* Adds and loads the parts. A node that gains parameters by this is checked again. */
+/* Adds and loads the parts. An existing node that gains parameters is checked again. */
 static enum status add_parts(const struct loading *loading, struct error *error)
 {
     struct config *config = loading->config;
@@ -387,7 +390,8 @@ void program_plan_time(struct program *program)
     forget_all(declared, count);
 }
 
-/* Logs warnings of the plan. GRAPH_NONE stands for the warnings that need no partitions. */
+/* Logs the warnings of the plan that apply when `sub_topology` has several partitions. With
+   GRAPH_NONE, logs those that apply to any number of partitions. */
 static void warn(const struct program *program, uint32_t sub_topology)
 {
     for (size_t i = 0; program->plan != NULL && i < program->plan->finding_count; i++) {
@@ -425,7 +429,7 @@ void program_destroy(struct program *program)
         parameters_destroy(program->parameters[i]);
     }
     for (size_t i = 0; i < count; i++) {
-        /* A shared plugin is unloaded with the last that has it. */
+        /* A shared plugin is unloaded with the last node that uses it. */
         bool shared = false;
         for (size_t j = i + 1; j < count; j++) {
             shared = shared || program->plugins[j] == program->plugins[i];

@@ -83,8 +83,8 @@ static enum status find_tables(struct task *task, struct store *store, struct er
     return STATUS_OK;
 }
 
-/* Refuses a store whose format the operator cannot read. Nobody has checked the formats of a
-   standby copy, or of the directory of an earlier run. */
+/* Fails if the table has data in a format that the operator cannot read. The store may be a standby
+   copy or remain from an earlier run, and then no task has checked its formats. */
 static enum status check_format(const struct task *task, const struct task_table *table,
                                 struct error *error)
 {
@@ -128,7 +128,7 @@ static enum status call_read(struct reader *reader, struct error *error)
     enum status status = task_leave(instance, reader->ended ? LEAT_OK : returned);
     if (status != STATUS_OK) {
         *error = task->work->failure;
-        task_close_instances(task); /* Its memory may be half updated. */
+        task_close_instances(task); /* The operator's memory may be half updated. */
     }
     task_end_work(task);
     return status;

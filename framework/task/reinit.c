@@ -2,7 +2,7 @@
 /*
  * Closes operators and initialises them again after a record or timer has failed. The store writes
  * of that *work item* are undone, but an operator may have cached them in its own memory. A new
- * init makes it read what the store really holds.
+ * init makes the operator read what the store really holds.
  *
  * Only operators that wrote are initialised again. The undo list tells which did, so a work item
  * that succeeds pays nothing for this.
@@ -26,9 +26,9 @@ static bool has_written(const struct instance *instance)
     return written;
 }
 
-/* Closes an instance and initialises it again. The periodic timers are not replaced by those of the
-   new init: they would count anew, so frequent failures would keep them from ever firing.
-   task->work->tick also points at one. */
+/* Closes an operator instance and initialises it again. The old periodic timers (`ticks`) are kept:
+   new ones would restart their intervals, so frequent failures would keep them from ever firing.
+   Also, task->work->tick may point at an old one. */
 static enum status reinit(struct instance *instance, struct error *error)
 {
     struct ticks *ticks = instance->ticks;
@@ -52,7 +52,7 @@ static void note_time(const struct instance *instance, int64_t took_us)
 {
     const struct program *program = instance->task->program;
     if (program->shared == NULL) {
-        return; /* A test has put the program together. */
+        return; /* Only a program built by a test lacks `shared`. */
     }
     int64_t sum_us =
         shared_add_reinit_us(program->shared, instance->graph_node->config_index, took_us);

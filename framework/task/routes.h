@@ -11,12 +11,13 @@
 
 struct route {
     const char *name;
-    uint32_t number; /* It stands for the topic at the producer. */
+    uint32_t number; /* The producer identifies the topic by this number. */
     int32_t partition_count;
-    int64_t retention_ms; /* Older records are deleted; 0 = none are. */
+    int64_t retention_ms; /* The broker deletes older records. 0 means no limit. */
 };
 
-/** Fills all but the name. STATUS_NOT_FOUND if the topic does not exist. */
+/** Asks the broker for the topic route->name, and fills in the other fields. Returns
+ *  STATUS_NOT_FOUND if the topic does not exist. */
 typedef enum status routes_ask(void *self, struct route *route, struct error *error);
 
 struct routes;
@@ -27,9 +28,9 @@ struct routes *routes_create(const struct config *config, routes_ask *ask, void 
 void routes_destroy(struct routes *routes);
 /** Empties the cache, so that the broker is asked again. */
 void routes_forget(struct routes *routes);
-/** Finds the route to the topic `name`. The route lives until routes_forget. STATUS_BAD_RECORD if
- *  the record may not choose that name, or if there is no such topic. Other errors are those of
- *  `ask`. */
+/** Finds the route to the topic `name`. The route is valid until routes_forget. Returns
+ *  STATUS_BAD_RECORD if the sink may not write that topic, or if the topic does not exist. Other
+ *  errors are those of `ask`. */
 enum status routes_find(struct routes *routes, const struct config_sink *sink, struct bytes name,
                         int64_t wall_ms, const struct route **route, struct error *error);
 

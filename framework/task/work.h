@@ -6,6 +6,15 @@
  * scripts/check-includes keeps this header from them.
  *
  * writes.c begins and ends a work item. Each group of fields names the files that fill it in.
+ *
+ *   instance      the operator of one node, as one task runs it
+ *   record time   the largest timestamp in a record's source partition, up to that record
+ *   sorter        a buffer that holds a node's records, and *releases* them in order of time
+ *   tick          a periodic timer
+ *   continuation  the stored rest of a work item that is too large for one transaction
+ *   extra grace   a delay that Leat adds to a node's timers, so that it waits for upstream results
+ *
+ * A released record and a continuation are scheduled like timers, and use the timer's fields.
  */
 #ifndef LEAT_TASK_WORK_H
 #define LEAT_TASK_WORK_H
@@ -15,57 +24,60 @@
 struct work {
     /* The record: delivery.c, or time/sorting.c for one that a sorter releases. */
     const leat_record *origin;      /* The record that was read from a topic; NULL for a timer. */
-    struct record_time record_time; /* At the node whose callback runs. */
-    struct look *look;              /* Set while look_ahead.c runs the record ahead of its turn. */
+    struct record_time record_time; /* This applies to the node whose callback runs. */
+    struct look *look;              /* This is set while look_ahead.c previews a record. */
 
     /* The timer: time/scheduler.c, with time/timer.c and time/sorting.c. */
     struct bytes timer;            /* The identity of a timer, tick or release; else null. */
     struct tick *tick;             /* The periodic timer, or NULL. */
-    struct instance *releasing;    /* Whose sorter releases a record, or NULL. */
-    struct sort_item *released;    /* That record or a continuation's, in the arena; or NULL. */
-    const struct instance *firing; /* Whose timer of event time runs, or NULL. */
+    struct instance *releasing;    /* This instance's sorter releases a record; may be NULL. */
+    struct sort_item *released;    /* This is the released or continued record, or NULL. */
+    const struct instance *firing; /* This instance's event-time timer runs; may be NULL. */
     bool removes;                  /* The timer only removes expired state. */
-    leat_record given;             /* For a timer: what the failing node was given, or the timer. */
+    leat_record given;             /* If a timer fails, this record becomes the dead letter. */
 
     /* Continuations: continuation.c. */
-    struct continuation *continuation; /* The one that runs, or NULL. */
-    uint32_t continuations_stored;     /* Once there is one, deliveries are postponed. */
+    struct continuation *continuation; /* This is the running continuation, or NULL. */
+    uint32_t continuations_stored;     /* If above 0, later deliveries are stored too. */
 
-    /* What its callbacks have done: context.c and delivery.c. */
-    bool assigned;                     /* A node has assigned time. */
-    struct leat_cursor *cursors;       /* Those that are open. */
+    /* What the callbacks have done: context.c and delivery.c. */
+    bool assigned;                     /* A node has given a record a new event time. */
+    struct leat_cursor *cursors;       /* This lists the open store cursors. */
     struct task_output **outputs_tail; /* Where the next output is linked. */
 
-    /* Its undo list and its failure: writes.c. */
-    const void *thread; /* Who runs it: the address of that thread's crash_task. */
-    struct undo *undo;  /* What its writes have replaced. */
+    /* The undo list and the failure: writes.c. */
+    const void *thread; /* The address of the thread-local crash_task identifies the thread. */
+    struct undo *undo;  /* These are the values that the work item's writes have replaced. */
     size_t undo_count, undo_capacity;
     bool failed;
     struct error failure;
     uint32_t failed_node;
 };
 
-/** Gives a new task its struct work, and releases it. */
+/** These allocate and free task->work. */
 void task_create_work(struct task *task);
 void task_destroy_work(struct task *task);
 
 /** Returns whether the running work item has written to the table. */
 bool task_has_written(const struct task *task, uint32_t table);
-/** Writes as task_put does, but no undo of the running work item takes it back. */
+/** Writes as task_put does, but the write remains if the running work item is undone. */
 enum status task_put_without_undo(struct task *task, uint32_t table, struct bytes key,
                                   struct bytes value, struct error *error);
-/** Lets an undone work item go on, so that it can remove the timer that has failed. */
+/** Clears the failure and undo list of an undone work item, so that the caller can remove the timer
+ *  that failed. */
 void task_clear_failure(struct task *task);
 /** Undoes the work item if it failed, and returns its status. */
 enum status task_finish_work(struct task *task, struct error *error);
-/** Notes a failure of the running work item, the first one only; returns its status. */
+/** Records a failure of the running work item, unless one is already recorded, and returns the
+ *  status in effect. Any status but STATUS_BAD_RECORD also makes the transaction abort. */
 enum status task_fail(struct task *task, uint32_t node, enum status status, enum error_code code,
                       const char *format, ...) __attribute__((format(printf, 5, 6)));
-/** Enters and leaves a callback of an instance, which handles something of that time (< 0 = none);
- * leave closes its cursors and checks what it returned. */
+/** Call these before and after an operator's callback. `time_ms` is the time of the record or
+ *  timer, or negative if there is none. task_leave calls task_end_callback if needed, and records a
+ *  `returned` other than LEAT_OK as a failure. */
 void task_enter(struct instance *instance, int64_t time_ms);
 enum status task_leave(struct instance *instance, leat_status returned);
-/** Closes the cursors of the callback that has returned, and ends its loans. */
+/** Closes the cursors of the callback that has returned, and frees the memory lent to it. */
 void task_end_callback(struct instance *instance);
 
 /** Returns the event time of a node before its extra grace (time/grace.c) is taken off, or

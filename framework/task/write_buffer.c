@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Supports operators that keep state writes in their own memory, so that many writes become one.
- * Leat cannot undo or commit what it does not see, so it calls them: `settle` after each record or
- * timer, to keep or drop its writes, and `flush` before a commit.
+ * Leat cannot undo or commit those writes itself, so it calls the operator: `settle` after each
+ * record or timer, to keep or drop its writes, and `flush` before a commit.
  */
 #include "task/write_buffer.h"
 #include "task/work.h"
@@ -16,7 +16,8 @@ static void declare_buffer(leat_context *context, const struct leat_write_buffer
     instance->task->has_buffers = true;
 }
 
-/* Returns the count of records that the task's operators index in memory, under one limit. */
+/* Returns the counter of the records that the task's operators hold in in-memory indexes. The
+   operators update the counter themselves, to stay under a shared limit. */
 static size_t *find_indexed(leat_context *context)
 {
     return &context->instance->task->indexed;
@@ -39,8 +40,9 @@ void write_buffers_settle(struct task *task, bool succeeded)
     }
 }
 
-/* Lets one instance write its buffer. The task may still hold the failure of its last record, so
-   task_leave cannot check this callback. And no undo of that record may take these writes back. */
+/* Calls one operator's `flush`. The result is checked here, because task_leave could report an old
+   failure of the task's last record. The writes are taken off the undo list, so that undoing that
+   record cannot revert them. */
 static void flush_instance(struct instance *instance)
 {
     struct task *task = instance->task;

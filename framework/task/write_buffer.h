@@ -11,9 +11,11 @@
 
 extern const struct leat_write_buffers write_buffer_extension;
 
-/** Tells the instances with a write buffer how the running record or timer has ended. */
+/** Tells each operator with a write buffer whether the running record or timer has succeeded, so
+ *  that the operator keeps or drops the writes buffered for it. */
 void write_buffers_settle(struct task *task, bool succeeded);
-/** Lets them write their buffers, between two records. After a failure the task must abort. */
+/** Makes each operator write its buffer to its stores. Call it between records, before a commit.
+ *  After a failure the transaction must abort. */
 enum status write_buffers_flush(struct task *task, struct error *error);
 
 #endif

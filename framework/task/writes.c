@@ -12,9 +12,10 @@
  * Invariant: a write is in the store's open transaction, in `changes` and in the undo list, or in
  * none of them; an undo restores all that a reader, the changelog or a later undo could see.
  *
- * One kind of write is *deferred*: that of a new value for a key which this transaction has put
- * already. So the store always has the right keys, and only their values need a look at `changes`.
- * A key that changes often reaches the store twice in a transaction.
+ * The exception is a *deferred* write. When an operator overwrites a value that this Kafka
+ * transaction has written, the new value reaches the store only at the commit. The store thus
+ * always has the right keys, but a read must check `changes` for a newer value. A key that is
+ * overwritten many times costs two store writes in a transaction.
  */
 #include "base/log.h"
 #include "base/try.h"
@@ -51,8 +52,8 @@ enum status task_store_failed(struct task *task, const struct error *error)
     task_note_store_error(task, error->code);
     /* Whatever the store says, the transaction cannot go on. */
     enum status status = error->status == STATUS_FATAL ? STATUS_FATAL : STATUS_RETRY;
-    if (task->abort_reason ==
-        STATUS_OK) { /* also over a failed record: its undo could not be done */
+    if (task->abort_reason == STATUS_OK) {
+        /* The store's error replaces that of a failed record, which can no longer be undone. */
         task->work->failure = *error;
         task->work->failure.status = status;
         task->work->failed = true;
@@ -170,7 +171,8 @@ enum status task_write(struct task *task, uint32_t table, struct bytes key, stru
     if (defers) {
         return STATUS_OK;
     }
-    /* Writes the copies: what the caller gave may be a view into the very pages that change. */
+    /* The copies in `change` are written, because the caller's key and value may point into store
+       pages that the write modifies. */
     enum status status = write_store(task, change, change->value, &error);
     return status == STATUS_OK ? STATUS_OK : task_store_failed(task, &error);
 }
@@ -230,7 +232,7 @@ static void drop_outputs(struct task *task)
     task->work->outputs_tail = &task->outputs;
 }
 
-/* Undoes the work item's writes, newest first. The entries of `changes` keep their place. */
+/* Undoes the work item's writes, newest first. No entry is removed from `changes`. */
 static void undo_work(struct task *task)
 {
     ensure(task->work->failed);
@@ -313,7 +315,7 @@ bool task_is_full(const struct task *task)
 void task_committed(struct task *task)
 {
     ensure(task->changes.deferred_count == 0);
-    task->unflushed += 1 + change_count(&task->changes); /* the position has changed in any case */
+    task->unflushed += 1 + change_count(&task->changes); /* The 1 counts the changelog position. */
     changes_reset(&task->changes);
     combiner_clear(task->combiner);
     task->commit_requested = false;
@@ -326,8 +328,9 @@ void task_stayed_idle(struct task *task)
     }
 }
 
-/* Before an abort, takes the running Kafka transaction out of the store's, and commits the rest.
-   The store may be the only copy of those earlier transactions, if their changelog was lost. */
+/* Reverts the running Kafka transaction's writes before an abort, and commits the store. That saves
+   the earlier Kafka transactions, of which the store is the only copy if their changelog was
+   lost. */
 void task_keep_committed(struct task *task)
 {
     if (!task->writing || task->unflushed == 0 || task->abort_reason != STATUS_OK) {
