@@ -3,9 +3,9 @@
  * Spreads the processing of one record over several transactions, if it has too many results for
  * one, as in a join with many partners. The operator *suspends* the record. What remains to be done
  * is written to the task's store, and runs before any other work. docs/internals/stored-formats.md
- * has the bytes, and continuation.h the invariants.
+ * has the format, and continuation.h the invariants.
  *
- *   continuation  one stored piece of that rest: to resume an operator, or to deliver a record
+ *   continuation  one stored piece of that work: to resume an operator, or to deliver a record
  *   work item     the processing of one record or timer, which succeeds or is undone as a whole
  *   part          a node that Leat adds for a clause of a node, such as `where`, under the same
  *                 name
@@ -26,12 +26,12 @@
 
 enum { CALLBACK_SIZE_LIMIT = 8 << 20, KEY_SIZE = 18, HEAD_SIZE = 8, CHECKSUM_SIZE = 4 };
 
-/* The continuation that runs. It lies in the task's arena. */
+/* The running continuation, decoded into the task's arena. */
 struct continuation {
     char key[KEY_SIZE + 1];
-    uint32_t level;           /* What it stores gets the next lower level, and so comes first. */
-    struct graph_output port; /* It has the one edge to the node, or none if the node is gone. */
-    leat_bytes position;      /* It is empty for a postponed delivery. */
+    uint32_t level;           /* Continuations that this one stores get level - 1. */
+    struct graph_output port; /* This has one edge to the target node, or none if that is gone. */
+    leat_bytes position;      /* The operator resumes here. It is empty for a postponed delivery. */
     struct sort_item item;
 };
 
@@ -46,8 +46,8 @@ static uint32_t part_of(const struct task *task, uint32_t node)
     return task->by_node[node] == NULL ? UINT8_MAX : (uint32_t)task->by_node[node]->config->part;
 }
 
-/* Identifies a node across changes of the file. A part has the name of its node, and each input may
-   have a part of the same kind. */
+/* Returns a hash that identifies a node across edits of the topology file. Parts share their node's
+   name, so the hash also covers the kind of part and its index among parts of that kind. */
 static uint32_t hash_of_node(const struct task *task, uint32_t node)
 {
     const struct graph_node *nodes = task->program->graph->nodes;
@@ -81,8 +81,8 @@ static struct bytes encode_item(struct task *task, const leat_record *record)
     return sort_item_encode(&item, &task->arena);
 }
 
-/* Writes a continuation to the store. The key is text without a NUL. So release 0.3.0 stops at it,
-   and does not lose the results. */
+/* Writes a continuation to the store. The key is text without a NUL, so that Leat 0.3.0 stops at
+   the entry instead of losing the pending results. */
 static enum status store_continuation(struct task *task, uint32_t node, const leat_record *record,
                                       leat_bytes position)
 {
@@ -138,8 +138,8 @@ static leat_status suspend(leat_context *context, const leat_record *record, lea
 
 const struct leat_continuations continuations_extension = {declare, suspend};
 
-/* Updates the count of continuations after a work item, and asks for a commit. That frees the
-   memory of the results so far, and after the last continuation it lets other tasks go on. */
+/* Updates the count of continuations after a work item. Requests a commit if new ones were stored,
+   to free the memory of the results so far, or if none is left, to let other tasks go on. */
 void continuations_finish_work(struct task *task, bool succeeded)
 {
     struct work *work = task->work;
@@ -175,7 +175,8 @@ enum status continuations_load(struct task *task, struct error *error)
     return status == STATUS_NOT_FOUND ? STATUS_OK : task_store_failed(task, error);
 }
 
-/* Finds an edge to that input of the node. All such edges deliver alike. */
+/* Returns an output with one edge to `input` of the node with this hash, or with no edge if the
+   task has none. All edges to one input deliver alike, so the first is taken. */
 static struct graph_output find_port(const struct task *task, uint32_t node_hash, uint32_t input)
 {
     for (uint32_t n = 0; n < task->program->graph->node_count; n++) {
@@ -211,7 +212,7 @@ static void find_topic(const struct task *task, struct sort_item *item)
     }
 }
 
-/* Copies an entry into the work item. Returns false if the entry is damaged. */
+/* Decodes a stored continuation into the running work item. Returns false if it is damaged. */
 static bool take_entry(struct task *task, struct bytes key, struct bytes value)
 {
     struct continuation *taken = arena_take(&task->arena, sizeof *taken);
@@ -229,7 +230,8 @@ static bool take_entry(struct task *task, struct bytes key, struct bytes value)
     taken->port = find_port(task, node_hash, taken->item.record.input);
     find_topic(task, &taken->item);
 
-    /* Later records use the same keys, so the identity has a checksum too. */
+    /* The identity lets a retry recognise a continuation that has failed. Later continuations reuse
+       the keys, so the identity includes a checksum of the value. */
     uint8_t *identity = arena_take(&task->arena, KEY_SIZE + CHECKSUM_SIZE);
     memcpy(identity, key.data, KEY_SIZE);
     put_u32(identity + KEY_SIZE, hash_crc32c(0, value.data, value.size));

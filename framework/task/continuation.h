@@ -1,20 +1,23 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Continuation: the rest of a work item that is too large for one transaction
- * (docs/internals/protocol.md, "Continuations").
+ * Spreads a large work item over several transactions. A *work item* is the processing of one
+ * record or timer in all nodes that it reaches. See "Continuations" in docs/internals/protocol.md.
  *
  * An operator *suspends* its record (record/extensions/continuations.h). Every later delivery of
  * that work item is *postponed*, since it must follow all results of that record. Each of these is
  * a *continuation*: it is stored, and runs later as a work item of its own. For example, a source
  * feeds a join and then a sink. If the join suspends a record, the continuations are "resume the
- * join" and "deliver to the sink". If the join suspends it again, that goes in front of the sink's.
+ * join" and "deliver to the sink". If the join suspends again, it still resumes before the sink.
  *
  * Invariants
- *  C1. Continuations run before all other work of their task, in the order of one work item.
+ *  C1. Continuations run before all other work of their task, and in the order that a single
+ *      uninterrupted work item would have had.
  *  C2. Each runs with the topic, offset, record time and sort key that it was stored with.
- *  C3. While a task has any, the watermarks that it publishes stay, and it does not count as idle.
+ *  C3. While a task has continuations, its published watermarks do not advance, and the task does
+ *      not count as idle.
  *
- * A *work item* is the processing of one record or timer in all nodes that it reaches.
+ * The *record time* is the event time of a record's partition up to that record. The *sort key* is
+ * the record's place in the job's reproducible order (time/sort_key.h).
  */
 #ifndef LEAT_TASK_CONTINUATION_H
 #define LEAT_TASK_CONTINUATION_H
@@ -26,20 +29,21 @@
 
 extern const struct leat_continuations continuations_extension;
 
-/** Counts the continuations in the task's store. A failure is that of the store. */
+/** Sets task->continuation_count from the task's store. Only a store error makes this fail. */
 enum status continuations_load(struct task *task, struct error *error);
-/** Stores the delivery of a record over an edge. A failure is that of the work item. */
+/** Stores a continuation that will deliver `record` over `edge`. An error fails the running work
+ *  item. */
 enum status continuation_postpone(struct task *task, const struct graph_edge *edge,
                                   const leat_record *record);
-/** Makes the first continuation the subject of the running work item. A failure is that of the
- *  store. */
+/** Loads the first stored continuation into the running work item. Fails on a store error, or if
+ *  the entry is missing or damaged. */
 enum status continuation_begin(struct task *task, struct error *error);
 /** Returns the operator that the running continuation is for, or NULL. */
 struct instance *continuation_instance(const struct task *task);
 /** Removes the running continuation from the store. */
 void continuation_remove(struct task *task);
-/** Processes the record of the running continuation, and adds `flags` to it
- *  (record/extensions/flags.h). */
+/** Processes the record of the running continuation, with `flags` (record/extensions/flags.h) added
+ *  to the record's own. */
 void continuation_run(struct task *task, uint32_t flags);
 /** Ends a work item that has stored or begun a continuation. */
 void continuations_finish_work(struct task *task, bool succeeded);

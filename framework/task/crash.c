@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reports which operator was running when the process crashed. `report_signal` is a signal handler,
- * so it and its helpers call only async-signal-safe functions, and never ensure. */
+ * so it and its helpers call only async-signal-safe functions, and never the `ensure` macro. */
 #include "task/crash.h"
 
 #include "leat/version.h"
@@ -15,10 +15,10 @@
 #include <unistd.h>
 
 _Thread_local const struct task *crash_task;
-static atomic_int watched_process; /* A child that a callback has forked may exit as it likes. */
+static atomic_int watched_process; /* Only this pid reports an exit; a forked child does not. */
 static atomic_bool runs_jobs;      /* False in a user's test program, whose threads may exit. */
 
-enum { CALLED_EXIT = 0 }; /* in place of a signal */
+enum { CALLED_EXIT = 0 }; /* This is passed in place of a signal number. */
 
 static const struct {
     int number;
@@ -30,7 +30,7 @@ static const struct {
                {SIGABRT, "SIGABRT"}};
 enum { SIGNAL_COUNT = sizeof signals / sizeof *signals };
 
-/* The phases in which an operator is being called. */
+/* Names the operator callback that runs in each phase, or is NULL if none runs. */
 static const char *const callbacks[] = {
     [INSTANCE_INIT] = "init",        [INSTANCE_IDLE] = NULL,
     [INSTANCE_CALLBACK] = "process", [INSTANCE_PREPARING] = "prepare",
@@ -88,8 +88,8 @@ static void add_record(struct line *line, const struct task *task)
     }
 }
 
-/* Describes the running callback and its record. False if this thread is not calling an
-   operator. */
+/* Appends the running callback, the signal `number` and the record. Returns false if this thread is
+   not calling an operator. */
 static bool add_operator(struct line *line, int number)
 {
     const struct task *task = crash_task;
@@ -97,7 +97,7 @@ static bool add_operator(struct line *line, int number)
     size_t depth = 0;
     for (size_t i = 0; task != NULL && i < task->instance_count; i++) {
         if (callbacks[task->instances[i].phase] != NULL) {
-            called = &task->instances[i]; /* the last one: a node comes after what feeds it */
+            called = &task->instances[i]; /* Calls nest downstream, so the last is innermost. */
             depth += 1;
         }
     }
@@ -129,8 +129,8 @@ static void write_line(const struct line *line)
     (void)written;
 }
 
-/* Writes the line and exits; of several threads only the first does. Nothing is cleaned up, since
-   the other threads may be anywhere. */
+/* Writes the line and exits with status 1. Any later caller blocks. Nothing is cleaned up, since
+   other threads are still running. */
 _Noreturn static void end_with(const struct line *line)
 {
     static atomic_flag ending = ATOMIC_FLAG_INIT;
@@ -152,8 +152,8 @@ void crash_foreign_thread(const char *node, const char *call)
     end_with(&line);
 }
 
-/* Runs at exit. If a plugin has called `exit`, it says so and changes the status to 1, so that the
-   job does not seem to have succeeded. */
+/* Runs at exit. Reports a plugin's call of `exit` and changes the status to 1, so that the job does
+   not seem to have succeeded. */
 static void report_exit(void)
 {
     struct line line = {.size = 0};
@@ -181,9 +181,9 @@ static void watch_exit(void)
 static void report_signal(int number, siginfo_t *info, void *context)
 {
     struct line line = {.size = 0};
-    bool sent = info->si_code <= 0; /* by abort, raise or kill */
+    bool sent = info->si_code <= 0; /* The signal came from abort, raise or kill. */
     (void)context;
-    if (!add_operator(&line, number) && !sent) { /* who calls abort has said why */
+    if (!add_operator(&line, number) && !sent) { /* A caller of abort prints its own reason. */
         add(&line, "topology:");
         add_signal(&line, number);
         add(&line, " outside the callbacks of operators; unless your own code did that, it is a "
@@ -193,7 +193,7 @@ static void report_signal(int number, siginfo_t *info, void *context)
     (void)signal(number, SIG_DFL);
     if (sent) {
         (void)raise(number);
-    } /* a fault comes again by itself, and the core dump shows where */
+    } /* After a fault, the instruction runs and faults again, so the core dump points at it. */
 }
 
 void crash_watch(void *stack)

@@ -5,9 +5,9 @@
  * calls Leat from a thread of its own. In these two cases the process ends at once with status 1.
  *
  * Invariants
- *  1. The signal then does what it would have done: exit status and core dump are its own.
- *  2. What a sanitizer or a plugin has set stays: its action for a signal, its stack for signals.
- *  3. A callback costs nothing more: what is said is read from the task.
+ *  1. After the report the signal takes its default action, with the usual status and core dump.
+ *  2. Signal handlers and signal stacks that a sanitizer or a plugin has installed are kept.
+ *  3. Callbacks have no added cost, since the report uses only fields that the task keeps anyway.
  */
 #ifndef LEAT_TASK_CRASH_H
 #define LEAT_TASK_CRASH_H
@@ -19,8 +19,9 @@ enum { CRASH_STACK_SIZE = 32 << 10 };
 /** The task that this thread runs or closes, NULL = none; writes.c and lifecycle.c set it. */
 extern _Thread_local const struct task *crash_task;
 
-/** Installs the handlers, for all threads. `stack`: CRASH_STACK_SIZE bytes that live as
- *  long as the calling thread; NULL: a stack overflow of this thread is not reported. */
+/** Installs the signal and exit handlers for all threads. `stack` becomes the calling thread's
+ *  signal stack, and must have CRASH_STACK_SIZE bytes that live as long as the thread. With NULL, a
+ *  stack overflow of this thread is not reported. */
 void crash_watch(void *stack);
 /** Reports that the node's plugin has made `call` from a thread of its own, and ends the process.
  *  Any thread may call it. */

@@ -49,9 +49,9 @@ static bool has_own_topics(const struct graph *graph, uint32_t node, uint32_t in
     return true;
 }
 
-/* Adds a dead letter to the outputs. It holds the record as it was read, or else the timer's. It is
-   marked `partial` if the record has had effects that were not undone, since a replay would repeat
-   them. */
+/* Adds a dead letter to the outputs. It holds the record as it was read; for a timer, it holds the
+   failing node's input or the timer itself. The dead letter is marked `partial` if the record may
+   have had effects that were not undone, since a replay would repeat them. */
 void task_stage_dead_letter(struct task *task, const struct failed_work *failed)
 {
     const struct program *program = task->program;

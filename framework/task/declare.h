@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Implements the leat_declare_ functions of leat/operator.h, by which an operator describes its
- * ports, its state and its use of time in init. Every init has its calls checked. They are
- * recorded, in program->declaring, only in the dry run from which Leat plans the job (dry_run.h).
+ * inputs, outputs, state and use of time in its init callback. The calls are checked in every init.
+ * They are recorded in program->declaring only in the *dry run*: an init without data, from which
+ * Leat plans the job (dry_run.h).
  */
 #ifndef LEAT_TASK_DECLARE_H
 #define LEAT_TASK_DECLARE_H
@@ -20,7 +21,7 @@ void declare_reader(leat_context *context,
 void declare_state(leat_context *context, uint32_t signature, const uint32_t *older,
                    uint32_t older_count);
 
-/** Further declarations, for shipped operators only: see record/extensions/. */
+/** These offer further declarations to the operators that come with Leat (record/extensions/). */
 extern const struct leat_parts declare_parts;
 extern const struct leat_fields declare_fields;
 extern const struct leat_timer_roles_extension declare_timer_roles;

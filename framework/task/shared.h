@@ -14,26 +14,29 @@
 struct shared;
 
 struct shared *shared_create(size_t node_count);
-/** Ends the objects too. Takes NULL. */
+/** Calls shared_end_objects and frees `shared`, which may be NULL. */
 void shared_destroy(struct shared *shared);
-/** Ends all objects, so that the next init makes them again. No instance may use them any more. */
+/** Destroys each node's object with its `end` function, so that the next init makes a new one. No
+ *  operator may still use an object. */
 void shared_end_objects(struct shared *shared);
 
-/** Gives the node's object. If it has none, `make` is called while other threads wait. NULL if that
- *  fails, or with `*other` set if the object came from another function. */
+/** Returns the node's object. If there is none yet, calls `make` while other threads wait, and
+ *  returns NULL if `make` fails. If a different `make` function has created the object, sets
+ *  `*other` and returns NULL. */
 void *shared_object(struct shared *shared, size_t node, leat_context *context,
                     void *(*make)(leat_context *), void (*end)(void *), bool *other);
-/** Joins a relative path to a directory. The text lives until shared_destroy. */
+/** Returns "directory/path", or a copy of `path` if that is absolute or empty. The text lives until
+ *  shared_destroy. */
 const char *shared_path(struct shared *shared, size_t node, const char *directory,
                         const char *path);
-/** Records how many declarations init made in the dry run, and why it failed, or NULL. Call it
- *  before any task exists. */
+/** Records how many inputs, outputs and states the operator's init declared in the dry run. `why`
+ *  is the error of that init, or NULL. Call this before any task exists. */
 void shared_note_dry_run(struct shared *shared, size_t node, uint32_t declarations,
                          const char *why);
-/** Returns why the dry run failed if it made fewer than `declarations`, and else NULL. The job was
- *  then planned without some of them. */
+/** Returns the dry run's error if the dry run made fewer declarations than `declarations`, and else
+ *  NULL. An error means that the job was planned from incomplete declarations. */
 const char *shared_dry_run_failure(const struct shared *shared, size_t node, uint32_t declarations);
-/** Adds to the time that the node's instances have spent in reinit.c, and returns the sum. */
+/** Adds to the time spent initialising the node again after failures, and returns the total. */
 int64_t shared_add_reinit_us(struct shared *shared, size_t node, int64_t took_us);
 
 #endif

@@ -9,8 +9,8 @@
 
 #include "task/declare.h"
 
-/* The operator also reads older formats of its stores. This bit is kept with the LEAT_NODE_ flags,
-   which the plan copies to the graph. */
+/* This flag says that the operator also reads older formats of its stores. It is kept with the
+   LEAT_NODE_ flags, which are copied to the graph when the job is planned. */
 enum { NODE_OLDER_FORMATS = 1 << 30 };
 
 enum status store_format_read(const struct task *task, const struct task_table *table,

@@ -12,12 +12,12 @@
 
 extern const struct leat_store_format store_format_extension;
 
-/** Finds the format of a table's data. A failure is that of the store. */
+/** Reads the format of a table's data. Only a store error makes this fail. */
 enum status store_format_read(const struct task *task, const struct task_table *table,
                               uint32_t *format, struct error *error);
 /** Returns whether the operator of a table reads data of this format. */
 bool store_format_fits(const struct task *task, const struct task_table *table, uint32_t format);
-/** Notes the format that the operator declares for a table as that of its data. */
+/** Writes table->format, which the operator declares, to FORMAT_TABLE as the format of the data. */
 enum status store_format_write(struct task *task, const struct task_table *table,
                                struct error *error);
 

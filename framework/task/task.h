@@ -10,13 +10,13 @@
  * (continuation.h).
  *
  * Invariants
- *  1. A work item leaves everything or nothing: when it fails, its writes, timers and forwards in
- *     all nodes are undone before task_run_* returns.
+ *  1. A work item is atomic: when it fails, its writes, timers and forwards in all nodes are undone
+ *     before task_run_* returns.
  *  2. Outputs of a work item are staged in the arena. The caller takes them from a successful work
  *     item, and nobody sees those of a failed one.
  *  3. Every write goes through task_write: into the store's open transaction, into `changes` (what
  *     the changelog will get) and into the undo list, all three or none. writes.c may defer the
- *     first.
+ *     write to the store.
  *  4. The first failure of a work item decides its status, whatever callers further up return.
  *  5. Once there is a reason to abort, every call returns it until the caller has aborted.
  *  6. Records and timers reach open instances only.
@@ -32,6 +32,11 @@
  *   loan         memory that an operator may use until its callback returns
  *   step         a timer that a firing timer sets for its own time, to go on with long work
  *   pack         one Kafka record of a repartition topic that holds many records
+ *   view         a key or value that an operator has read from a store; most loans are views
+ *   exact loan   in tests, a loan in an allocation of its own, so that a sanitizer sees misuse
+ *   record time  the event time of a record's partition up to that record
+ *   sort key     a record's place in the job's reproducible order (time/sort_key.h)
+ *   map          the store's LMDB memory map, whose size limits the store
  */
 #ifndef LEAT_TASK_TASK_H
 #define LEAT_TASK_TASK_H
@@ -55,7 +60,7 @@ struct instance;
 struct exact_loan;
 struct leat_write_buffer;
 
-/** Memory that each leat_next of a cursor uses again. */
+/** A buffer for a cursor's current key or value, which each leat_next reuses. */
 struct cursor_view {
     void *memory;
     size_t capacity;
@@ -65,7 +70,8 @@ struct cursor_views {
     struct cursor_view key, value;
 };
 
-/** The public objects an operator holds; each begins with the host table. */
+/** These are the handles that an operator holds. Each begins with `host`, the table of functions
+ *  through which the operator calls Leat. */
 struct leat_context {
     const leat_host *host;
     struct instance *instance;
@@ -92,7 +98,7 @@ enum instance_phase {
     INSTANCE_IDLE,
     INSTANCE_CALLBACK,
     INSTANCE_PREPARING, /* in the function of leat_prepare */
-    INSTANCE_LOOKING,   /* in `process`, for a downstream node that looks ahead */
+    INSTANCE_LOOKING,   /* in `process`, for a record run ahead of its turn (look_ahead.c) */
     INSTANCE_CLOSING
 };
 
@@ -101,15 +107,15 @@ struct loans {
     bool any;            /* The running callback has a loan or has opened a cursor. */
     bool copies_views;   /* False with LEAT_NODE_SHORT_VIEWS, outside tests. */
     bool warned;         /* A callback has gone beyond the limit on copies. */
-    size_t copied_size;  /* of the views of the running callback */
-    struct arena copies; /* the views; in a test, the lists below */
-    struct exact_loan *exact, *exact_short; /* The second list ends with a write to a store. */
+    size_t copied_size;  /* This counts the bytes of views copied in the running callback. */
+    struct arena copies; /* This holds the copied views, or in a test the lists below. */
+    struct exact_loan *exact, *exact_short; /* `exact_short` loans expire on a store write. */
 };
 
 /** Where an instance's keys are sampled (key_sample.h). At most one of the samples is not NULL. */
 struct instance_keys {
     bool declared;                 /* by leat_declare_keys */
-    int64_t ttl_ms;                /* as given there */
+    int64_t ttl_ms;                /* as passed to leat_declare_keys */
     struct key_sample *reported;   /* takes the keys of leat_report_key */
     struct key_sample *of_records; /* takes the keys of its records */
 };
@@ -130,30 +136,30 @@ struct instance {
     uint32_t flags;        /* LEAT_NODE_ flags, as init has declared them */
     struct loans loans;    /* loans.c writes it, but context.c sets `any` too. */
     bool makes_shared;     /* The `make` of leat_shared is running. */
-    uint32_t declarations; /* How often this init has declared a port or its state. */
+    uint32_t declarations; /* This counts init's declarations of inputs, outputs and state. */
     enum instance_phase phase;
     uint32_t input;          /* of the record that it handles, or handled last */
-    struct sorter *sorter;   /* NULL: it has none, or is closed. sorting.c writes it. */
-    struct answers *answers; /* NULL: it does not prepare. answers.c writes it. */
+    struct sorter *sorter;   /* NULL if unsorted or closed. sorting.c writes it. */
+    struct answers *answers; /* answers.c caches the results of leat_prepare here, if any. */
     const struct leat_write_buffer *buffer; /* as init has declared it, or NULL */
     const char *id_field; /* of leat_name_id_field, or NULL. declare.c writes it. */
     struct instance_keys keys;
-    int busy_before;                /* what the worker did before the running callback */
-    int64_t time_ms;                /* of what the running callback handles; < 0 = it has none */
+    int busy_before;                /* meters->busy is reset to this after the callback. */
+    int64_t time_ms;                /* The time of the callback's record or timer; < 0 = none. */
     struct leat_store *stores;      /* by index of plugin->stores */
     struct timers *timers;          /* Private to time/timer.c. */
     struct ticks *ticks;            /* Private to time/ticks.c. NULL: it has no periodic timer. */
-    int64_t extra_grace_ms;         /* A part has that of its node. */
-    int64_t least_time_ms;          /* Its watermark is never earlier. grace.c writes it. */
+    int64_t extra_grace_ms;         /* A part has the extra grace of its node. */
+    int64_t least_time_ms;          /* The watermark's lower bound. grace.c writes it. */
     struct graph_time_use time_use; /* as init has declared it */
-    bool keeps_nothing;             /* A record that it does not forward counts as filtered. */
-    bool filters_record;            /* So far that holds for the record that it handles. */
-    bool forwarded_tombstone;       /* It has forwarded one towards a table: see passes_rows_to. */
-    bool lost_tombstone;            /* It has warned that it did not. */
+    bool keeps_nothing;             /* Records that are not forwarded count as filtered. */
+    bool filters_record;            /* The current record counts as filtered unless forwarded. */
+    bool forwarded_tombstone;       /* The callback has forwarded a tombstone towards a table. */
+    bool lost_tombstone;            /* The warning about a dropped tombstone has been given. */
     char fail_text[512];            /* of leat_fail in the running callback; "" = none */
 };
 
-/** The first three of a task are Leat's own; the others are stores of its operators. */
+/** The first three tables of a task are Leat's own; the others are stores of its operators. */
 enum { TIMER_TABLE, FORMAT_TABLE, ORDER_TABLE, OWN_TABLES };
 struct task_table {
     char *name; /* "node/store", or of Leat's own ".timers", ".formats" and ".order" */
@@ -172,7 +178,7 @@ struct task {
     struct instance *instances; /* by position among sub->nodes that are operators */
     struct instance **by_node;  /* graph node -> instance or NULL */
     size_t instance_count;
-    const int32_t *partitions; /* by index of graph->topics, of those read or written */
+    const int32_t *partitions; /* Partition counts of its topics, indexed as graph->topics. */
 
     struct store *store; /* NULL: not open, or there is no state */
     bool writing;        /* the store's transaction is open */
@@ -184,13 +190,13 @@ struct task {
     size_t unflushed; /* changes of former transactions that the store has not committed yet */
 
     bool has_buffers; /* An instance has declared a write buffer. write_buffer.c writes it. */
-    size_t indexed;   /* Operators write it: see record/extensions/write_buffer.h. */
+    size_t indexed;   /* Operators count the records of their in-memory indexes here. */
 
     struct node_times *times;
     int64_t quiet_until_ms;    /* Nothing is due before this wall time: see task_reschedule. */
-    struct instance *stepping; /* It holds a step in memory, or NULL. time/timer.c writes it. */
-    int64_t removal_writes;    /* Writes of timers that may lag: see time/scheduler.h. */
-    size_t continuation_count; /* of those in the store. continuation.c writes it. */
+    struct instance *stepping; /* The holder of an unstored step, or NULL: see time/timer.c. */
+    int64_t removal_writes;    /* This count throttles state expiry: see time/scheduler.h. */
+    size_t continuation_count; /* continuation.c counts the stored continuations here. */
 
     bool closing; /* The input is complete, and windows are being closed. */
 
@@ -201,15 +207,15 @@ struct task {
     struct sorting *sorting; /* Private to time/sorting.c. */
 
     struct work *work;    /* The running work item. Private to task/: see work.h. */
-    uint32_t pack_number; /* Of the next record in its pack, or 0. The engine sets it. */
+    uint32_t pack_number; /* The engine sets the next record's number in its pack, or 0. */
     struct arena arena;   /* It is reset after each work item. */
     struct task_output *outputs;
-    struct leat_shared_picks shared; /* Its `picks` are written by the operators. */
+    struct leat_shared_picks shared; /* Operators share one JSON scan of the record through this. */
     int64_t wall_ms;
     enum status abort_reason; /* STATUS_OK, or why the transaction must abort */
     bool commit_requested;
 
-    /* In a reader's task (reader.h), this takes what is forwarded. */
+    /* In a task that answers a state query (reader.h), this receives the forwarded records. */
     leat_status (*take_row)(void *self, uint32_t output, const leat_record *row);
     void *take_row_self;
 
@@ -220,9 +226,9 @@ struct task {
     bool exact_loans;    /* for tests: see loans.c. It is set before the instances open. */
 
     bool has_special_sink;  /* A sink has a format or `topic_by`. */
-    bool warned_of_results; /* delivery.c writes it. */
+    bool warned_of_results; /* delivery.c has warned that a work item uses much memory. */
     struct routes *routes;  /* The caller sets it before a record runs. */
-    struct random *random;  /* the caller's, as are the meters */
+    struct random *random;  /* The caller owns this and `meters`. */
     struct meters *meters;
 };
 
@@ -246,42 +252,43 @@ enum status task_adopt_table(struct task *task, const char *name, struct error *
 /** Closes the store only (after its instances were closed). */
 void task_detach_store(struct task *task);
 
-/** Stores each node's extra grace, and finds the watermark that the node had reached under the
- *  former one. Call it in the first transaction after the task was assigned. */
+/** Stores each node's extra grace. The watermark reached under the previous extra grace becomes the
+ *  lower bound `least_time_ms`, so that closed windows stay closed. Call this in the first
+ *  transaction after the task was assigned. */
 enum status task_store_grace(struct task *task, struct error *error);
-/** Finds that time for one instance, and writes nothing. */
+/** Sets `least_time_ms` of one instance as task_store_grace does, but stores nothing. */
 enum status task_read_grace(struct instance *instance, struct error *error);
 
-/** Calls init of every instance, in graph order. STATUS_BAD_CONFIG when one fails, STATUS_RETRY
- *  when it asks for that: none is open then. */
+/** Calls init of every instance, in graph order. Returns STATUS_BAD_CONFIG if an init fails, and
+ *  STATUS_RETRY if one asks for a retry. In both cases no instance stays open. */
 enum status task_open_instances(struct task *task, int64_t wall_ms, struct error *error);
 void task_close_instances(struct task *task);
 
-/** Runs one record that came from `node`, a source or repartition. Timers that it makes due are the
- *  caller's: task_run_timer. STATUS_OK: it has succeeded, and its outputs are staged.
- *  STATUS_BAD_RECORD: undone; error says why, task_failed_node where. STATUS_RETRY, STATUS_FATAL:
+/** Runs one record that came from `node`, a source or repartition. The caller runs due timers with
+ *  task_run_timer. After STATUS_OK the outputs are staged. After STATUS_BAD_RECORD the effects are
+ *  undone, `error` says why, and task_failed_node says where. After STATUS_RETRY or STATUS_FATAL
  *  the transaction must abort. */
 enum status task_run_record(struct task *task, uint32_t node, const leat_record *record,
                             int64_t wall_ms, struct error *error);
 /** Fails a record from `node` before an operator sees it: STATUS_BAD_RECORD, as above. */
 enum status task_refuse_record(struct task *task, uint32_t node, int64_t wall_ms,
                                const struct error *why, struct error *error);
-/** Returns the node of the file in which the last work item has failed. */
+/** Returns the node in which the last work item has failed. A part counts as its owning node. */
 uint32_t task_failed_node(const struct task *task);
 /** Returns how many writes the last work item has made. */
 size_t task_write_count(const struct task *task);
-/** Takes the time of the next record, before its timers and the record itself run. `input` is a
- * position among the inputs of the sub-topology. `sort_key` is what a repartition has carried, or
- * null; the view must last until the record has run. */
+/** Advances event time for the next record. Call this before running the due timers and the record.
+ *  `input` is a position among the inputs of the sub-topology. `sort_key` is the sort key that came
+ *  with a repartitioned record, or null; its bytes must last until the record has run. */
 void task_take_time(struct task *task, uint32_t input, struct record_time time,
                     struct bytes sort_key);
-/** Returns whether the instance has any key, timer or record in its sorter. Beside many timers of
- *  other nodes it may answer true for some calls, until it has looked through them. */
+/** Sets `*has_state` to whether the instance has a stored key, a timer, or a record in its sorter.
+ *  If other nodes have many timers, the search takes several calls, which report true meanwhile. */
 enum status task_has_state(struct instance *instance, bool *has_state, struct error *error);
 
-/** Saves earlier transactions that the broker has committed and the store has not, since their
- *  changelog may be what is lost. It first takes back the running transaction's writes. Call it
- *  right before task_abort. A task with a reason to abort keeps nothing. */
+/** Undoes the running transaction's writes, and commits to the store the earlier transactions that
+ *  only the broker has committed. If the changelog was lost, the store is their only copy. Call
+ *  this right before task_abort. It does nothing if `abort_reason` is set. */
 void task_keep_committed(struct task *task);
 /** Drops the store's open transaction and all changes and outputs, and clears the reason to abort.
  * The memory of the instances is stale afterwards, so close them. */
@@ -304,8 +311,8 @@ void task_abort_store(struct task *task);
 enum status task_grow_store(struct task *task, struct error *error);
 /** Sets `grow` or `corrupt` if an error of the store calls for that. */
 void task_note_store_error(struct task *task, enum error_code code);
-/** Returns whether the store must commit, since views of operators might not last: see
- *  store_get. */
+/** Returns whether the store must commit because its transaction has reached STORE_CHANGES_LIMIT.
+ *  Far beyond that limit, views may become invalid early: see store_get. */
 bool task_is_full(const struct task *task);
 /** Forgets the transaction's changes once the broker has committed it. They stay in the store. */
 void task_committed(struct task *task);
@@ -314,11 +321,11 @@ void task_stayed_idle(struct task *task);
 /** Writes a value, or removes the key if the value is null. Every write goes through here, so that
  *  it reaches the changelog and can be undone. */
 enum status task_write(struct task *task, uint32_t table, struct bytes key, struct bytes value);
-/** Does the same, and also fills `error`. */
+/** Calls task_write, and fills `error` on a failure. */
 enum status task_put(struct task *task, uint32_t table, struct bytes key, struct bytes value,
                      struct error *error);
-/** Gives the store what waits in sorters and write buffers, a step, and the values that are in
- *  `changes` alone. It is due before each commit. */
+/** Writes to the store what is only in memory: a pending step, the contents of sorters and write
+ *  buffers, and the deferred values of `changes`. Call this before each commit. */
 enum status task_write_deferred(struct task *task, struct error *error);
 /** Makes an error of the store the reason to abort, and returns that status. */
 enum status task_store_failed(struct task *task, const struct error *error);
@@ -338,28 +345,30 @@ void task_stage(struct task *task, uint32_t topic, const leat_record *record);
 /** Hands a record to every reader of an output. */
 enum status task_deliver(struct task *task, const struct graph_output *output,
                          const leat_record *record);
-/** Calls `process` of an instance for a record of the running work item, past its sorter. */
+/** Calls `process` of an instance for a record of the running work item, bypassing its sorter. */
 enum status task_process(struct instance *instance, const leat_record *record);
 /** Lets the scheduler search again, since a timer or a sorter's record may have become due. */
 static inline void task_reschedule(struct task *task)
 {
     task->quiet_until_ms = INT64_MIN;
 }
-/** Returns whether the records of an edge are part of the instance's order. Tables that it looks up
- *  or reads first are not. */
+/** Returns whether the instance sorts the records of this edge. Lookup tables, and inputs that are
+ *  read before all others, are not sorted. */
 static inline bool instance_sorts_input(const struct instance *instance,
                                         const struct graph_edge *edge)
 {
     return !edge->lookup && !instance->plugin->inputs[edge->input].first;
 }
-/** Returns the watermark that an instance sees at a time of its node, which may be NO_TIME. */
+/** Returns the watermark that the operator sees when its node's watermark is `time_ms`: earlier by
+ *  the extra grace, but at least `least_time_ms`. NO_TIME is returned unchanged. */
 static inline int64_t instance_time(const struct instance *instance, int64_t time_ms)
 {
     return time_ms < 0 ? time_ms
                        : larger(time_ms - instance->extra_grace_ms, instance->least_time_ms);
 }
-/** Returns when the task runs what is due at a time of the instance. A node that waits for a
- *  delayed table runs so much later, after the timers that give it its rows. */
+/** Returns the time at which the task schedules the instance's work that is due at `due_ms`. A node
+ *  whose lookup table gets rows late runs `lag_ms` later, after the timers that produce those
+ *  rows. */
 static inline int64_t instance_run_time(const struct instance *instance, int64_t due_ms)
 {
     int64_t lag_ms = instance->graph_node->lag_ms;
@@ -378,20 +387,22 @@ void loans_note_flags(struct instance *instance);
 void loans_end(struct instance *instance);
 /** Frees all loans, after close or after an init that failed. */
 void loans_close(struct instance *instance);
-/** Gives the view of a value of `table`. Only if `copies_views` is set. */
+/** Returns a value of `table` as a view for the operator. Call this only if `copies_views` is
+ *  set. */
 leat_bytes loans_view(struct instance *instance, uint32_t table, leat_bytes value);
-/** Replaces the views of a cursor by those of this entry. The key outlasts the store's cursor,
- *  whose memory the next scan takes. */
+/** Copies an entry's key, and its value if needed, to the cursor's buffers, and points the
+ *  arguments there. The key is always copied, since the next scan reuses the memory of the store's
+ *  cursor. */
 void loans_view_entry(leat_cursor *cursor, leat_bytes *key, leat_bytes *value);
-/** Ends the views that a write to `table` ends. Only if there are any in `exact_short`. */
+/** Frees the views in `exact_short` that a write to `table` invalidates. */
 void loans_note_write(struct instance *instance, uint32_t table);
-/** Gives uninitialised memory of exactly this size. */
+/** Returns an exact loan of `size` uninitialised bytes. */
 void *loans_exact(struct instance *instance, size_t size);
-/** For the test driver: a copy of exactly that size, or null for null. */
+/** Returns a copy in an allocation of exactly its size, or null for null. It is for tests. */
 leat_bytes loans_copy(leat_bytes bytes);
 void loans_free(leat_bytes copy);
 
-/** The table that operators call through their context. */
+/** These are the functions that operators call through their context. */
 extern const leat_host context_host;
 
 #endif

@@ -41,8 +41,8 @@ void task_set_closing(struct task *task, bool closing)
     }
 }
 
-/* Raises the watermark of the node with the earliest pending result to that result. A join whose
-   lookup table is closed first stops waiting for that table. */
+/* Raises the watermark of the node with the earliest pending result to that result's time. If a
+   join still waits for a lookup table that is closed, the call only ends that wait. */
 bool task_close_next(struct task *task)
 {
     const struct instance *best = NULL;
