@@ -4,6 +4,8 @@
  * callback, unless the node's sorter holds it back. For a sink or repartition it is staged.
  *
  *   stage        to copy a record into the task's outputs, which are sent if all nodes succeed
+ *   instance     the operator of one node, as one task runs it
+ *   lookup table an input whose records, called rows, a node such as a join stores for lookups
  *   sorter       a buffer that puts a node's records in order of time
  *   sort key     a record's place in that order (time/sort_key.h)
  *   record time  the largest timestamp in a record's source partition, up to that record
@@ -50,7 +52,7 @@ enum status task_run_record(struct task *task, uint32_t node, const leat_record 
     task->shared.value = record->value;
     task->shared.picks.scanned = NULL;
     (void)task_deliver(task, &task->program->graph->nodes[node].outputs[0], record);
-    task->work->origin = NULL; /* its views end here; failures have been noted in text */
+    task->work->origin = NULL; /* The record may be freed now. Failures are kept as text. */
     task->shared.value = (leat_bytes){0};
     return task_finish_work(task, error);
 }
@@ -116,8 +118,8 @@ static leat_bytes copy_bytes(struct arena *arena, leat_bytes bytes)
     return (leat_bytes){arena_copy(arena, bytes.data, bytes.size), bytes.size};
 }
 
-/* It fills the copy in place. A struct that is returned is written in words and then read in larger
-   pieces, which stalls the processor. */
+/* Makes a deep copy of the record in the arena. It fills `*copy` in place, because a returned
+   struct is written in words and then read in larger pieces, which stalls the processor. */
 static inline void copy_record(struct arena *arena, const leat_record *record, leat_record *copy)
 {
     ensure(record->header_count == 0 || record->headers != NULL);
@@ -145,8 +147,9 @@ leat_record task_copy_record(struct arena *arena, const leat_record *record)
 
 enum { LARGE_WORK_MIB = 64 };
 
-/* The results of a work item wait in memory, so that a failure can undo them all. The warning comes
-   while they grow, since a process that is killed for its memory could not name the record. */
+/* Warns that the results of one record or timer take much memory. They are all buffered, so that a
+   failure can undo them. The warning comes while they grow, since a process that is killed for lack
+   of memory could not name the record. */
 __attribute__((cold, noinline)) static void warn_of_many_results(struct task *task, uint32_t topic)
 {
     const struct graph *graph = task->program->graph;
@@ -229,9 +232,9 @@ static enum status stage_routed(struct task *task, const struct graph_node *sink
     return STATUS_OK;
 }
 
-/* Stages a record for a sink that may have a format or `topic_by`. The partition is chosen by the
-   encoded key, as Java's producer does. The topic's name comes in the last header, from the node
-   that the plan has put in front of the sink. */
+/* Stages a record for a sink that may have a format, or `topic_by`, which chooses a topic for each
+   record. The partition is chosen by the encoded key, as Java's producer does. With `topic_by`, a
+   node that Leat has inserted before the sink passes the topic's name in the last header. */
 static enum status stage_special(struct task *task, uint32_t node, const leat_record *record)
 {
     const struct graph_node *sink = &task->program->graph->nodes[node];

@@ -15,8 +15,8 @@
 
 enum { DECLARES_SINCE = 3 }; /* The first ABI version that has leat_declare_time. */
 
-/* Gives a failure of init its place in the file. A failure that begins with "NAME: " is reported at
-   the parameter or clause of that name. */
+/* Adds the location in the topology file to a failure of init. A failure that begins with "NAME: "
+   is reported at the parameter of that name, and any other at the node. */
 static enum status locate_failure(const struct config_operator *node, const char *why,
                                   struct error *error)
 {

@@ -54,17 +54,17 @@ void key_sample_destroy(struct key_sample *sample)
 
 /* ---- The table ---- */
 
-/* Mixes a word into a hash. The product's upper half is folded in. In its lower half, a change in a
-   word's last byte reaches only one byte, which the next word can cancel. */
+/* Mixes a word into a hash, using both halves of the product. With the lower half alone, a change
+   in the word's last byte would reach only one byte, which the next word could cancel. */
 static inline uint64_t mix(uint64_t hash, uint64_t word)
 {
     unsigned __int128 product = (unsigned __int128)(hash ^ word) * 0x9fb21c651e98df25U;
     return (uint64_t)product ^ (uint64_t)(product >> 64);
 }
 
-/* Hashes a key for the sample. Every record of a stateful node pays for this hash, so the last word
-   overlaps the one before instead of being padded. Saved samples hold its values: a change needs a
-   new file format. */
+/* Hashes a key that is not empty. This runs for every record of a stateful node, so for speed the
+   last word overlaps the one before instead of being padded. Saved samples contain these hashes, so
+   changing the function needs a new file format. */
 static inline uint64_t hash_key(const uint8_t *key, size_t size)
 {
     uint64_t hash = size * 0x9e3779b97f4a7c15U;
@@ -190,7 +190,8 @@ __attribute__((noinline)) static void record_use(struct key_sample *sample, leat
     }
     uint64_t hash = hash_key(key.data, key.size);
     uint16_t *slot = find_slot(sample, hash);
-    /* A miss may be found in a timer, which has no input. */
+    /* A missed lookup always counts for the first input, since a timer, which has no input, may
+       report it. */
     uint8_t side = (use == LEAT_KEY_STATE ? input == 0 : use == LEAT_KEY_MISSED) ? 1 : 2;
     begin_change(sample);
     if (*slot == 0) {

@@ -22,12 +22,11 @@ enum { KEY_SAMPLE_CAPACITY = 1536, KEY_SAMPLE_PREFIX = 40 };
 /** Samples are saved in this layout, which has no padding. */
 struct sampled_key {
     uint64_t hash;
-    int64_t first_ms,
-        last_ms;      /* timestamps of the first and the last use, if the sample is timed */
-    uint32_t size;    /* of the whole key */
-    uint8_t use;      /* the last leat_key_use */
-    uint8_t sides;    /* bit 0: the first input had it, bit 1: another input */
-    uint16_t follows; /* of a key longer than the prefix: see key_sample_follows */
+    int64_t first_ms, last_ms; /* These are the times of the first and last use, if `timed`. */
+    uint32_t size;             /* This is the size of the whole key, which may exceed `prefix`. */
+    uint8_t use;               /* This is the leat_key_use of the latest use. */
+    uint8_t sides;    /* Bit 0 is set if the first input used the key, bit 1 if another did. */
+    uint16_t follows; /* If the key is cut, bit P is key_sample_follows for partitioner P. */
     uint8_t prefix[KEY_SAMPLE_PREFIX];
 };
 
@@ -39,15 +38,17 @@ void key_sample_destroy(struct key_sample *sample);
 
 /* ---- The owner ---- */
 
-/** Forgets all keys. `timed`: from now on the times of their uses are kept. */
+/** Forgets all keys. If `timed` is set, the sample keeps the times of each key's uses from now
+ *  on. */
 void key_sample_reset(struct key_sample *sample, bool timed);
 /** Notes a use of a key by a record of that input. A null or empty key is ignored. */
 void key_sample_add(struct key_sample *sample, leat_bytes key, leat_key_use use, uint32_t input,
                     int64_t time_ms);
-/** Appends the keys, in the byte order of this machine. */
+/** Appends the limit and the keys to `out`, in the byte order of this machine. */
 void key_sample_encode(const struct key_sample *sample, struct buffer *out);
-/** Fills an empty sample, with or without the keys whose lookup found nothing. False, and the
- *  sample stays empty, if `encoded` is malformed. */
+/** Fills an empty sample from the output of key_sample_encode. Keys whose last lookup found nothing
+ *  are kept only if `with_misses` is set. Returns false, and leaves the sample empty, if `encoded`
+ *  is malformed. */
 bool key_sample_decode(struct key_sample *sample, struct bytes encoded, bool with_misses);
 
 /* ---- Any thread ---- */

@@ -6,6 +6,7 @@
  *   instance  the operator of one node, as one task runs it
  *   table     a named key space in the task's store: one for each store of an operator, and some
  *             for Leat itself
+ *   sorter    a buffer that puts a node's records in order of time
  *   plan      what Leat has derived from the operators' declarations when it loaded the job
  */
 #include "base/try.h"
@@ -23,7 +24,7 @@
 
 enum { TASK_ARENA_KEEP = 1 << 20 };
 
-/* ---- Making ---- */
+/* ---- Creation and destruction ---- */
 
 /* Returns whether a node can only forward a record or drop it. That does not hold for the helper
    nodes of an aggregate, which pass their records on later. */
@@ -211,9 +212,9 @@ static bool declares_as_planned(const struct instance *instance)
             now->lookups == planned->lookups && now->assigns == planned->assigns);
 }
 
-/* Fails the task if init has declared what the plan does not know. A job is loaded even if an init
-   fails, since the cause may pass. But a node whose declarations the plan has missed might run
-   without its sorter, or on state of another meaning. */
+/* Fails the task if init has made declarations that the plan lacks. The plan comes from a dry run
+   of init (dry_run.h), and the job is loaded even if that fails, since the cause may be temporary.
+   Without this check the node might run without its sorter, or misread stored state. */
 static void require_planned(struct instance *instance)
 {
     const struct program *program = instance->task->program;
@@ -266,7 +267,7 @@ enum status instance_open(struct instance *instance, struct error *error)
     instance->ticks = NULL;
     loans_close(instance);
     if (task->abort_reason != STATUS_OK && task->work->failure.code != ERROR_OPERATOR) {
-        *error = task->work->failure; /* the store's failure keeps its code: recovery repairs it */
+        *error = task->work->failure; /* Recovery needs this error code to repair the store. */
         return task->abort_reason;
     }
     const char *why = instance->fail_text[0] != 0 ? instance->fail_text

@@ -9,6 +9,7 @@
  *   current shape  the latest shape that a committed offset names
  *   signature      a number that stands for the meaning of a node's stored values
  *   node entry     a node's name hash, its signature and whether it has state
+ *   reset          the command `topology reset`, which moves the offsets and discards the state
  *   verdict        the result for one node, such as new, kept or refused
  */
 #include "engine/change/compatibility.h"
@@ -23,9 +24,9 @@
 struct committed_offset {
     const struct broker_group_offset *offset;
     struct offset_metadata metadata;
-    uint32_t topic; /* Its index in the graph; GRAPH_NONE: the file does not read it. */
-    bool valid;     /* Its entries describe the state of its task as it is now. */
-    bool unread;    /* It is of a repartition that has unread records. */
+    uint32_t topic; /* This indexes graph->topics, or is GRAPH_NONE if no task reads it. */
+    bool valid;     /* The node entries describe the task's state as it is now. */
+    bool unread;    /* The topic has unread records that count as state (find_unread). */
 };
 
 /* The working state of one compatibility check. */
@@ -61,8 +62,8 @@ static void check_finish(struct check *check)
 
 /* ---- The shape ---- */
 
-/* Returns whether some inputs have committed offsets and others have none. The offsets of an older
-   release name no shape. A new input is the one change that they show. */
+/* Returns whether some inputs have committed offsets and others have none. Older releases of Leat
+   committed no shape, so a new input is the only change that their offsets can reveal. */
 static bool has_new_input(const struct check *check)
 {
     const struct graph *graph = check->graph;
@@ -167,8 +168,8 @@ static bool is_outdated(const struct check *check, const struct committed_offset
     return false;
 }
 
-/* Marks the offsets that still describe their task's state, and notes if any offset describes too
-   little. */
+/* Marks the offsets that still describe their task's state. Sets `incomplete` if an offset may not
+   list all stateful nodes of its task. */
 static void mark_valid_offsets(struct check *check)
 {
     FOR_EACH_COMMITTED (committed, check) {
@@ -208,10 +209,10 @@ static bool has_empty_node(const struct committed_offset *committed)
     return false;
 }
 
-/* Marks the offsets of repartitions whose records wait for a node that has no state yet. Such
-   records count as state, since they may have the layout of the node's signature, as partial
-   aggregates do. None is marked while an older release has committed too, because it may have
-   written them. */
+/* Marks the offsets of repartition topics that have unread records for a node without state. Such
+   records count as state, since their layout may depend on the node's signature, as that of partial
+   aggregates does. Nothing is marked if `incomplete` is set, because an older release of Leat may
+   have written the records. */
 static enum status find_unread(struct check *check, struct error *error)
 {
     struct arena *arena = &check->arena;
@@ -239,7 +240,7 @@ static enum status find_unread(struct check *check, struct error *error)
 
 /* ---- Verdicts ---- */
 
-/* Returns the change of a node, and adds one if there is none. */
+/* Returns the node's element of compatibility->changes, and adds one if there is none. */
 static struct node_change *find_change(struct compatibility *compatibility, uint32_t name_hash)
 {
     for (size_t i = 0; i < compatibility->change_count; i++) {
@@ -278,8 +279,8 @@ static const struct graph_sub_topology *find_sub_topology(const struct graph *gr
     return NULL;
 }
 
-/* Finds the name of the sub-topology that a changelog belongs to. Offsets hold only a hash of the
-   sub-topology's name, so the topics tell the name. `*name` is NULL if the changelog was
+/* Sets `*name` to the name of the stateful sub-topology with this name hash. If the file has none,
+   the name is taken from the broker's changelog topics. `*name` is NULL if the changelog was
    deleted. */
 static enum status find_changelog(struct check *check, uint32_t hash, const char **name,
                                   struct error *error)
@@ -408,8 +409,8 @@ static bool reaches_task(const struct graph *graph, const struct graph_sub_topol
 }
 
 /* Sets `lost_input` if the offset's task no longer reads any topic that its state was made from.
-   Recovery compares state and offsets (R8) and would find the same, but only after other tasks have
-   run. */
+   The task's recovery would find the same when it compares state and offsets, but other tasks may
+   have run by then. */
 static void check_inputs(const struct check *check, const struct committed_offset *committed,
                          const struct topic_facts *topics)
 {
@@ -446,8 +447,8 @@ static bool has_run(const struct check *check, const struct graph_node *node)
     return false;
 }
 
-/* Adds a warning to a new node if the job has already read a source of its lookup table. The node
-   would find no row for most keys, and could not say why. */
+/* Adds a warning to a new node if the job has already read a source of its lookup table, which the
+   node `table` feeds. Those rows are not read again, so lookups would silently miss them. */
 static void check_table(const struct check *check, uint32_t table, const struct graph_node *node)
 {
     const struct graph *graph = check->graph;
@@ -487,8 +488,8 @@ static void check_tables(const struct check *check)
     }
 }
 
-/* Gives each stateful node its verdict. It begins as new, and each committed entry that describes
-   its state can only raise it. */
+/* Gives each stateful node its verdict. A verdict begins as new or unknown, and each committed node
+   entry can only make it more severe. */
 enum status compatibility_check(struct compatibility *compatibility, const struct graph *graph,
                                 struct broker *broker, const struct topic_facts *topics,
                                 enum continue_from from, struct error *error)

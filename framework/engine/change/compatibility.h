@@ -13,18 +13,18 @@
 #include "engine/change/shape.h"
 #include "engine/environment.h"
 
-/** If the tasks of a node differ, the later verdict in this list counts. */
+/** The verdicts are in order of severity. A node gets the most severe one among its tasks. */
 enum change_verdict {
     VERDICT_NEW,     /* The node has no state. */
-    VERDICT_UNKNOWN, /* The offsets do not tell, as those of an older release. */
+    VERDICT_UNKNOWN, /* The offsets do not describe the state, as in older releases. */
     VERDICT_KEPT,
     VERDICT_EXTENDED, /* The node goes on with state of an older signature. */
-    VERDICT_UNUSED,   /* State is left behind. */
+    VERDICT_UNUSED,   /* The state stays in the changelog, but no node reads it. */
     VERDICT_REFUSED
 };
 
 struct node_change {
-    const char *node; /* NULL: the file no longer has it. */
+    const char *node; /* This is the node's name, or NULL if the file no longer has the node. */
     uint32_t name_hash;
     enum change_verdict verdict;
     char text[400];
@@ -33,14 +33,15 @@ struct node_change {
 struct compatibility {
     struct node_change *changes; /* The file's stateful nodes, and then those that are gone. */
     size_t change_count;
-    bool made;               /* The check has run to its end. */
-    bool same_shape;         /* The process may join a group that has members. */
-    int64_t version;         /* The tasks commit the file's shape with it. */
-    struct error lost_input; /* Set if a state has lost all of its inputs. */
+    bool made;       /* The check has run to its end. */
+    bool same_shape; /* The shape is unchanged, so the process may join running members. */
+    int64_t version; /* This is committed with the shape, and rises when the shape changes. */
+    struct error lost_input; /* This is set if a task reads none of the topics of its state. */
 };
 
-/** Checks the file, and fills `compatibility` anew. `topics` is by index of graph->topics. A
- *  refusal is no error here: see compatibility_enforce. */
+/** Checks the file, and fills `compatibility` anew. `topics` is indexed like graph->topics, and
+ *  `from` is the value of --continue-from. A refusal is not an error until
+ *  compatibility_enforce. */
 enum status compatibility_check(struct compatibility *compatibility, const struct graph *graph,
                                 struct broker *broker, const struct topic_facts *topics,
                                 enum continue_from from, struct error *error);
@@ -50,8 +51,8 @@ enum status compatibility_compare_shape(struct compatibility *compatibility,
                                         const struct graph *graph, struct broker *broker,
                                         struct error *error);
 
-/** Writes the metadata for the offsets of a reset. Its shape is later than that of every committed
- *  offset. */
+/** Fills `mark` with the offset metadata that `topology reset` commits. The shape in `mark` has a
+ *  higher version than that of any committed offset. */
 enum status compatibility_mark_reset(const struct graph *graph, struct broker *broker,
                                      char mark[BROKER_METADATA_SIZE], struct error *error);
 

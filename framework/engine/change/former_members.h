@@ -3,10 +3,10 @@
  * Removes *former members* from a consumer group: the static members (KIP-345) that an earlier
  * process with the same instance name has left in it.
  *
- * A static member that returns causes no rebalance, and gets what it had. It is assigned neither a
- * topic that it did not read before (KAFKA-12759) nor partitions that were added meanwhile, and it
- * keeps those that a recreated topic lacks. So the process joins as its former members and leaves.
- * No thread of it may be a member meanwhile.
+ * A static member that returns causes no rebalance, and gets its old assignment. That lacks newly
+ * subscribed topics (KAFKA-12759) and added partitions, and includes partitions that a recreated
+ * topic no longer has. So the process forces a rebalance: it joins as its former members and
+ * leaves. No other consumer of the process may be in the group meanwhile.
  */
 #ifndef LEAT_ENGINE_FORMER_MEMBERS_H
 #define LEAT_ENGINE_FORMER_MEMBERS_H
@@ -27,8 +27,8 @@ static inline bool former_member_is_own(const struct config *config,
     return bytes_equal(broker_member_instance(member), bytes_of(config->instance));
 }
 
-/** Joins the group of `options` as each of these static members, and then leaves it. Their
- *  processes must have ended. If that fails, a member expires after its session timeout. */
+/** Joins the group of `options` as each of these static members, and then leaves. The members'
+ *  processes must have ended. A member that cannot be removed expires after its session timeout. */
 void former_members_evict(struct broker *broker, struct clock *clock,
                           struct consumer_options options, const struct broker_member *members,
                           size_t count);

@@ -47,8 +47,8 @@ static bool is_checked(const struct graph *graph, uint32_t node)
     return graph->nodes[node].has_store && !graph_is_part(graph, node);
 }
 
-/* Returns whether the file has a node of this name with a store. A node without a store leaves the
-   state of its name as it is. */
+/* Returns whether the file has a node of this name with a store. A node without a store counts as
+   removed, since it does not touch the state that is stored under its name. */
 static bool has_node(const struct graph *graph, uint32_t name_hash)
 {
     for (uint32_t n = 0; n < graph->node_count; n++) {
@@ -104,8 +104,8 @@ static bool may_have_run_since(const struct graph *graph, const struct graph_nod
     return found;
 }
 
-/* Returns whether the sources that once fed the node name only other groupings for it. They decide
-   if all of its present sources are new, and so have no offsets. */
+/* Returns whether the offsets have groupings for the node, and none equals its present one. This
+   covers a node whose sources are all new, so that only its former sources have offsets. */
 static bool differs_on_former_sources(const struct graph_node *node,
                                       const struct broker_offset *offsets, size_t count)
 {
@@ -122,16 +122,17 @@ static bool differs_on_former_sources(const struct graph_node *node,
     return differs;
 }
 
-/* Returns whether the node's grouping differs from the committed one. One offset that agrees is
-   enough: the run that wrote it has passed this check, and may have ended before it had written the
-   others. But a node without grouping has no entry, and neither has a source that never fed it. */
+/* Returns whether the node's grouping differs from the committed one. One offset that agrees
+   normally means no change: the run that wrote it passed this check, and may have ended before it
+   wrote the others. Grouping 0 is an exception, because it has no entry, and so also agrees with a
+   source that never fed the node. */
 static bool has_changed(const struct graph *graph, uint32_t index,
                         const struct broker_offset *offsets, size_t count)
 {
     const struct graph_node *node = &graph->nodes[index];
     bool agrees = false;
     bool differs = false;
-    struct job_shape latest = {0}; /* of the offsets that differ */
+    struct job_shape latest = {0}; /* This is the latest shape among the offsets that differ. */
     for (size_t i = 0; i < count; i++) {
         struct offset_metadata metadata;
         metadata_read(&metadata, offsets[i].metadata, graph->config->application);

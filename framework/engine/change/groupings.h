@@ -4,10 +4,10 @@
  * settings `by` and `table` decide the keys of a node's state, and its *grouping* is a hash of
  * them. After a change the node would begin empty in other tasks, or mix old and new groups.
  *
- * The offsets of each source hold the `grouping` (topology/graph.h) of its downstream nodes. They
- * cannot tell a node that had neither setting from a node that is new, so the changelogs decide:
- * they are searched at the one start that finds a difference. The offsets also keep the groupings
- * of the nodes that were removed last, so that a rollback finds their state.
+ * The offsets of each source hold the `grouping` (topology/graph.h) of its downstream nodes. A node
+ * that had neither setting looks like a new node there. So if a grouping differs at startup, the
+ * changelogs are searched for state of the node. The offsets also keep the groupings of recently
+ * removed nodes, so that a file that restores such a node can use its state.
  */
 #ifndef LEAT_ENGINE_GROUPINGS_H
 #define LEAT_ENGINE_GROUPINGS_H
@@ -34,7 +34,8 @@ struct removed_groupings {
 /** Reads the groupings of removed nodes from the metadata of a committed offset. */
 void groupings_read_removed(struct removed_groupings *removed, const struct graph *graph,
                             const char *metadata);
-/** Appends those that fit to the metadata of that input's next offset. */
+/** Appends as many of the `removed` groupings as fit. `metadata` is for the next offset of the
+ *  input that they were read from. */
 void groupings_write_removed(const struct removed_groupings *removed,
                              char metadata[BROKER_METADATA_SIZE]);
 

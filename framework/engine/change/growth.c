@@ -16,7 +16,7 @@ enum { WAIT_MS = 100 };
 
 struct growth {
     struct environment *env;
-    size_t count; /* Of the topics that were asked about. */
+    size_t count; /* This many topics are checked, each with an element in the three arrays. */
     uint32_t *topics;
     const char **names;
     int32_t *counts;

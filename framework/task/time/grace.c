@@ -5,8 +5,8 @@
  * edited file can raise it. The watermark would then fall, and windows would open again and be
  * reported twice. So the watermark that was reached is stored as a lower bound.
  *
- * FORMAT_TABLE maps "=grace/NODE" to the extra grace and the lower bound of that watermark, 8
- * bytes each. No entry means 0 for both.
+ * In the task's store, FORMAT_TABLE maps "=grace/NODE" to the node's extra grace and lower bound, 8
+ * bytes each. No entry means 0 for both. An *instance* is the operator of one node in one task.
  */
 #include "base/try.h"
 #include "task/task.h"
@@ -20,7 +20,8 @@ static char *key_of(const struct instance *instance)
     return memory_format("=grace/%s", instance->graph_node->name);
 }
 
-/* Sets the lower bound of the instance, and says whether its entry is still right. */
+/* Sets instance->least_time_ms, the lower bound, from the stored entry, and raises the bound if the
+   extra grace has grown. Sets `*same` to whether the entry is up to date. */
 static enum status load_bound(struct instance *instance, bool *same, struct error *error)
 {
     const struct task *task = instance->task;
@@ -34,7 +35,8 @@ static enum status load_bound(struct instance *instance, bool *same, struct erro
     int64_t extra_ms = stored ? (int64_t)get_u64(value.data) : 0;
     int64_t least_ms = stored ? (int64_t)get_u64((const uint8_t *)value.data + 8) : 0;
 
-    /* A reset keeps the entry, and takes the watermark away. */
+    /* The bound is capped at the watermark, since `topology reset` clears the watermark but keeps
+       the entry. */
     int64_t watermark = larger(node_times_watermark(task->times, instance->node), 0);
     instance->least_time_ms = smaller(least_ms, watermark);
     if (instance->extra_grace_ms > extra_ms) {

@@ -9,8 +9,8 @@
 #include "task/time/closing.h"
 #include "task/time/timer.h"
 
-/* Returns the watermark at which the instance gives its next result. The expiry of a row counts as
-   one, although task_next_result leaves it out. Returns 0 if the store fails, so that lookups
+/* Returns the watermark at which the operator gives its next result. The expiry of a row counts as
+   a result, although task_next_result leaves it out. Returns 0 if the store fails, so that lookups
    wait. */
 static int64_t first_due(struct instance *instance)
 {
@@ -41,8 +41,8 @@ int64_t task_first_due_for(struct task *task, uint32_t target)
     return due_ms;
 }
 
-/* Gives that time to each node whose watermark is `limited` by a lookup table. Returns whether one
-   of their watermarks may advance now. */
+/* Passes the result of task_first_due_for to each node whose watermark is `limited` by a lookup
+   table. */
 bool task_pass_idle_tables(struct task *task)
 {
     bool moves = false;

@@ -28,10 +28,10 @@
 struct time_input {
     bool present; /* The task has a partition of this input. */
     bool idle;
-    bool published; /* a timed repartition: its time comes from its writers, not from records */
+    bool published; /* The input is a timed repartition, whose clock follows its writers. */
     bool unlimited; /* Assigned timestamps may run ahead of its clock. */
     int64_t quiet_since_ms;
-    int64_t first_due_ms; /* of the results upstream of an idle repartition, or INT64_MAX */
+    int64_t first_due_ms; /* See node_times_set_first_due. */
 };
 
 struct time_clock {
@@ -42,11 +42,11 @@ struct time_clock {
 struct time_node {
     int64_t watermark, fired;
     int64_t committed_fired;
-    int64_t downstream_ms;        /* the time that its upstream nodes are raised to */
-    int64_t downstream_stream_ms; /* the same, for those that feed none of its lookup tables */
+    int64_t downstream_ms;        /* Upstream nodes that feed a lookup table rise to this time. */
+    int64_t downstream_stream_ms; /* The other upstream nodes rise to this time. */
     int64_t advanced_ms;          /* `idle_advance` has counted the wall clock up to here */
-    int64_t lag_ms;               /* as in the graph */
-    int64_t idle_table_ms;        /* of a join: see graph_idle_table_time */
+    int64_t lag_ms;               /* The watermark stays this far behind awaited lookup tables. */
+    int64_t idle_table_ms;        /* A join's idle lookup tables are complete up to this time. */
     bool tables_closed;           /* Its idle lookup tables no longer hold it back. */
 };
 
@@ -167,8 +167,8 @@ static const struct time_input *input_of(const struct node_times *times, uint32_
     return &times->inputs[times->sub->clocks[clock].input];
 }
 
-/* Cuts a time to that of the clock's input. An assigned time is never ahead of its source: a due
-   date must not close windows. */
+/* Caps `time` at the time of the clock's input, unless that input is `unlimited`. An assigned
+   timestamp in the future, such as a due date, must not close windows. */
 static int64_t cap_at_input(const struct node_times *times, uint32_t clock, int64_t time)
 {
     uint32_t input = times->sub->clocks[clock].input;
@@ -228,8 +228,8 @@ bool node_times_set_tables_closed(struct node_times *times, uint32_t node, bool 
     return changes;
 }
 
-/* Computes a node's watermark from the clocks that it follows. Without `tables`, the node's lookup
-   tables only hold the time back. */
+/* Computes a node's watermark from the clocks that it follows. If `tables` is false, the clocks of
+   lookup tables can hold the watermark back, but cannot advance it. */
 static inline int64_t time_of_clocks(const struct node_times *times, const struct graph_node *node,
                                      bool tables)
 {
@@ -250,7 +250,7 @@ static inline int64_t time_of_clocks(const struct node_times *times, const struc
     return smaller(smaller(least, most), hold);
 }
 
-/* Returns how far the timed nodes downstream of an operator have come. */
+/* Returns the time that the timed nodes downstream raise an operator's watermark to, or NO_TIME. */
 static int64_t downstream_time(const struct node_times *times, const struct graph_node *node)
 {
     int64_t downstream_ms = NO_TIME;
@@ -286,8 +286,8 @@ static void raise_watermark(struct node_times *times, uint32_t index, int64_t ti
     note_moved(times, index);
 }
 
-/* Computes all watermarks, from the last node to the first. A node that `pulls` passes its own time
-   upstream, and any other passes on what it got from downstream. */
+/* Computes all watermarks, from the last node to the first. A node that `pulls` (is timed for more
+   than a sorter) passes its own time upstream. Any other passes on the time from downstream. */
 void node_times_update(struct node_times *times)
 {
     for (uint32_t i = times->sub->node_count; i > 0; i--) {
@@ -327,8 +327,8 @@ void node_times_advance_quiet(struct node_times *times, uint32_t node, int64_t n
     own->advanced_ms = now_ms;
 }
 
-/* Raises the nodes downstream that need order and have no sorter. Their earlier timers must fire
-   before they get the results of this time, and only a sorter would see to that itself. */
+/* Raises the watermarks of downstream nodes that need ordered input and have no sorter. Their
+   earlier timers must fire before the results of `time` arrive, which a sorter would ensure. */
 static void close_ordered_readers(struct node_times *times, const struct graph_node *node,
                                   int64_t time)
 {
@@ -356,7 +356,7 @@ void node_times_close(struct node_times *times, uint32_t node, int64_t time)
     if (larger(time, 0) <= times->nodes[node].watermark) {
         return;
     }
-    /* Closing expires no key, or that would depend on which keys share a task. */
+    /* Closing must not expire rows, or the expiry would depend on which keys share a task. */
     if (!own->expires_rows || own->waiting.order_ms > 0) {
         raise_watermark(times, node, larger(time, 0));
     }
@@ -415,8 +415,8 @@ void node_times_set_input(struct node_times *times, uint32_t input)
     times->taken_input = input;
 }
 
-/* Raises the clock after the node. What a timer forwards counts for the partition of the last
-   record. */
+/* Notes a timestamp that the node assigns, for node_times_end_assign to raise the node's clock. A
+   result of a timer counts for the input of the last record. */
 struct record_time node_times_assign(struct node_times *times, uint32_t node, int64_t timestamp_ms,
                                      struct record_time before)
 {
@@ -447,9 +447,9 @@ enum node_times_moved node_times_moved(const struct node_times *times)
     return times->moved;
 }
 
-/* Resets `moved`, unless a fired time is still behind its watermark. A timer that holds a fired
-   time back may never run, since the commit lets an operator's write buffer put it off. So what is
-   not published now asks for another commit by itself. */
+/* Resets `moved`, unless a fired time is still behind its watermark and so needs another commit.
+   The due timer cannot be relied on to cause that commit: an operator may postpone the timer when
+   this commit flushes its write buffer. */
 void node_times_committing(struct node_times *times)
 {
     times->moved = MOVED_NOTHING;

@@ -6,16 +6,19 @@
  * timers or sorts its records, and a repartition is timed if such a node is downstream.
  *
  *   watermark    of a node: the smallest time of the clocks that it follows (graph_time.c), idle
- *                ones aside; if all are idle, the largest. Its timers are due by it.
+ *                ones aside; if all are idle, the largest. It decides which timers are due.
  *   fired time   of a node: its watermark, held behind the timers of the task that are still due.
  *                No record that reaches the node from now on was made before it.
- *   record time  of a record: the time of its partition, up to this record.
+ *   record time  of a record: the largest timestamp in its source partition, up to this record.
+ *   lookup table an input whose records, called rows, a node such as a join stores for lookups.
+ *   sorter       a buffer that puts a node's records in order of time.
+ *   closing      raising a watermark without input, so that waiting results are written.
  *
  * Invariants
  *  - A watermark falls only when the task begins again from what was committed.
  *  - When a timed node moves on, so do its upstream nodes: their results would be late otherwise.
- *    Closing and `idle_advance` move none of those. Nor does the lookup table of a node that keeps
- *    no history, since such a node takes records of any age. A sorter moves no other node.
+ *    Closing, the setting `idle_advance` and sorters move no upstream node. Nor does the lookup
+ *    table of a node that keeps no history, since such a node takes records of any age.
  *
  * Nodes are named by their index in the graph, inputs by their position in the sub-topology.
  */
@@ -26,7 +29,7 @@
 
 enum { NO_TIME = -1 };
 
-/** What travels with a record from node to node. */
+/** This is the record time, which is passed from node to node with the record. */
 struct record_time {
     int64_t ms;  /* or NO_TIME */
     bool counts; /* false: a tombstone or a row of a lookup table, which moves no clock */
@@ -42,8 +45,8 @@ void node_times_copy(struct node_times *to, const struct node_times *from);
 
 /* ---- Inputs. Watermarks follow them in node_times_update. ---- */
 
-/** Takes the record that runs next; `time` is its timestamp, or in a timed repartition its record
- * time. True: a timed node may have to move before it runs. */
+/** Notes the record that is processed next. `time` is its timestamp, or in a timed repartition its
+ *  record time. Returns true if the watermarks must be updated before the record is processed. */
 bool node_times_take_record(struct node_times *times, uint32_t input, struct record_time time);
 /** Raises the time of a timed repartition to the watermark of its writers. */
 void node_times_raise_input(struct node_times *times, uint32_t input, int64_t time);
@@ -64,19 +67,21 @@ void node_times_update(struct node_times *times);
  *  `wait_ms`. This implements `idle_advance`. */
 void node_times_advance_quiet(struct node_times *times, uint32_t node, int64_t now_ms,
                               int64_t wait_ms);
-/** Raises the watermark of this node to close it, and of the nodes that rely on its order. */
+/** Closes the node up to `time`, and also the downstream nodes that rely on the order of its
+ *  results. */
 void node_times_close(struct node_times *times, uint32_t node, int64_t time);
-/** Lets the watermarks pass the idle tables that a node waits for, once these are closed; or ends
- *  that. Returns whether it was otherwise before. */
+/** Sets whether the idle lookup tables that the node waits for are closed. Closed tables no longer
+ *  hold watermarks back. Returns whether the value has changed. */
 bool node_times_set_tables_closed(struct node_times *times, uint32_t node, bool closed);
-/** Lets a join pass its idle table up to the first result that is due upstream of it.
- *  `first_due_ms` is that of the task's own nodes. Call it for all joins of the task in a row; it
- *  holds until the next record. Returns whether anything has changed. */
+/** Lets a join's watermark advance to just before the first result that is due upstream of its idle
+ *  lookup table. `first_due_ms` is the earliest such result within this task. Call it for all joins
+ *  of the task in a row. The effect lasts until the next record. Returns whether anything
+ *  changed. */
 bool node_times_pass_idle_table(struct node_times *times, uint32_t join, int64_t first_due_ms);
 /** Returns whether an idle table may still have rows for the times beyond the node's watermark. */
 bool node_times_is_limited(const struct node_times *times, uint32_t node);
-/** Raises the fired times, given that every timer has fired whose time plus the lag of its node is
- *  before `due`. INT64_MAX: none is due. */
+/** Raises the fired times, given that every timer has fired whose time plus its node's `lag_ms`
+ *  (graph.h) is before `due`. Pass INT64_MAX if no timer is due. */
 void node_times_fire_until(struct node_times *times, int64_t due);
 
 int64_t node_times_watermark(const struct node_times *times, uint32_t node);
@@ -86,16 +91,18 @@ bool node_times_idle(const struct node_times *times, uint32_t node);
 
 /* ---- The record or timer that runs ---- */
 
-/** Begins the record that was taken last, when no timer is due. */
+/** Raises the fired times to the watermarks, and returns the record time of the record last given
+ *  to node_times_take_record. No timer may be due. */
 struct record_time node_times_begin_record(struct node_times *times);
-/** Returns the input of the record that was taken last. A released record sets its own for a
- *  while. */
+/** Returns the input of the record that was taken last. While a delayed record is processed, such
+ *  as one from a sorter, the caller substitutes that record's input with node_times_set_input. */
 uint32_t node_times_input(const struct node_times *times);
 void node_times_set_input(struct node_times *times, uint32_t input);
 /** Returns the record time after a node that assigns this timestamp. */
 struct record_time node_times_assign(struct node_times *times, uint32_t node, int64_t timestamp_ms,
                                      struct record_time before);
-/** Keeps what was assigned, or forgets it if the record failed. */
+/** Raises the clocks to the timestamps given to node_times_assign, or discards those timestamps if
+ *  the record failed. */
 void node_times_end_assign(struct node_times *times, bool succeeded);
 
 /* ---- Commit and recovery ---- */
@@ -107,7 +114,7 @@ enum node_times_moved { MOVED_NOTHING, MOVED_NODE, MOVED_REPARTITION };
 enum node_times_moved node_times_moved(const struct node_times *times);
 /** Notes that the present times are being committed. */
 void node_times_committing(struct node_times *times);
-/** Returns the largest timestamp of a clock, without the limit of its source. */
+/** Returns the largest timestamp of a clock, not capped at the time of the clock's input. */
 int64_t node_times_clock(const struct node_times *times, uint32_t clock);
 /** Returns the smallest time of the inputs that the task has. */
 int64_t node_times_least_input(const struct node_times *times);
@@ -115,8 +122,8 @@ int64_t node_times_least_input(const struct node_times *times);
 void node_times_restore_clock(struct node_times *times, uint32_t clock, int64_t time);
 /** Returns whether the watermark of the node is committed with the state. */
 bool node_times_is_saved(const struct graph_node *node);
-/** Goes back to the fired time of the committed offsets. A saved node keeps its times until
- * node_times_restore_watermark. */
+/** Sets the node back to the fired time of the committed offsets. If node_times_is_saved is true,
+ *  the node keeps its times until node_times_restore_watermark. */
 void node_times_restore_fired(struct node_times *times, uint32_t node, int64_t fired);
 void node_times_restore_watermark(struct node_times *times, uint32_t node, int64_t watermark);
 

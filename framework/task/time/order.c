@@ -99,10 +99,10 @@ void order_begin_release(struct order *order, const struct sort_key *key, int64_
     order->current = &order->own;
 }
 
-/* Sets the current sort key for a timer. The node's last key rises only to the start of its timers
-   of this time. A timer without a result may set others for its own time with smaller ids, as a
-   closing window does for its keys. These keep their own keys, or their order would depend on which
-   of them share a task. */
+/* Sets the current sort key for a timer. The node's last key rises only to the smallest key that a
+   timer of this due time can have. A timer without a result may set more timers for the same time
+   with smaller ids, as a closing window does for its record keys. Those timers must keep their own
+   sort keys, or their order would depend on which of them share a task. */
 void order_begin_timer(struct order *order, uint32_t node, struct sort_timer timer, bool is_past)
 {
     struct node_order *own = &order->nodes[node];
@@ -125,7 +125,7 @@ void order_note_timer_result(struct order *order, uint32_t node)
     raise_last(&order->nodes[node], order->current);
 }
 
-/* ---- The callbacks that it reaches ---- */
+/* ---- The callbacks that the record or timer reaches ---- */
 
 /* Sets the current sort key for the callback of a record, and returns the previous one. */
 const struct sort_key *order_enter(struct order *order, uint32_t node, bool in_turn)
@@ -158,7 +158,8 @@ void order_leave(struct order *order, const struct sort_key *outer)
 
 /* ---- The store ---- */
 
-/* Appends the name of a node's entry. A part has the name of its node, so it gets a suffix. */
+/* Builds the store key for a node's last key: a zero byte and the node's name. A part, which is a
+   helper node that Leat has added, shares the name of its owner and so gets a suffix. */
 static struct bytes entry_name(const struct graph *graph, uint32_t node, struct buffer *name)
 {
     buffer_append(name, "", 1);
@@ -186,9 +187,9 @@ bool order_load(struct order *order, struct bytes name, struct bytes value)
     return stored.time_ms >= 0;
 }
 
-/* Raises a node's last key to that of the last record that its sorter has released, since release
+/* Raises a node's last key to that of the last record that its sorter has released, since Leat
    0.3.0 stored no last keys. The key sorts after all inputs, as the results of late records did in
-   that release. */
+   that version. */
 void order_load_release(struct order *order, uint32_t node, const struct sort_key *key,
                         int64_t time_ms)
 {
