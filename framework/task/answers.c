@@ -45,7 +45,7 @@ struct batch {
     leat_record *records;
     leat_answer *answers;
     size_t count, capacity;
-    size_t asked; /* So many records were given to the operator. */
+    size_t asked; /* This counts the records already passed to `prepare`. */
     struct place_in_batch next, preview;
 };
 
@@ -53,7 +53,7 @@ struct answers {
     leat_prepare_fn *prepare;
     size_t most;
     leat_status (*process)(void *, leat_context *, const leat_record *); /* the operator's own */
-    leat_bytes current; /* It belongs to the record that `process` has. */
+    leat_bytes current; /* This is the answer to the record being processed. */
     struct batch batches[];
 };
 
@@ -118,8 +118,9 @@ static const leat_answer *take_answer(const struct batch *batch, struct place_in
     return NULL;
 }
 
-/* Finds the prepared answer to the running record. Results of timers, continuations and other
-   sorters have none. */
+/* Returns the cached answer to the record being processed, or NULL. Only records that come from an
+   input of the task or from this node's sorter can have one. Results of timers, continuations
+   (continuation.h) and other nodes' sorters have none. */
 static const leat_answer *find_answer(const struct instance *instance, const leat_record *record)
 {
     const struct task *task = instance->task;
@@ -143,7 +144,7 @@ static leat_bytes copy_answer(struct arena *arena, leat_bytes bytes)
                               : (leat_bytes){arena_copy(arena, bytes.data, bytes.size), bytes.size};
 }
 
-/* Calls the operator's function of leat_prepare. The caller has entered the instance. */
+/* Calls the function that the operator gave to leat_prepare. Call task_enter first. */
 static leat_status call_prepare(struct instance *instance, const leat_record *records,
                                 leat_answer *answers, size_t count)
 {
@@ -177,7 +178,7 @@ static leat_status process_answered(struct instance *instance, const leat_record
     return returned;
 }
 
-/* Replaces the operator's `process`: finds or computes the record's answer, and then calls it. */
+/* Wraps the operator's `process`, to find or compute the record's answer first. */
 static leat_status process_prepared(void *self, leat_context *context, const leat_record *record)
 {
     (void)self;
@@ -213,7 +214,7 @@ void answers_rewind_preview(struct instance *instance, uint32_t lane)
     batch->preview = batch->next;
 }
 
-/* ---- The calls of the operator ---- */
+/* ---- Functions that the operator calls ---- */
 
 /* Implements leat_prepare: keeps the function, and puts process_prepared in front of the operator's
    `process`. */
@@ -351,9 +352,9 @@ bool answers_are_missing(const struct instance *instance, uint32_t lane)
     return batch->asked < batch->count;
 }
 
-/* Replaces the answers of a batch that has failed as a whole. What the function has returned holds
-   in place of its answers. After LEAT_ERR_RECORD nobody knows which record is bad. Any other
-   failure ends the transaction, so no further call is of use. */
+/* Discards the answers of a call of `prepare` that has failed as a whole. After LEAT_ERR_RECORD the
+   failed record is unknown, so each record will be prepared alone. Any other error becomes the
+   first record's answer, and aborts the transaction when that record is processed. */
 static void replace_answers(const struct instance *instance, struct batch *batch, size_t count,
                             leat_status returned)
 {
@@ -387,7 +388,7 @@ enum status answers_fetch(struct instance *instance, uint32_t lane, size_t most,
     for (size_t i = 0; i < count; i++) {
         answers[i].bytes = copy_answer(&batch->arena, answers[i].bytes);
     }
-    (void)task_leave(instance, LEAT_OK); /* The answers may have been in its scratch memory. */
+    (void)task_leave(instance, LEAT_OK); /* This may free the originals of the answers. */
     bool goes_on = returned == LEAT_OK || returned == LEAT_ERR_RECORD;
     batch->asked = goes_on ? batch->asked + count : batch->count;
     if (task->abort_reason != STATUS_OK) {

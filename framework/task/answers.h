@@ -5,10 +5,13 @@
  * each. This module calls the function, and caches each answer until `process` gets the record.
  * look_ahead.h finds the records.
  *
- *   lane   where records come from: an input of the task, by its position, or the node's sorter
- *   turn   one record of a lane, named by its offset or by its number in the sorter. On its way it
- *          may become no record for the node, or several.
- *   batch  the turns of a lane that were looked at together, with those records and their answers
+ *   sorter  a buffer that puts a node's records in order of time
+ *   lane    where records come from: an input of the task, by its position, or the node's sorter
+ *   turn    one record of a lane, named by its offset or by its arrival number in the sorter.
+ *           Upstream nodes may make no record of it, or several.
+ *   batch   consecutive turns of a lane, with the records that the node gets and their answers
+ *
+ * A `struct instance` is one node's operator in one task.
  *
  * Invariants
  *  - Answers are only a cache. A record without one is prepared alone, in its own callback.
@@ -46,29 +49,31 @@ void answers_drop(struct task *task, uint32_t lane);
 /** Returns the largest batch that the operator takes, or 0 if it has not called leat_prepare. */
 size_t answers_most(const struct instance *instance);
 
-/* ---- Making a batch, between two work items ---- */
+/* ---- Making a batch, while no record or timer is being processed ---- */
 
-/** Returns whether the batch of the lane has this turn. It forgets the turns before it. */
+/** Returns whether the lane's batch has this turn. If so, the earlier turns are skipped. */
 bool answers_seek(struct instance *instance, struct turn turn);
-/** Returns whether the turn that answers_seek has found will abort its transaction. */
+/** Returns whether an answer in the turn that answers_seek has found is an error that will abort
+ *  the transaction. */
 bool answers_will_abort(const struct instance *instance, uint32_t lane);
 
-/** Begins an empty batch in place of that of the lane. */
+/** Empties the lane's batch, to begin a new one. */
 void answers_begin(struct instance *instance, uint32_t lane);
-/** Adds a copy of a record to the turn that is being looked at. */
+/** Adds a copy of a record to the batch. The record belongs to the turn that is ended next. */
 void answers_add(struct instance *instance, uint32_t lane, const leat_record *record);
 /** Forgets the records that were added since the last turn has ended. */
 void answers_discard_turn(struct instance *instance, uint32_t lane);
-/** Ends that turn, and returns how many records the batch has. */
+/** Assigns the newly added records to `turn`, and returns how many records the batch has. */
 size_t answers_end_turn(struct instance *instance, struct turn turn);
 /** Returns whether some records of the batch have not been given to the operator yet. */
 bool answers_are_missing(const struct instance *instance, uint32_t lane);
-/** Calls the operator with up to `most` of those records. A failure aborts the transaction. */
+/** Asks the operator for up to `most` missing answers. If this fails, the transaction must abort.
+ *  An error that the operator returns takes effect only when its record is processed. */
 enum status answers_fetch(struct instance *instance, uint32_t lane, size_t most, int64_t wall_ms,
                           struct error *error);
 
-/** Calls `process` for a later node that looks ahead, and leaves the answer in the batch. False:
- *  the record has no answer yet. */
+/** Calls `process` early, to find the records for a downstream node's batch. The answer stays
+ *  cached for the real call. Returns false if the record has no answer yet. */
 bool answers_preview(struct instance *instance, struct turn turn, const leat_record *record,
                      leat_status *returned);
 /** Makes answers_preview start again at the first record that is not processed yet. */

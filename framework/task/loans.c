@@ -7,7 +7,9 @@
  *
  * The test driver sets `exact_loans`. Scratch memory and the record's bytes are then loans too, and
  * each loan is a malloc of its exact size, which is overwritten and freed when it expires. A
- * sanitizer then sees every access beyond its end or its life.
+ * sanitizer then sees every access beyond a loan's end or after its expiry. Loans in the list
+ * `exact` expire when the callback returns, and those in `exact_short` also when their table is
+ * written.
  */
 #include "task/task.h"
 
@@ -17,15 +19,15 @@
 enum { COPIES_LIMIT = 64 << 20, COPIES_KEEP = 64 << 10, EXPIRED_BYTE = 0xdd };
 
 struct exact_loan {
-    leat_bytes bytes; /* null: it has expired, and is in no list */
+    leat_bytes bytes; /* This is null once a write has ended the loan and unlinked it. */
     uint32_t table;
     struct exact_loan *next;
 };
 
 /* ---- Exact loans ---- */
 
-/* Allocates exactly this many bytes. Unlike memory_allocate, this leaves the bytes undefined for
-   Valgrind, and adds none to 0. */
+/* Allocates exactly `size` bytes. Unlike memory_allocate, this leaves the bytes undefined for
+   Valgrind, and does not round a size of 0 up. */
 static void *allocate_exactly(size_t size)
 {
     void *memory = malloc(size); /* NOLINT(clang-analyzer-optin.portability.UnixAPI) */
@@ -84,8 +86,9 @@ void loans_note_write(struct instance *instance, uint32_t table)
     }
 }
 
-/* Calls `process` with copies of exact size. The value of the record that the task has read is
-   exact already. It keeps its address, by which the nodes know that they can share its scan. */
+/* Calls `process` with exact-size copies of the key and the value. The value of the task's input
+   record is such a copy already. It is not copied again, because nodes recognise it by its address
+   in order to share one scan of its JSON fields. */
 static leat_status process_exactly(void *self, leat_context *context, const leat_record *record)
 {
     struct instance *instance = context->instance;
@@ -99,7 +102,7 @@ static leat_status process_exactly(void *self, leat_context *context, const leat
     return instance->plugin->descriptor.process(self, context, &exact);
 }
 
-/* ---- The life of an instance's loans ---- */
+/* ---- Setting up and freeing an operator's loans ---- */
 
 void loans_open(struct instance *instance)
 {
@@ -166,7 +169,8 @@ static bool reserve_copy(struct instance *instance, size_t size)
     return false;
 }
 
-/* Returns a stored value as the operator gets it: a copy, unless it needs none. */
+/* Returns a stored value for the operator: a copy, unless the operator has declared
+   LEAT_NODE_SHORT_VIEWS or the callback has reached COPIES_LIMIT. `exact_loans` always copies. */
 leat_bytes loans_view(struct instance *instance, uint32_t table, leat_bytes value)
 {
     struct loans *loans = &instance->loans;
@@ -179,8 +183,9 @@ leat_bytes loans_view(struct instance *instance, uint32_t table, leat_bytes valu
                    : value;
 }
 
-/* Returns the capacity that `view` needs for these bytes, or 0 if it has enough. It doubles, so
-   that a scan over growing values stays within a few times the largest. */
+/* Returns the capacity that `view` needs for these bytes, or 0 if it has enough. The capacity at
+   least doubles, so that a scan over growing values allocates only a few times the largest
+   value. */
 static size_t needed_capacity(const struct cursor_view *view, leat_bytes bytes)
 {
     if (view->memory != NULL && bytes.size <= view->capacity) {
@@ -199,7 +204,8 @@ static void copy_to_view(struct cursor_view *view, struct arena *arena, leat_byt
     bytes->data = memcpy(view->memory, bytes->data, bytes->size);
 }
 
-/* Does the same in a test: frees the cursor's previous copy, and allocates a new one. */
+/* Replaces copy_to_view if `exact_loans` is set: frees the cursor's previous copy, and allocates a
+   new one. A `lasting` copy stays valid after a write to the table. */
 static void copy_to_exact_view(leat_cursor *cursor, struct cursor_view *view, bool lasting,
                                leat_bytes *bytes)
 {

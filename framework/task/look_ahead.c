@@ -18,11 +18,11 @@
 #include "task/time/sorting.h"
 #include "task/work.h"
 
-/* The turn that is being looked at. */
+/* Holds the state of the look-ahead for one turn. */
 struct look {
     struct instance *target;
     struct turn turn;
-    bool blocked; /* A node on the way has no answer to it yet. */
+    bool blocked; /* An upstream node has no answer for this turn yet. */
 };
 
 /* ---- Through pure nodes ---- */

@@ -4,8 +4,8 @@
  * caller sends them once the input record has succeeded in all nodes, so a failure sends nothing.
  *
  * A *timed* topic is a repartition with windows or timers downstream. Its records also carry the
- * event time that their source had reached, and may carry their place in the job's order
- * (time/sort_key.h).
+ * event time that their source had reached (the *record time*), and may carry their place in the
+ * job's order (the *sort key*, time/sort_key.h).
  */
 #ifndef LEAT_TASK_OUTPUT_H
 #define LEAT_TASK_OUTPUT_H
@@ -16,12 +16,12 @@
 struct route;
 
 struct task_output {
-    uint32_t topic;            /* its index in the graph */
-    int32_t partition;         /* to write to */
-    const struct route *route; /* the topic that the record has chosen, or NULL */
-    leat_record record;        /* as task_copy_record leaves it */
-    int64_t time_ms;           /* its record time, if the topic is timed; or NO_TIME */
-    struct bytes sort_key;     /* if the topic is timed: encoded, in the arena; or null */
+    uint32_t topic;            /* This is an index into graph->topics. */
+    int32_t partition;         /* The record is written to this partition. */
+    const struct route *route; /* If not NULL, this is a topic chosen for this record. */
+    leat_record record;        /* Only the key, value, headers and timestamp are set. */
+    int64_t time_ms;           /* This is the record time for a timed topic, or NO_TIME. */
+    struct bytes sort_key;     /* This is encoded in the arena for a timed topic, or null. */
     struct task_output *next;
 };
 

@@ -19,36 +19,38 @@ struct program {
     const struct config *config;
     struct graph *graph;
     struct plan *plan;
-    struct plugin **plugins;        /* by index of config->operators, and then by index of
-                                config->sinks (NULL: it writes a topic); a file is loaded once */
-    struct parameters **parameters; /* the same */
+    /* Both arrays have an element for each of config->operators, and then for each of
+       config->sinks. The elements of a sink that writes a topic are NULL. */
+    struct plugin **plugins;
+    struct parameters **parameters;
     struct warnings *warnings;
-    struct late *late;
-    struct shared *shared; /* shared.h */
-    bool time_planned;     /* The graph has what the operators declare of time. */
-    /* In a dry run (dry_run.h) it takes the operator's declarations, and the log gets nothing. */
+    struct late *late;     /* This collects reports of late records, for warnings. */
+    struct shared *shared; /* This holds what all tasks share for each node (shared.h). */
+    bool time_planned;     /* The graph includes how the operators use event time. */
+    /* If set, this receives the operator's declarations, and the operator's log lines are dropped.
+       It is for a dry run, which calls an operator's init without input (dry_run.h). */
     struct declared *declaring;
 };
 
 /** Loads every plugin of `config` (each file once), checks the parameters, learns what the
- *  operators declare, and builds the graph and its plan. That adds parts to `config`, which can be
- *  loaded only once and must outlive the program. An error is STATUS_BAD_CONFIG, and names the
- *  place and the fix. With config->mistakes (see config_load) errors are collected there, and the
- *  program is good for program_check alone. */
+ *  operators declare, and builds the graph and its plan. This adds parts to `config`, so a config
+ *  can be loaded only once. It must outlive the program. An error is STATUS_BAD_CONFIG, and names
+ *  the location in the file and the fix. If config->mistakes is set (see config_load), errors are
+ *  collected there, and the program may only be used for program_check. */
 enum status program_load(struct config *config, struct program **program, struct error *error);
-/** Does the same with `descriptor` as the operator of every node, whatever its "use" says: for the
- * testing driver. */
+/** Works like program_load, but uses `descriptor` as the operator of every node, whatever the
+ *  node's "use" says. The test driver calls this. */
 enum status program_adopt(struct config *config, const leat_operator *descriptor,
                           struct program **program, struct error *error);
-/** Calls init and close of every node, on empty stores. So it finds what an operator itself refuses
- * of its parameters, such as a bad pattern: STATUS_BAD_CONFIG. Nothing else of a task exists. */
+/** Calls init and close of every node, on empty stores and outside any running task. Returns
+ *  STATUS_BAD_CONFIG if an operator rejects its parameters, such as an invalid pattern. */
 enum status program_check(const struct program *program, struct error *error);
 /** Makes the plan of a program that a test has put together from a graph, plugins and parameters.
  *  The caller destroys the plan. */
 void program_plan_time(struct program *program);
 /** Raises the warnings of the plan that hold for any number of partitions. */
 void program_warn(const struct program *program);
-/** Raises those that hold if the sub-topology has several tasks. */
+/** Raises the warnings of the plan that hold only if the sub-topology has several tasks. */
 void program_warn_of_tasks(const struct program *program, uint32_t sub_topology);
 /** These return the plugin of a sink and its parameters, or NULL if the sink writes a topic. */
 static inline const struct plugin *program_outlet(const struct program *program, size_t sink)
@@ -60,7 +62,7 @@ static inline const struct parameters *program_outlet_parameters(const struct pr
 {
     return program->parameters[program->config->operator_count + sink];
 }
-/** Unloads the plugins: no instance of them may be open. Takes NULL. */
+/** Frees the program and unloads its plugins, whose instances must be closed. NULL is allowed. */
 void program_destroy(struct program *program);
 
 #endif

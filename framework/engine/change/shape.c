@@ -27,9 +27,9 @@ static uint32_t add_number(uint32_t hash, uint32_t number)
     return hash_crc32c(hash, bytes, sizeof bytes);
 }
 
-/* Mixes the bits of a hash before it is added to a sum. Topics and nodes are added up, so the order
-   of the file does not matter. The multiplication keeps changes of two of them from cancelling out,
-   as they easily do in a sum of CRCs. */
+/* Mixes the bits of a hash before it is added to a sum. The hashes of topics and nodes are summed,
+   so their order in the file does not matter. The multiplication keeps changes to two hashes from
+   cancelling out, as they easily do in a sum of CRCs. */
 static uint32_t mix_bits(uint32_t hash)
 {
     return (hash ^ hash >> 15) * UINT32_C(0x9e3779b1);

@@ -19,12 +19,13 @@
 #include "engine/offset_metadata.h"
 #include "topology/graph.h"
 
-/** Hashes the file's shape. This hash and that of names are stored, so a change of either function
- *  makes a release look like another file. */
+/** These hash the file's shape and a name. Both hashes are stored in offset metadata, so changing
+ *  either function would make an unchanged topology file look like another version. */
 uint32_t shape_hash(const struct graph *graph);
 uint32_t shape_name_hash(const char *name);
 
-/** Compares by version, and equal versions by hash. */
+/** Returns whether `shape` has the higher version or, if the versions are equal, the higher
+ *  hash. */
 static inline bool shape_is_later(struct job_shape shape, struct job_shape other)
 {
     return shape.version != other.version ? shape.version > other.version : shape.hash > other.hash;
@@ -37,7 +38,7 @@ static inline bool shape_is_stateful(const struct graph_node *node)
     return node->kind == GRAPH_OPERATOR && (node->has_store || node->has_timers);
 }
 
-/** Returns the signature of a node. A part has that of its node. */
+/** Returns the signature of a node. A part has the signature of the node that it was added for. */
 static inline const struct graph_signature *shape_signature(const struct graph *graph,
                                                             const struct graph_node *node)
 {
@@ -48,7 +49,7 @@ static inline const struct graph_signature *shape_signature(const struct graph *
 const struct graph_node *shape_find_node(const struct graph *graph,
                                          const struct graph_sub_topology *sub, uint32_t name_hash);
 
-/** What the metadata of an offset say about one stateful node (METADATA_STATE). */
+/** Describes one stateful node in the metadata of a committed offset (METADATA_STATE). */
 struct node_entry {
     uint32_t name_hash, signature;
     bool has_state;
@@ -60,8 +61,9 @@ bool shape_add_entry(char metadata[BROKER_METADATA_SIZE], struct node_entry entr
 bool shape_next_entry(const char **metadata, struct node_entry *entry);
 
 enum signature_match { SIGNATURE_SAME, SIGNATURE_OLDER, SIGNATURE_OTHER };
-/** Compares a node's signature with that of its stored state. State that was written without a
- *  signature counts as having the same one. */
+/** Compares a node's signature with that of its stored state. The node can still read the state
+ *  with SIGNATURE_OLDER, but not with SIGNATURE_OTHER. State that was written without a signature
+ *  (0) gives SIGNATURE_SAME. */
 enum signature_match shape_match(const struct graph_signature *signature, uint32_t stored);
 
 #endif

@@ -5,7 +5,7 @@
  *
  *   instance       one of the job's processes, known by a name that lasts across restarts
  *   shape          a hash of the file's sub-topologies, their inputs and their stateful nodes
- *   former member  a static group member that an earlier process of this instance has left
+ *   former member  a static group member that an earlier process of this instance left in the group
  */
 #include "engine/change/shape_wait.h"
 
@@ -56,7 +56,7 @@ static enum status list_members(const struct shape_wait *wait, struct group_memb
 }
 
 /* Lists the instances that are waited for in `names`, and returns their count. Dynamic members have
-   no names, so their instances are taken to have as many workers as this. */
+   no names, so the count assumes that their instances have as many workers as this instance. */
 static int32_t name_instances(const struct shape_wait *wait, const struct group_members *group,
                               struct buffer *names)
 {
@@ -84,8 +84,8 @@ static int32_t name_instances(const struct shape_wait *wait, const struct group_
 
 /* ---- Former members of this instance ---- */
 
-/* Returns whether the group's assignment lacks an input of the file. The offsets do not show a
-   shape that has joined and never committed. */
+/* Returns whether the group's assignment lacks an input topic of the file. This detects members
+   with another shape that have joined but never committed, which the offsets do not show. */
 static bool lacks_input(const struct shape_wait *wait, const struct group_members *group)
 {
     const struct graph *graph = wait->program->graph;
@@ -149,8 +149,9 @@ static enum status report_wait(struct wait_state *waiting, const struct group_me
     return STATUS_OK;
 }
 
-/* Sets `may_join` if the group is empty or runs this shape. Otherwise it waits a second and
-   compares the shapes again. */
+/* Sets `*may_join` if the group is empty or runs this file's shape. Otherwise it waits a second and
+   compares the shapes again. If the file has changed and the group has only former members, they
+   are removed first. */
 static enum status poll_group(struct wait_state *waiting, bool *may_join, struct error *error)
 {
     const struct shape_wait *wait = waiting->wait;
@@ -177,8 +178,8 @@ static enum status poll_group(struct wait_state *waiting, bool *may_join, struct
     return compatibility_compare_shape(compatibility, wait->program->graph, wait->broker, error);
 }
 
-/* Polls the group until the process may join. An outage of the broker does not end a wait that may
-   last for hours. */
+/* Polls the group until the process may join. The wait may last for hours, so once it has begun,
+   temporary broker errors are only logged, unless `until_end` is set. */
 static enum status wait_to_join(struct wait_state *waiting, struct error *error)
 {
     const struct shape_wait *wait = waiting->wait;
@@ -194,9 +195,9 @@ static enum status wait_to_join(struct wait_state *waiting, struct error *error)
     return STATUS_OK;
 }
 
-/* Checks the file, waits until the process may join, and creates the topics. The last instance may
-   commit and leave between the check and the poll, so a changed file is always checked again
-   afterwards. */
+/* Checks the file against the committed offsets, waits until the process may join, and creates the
+   topics. The last instance of the other version may commit and leave between the check and the
+   poll, so a changed file is always checked again afterwards. */
 static enum status try_start(struct wait_state *waiting, struct error *error)
 {
     const struct shape_wait *wait = waiting->wait;

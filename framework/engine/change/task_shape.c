@@ -27,7 +27,7 @@ struct task_shape {
     const struct environment *env;
     struct job_shape shape;
     bool had_state;             /* The offsets had a task entry of this sub-topology. */
-    struct node_entry *entries; /* The node entries that came with it. */
+    struct node_entry *entries; /* These node entries followed that task entry. */
     size_t entry_count;
 };
 
@@ -69,9 +69,10 @@ static enum status check_inputs(const struct assigned_task *assigned, struct err
     return STATUS_OK;
 }
 
-/* Fails if an offset names a later shape than the task's. The task's shape may have become current
-   again while this process was paused, so the task first adopts that higher version. Otherwise an
-   offset of a topic that is no longer read would name the current shape. */
+/* Fails if an offset names a later shape than the task's. The group may have changed its shape and
+   changed it back while this process was paused, so the task first adopts the highest version
+   committed for its own shape. Otherwise the task would commit a lower version, and a stale offset
+   of a topic that is no longer read would seem to name the group's latest shape. */
 static enum status check_shape(const struct assigned_task *assigned, struct error *error)
 {
     struct job_shape *own = &assigned->shape->shape;
@@ -90,8 +91,8 @@ static enum status check_shape(const struct assigned_task *assigned, struct erro
     return STATUS_OK;
 }
 
-/* Keeps the node entries of the offset with the latest shape. An input that was removed and added
-   again has older ones. */
+/* Keeps the node entries of the offset with the latest shape. The offset of an input topic that was
+   removed from the file and added again has outdated entries. */
 static void read_entries(const struct assigned_task *assigned, const struct broker_offset *offsets)
 {
     struct task_shape *own = assigned->shape;
@@ -112,7 +113,7 @@ static void read_entries(const struct assigned_task *assigned, const struct brok
 }
 
 /* Fails if a node has state with a signature that it cannot read. Another instance may have given
-   the node its first state since the compatibility check. */
+   the node its first state since the compatibility check at startup. */
 static enum status check_signatures(const struct assigned_task *assigned, struct error *error)
 {
     const struct task_shape *own = assigned->shape;
@@ -235,7 +236,7 @@ enum status task_shape_write(struct assigned_task *assigned, char metadata[BROKE
     if (!fits) {
         return STATUS_OK;
     }
-    char *whole = metadata + strlen(metadata) - 1; /* This is the number of the task entry. */
+    char *whole = metadata + strlen(metadata) - 1; /* This digit ends the task entry. */
     TRY(write_entries(assigned, metadata, &fits, error));
     *whole = fits ? '1' : '0';
     return STATUS_OK;

@@ -64,16 +64,17 @@ void task_count_removal(struct task *task)
 
 enum due_kind { DUE_NOTHING, DUE_RELEASE, DUE_TIMER, DUE_TICK };
 
-/* The first work of one kind of time that is due. */
+/* Describes the first due work of either event time (LEAT_STREAM_TIME) or wall time. */
 struct due {
     enum due_kind what;
     struct instance *instance;
     struct tick *tick;
-    int64_t time_ms;     /* See instance_run_time; or INT64_MAX. */
+    int64_t time_ms;     /* Due work runs in order of this time. INT64_MAX means none. */
     int64_t earliest_ms; /* No timer or tick is set for an earlier time, due or not. */
 };
 
-/* Returns the time by which the timers of an instance are due. A watermark may be NO_TIME. */
+/* Returns the current time for an operator's timers: the wall time, or the operator's watermark,
+   which may be NO_TIME. */
 static int64_t present_time(const struct instance *instance, leat_time_kind kind, int64_t wall_ms)
 {
     return kind == LEAT_WALL_TIME
@@ -97,8 +98,9 @@ static inline void consider(struct due *first, leat_time_kind kind, int64_t now_
     }
 }
 
-/* Does the same for the first record of a sorter. While windows upstream are being closed, their
-   results still come although the inputs are idle. */
+/* Makes the release of the sorter's first record the first due work, if it is due and earlier than
+   `first`. While --close-windows is closing windows upstream, the sorter must expect more records
+   even though the inputs are idle. */
 static void consider_release(struct due *first, struct instance *instance)
 {
     struct task *task = instance->task;
@@ -144,8 +146,8 @@ static enum status search_instances(struct task *task, leat_time_kind kind, int6
     return STATUS_OK;
 }
 
-/* Finds the first due work of a kind. It has a short cut for wall time, since each released record
-   asks for that several times, and most tasks have no such timers. */
+/* Finds the first due work of a kind of time. The search is skipped for wall time if no operator
+   can have such a timer. That is the usual case, and is checked several times for each release. */
 static inline enum status find_due(struct task *task, leat_time_kind kind, int64_t wall_ms,
                                    struct due *due, struct error *error)
 {
@@ -160,7 +162,7 @@ static inline enum status find_due(struct task *task, leat_time_kind kind, int64
 /* Finds a timer for wall time 0, which means "at once". */
 static bool find_at_once(struct task *task, struct due *due)
 {
-    struct error ignored; /* The store fails again where that is handled. */
+    struct error ignored; /* A store error recurs in task_run_timer, which reports it. */
     return find_due(task, LEAT_WALL_TIME, 0, due, &ignored) == STATUS_OK && due->what == DUE_TIMER;
 }
 
@@ -170,14 +172,16 @@ bool task_has_timer_at_once(struct task *task)
     return find_at_once(task, &due);
 }
 
-/* The results of such a timer take the last sort key of its node. So in a task with an order it
-   runs first, and no time passes meanwhile. */
+/* Finds a timer for wall time 0, but only if the task assigns sort keys (order.h). The results of
+   such a timer take the last sort key of its node, so the timer must run before other work advances
+   that key or the time. */
 static bool find_immediate(struct task *task, struct due *due)
 {
     return task->order != NULL && find_at_once(task, due);
 }
 
-/* Searches both kinds. A failed store counts as due work, so that task_run_timer reports it. */
+/* Returns whether work of event time or wall time is due, and if not, notes when to search again. A
+   store error counts as due work, so that task_run_timer reports it. */
 static bool look_for_due(struct task *task, int64_t wall_ms)
 {
     struct due due;
@@ -248,9 +252,10 @@ void task_note_fired(struct task *task)
     }
 }
 
-/* ---- Running it ---- */
+/* ---- Running due work ---- */
 
-/* Returns whether the running timer is known to fail. It then fails again without a call. */
+/* Returns whether the running timer is in `failed_timers`. If so, it records the earlier failure
+   again, and the caller does not call the operator. */
 static bool fails_again(struct task *task, const struct failed_timer *failed_timers)
 {
     ensure(!task->work->failed);
@@ -267,7 +272,8 @@ static bool fails_again(struct task *task, const struct failed_timer *failed_tim
 }
 
 /* Sets the sort key and the times for the callback of a timer. Timers fire ahead of the record that
-   makes them due, so the time is just before the timer's own. */
+   makes them due, so the event time is set to 1 ms before the timer is due. Removals set
+   no sort key, because no key may depend on when they run. */
 static void move_to_timer(const struct due *due, const leat_timer *timer)
 {
     struct instance *instance = due->instance;
@@ -275,7 +281,7 @@ static void move_to_timer(const struct due *due, const leat_timer *timer)
     bool stream = timer->kind == LEAT_STREAM_TIME;
     bool immediate = !stream && timer->time_ms <= 0 && task->order != NULL;
     int64_t due_ms = stream ? timer_due_time(instance, timer->time_ms) : 0;
-    if (task->order != NULL && !task->work->removes) { /* No key may depend on when those run. */
+    if (task->order != NULL && !task->work->removes) {
         const struct sort_timer own = {.due_ms = due_ms,
                                        .is_tick = due->what == DUE_TICK,
                                        .id = timer->id,
@@ -291,8 +297,8 @@ static void move_to_timer(const struct due *due, const leat_timer *timer)
     task->work->firing = stream ? instance : NULL;
 }
 
-/* Calls the operator, and ends the work item. A timer for time 0 gives its results no timestamp,
-   since they are not from 1970. */
+/* Calls the operator's timer callback, and keeps or undoes its effects. A timer for time 0 gives
+   its results no timestamp, since 0 would date them to 1970. */
 static enum status call_timer(const struct due *due, const leat_timer *timer,
                               const struct failed_timer *failed_timers, struct error *error)
 {
@@ -312,8 +318,7 @@ static enum status call_timer(const struct due *due, const leat_timer *timer,
     return task_finish_work(task, error);
 }
 
-/* Calls the operator for a periodic timer, and moves that on to its next time if the call
-   succeeds. */
+/* Calls the operator for a tick, and moves the tick on to its next time if the call succeeds. */
 static enum status run_tick(const struct due *due, leat_time_kind kind,
                             const struct failed_timer *failed_timers, struct error *error)
 {

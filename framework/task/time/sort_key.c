@@ -11,7 +11,8 @@
 
 #include <string.h>
 
-/* The first byte of an origin. Release 0.3.0 wrote 1 for a timer, so its results come first. */
+/* These are the first byte of an origin. Leat 0.3.0 wrote 1 for a timer, so at equal times the
+   timer results stored by that version sort before newer ones. */
 enum { OF_RECORD = 0, OF_TIMER = 2 };
 enum { RECORD_ORIGIN_SIZE = 15, TIME_SIZE = 8, TIMER_HEAD_SIZE = 7 };
 enum { TIMER_KEY_LIMIT = SORT_ORIGIN_LIMIT - TIMER_HEAD_SIZE };

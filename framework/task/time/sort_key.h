@@ -10,7 +10,7 @@
  *              follow as they fire: by node from upstream to downstream, ticks last, then by id and
  *              key. docs/internals/stored-formats.md has the bytes.
  *   input      breaks the ties that are left: the position of the task's input that the record came
- *              by. It holds within a task, so no repartition carries it.
+ *              by. It has a meaning only in that task, so it is not written to repartition topics.
  *
  * If node A feeds node B, and both have a timer for time 10, the order is: the records of time 9,
  * the timer of A, the timer of B, the records of time 10.
@@ -25,13 +25,13 @@ enum { SORT_ORIGIN_LIMIT = 65 };
 enum { SORT_NO_INPUT = UINT16_MAX }; /* The input of a timer. */
 
 struct sort_key {
-    int64_t time_ms; /* Below 0: there is no key, and the other fields mean nothing. */
+    int64_t time_ms; /* If negative, the key is *missing*, and the other fields mean nothing. */
     uint16_t input;
     uint8_t origin_size;
     uint8_t origin[SORT_ORIGIN_LIMIT];
 };
 
-/** A key whose origin lies elsewhere, such as in a stored block. */
+/** Holds a key that points to the bytes of its origin instead of containing them. */
 struct sort_key_view {
     int64_t time_ms;
     struct bytes origin;
@@ -55,7 +55,7 @@ struct sort_timer {
 void sort_key_of_record(struct sort_key *key, int64_t time_ms, struct sort_source source,
                         int64_t offset, uint16_t input);
 void sort_key_of_timer(struct sort_key *key, const struct sort_timer *timer);
-/** Makes a key with another sort time. If `from` is no key, neither is the result. */
+/** Copies `from` to `key` with another sort time. A missing key stays missing. */
 void sort_key_at(struct sort_key *key, const struct sort_key *from, int64_t time_ms);
 void sort_key_of_view(struct sort_key *key, struct sort_key_view view);
 
@@ -64,12 +64,12 @@ struct sort_key_view sort_key_view(const struct sort_key *key);
 int sort_key_compare(struct sort_key_view one, struct sort_key_view other);
 /** Returns whether `key` comes first. A missing key is before every key. */
 bool sort_key_is_before(const struct sort_key *key, const struct sort_key *other);
-/** Finds the source of a record's key. False: the key is that of a timer, or there is none. */
+/** Finds the source partition in a record's key. Returns false for a timer's or a missing key. */
 bool sort_key_source(const struct sort_key *key, struct sort_source *source);
 
 /** Returns the sort time in 8 bytes and the origin, or null if there is no key. */
 struct bytes sort_key_encode(const struct sort_key *key, struct arena *arena);
-/** Reads an encoded key. Bytes that are null or malformed give no key. */
+/** Reads an encoded key. Bytes that are null or malformed give a missing key. */
 void sort_key_decode(struct sort_key *key, struct bytes encoded, uint16_t input);
 
 #endif

@@ -19,7 +19,8 @@
 
 enum { BLOCK_SIZE = 64 * 1024, STATE_SIZE = 24, NULL_SIZE = UINT32_MAX };
 
-/* An item begins with its *head*, which is all that orders it. The origin ends the head. */
+/* These are byte offsets in an item's *head*: its first bytes, which suffice to order it. The head
+   ends with the sort key's origin, a tie-breaker of variable length. */
 enum {
     AT_TIME = 4, /* The item's size comes first. */
     AT_INPUT = 12,
@@ -29,7 +30,7 @@ enum {
     AT_ORIGIN = 31,
     HEAD_LIMIT = AT_ORIGIN + SORT_ORIGIN_LIMIT
 };
-/* These follow the head. Then come key, value and headers. */
+/* These are byte offsets from the end of the head. The record's key, value and headers follow. */
 enum {
     AT_PORT = 0,
     AT_FLAGS = 2,
@@ -43,9 +44,9 @@ enum {
 
 struct run {
     int64_t time_ms;     /* The sort time of its next item. */
-    struct buffer items; /* Of a block that is not loaded: the head of its first item. */
+    struct buffer items; /* Until a block is loaded, this has only its first item's head. */
     size_t at;           /* Where its next item begins. */
-    struct buffer key;   /* In the store. It is empty while the run is not a block. */
+    struct buffer key;   /* This is a block's key in the store, and empty for other runs. */
     bool loaded;
     struct run *next_released;
 };
@@ -152,7 +153,7 @@ struct bytes sort_item_encode(const struct sort_item *item, struct arena *arena)
     return (struct bytes){encoded, size};
 }
 
-/* Fills `item` with views of an encoded item. Returns false if the item is damaged. */
+/* Fills `item` with pointers into `encoded`. Returns false if the item is damaged. */
 static bool decode_item(const uint8_t *encoded, struct arena *arena, struct sort_item *item)
 {
     const uint8_t *fields = encoded + head_size(encoded);
@@ -531,7 +532,7 @@ static enum status write_blocks(struct sort_queue *queue, struct sort_writer wri
     size_t count = queue->heap.count;
     queue->heap.count = 0;
     queue->open = NULL;
-    for (size_t i = 0; i < count; i++) { /* A push never writes beyond the run that it takes. */
+    for (size_t i = 0; i < count; i++) { /* The heap is rebuilt in place: no push passes `i`. */
         struct run *run = queue->heap.runs[i];
         heap_push(run->key.size == 0 ? &fresh : &queue->heap, run);
     }

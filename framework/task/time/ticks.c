@@ -49,9 +49,9 @@ static int64_t firing_time(const struct tick *tick, int64_t now_ms)
                                   : now_ms - (now_ms - tick->next_ms) % tick->interval_ms;
 }
 
-/* Finds the next tick. It orders one of event time by the time with which it fires, or it would
-   move the time past earlier timers. One of wall time goes by how long it has waited, so that none
-   starves. */
+/* Finds the next tick. Ticks of event time are ordered by the time with which they will fire.
+   Otherwise a tick that has missed intervals would move the time past timers that have not fired.
+   Among ticks of wall time the longest overdue comes first, so that none starves. */
 struct tick *ticks_next(struct ticks *ticks, leat_time_kind kind, int64_t now_ms, int64_t *time_ms)
 {
     struct tick *next = NULL;

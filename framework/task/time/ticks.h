@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Keeps the periodic timers (*ticks*) that one operator has set with leat_schedule. They are in
- * memory only, so they count anew after a restart or an abort. Of several ticks that were missed,
- * only the newest fires.
+ * memory only, so their intervals begin anew after a restart or an aborted transaction. If several
+ * intervals have passed, a tick fires once, with the newest time.
  */
 #ifndef LEAT_TASK_TICKS_H
 #define LEAT_TASK_TICKS_H
@@ -12,16 +12,17 @@
 struct ticks;
 struct tick;
 
-/** Adds a periodic timer to `*ticks`, which may be NULL and is released with free. It counts from
- *  `now_ms`, or if that is negative, from the first call of ticks_next. */
+/** Adds a periodic timer to `*ticks`, which may be NULL and is released with free. The first
+ *  interval begins at `now_ms`, or if that is negative, at the first call of ticks_next. */
 void ticks_add(struct ticks **ticks, leat_time_kind kind, uint32_t id, int64_t interval_ms,
                int64_t now_ms);
-/** Returns whether there is a periodic timer of this kind. Takes NULL. */
+/** Returns whether there is a periodic timer of this kind. `ticks` may be NULL. */
 bool ticks_have(const struct ticks *ticks, leat_time_kind kind);
-/** Finds the tick that fires next, or NULL. It is due unless its `*time_ms` is after `now_ms`. */
+/** Returns the tick of this kind that fires next, or NULL, and sets `*time_ms` to its time. The
+ *  tick is due if that time is not after `now_ms`. */
 struct tick *ticks_next(struct ticks *ticks, leat_time_kind kind, int64_t now_ms, int64_t *time_ms);
 
-/** Returns a due tick as its callback gets it. It stays due until tick_pass. */
+/** Returns the argument for the callback of a due tick. The tick stays due until tick_pass. */
 leat_timer tick_begin(struct tick *tick, int64_t now_ms);
 /** Moves the tick on to its next time. */
 void tick_pass(struct tick *tick);
