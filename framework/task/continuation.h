@@ -3,11 +3,13 @@
  * Spreads a large work item over several transactions. A *work item* is the processing of one
  * record or timer in all nodes that it reaches. See "Continuations" in docs/internals/protocol.md.
  *
- * An operator *suspends* its record (record/extensions/continuations.h). Every later delivery of
- * that work item is *postponed*, since it must follow all results of that record. Each of these is
- * a *continuation*: it is stored, and runs later as a work item of its own. For example, a source
- * feeds a join and then a sink. If the join suspends a record, the continuations are "resume the
- * join" and "deliver to the sink". If the join suspends again, it still resumes before the sink.
+ * An operator with too many results for one transaction *suspends* its record, to resume it after a
+ * commit (record/extensions/continuations.h). If the work item then has to deliver a record to any
+ * node, the delivery is *postponed*, since it must follow all results of the suspended record. Each
+ * suspended record and postponed delivery is a *continuation*: it is written to the task's store,
+ * and runs later as a work item of its own. For example, a source sends each record first to a join
+ * and then to a sink. If the join suspends a record, the continuations are "resume the join" and
+ * "deliver to the sink". If the join suspends again, it still resumes before the sink.
  *
  * Invariants
  *  C1. Continuations run before all other work of their task, and in the order that a single
@@ -24,9 +26,11 @@
 
 #include "task/task.h"
 
-/** Continuations are the entries of ORDER_TABLE from this key on. */
+/** Starts the key of each continuation in ORDER_TABLE, an internal table of the task's store. */
 #define CONTINUATION_PREFIX "\xff"
 
+/** Holds the functions with which an operator registers its resume callback and suspends a
+ *  record. */
 extern const struct leat_continuations continuations_extension;
 
 /** Sets task->continuation_count from the task's store. Only a store error makes this fail. */
@@ -45,7 +49,9 @@ void continuation_remove(struct task *task);
 /** Processes the record of the running continuation, with `flags` (record/extensions/flags.h) added
  *  to the record's own. */
 void continuation_run(struct task *task, uint32_t flags);
-/** Ends a work item that has stored or begun a continuation. */
+/** Updates task->continuation_count after a work item that has stored or begun a continuation, if
+ *  it succeeded. Then requests a commit if continuations were stored, to free the memory of the
+ *  results so far, or if none is left, to let other tasks go on. */
 void continuations_finish_work(struct task *task, bool succeeded);
 
 #endif

@@ -71,7 +71,8 @@ static void add_signal(struct line *line, int number)
     }
 }
 
-/* Appends the topic, partition and offset of the record being processed. */
+/* Appends the topic, partition and offset of the record being processed. If Leat has packed
+   several records into that Kafka record, also appends the record's number among them. */
 static void add_record(struct line *line, const struct task *task)
 {
     add(line, " at topic ");

@@ -1,18 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Detects a source topic that gets more partitions while a stateful task reads it. Its keys then
- * reach other partitions than their state, so nothing more may be committed. The fix is a
- * repartition with the source's old name and partition count, which keeps the state valid.
+ * Detects a source topic that *grows*, or gets more partitions, while a stateful task reads it.
+ * Records then reach tasks that lack the state of their keys, so nothing more may be committed. To
+ * keep the state valid, the user renames the source, and adds a repartition node that has the
+ * source's old name and partition count.
  *
- * A worker asks for the partition counts when it commits, after it has read the records. If
- * they are unchanged then, no writer can have known of more partitions.
+ * A worker thread requests the partition counts when it commits, after it has read the records. If
+ * the counts are unchanged then, no producer of those records can have known of more partitions.
  */
 #ifndef LEAT_ENGINE_GROWTH_H
 #define LEAT_ENGINE_GROWTH_H
 
 #include "engine/assignment.h"
 
-/** Returns STATUS_FATAL/ERROR_MISMATCH for a topic that has grown, with the fix in its message. */
+/** Reports that the topic's partition count has risen from `from` to `to`. Sets `error` to
+ *  ERROR_MISMATCH with a message that gives the fix, and returns STATUS_FATAL. */
 enum status growth_refuse(const struct graph *graph, const struct graph_topic *topic, int32_t from,
                           int32_t to, struct error *error);
 /** Fetches the partition counts of the sub-topology's inputs, and fails as growth_refuse does if an
@@ -22,10 +24,11 @@ enum status growth_find(const struct environment *env, const struct graph_sub_to
 /** Calls growth_find for the stateful sub-topologies, to explain an earlier failure. `error` is
  *  replaced only if an input has grown. */
 enum status growth_explain(const struct environment *env, struct error *error);
-/** Returns whether the records of the input `topic` reach `repartition`. */
+/** Returns whether `repartition` is a repartition topic downstream of the input `topic`. Both are
+ *  indexes into graph->topics, and `topic` may be GRAPH_NONE. */
 bool growth_feeds_repartition(const struct graph *graph, uint32_t topic, uint32_t repartition);
 
-/** Creates the check of one worker. */
+/** Creates the state that one worker keeps between growth_ask and growth_check. */
 struct growth *growth_create(struct environment *env);
 void growth_destroy(struct growth *growth);
 /** Requests the partition counts of the sources of the transaction's stateful tasks, and does not

@@ -4,14 +4,14 @@
  * runs, and two versions that disagree about inputs or state must never run in one group. So each
  * task describes its version in the metadata string of the offsets that it commits.
  *
- *   signature  a number that says what the stored values of a node mean (leat_declare_state)
+ *   signature  a number that identifies the meaning of a node's state (leat_declare_state)
  *   shape      a hash of each sub-topology's name, input topics, and stateful nodes with their
  *              signatures. Files of one shape can run side by side.
  *   version    counts the changes of shape in a group. The *current* shape is the latest one that
  *              an offset names.
  *
- * Tasks commit these with their offsets (task_shape.h). A process reads them before it joins the
- * group (compatibility.h), and waits while other instances run another shape (shape_wait.h).
+ * Tasks commit all three with their offsets (task_shape.h). A process reads them before it joins
+ * the group (compatibility.h), and waits while other instances run another shape (shape_wait.h).
  */
 #ifndef LEAT_ENGINE_SHAPE_H
 #define LEAT_ENGINE_SHAPE_H
@@ -52,7 +52,7 @@ const struct graph_node *shape_find_node(const struct graph *graph,
 /** Describes one stateful node in the metadata of a committed offset (METADATA_STATE). */
 struct node_entry {
     uint32_t name_hash, signature;
-    bool has_state;
+    bool has_state; /* The node or one of its parts had state in the task at the commit. */
 };
 
 /** Appends the entry. Returns false if it does not fit. */

@@ -3,6 +3,8 @@
  * Keeps the periodic timers (*ticks*) that one operator has set with leat_schedule. They are in
  * memory only, so their intervals begin anew after a restart or an aborted transaction. If several
  * intervals have passed, a tick fires once, with the newest time.
+ *
+ * A tick's `kind` selects its clock, the watermark or the wall clock. `now_ms` is on that clock.
  */
 #ifndef LEAT_TASK_TICKS_H
 #define LEAT_TASK_TICKS_H
@@ -24,7 +26,7 @@ struct tick *ticks_next(struct ticks *ticks, leat_time_kind kind, int64_t now_ms
 
 /** Returns the argument for the callback of a due tick. The tick stays due until tick_pass. */
 leat_timer tick_begin(struct tick *tick, int64_t now_ms);
-/** Moves the tick on to its next time. */
+/** Advances the tick by one interval, after it has fired or been skipped. */
 void tick_pass(struct tick *tick);
 
 #endif
