@@ -36,6 +36,10 @@ target_link_libraries(python PRIVATE operators_python)
 if(LEAT_TESTS)
     leat_add_script_test(python LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_python.py"
         Values Exactness Nodes Processes Calls Loading)
+    # A sanitizer does not release its locks in a forked child, which hangs if another thread held one.
+    if(NOT LEAT_SANITIZE)
+        leat_add_script_test(python_forks LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_python.py" Forks)
+    endif()
     leat_add_script_test(python_timeouts LABEL operator prove timed COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_python.py" Timeouts)
     leat_add_script_test(python_cost LABEL operator prove timed COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_cost.py")
     set_tests_properties(python_cost PROPERTIES RUN_SERIAL TRUE)

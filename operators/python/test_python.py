@@ -212,7 +212,7 @@ class Nodes(Case):
         self.assertEqual(self.run_nodes(files), ["ROUND_HALF_EVEN 9 True", "ROUND_HALF_UP 9 True", "ROUND_UP 9 True"])
 
 
-class Processes(Case):
+class Forks(Case):
     def test_signals_are_those_of_python(self):
         self.write("""
             import multiprocessing, os, subprocess, time
@@ -251,6 +251,8 @@ class Processes(Case):
         self.job.run()
         self.assertEqual(self.values(), ["24", "120"])
 
+
+class Processes(Case):
     def test_a_stop_that_also_ends_a_child_skips_no_record(self):
         self.write("""
             import os, subprocess
