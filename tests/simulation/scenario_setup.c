@@ -439,6 +439,8 @@ static struct world_options choose_world(struct scenario *scenario, bool verbose
     } else if (scenario->topology == TOPOLOGY_WALL && one_in(scenario, 2)) {
         options.faults.rebalance_ms = 700 + (int64_t)below(scenario, 3000);
         options.faults.shuffle = !one_in(scenario, 4);
+        /* Another member then fires the timers of tasks that the late one has only suspended. */
+        options.faults.late_join = scenario->seed % 3 == 1 ? 2000 : 0;
     } else if (scenario->topology == TOPOLOGY_WINDOWS && one_in(scenario, 2)) {
         aim_at_looks(scenario, &options);
     }

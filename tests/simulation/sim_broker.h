@@ -30,6 +30,7 @@ struct sim_faults {
     uint32_t broken;      /* the connection breaks: lost, unanswered or late */
     uint32_t late_init;   /* an InitProducerId arrives a second time, later */
     uint32_t refused;     /* a produce fails for good */
+    uint32_t late_join;   /* A member joins again only after the group has gone on without it. */
     int64_t late_ms;      /* how late at most */
     int64_t marker_ms;    /* how long a marker may take at most */
     int64_t fence_ms;     /* mean time between transactions that the coordinator gives up early; 0 =

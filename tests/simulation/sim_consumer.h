@@ -38,6 +38,7 @@ struct sim_consumer {
     size_t partition_count;
     int64_t polled_us;
     int64_t answered_us; /* the last heartbeat, or join, that was */
+    int64_t joins_us;    /* Its joins are lost until then. */
 };
 
 struct sim_consumer *sim_consumer_of(struct consumer *consumer);

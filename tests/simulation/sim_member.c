@@ -82,7 +82,7 @@ static bool must_answer(const struct sim_consumer *self)
 static void join(struct sim_consumer *self)
 {
     enum sim_cut cut = sim_cut_of(self->client.handle);
-    if (cut == CUT_OUT || cut == CUT_BOTH) {
+    if (cut == CUT_OUT || cut == CUT_BOTH || sim_now_us(self->client.sim) < self->joins_us) {
         return; /* the next beat tries again */
     }
     self->membership = MEMBER_JOINING;
@@ -192,6 +192,10 @@ void sim_member_start(struct sim_consumer *self)
 
 void sim_member_rejoin(struct sim_consumer *self)
 {
+    uint32_t late = self->client.cluster->faults.late_join;
+    if (late > 0 && sim_chance(self->client.sim, late)) {
+        self->joins_us = sim_now_us(self->client.sim) + 2 * self->client.handle->session_us;
+    }
     self->membership = MEMBER_OUT;
     sim_at(self->client.sim, sim_now_us(self->client.sim) + sim_latency_us(self->client.cluster),
            beat_once, self->client.cluster, self->client.number);
