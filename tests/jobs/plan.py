@@ -365,6 +365,16 @@ class Plugins(PlanCase):
         self.assertEqual(self.extra_grace("q"), 4)
         self.expect(notes=['^node "p": it guesses$'])
 
+    def test_an_undeclared_delay_warns_on_any_output_that_a_window_reads(self):
+        for windowed, other in ("first", "second"), ("second", "first"):
+            with self.subTest(windowed), harness.Job() as self.job:
+                self.define(p=node(DECLARING.with_name("backdating.so"), "a"), w=window(f"p.{windowed}"),
+                            s=sql(["w", f"p.{other}"]))
+                self.job.create_topics()
+                self.job.produce("a", [{"key": "k", "value": {}, "timestamp_ms": n * MINUTE} for n in (1, 3, 5)])
+                log = self.job.run()
+                self.assertIn('may be late for "w"; that node needs a "grace" of at least "1m"', log)
+
     def test_wrong_declarations_are_refused(self):
         for params in {"input_flags": KEEPS_KEY}, {"input_flags": 0, "grace": -2}, {"output_flags": 2}, {"delay": -1}:
             self.define(p=node(DECLARING, "a", params))

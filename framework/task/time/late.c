@@ -25,12 +25,15 @@ struct late_node {
     atomic_llong waiting;   /* The records that a run to the end has left in sorters. */
     atomic_llong order_ms;  /* The `order` that would have sorted all records. */
     atomic_bool disordered; /* A sorter has warned of disorder. */
-    atomic_bool backdates, delays, keeps_late; /* Each is set when its case is first seen. */
+    atomic_bool backdates; /* The node has made a timestamp older. */
+    atomic_bool keeps_late; /* It has accepted a record that needed more grace. */
+    atomic_bool *delays; /* For each output: a timer's result was older than declared. */
     int64_t warned_count, warned_ms;
 };
 
 struct late {
     const struct graph *graph;
+    uint32_t node_count; /* The graph may be freed first. */
     struct late_node nodes[];
 };
 
@@ -38,11 +41,18 @@ struct late *late_create(const struct graph *graph)
 {
     struct late *late = memory_allocate(sizeof *late + graph->node_count * sizeof *late->nodes);
     late->graph = graph;
+    late->node_count = graph->node_count;
+    for (uint32_t i = 0; i < late->node_count; i++) {
+        late->nodes[i].delays = memory_allocate(graph->nodes[i].output_count * sizeof(atomic_bool));
+    }
     return late;
 }
 
 void late_destroy(struct late *late)
 {
+    for (uint32_t i = 0; late != NULL && i < late->node_count; i++) {
+        free(late->nodes[i].delays);
+    }
     free(late);
 }
 
@@ -117,8 +127,8 @@ void late_warn_delay(struct late *late, struct warnings *warnings, uint32_t node
                      const struct graph_output *output, int64_t delay_ms)
 {
     const struct graph *graph = late->graph;
-    uint32_t reader =
-        is_first(&late->nodes[node].delays) ? timed_reader(graph, output) : GRAPH_NONE;
+    atomic_bool *seen = &late->nodes[node].delays[output - graph->nodes[node].outputs];
+    uint32_t reader = is_first(seen) ? timed_reader(graph, output) : GRAPH_NONE;
     if (reader != GRAPH_NONE) {
         char grace[DURATION_TEXT_SIZE];
         value_print_duration(delay_ms + graph->nodes[node].waiting.extra_grace_ms, grace);
