@@ -199,7 +199,7 @@ static void warn_open_windows(const struct program *program, const struct node_r
     for (uint32_t node = 0; node < graph->node_count; node++) {
         const struct open_timers *timers = &report->nodes[node].timers;
         late_warn_waiting(program->late, node);
-        if (late_wants_timers(&graph->nodes[node])) {
+        if (late_warns_of_timers(&graph->nodes[node])) {
             late_warn_open(&graph->nodes[node], timers->event_time, timers->wall_time);
         }
     }

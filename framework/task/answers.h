@@ -22,6 +22,7 @@
 
 #include "task/task.h"
 
+/** The largest batch, in records, that an operator may ask for. */
 enum { ANSWERS_MOST = 10000 };
 
 struct turn {
@@ -41,8 +42,9 @@ static inline uint32_t answers_sorter_lane(const struct task *task)
     return task->sub->input_count;
 }
 
-/** These implement leat_prepare and leat_prepared. */
+/** Implements leat_prepare, which registers the function that computes a batch of answers. */
 leat_status answers_declare(leat_context *context, leat_prepare_fn *prepare, size_t most);
+/** Implements leat_prepared, which gives `process` the answer for its record. */
 leat_bytes answers_prepared(leat_context *context);
 /** Forgets the batches of one lane in all nodes of the task. */
 void answers_drop(struct task *task, uint32_t lane);

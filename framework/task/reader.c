@@ -115,7 +115,8 @@ static enum status call_read(struct reader *reader, struct error *error)
     TRY(task_read_grace(instance, error));
     if (instance->read == NULL) {
         return error_set(error, STATUS_FATAL, ERROR_OPERATOR,
-                         "node \"%s\": call leat_declare_reader by the parameters alone",
+                         "node \"%s\": init did not call leat_declare_reader this time; let that "
+                         "call depend only on the parameters",
                          instance->graph_node->name);
     }
     task_begin_work(task, clock_wall_ms(clock_system()));

@@ -29,7 +29,8 @@ void driver_warn_of_open_timers(leat_driver *driver)
             continue;
         }
         for (uint32_t node = 0; node < graph->node_count; node++) {
-            if (late_wants_timers(&graph->nodes[node]) && !graph->nodes[node].time_use.releases) {
+            if (late_warns_of_timers(&graph->nodes[node]) &&
+                !graph->nodes[node].time_use.releases) {
                 late_warn_open(&graph->nodes[node], counts[node].event_time, 0);
             }
         }

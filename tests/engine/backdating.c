@@ -25,9 +25,12 @@ static leat_status backdating_timer(void *self, leat_context *ctx, const leat_ti
 static const leat_port outputs[] = {{"first", "", false}, {"second", "", false}, {0}};
 
 static const leat_operator backdating = {
-    LEAT_OPERATOR_SIZES,       .name = "backdating",
-    .version = "1",            .summary = "forwards keys a minute after their time",
-    .outputs = outputs,        .process = backdating_process,
+    LEAT_OPERATOR_SIZES,
+    .name = "backdating",
+    .version = "1",
+    .summary = "forwards keys a minute after their time",
+    .outputs = outputs,
+    .process = backdating_process,
     .timer = backdating_timer,
 };
 

@@ -6,7 +6,8 @@
  * The file is first checked against the stored state. If the latest committed offsets name another
  * shape, the process waits until the consumer group is empty or commits the file's shape, and
  * checks again. Only then are topics created. Static members that an earlier process of this
- * instance has left behind are removed, if no others remain (former_members.h).
+ * instance has left behind are removed, if the group has no other members
+ * (former_members.h).
  */
 #ifndef LEAT_ENGINE_SHAPE_WAIT_H
 #define LEAT_ENGINE_SHAPE_WAIT_H

@@ -14,7 +14,7 @@ static bool has_timers_to_count(const struct task *task)
 {
     bool wanted = false;
     for (size_t i = 0; i < task->instance_count; i++) {
-        wanted = wanted || late_wants_timers(task->instances[i].graph_node);
+        wanted = wanted || late_warns_of_timers(task->instances[i].graph_node);
     }
     return wanted && task->store != NULL;
 }

@@ -25,9 +25,9 @@ struct late_node {
     atomic_llong waiting;   /* The records that a run to the end has left in sorters. */
     atomic_llong order_ms;  /* The `order` that would have sorted all records. */
     atomic_bool disordered; /* A sorter has warned of disorder. */
-    atomic_bool backdates; /* The node has made a timestamp older. */
+    atomic_bool backdates;  /* The node has made a timestamp older. */
     atomic_bool keeps_late; /* It has accepted a record that needed more grace. */
-    atomic_bool *delays; /* For each output: a timer's result was older than declared. */
+    atomic_bool *delays;    /* For each output: a timer's result was older than declared. */
     int64_t warned_count, warned_ms;
 };
 
@@ -168,7 +168,7 @@ static void append_duration(struct buffer *text, int64_t ms)
 
 /* Returns whether the node changes timestamps while the watermark downstream is still computed from
    the original ones. */
-static bool sets_unfollowed_time(struct late *late, uint32_t index)
+static bool sets_time_without_watermark(struct late *late, uint32_t index)
 {
     const struct graph_node *node = &late->graph->nodes[index];
     bool assigns = false;
@@ -249,7 +249,7 @@ void late_warn(struct late *late, uint32_t node, struct late_counts counts, int6
     }
     for (uint32_t upstream = 0; upstream < graph->node_count; upstream++) {
         if (graph_reaches(graph, upstream, node, GRAPH_IN_TIME) &&
-            sets_unfollowed_time(late, upstream)) {
+            sets_time_without_watermark(late, upstream)) {
             buffer_format(&text,
                           "; node \"%s\" sets the timestamp, but the watermark follows only the "
                           "\"timestamp\" of a source, or of a sql node with no repartition or "
@@ -298,7 +298,8 @@ void late_warn_waiting(struct late *late, uint32_t node)
     }
 }
 
-bool late_wants_timers(const struct graph_node *node)
+/* Returns true unless the node's timers only remove old state, since no result waits for those. */
+bool late_warns_of_timers(const struct graph_node *node)
 {
     return node->has_timers && (node->time_use.releases || !node->time_use.expires);
 }

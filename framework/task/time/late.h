@@ -25,11 +25,14 @@ void late_note(struct late *late, uint32_t node, int64_t lateness_ms, int64_t gr
  *  warn. */
 void late_note_backdating(struct late *late, uint32_t node);
 
-/** Warns once that a timer has forwarded a timestamp with a longer delay than its output
- *  declares. */
+/** Warns once that a timer's result has a timestamp `delay_ms` before the timer's own time, which
+ *  is more than the operator has declared for `output`. It warns only if windows or timers read
+ *  that output, since the result may be late for them. */
 void late_warn_delay(struct late *late, struct warnings *warnings, uint32_t node,
                      const struct graph_output *output, int64_t delay_ms);
-/** Warns once that a record was accepted although it needed more grace than its node has. */
+/** Warns once that a record was accepted although it needed more grace than its node has. That
+ *  depends on how far the watermark lags, so a backlog and live input may give different
+ *  results. */
 void late_warn_backlog(struct late *late, struct warnings *warnings, uint32_t node,
                        int64_t grace_ms);
 
@@ -44,7 +47,8 @@ void late_note_waiting(struct late *late, uint32_t node, int64_t count);
 /** Warns of those records, if there are any. */
 void late_warn_waiting(struct late *late, uint32_t node);
 
-/** Records the `order` that a record would have needed, and whether it caused a warning. */
+/** Records the value of the node's setting `order`, the time for which it holds records to sort
+ *  them, that a record would have needed. `warned` says whether the record caused a warning. */
 void late_note_disorder(struct late *late, uint32_t node, int64_t order_ms, bool warned);
 
 /** Counts a node's late records. A `partial` one was late for only some of its hopping windows. */
@@ -56,7 +60,7 @@ struct late_counts {
 void late_warn(struct late *late, uint32_t node, struct late_counts counts, int64_t now_ms,
                bool end);
 /** Returns whether to warn of the timers that a node has left at the end of a run. */
-bool late_wants_timers(const struct graph_node *node);
+bool late_warns_of_timers(const struct graph_node *node);
 /** Warns of windows and timers that are left at the end of a run. `timers` are of event time. */
 void late_warn_open(const struct graph_node *node, int64_t timers, int64_t wall_timers);
 

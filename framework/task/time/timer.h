@@ -53,13 +53,14 @@ int64_t timer_bound(const struct instance *instance, leat_time_kind kind);
 /** Searches the store until timer_bound is the time of the first timer, or is after `now_ms`. */
 enum status timer_search(struct instance *instance, leat_time_kind kind, int64_t now_ms,
                          struct error *error);
-/** Finds the time of the first timer of event time that may give a result, or INT64_MAX. */
+/** Finds the time of the first timer of event time that may forward a record, or INT64_MAX. In a
+ *  node with a lookup table, timers that only remove old state do not count. */
 enum status timer_first_result(struct instance *instance, int64_t *time_ms, struct error *error);
 /** Finds whether the instance may have a timer. Each call continues a search of bounded length. */
 enum status timer_find_any(struct instance *instance, leat_time_kind kind, bool *found,
                            struct error *error);
 /** Returns the watermark at which a timer of event time is due: its time plus the node's extra
- *  grace. */
+ *  grace, which the plan adds if an upstream node delays its results. */
 int64_t timer_due_time(const struct instance *instance, int64_t time_ms);
 
 /** Removes the timer that timer_search has found, and fills `timer` for the callback. Its identity
@@ -70,7 +71,8 @@ enum status timer_take(struct instance *instance, leat_time_kind kind, leat_time
 enum status timer_put_back(struct task *task, struct error *error);
 /** Removes the timer of timer_take after its work item was undone, so that it is not retried. */
 void timer_drop(struct task *task);
-/** Makes the identity of a periodic timer, which no stored timer has, in the arena. */
+/** Makes an identity for a periodic timer, in the task's arena. It differs from those of all stored
+ *  timers. */
 struct bytes timer_tick_identity(struct instance *instance, const leat_timer *tick);
 
 #endif
