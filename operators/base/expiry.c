@@ -6,7 +6,7 @@
 
 #include <stdlib.h>
 
-enum { STEPS_PER_TTL = 8, ADOPTED_AT_ONCE = 1000, TIME_SIZE = 8, NO_TIME = -1 };
+enum { ADOPTED_AT_ONCE = 1000, TIME_SIZE = 8, NO_TIME = -1 };
 
 /* Times and the ttl are cut here, so that their sums fit. */
 #define LIMIT_MS (INT64_C(1) << 61)
@@ -31,7 +31,7 @@ static int64_t now_of(leat_context *ctx)
 
 static int64_t round_up(const struct expiry *expiry, int64_t time_ms)
 {
-    int64_t step = larger(expiry->ttl_ms / STEPS_PER_TTL, 1);
+    int64_t step = larger(expiry->ttl_ms / EXPIRY_STEPS_PER_TTL, 1);
     return (time_ms + step - 1) / step * step;
 }
 

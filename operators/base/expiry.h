@@ -27,6 +27,7 @@
 /** The ids of the timers. They are above all others of their node, which declares their role. */
 enum { EXPIRY_TIMER_CHECK = 0x7fff7e00, EXPIRY_TIMER_ADOPT };
 
+enum { EXPIRY_STEPS_PER_TTL = 8 };
 enum { EXPIRY_ALIVE = -1 /* in place of the time at which a key has expired */ };
 
 /** Only expiry.c writes it. */

@@ -6,6 +6,7 @@
 #include "record/extensions/parts.h"
 #include "versions.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -21,6 +22,7 @@ struct join_table {
     struct expiry expiry;
     bool inner;
     bool versions_match; /* The node has found a version, or has warned that all are too late. */
+    bool warned_behind;
     struct field_watch watch;
     struct matching matching;
 };
@@ -246,6 +248,22 @@ static leat_status check_expiry(struct join_table *join, leat_context *ctx, leat
     return LEAT_OK;
 }
 
+/* Warns if a record without a row is far behind the node's time. With `wait` the table advances that
+   time too, so rows can expire while the left input is quiet. */
+static void warn_if_behind(struct join_table *join, leat_context *ctx, const leat_record *record)
+{
+    int64_t behind_ms = leat_stream_time(ctx) - record->timestamp_ms - join->wait;
+    if (!join->warned_behind && behind_ms > join->expiry.ttl_ms / EXPIRY_STEPS_PER_TTL) {
+        join->warned_behind = true;
+        leat_warn_once(ctx, "behind_ttl",
+                       "a left record came %" PRId64
+                       " s after its wait had ended and found no row; "
+                       "the row may have expired meanwhile. Raise \"ttl\" by that much, or remove "
+                       "\"wait\", with which the time of the table expires rows too",
+                       (behind_ms - 1) / 1000 + 1);
+    }
+}
+
 static leat_status join_row(struct join_table *join, leat_context *ctx, const leat_record *record,
                             leat_bytes key)
 {
@@ -268,6 +286,9 @@ static leat_status join_row(struct join_table *join, leat_context *ctx, const le
     } else {
         leat_report_key(ctx, key, LEAT_KEY_MISSED);
         matching_missed(&join->matching, ctx, key);
+    }
+    if (row.data == NULL && key.size > 0 && join->wait > 0 && join->expiry.ttl_ms > 0) {
+        warn_if_behind(join, ctx, record);
     }
     if (row.data == NULL && join->inner) {
         leat_count(ctx, "unmatched", 1);

@@ -137,6 +137,19 @@ class Lookups(harness.TestCase):
                 self.run_with([], [107, 108])
                 self.expect({1: 0, 107: 100, 108: None})
 
+    def test_a_miss_warns_if_the_time_of_the_table_may_have_expired_the_row(self):
+        for wait, event, found, warns in ("1s", 2, None, True), ("1s", 99, None, False), ("0s", 2, 0, False):
+            with self.subTest(wait=wait, event=event), harness.Job() as self.job:
+                self.define({"ttl": "8s", "wait": wait}, [])
+                self.run_with([0], [1])
+                later_row = records([100])[0]
+                self.job.produce("rows", [later_row | {"key": f"other{i}"} for i in range(20)])
+                self.job.run()
+                log = self.run_with([], [event])
+                self.assertEqual("97 s after its wait had ended" in log, warns, log)
+                self.assertEqual("the row may have expired meanwhile" in log, warns, log)
+                self.expect({1: 0, event: found})
+
     def test_a_later_record_of_another_partition_does_not_remove_the_row(self):
         self.define({"ttl": "8s"}, ["left"])
         self.run_with([0], [])

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Sorters and extra grace in runs on several partitions. The simulator has them under faults."""
+import itertools
 import json
 import unittest
 
@@ -405,15 +406,20 @@ class Delay(Runs):
         self.assertRegex(self.job.run(), r'"silent".*late for "hours".*"grace" of at least "30m"')
 
     def test_a_row_of_a_table_with_wait_closes_no_window_above_its_join(self):
-        self.write({"hours": {"use": "aggregate", "from": "in", "params": {"window": "tumbling", "size": "1h"}},
-                    "named": {"use": "join_table", "from": {"left": "hours", "right": "shops"}, "params": {"wait": "1s"},
-                              "select": "left.window_start, left.count"}}, ("in", "shops"))
-        self.job.create_topics()
-        self.job.produce("shops", [event("s", 5000)])
-        for minutes, words in ((1, ()), (2, ("--close-windows",))):
-            self.job.produce("in", [event("s", minutes)])
-            self.job.run(*words)
-        self.assertEqual(self.counts(), [(0, 2)])
+        for params, by in itertools.product(({"wait": "1s"}, {"wait": "1s", "ttl": "1h"}), (False, True)):
+            with self.subTest(params=params, by=by), harness.Job() as self.job:
+                hours = {"use": "aggregate", "from": "in", "params": {"window": "tumbling", "size": "1h"}}
+                named = {"use": "join_table", "from": {"left": "hours", "right": "shops"}, "params": params,
+                         "select": "left.window_start, left.count"}
+                if by:
+                    hours["by"], named["by"] = "key", {"right": "key"}
+                self.write({"hours": hours, "named": named}, ("in", "shops"))
+                self.job.create_topics()
+                self.job.produce("shops", [event("s", 5000)])
+                for minutes, words in ((1, ()), (2, ("--close-windows",))):
+                    self.job.produce("in", [event("s", minutes)])
+                    self.job.run(*words)
+                self.assertEqual(self.counts(), [(0, 2)])
 
     def test_a_record_beyond_grace_that_counts_after_by_warns_of_backlogs(self):
         session, hopping = {"window": "session", "gap": "10m"}, {"window": "hopping", "size": "20m", "advance": "10m"}

@@ -299,7 +299,7 @@ void node_times_update(struct node_times *times)
             int64_t time = larger(time_of_clocks(times, node, true), downstream_ms);
             struct time_node *own = &times->nodes[index];
             own->downstream_ms = own->downstream_stream_ms = node->pulls ? time : downstream_ms;
-            if (node->time_use.lookups != 0 && node->pulls && !node->time_use.expires) {
+            if (node->time_use.lookups != 0 && node->pulls && !node->may_keep_history) {
                 own->downstream_stream_ms =
                     larger(time_of_clocks(times, node, false), downstream_ms);
             }

@@ -23,6 +23,17 @@ bool flow_has_history(const struct planning *planning, uint32_t node)
     return has;
 }
 
+bool flow_may_keep_history(const struct planning *planning, uint32_t node)
+{
+    const struct declared *declared = planning_declared(planning, node);
+    bool limits_age = false;
+    for (uint32_t i = 0; i < declared->input_count; i++) {
+        limits_age |=
+            flow_is_sorted(planning, node, i) && declared->inputs[i].grace_ms != INT64_MAX;
+    }
+    return declared->time_use.expires && limits_age;
+}
+
 unsigned flow_sides(const struct planning *planning, uint32_t from, uint32_t to)
 {
     const struct graph *graph = planning->graph;
