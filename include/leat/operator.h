@@ -645,8 +645,8 @@ static inline void leat_expect_text(leat_context *ctx, const char *id, const cha
  *  and close on empty stores to learn this. `port` is the input of LEAT_TIME_LOOKUP or the
  *  output of LEAT_TIME_ASSIGNS, below 64; else 0. `run --close-windows` fires all timers of a node
  *  with LEAT_TIME_RELEASES, new ones included, until none is left. An input that is a lookup table
- *  of a node with LEAT_TIME_EXPIRES does not move that node's time either, and its rows come before
- *  records of the same timestamp. */
+ *  of a node with LEAT_TIME_EXPIRES alone does not move that node's time either, and its rows come
+ *  before records of the same timestamp. */
 static inline void leat_declare_time(leat_context *ctx, leat_time_use use, uint32_t port)
 {
     LEAT_HOST(ctx)->declare_time(ctx, use, port);

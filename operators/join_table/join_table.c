@@ -248,8 +248,8 @@ static leat_status check_expiry(struct join_table *join, leat_context *ctx, leat
     return LEAT_OK;
 }
 
-/* Warns if a record without a row is far behind the node's time. With `wait` the table advances that
-   time too, so rows can expire while the left input is quiet. */
+/* Warns if a record without a row is far behind the node's time. With `wait` the table advances
+   that time too, so rows can expire while the left input is quiet. */
 static void warn_if_behind(struct join_table *join, leat_context *ctx, const leat_record *record)
 {
     int64_t behind_ms = leat_stream_time(ctx) - record->timestamp_ms - join->wait;

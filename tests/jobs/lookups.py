@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """A record of join_table waits for a table that the job computes, and no row expires before its time."""
+import itertools
 import json
 import unittest
 
@@ -136,6 +137,57 @@ class Lookups(harness.TestCase):
                 self.run_with([100], [])
                 self.run_with([], [107, 108])
                 self.expect({1: 0, 107: 100, 108: None})
+
+    def define_window_before_join(self, by, keeps="ttl"):
+        window = {"use": "aggregate", "from": "events",
+                  "params": {"columns": ["max(at) AS at"], "window": "tumbling", "size": "1s"}}
+        join = {"use": "join_table", "from": {"left": "window", "right": "rows"}, "params": {"wait": "500ms", keeps: "80s"},
+                "select": "left.at AS event, right.at AS found", **({"by": dict.fromkeys(by, "key")} if by else {})}
+        self.job.write({"application": "t", "sources": {name: {"topic": name} for name in ("events", "rows")},
+                        "operators": {"window": window, "joined": join}, "sinks": {"out": {"topic": "out", "from": "joined"}}})
+        self.job.create_topics()
+
+    def test_a_later_row_does_not_expire_the_row_of_an_open_window(self):
+        for by, keeps, in_one_run in itertools.product(([], ["right"], ["left", "right"]), ("ttl", "history"), (True, False)):
+            with self.subTest(by=by, keeps=keeps, in_one_run=in_one_run), harness.Job() as self.job:
+                self.define_window_before_join(by, keeps)
+                self.job.produce("rows", [*records([0]), records([200])[0] | {"key": "other"}])
+                self.job.produce("events", records([1]))
+                if not in_one_run:
+                    self.job.run()
+                self.job.run("--close-windows")
+                self.expect({1: 0})
+
+    def test_idle_advance_releases_the_last_window_while_the_table_is_busy(self):
+        self.define_window_before_join([])
+        self.run_with([0], [1])
+        self.job.start("run", "--set", "idle_advance=1s", "--log-level", "warn")
+
+        def has_results_after_another_row():
+            self.job.produce("rows", [records([200])[0] | {"key": "other"}])
+            return len(self.job.consume("out")) == len(KEYS)
+
+        harness.wait_until(has_results_after_another_row, lambda: "the window has no result")
+        self.expect({1: 0})
+
+    def test_a_record_that_a_table_releases_early_makes_none_late_at_the_next_join(self):
+        first = {"use": "join_table", "from": {"left": "events", "right": "others"}, "params": {"wait": "10s"},
+                 "select": "left.at AS at"}
+        second = {"use": "join_table", "from": {"left": "first", "right": "rows"}, "params": {"history": "20s"},
+                  "select": "left.at AS event, right.at AS found"}
+        for keys in {}, {"by": {"left": "key"}}:
+            with self.subTest(keys=keys), harness.Job() as self.job:
+                self.job.write({"application": "t", "sources": {name: {"topic": name} for name in ("events", "rows", "others")},
+                                "operators": {"first": first, "second": second | keys},
+                                "sinks": {"out": {"topic": "out", "from": "second"}}})
+                self.job.create_topics()
+                self.job.produce("others", records([0]))
+                self.run_with([0], [32])
+                self.job.produce("others", records([100]))
+                self.job.run()
+                self.expect({32: 0})
+                self.run_with([], [18])
+                self.expect({32: 0, 18: 0})
 
     def test_a_miss_warns_if_the_time_of_the_table_may_have_expired_the_row(self):
         for wait, event, found, warns in ("1s", 2, None, True), ("1s", 99, None, False), ("0s", 2, 0, False):

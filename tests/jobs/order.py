@@ -383,6 +383,19 @@ class Delay(Runs):
         self.job.produce("in", [row("a", 4, 1, 0), row("b", 5, 2, 1), row("c", 3, 1, 1)])
         self.assertNotIn("level=warn", self.job.run("--close-windows"))
 
+    def test_closing_two_windows_in_a_row_keeps_their_results_in_time_for_a_sorter(self):
+        hours = {"window": "tumbling", "size": "1h"}
+        self.write({"hops": {"use": "aggregate", "from": "in", "params": {"window": "hopping", "size": "6h", "advance": "1h"}},
+                    "hours": {"use": "aggregate", "from": "hops", "params": hours | {"grace": "2h"}},
+                    "sorted": {"use": "sql_keyed", "from": "hours", "by": "'all'", "order": "2h",
+                               "params": {"state": "1", "select": "SELECT 1 AS n FROM record"}},
+                    "count": {"use": "aggregate", "from": "sorted", "params": hours}})
+        self.job.create_topics()
+        self.job.produce("in", [event("a", 1)])
+        log = self.job.run("--close-windows")
+        self.assertEqual([count for _, count in self.counts()], [1] * 6)
+        self.assertNotIn("level=warn", log)
+
     def test_a_closed_window_stays_closed_when_the_extra_grace_grows(self):
         self.write_orders("1m")
         self.job.create_topics()

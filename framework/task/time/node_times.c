@@ -317,7 +317,11 @@ void node_times_advance_quiet(struct node_times *times, uint32_t node, int64_t n
     struct time_node *own = &times->nodes[node];
     int64_t since_ms = 0;
     for (uint32_t i = 0; i < planned->follow_count; i++) {
-        since_ms = larger(since_ms, input_of(times, planned->follows[i].clock)->quiet_since_ms);
+        const struct graph_follow *follow = &planned->follows[i];
+        /* A table that cannot advance its join need not be quiet while it is ahead. */
+        if (!follow->table || !follow->holds || clock_time(times, follow) <= own->watermark) {
+            since_ms = larger(since_ms, input_of(times, follow->clock)->quiet_since_ms);
+        }
     }
     if (own->watermark != NO_TIME && now_ms - since_ms > wait_ms) {
         int64_t ms = now_ms - larger(own->advanced_ms, since_ms + wait_ms);
@@ -327,7 +331,14 @@ void node_times_advance_quiet(struct node_times *times, uint32_t node, int64_t n
     own->advanced_ms = now_ms;
 }
 
-/* Raises the watermarks of downstream nodes that need ordered input and have no sorter. Their
+/* Returns whether a node's earlier timers must fire before it gets a later record. Upstream of a
+   sorter, their results would otherwise take the sort key of that record (order.c). */
+static bool fires_in_order(const struct graph *graph, uint32_t node)
+{
+    return graph->nodes[node].needs_order || graph_leads_to_sorter(graph, node);
+}
+
+/* Raises the watermarks of downstream nodes that rely on ordered input and have no sorter. Their
    earlier timers must fire before the results of `time` arrive, which a sorter would ensure. */
 static void close_ordered_readers(struct node_times *times, const struct graph_node *node,
                                   int64_t time)
@@ -338,7 +349,7 @@ static void close_ordered_readers(struct node_times *times, const struct graph_n
             const struct graph_node *reader = &times->graph->nodes[edge->node];
             bool releases = reader->time_use.releases;
             if (edge->lookup || !reader->has_ordered_input || reader->waiting.sorter ||
-                (releases && !reader->needs_order)) {
+                (releases && !fires_in_order(times->graph, edge->node))) {
                 continue;
             }
             if (releases) {
@@ -349,6 +360,16 @@ static void close_ordered_readers(struct node_times *times, const struct graph_n
     }
 }
 
+/* Returns whether closing the node would only expire rows. That expiry would depend on which keys
+   share a task, and a join would drop later records that are still within its history. */
+static bool only_expires_rows(const struct node_times *times, uint32_t node)
+{
+    const struct graph_node *own = &times->graph->nodes[node];
+    bool joins_at_once = own->time_use.lookups != 0 && own->time_use.expires &&
+                         !own->time_use.releases && !node_times_is_limited(times, node);
+    return (own->expires_rows || joins_at_once) && own->waiting.order_ms == 0;
+}
+
 /* Raises the watermark of a node without input, so that its results up to `time` are written. */
 void node_times_close(struct node_times *times, uint32_t node, int64_t time)
 {
@@ -356,8 +377,7 @@ void node_times_close(struct node_times *times, uint32_t node, int64_t time)
     if (larger(time, 0) <= times->nodes[node].watermark) {
         return;
     }
-    /* Closing must not expire rows, or the expiry would depend on which keys share a task. */
-    if (!own->expires_rows || own->waiting.order_ms > 0) {
+    if (!only_expires_rows(times, node)) {
         raise_watermark(times, node, larger(time, 0));
     }
     close_ordered_readers(times, own, time);

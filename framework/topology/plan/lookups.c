@@ -54,6 +54,32 @@ unsigned flow_sides(const struct planning *planning, uint32_t from, uint32_t to)
     return sides;
 }
 
+/* Whether an upstream node can hold results back while a join's table advances. The table of a join
+   with a history advances the nodes of its task, so there only windows of other tasks count. */
+static bool may_fall_behind(const struct planning *planning, uint32_t node, uint32_t join)
+{
+    const struct graph_node *own = &planning->graph->nodes[node];
+    if (flow_may_keep_history(planning, join)) {
+        return (flow_output_flags(planning, node, 0) & LEAT_PORT_AT_CLOSE) != 0 &&
+               !graph_reaches(planning->graph, node, join, GRAPH_IN_TASK);
+    }
+    return graph_releases(own) || own->waiting.table.while_idle ||
+           (graph_has_event_timers(own) && !own->time_use.expires);
+}
+
+bool flow_table_only_holds(const struct planning *planning, uint32_t node)
+{
+    const struct graph *graph = planning->graph;
+    const struct graph_time_use *use = &graph->nodes[node].time_use;
+    for (uint32_t i = 0; use->lookups != 0 && use->expires && i < graph->node_count; i++) {
+        if (graph_reaches(graph, i, node, GRAPH_ANYWHERE) && may_fall_behind(planning, i, node) &&
+            (flow_sides(planning, i, node) & FLOW_TO_STREAM) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool flow_expires_rows(const struct planning *planning, uint32_t node)
 {
     return graph_has_event_timers(&planning->graph->nodes[node]) &&
