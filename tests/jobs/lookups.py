@@ -89,13 +89,14 @@ class Lookups(harness.TestCase):
         self.run_with([59], [80], "--close-windows")
         self.expect({50: 5, 60: 59, 66: 59, 80: 59})
 
-    def define_two_joins(self, by, second, **more):
-        """`first` looks `events` up in the hourly peaks of `rows`. The sink has the results of the node `shown`."""
+    def define_two_joins(self, by, second, table=None, **more):
+        """`first` looks `events` up in the hourly peaks of `rows`, or in what `table` makes of them."""
         join = {"use": "join_table", "params": {"type": "left", "history": "1h"},
                 "select": "left.at AS at, right.at AS found", **({"by": {"left": "key", "right": "key"}} if by else {})}
         hourly = {"use": "aggregate", **({"by": "key"} if by else {}),
                   "params": {"columns": ["max(at) AS at"], "window": "tumbling", "size": "1h"}}
-        operators = {"peaks": {**hourly, "from": "rows"}, "first": {**join, "from": {"left": "events", "right": "peaks"}},
+        operators = {"peaks": {**hourly, **(table or {}), "from": "rows"},
+                     "first": {**join, "from": {"left": "events", "right": "peaks"}},
                      "second": {**join, "from": second}, **{name: {**hourly, "from": feed} for name, feed in more.items()}}
         self.job.write({"application": "t", "sources": {name: {"topic": name} for name in ("events", "rows", "others")},
                         "operators": operators,
@@ -113,6 +114,23 @@ class Lookups(harness.TestCase):
                     self.expect({50: -10, 60: -10})
                     found = [json.loads(record["value"])["found"] for record in self.job.consume("both")]
                     self.assertCountEqual(found, ([None, None] if more else [50, 60]) * len(KEYS))
+
+    def test_a_record_waits_for_a_row_of_its_time_that_waits_at_another_join(self):
+        for by in False, True:
+            with self.subTest(by=by), harness.Job() as self.job:
+                self.define_two_joins(by, {"left": "others", "right": "first"}, table=LATEST | {"order": "9s"})
+                self.job.produce("others", records([50]))
+                self.run_with([5, 55], [20, 50])
+                self.job.run("--close-windows")
+                self.assertEqual([json.loads(record["value"])["found"] for record in self.job.consume("both")], [50] * len(KEYS))
+
+    def test_a_record_waits_for_a_row_of_its_time_that_waits_for_its_order(self):
+        for by, rows in itertools.product(([], ["left", "right"]), ([20, 50], [20, 50, 59])):
+            with self.subTest(by=by, rows=rows), harness.Job() as self.job:
+                self.define({"history": "1h"}, by, LATEST | {"order": "9s"})
+                self.run_with(rows, [50, 70])
+                self.job.run("--close-windows")
+                self.expect({50: 50, 70: rows[-1]})
 
     def test_an_open_window_of_another_table_holds_no_record_back(self):
         self.define_two_joins(False, {"left": "events", "right": "open"}, open="others")

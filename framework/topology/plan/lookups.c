@@ -121,7 +121,7 @@ struct graph_table_wait flow_table_wait(const struct planning *planning, uint32_
         return wait;
     }
     bool history = flow_has_history(planning, index);
-    bool from_timers = false, from_windows = false;
+    bool from_timers = false, from_windows = false, from_lagging_join = false;
     for (uint32_t i = 0; i < graph->node_count; i++) {
         const struct graph_node *node = &graph->nodes[i];
         unsigned sides =
@@ -131,6 +131,7 @@ struct graph_table_wait flow_table_wait(const struct planning *planning, uint32_
         if (history ? (sides & FLOW_TO_TABLE) != 0 : sides == FLOW_TO_TABLE) {
             wait.waits |= fires || node->waiting.sorter;
             from_windows |= at_close;
+            from_lagging_join |= node->waiting.table.while_idle && node->waiting.table.lag_ms > 0;
             wait.while_idle |=
                 history && graph_releases(node) && graph->config->idle_advance_ms == 0;
         }
@@ -145,7 +146,7 @@ struct graph_table_wait flow_table_wait(const struct planning *planning, uint32_
         }
     }
     wait.delayed = wait.lag_ms > 0;
-    if (wait.while_idle && (from_windows || wait.lag_ms > 0)) {
+    if (wait.while_idle && (from_windows || from_lagging_join || wait.lag_ms > 0)) {
         wait.lag_ms += 1; /* Idle inputs release records at the watermark, but not such rows. */
     }
     wait.lag_ms += from_timers ? 1 : 0; /* A timer's result sorts just before its timestamp. */
