@@ -166,13 +166,21 @@ static leat_status find_recent(const struct distinct *distinct, uint64_t bucket,
     return LEAT_OK;
 }
 
+/* Returns the event time of a record. A timer's result comes 1 ms before the stream time reaches
+   its timestamp. */
+static int64_t event_time(leat_context *ctx, const leat_record *record)
+{
+    int64_t now = leat_stream_time(ctx);
+    return now == record->timestamp_ms - 1 ? record->timestamp_ms : now;
+}
+
 static leat_status pass_recent(struct distinct *distinct, leat_context *ctx,
                                const leat_record *record, leat_bytes identity)
 {
     if (record->timestamp_ms < 0) {
         return leat_fail(ctx, LEAT_ERR_RECORD, "the record has no timestamp; a ttl needs one");
     }
-    const uint64_t ttl = (uint64_t)distinct->ttl, now = (uint64_t)leat_stream_time(ctx);
+    const uint64_t ttl = (uint64_t)distinct->ttl, now = (uint64_t)event_time(ctx, record);
     const uint64_t bucket = (now + ttl - 1) / ttl * ttl;
     size_t size = TIME_SIZE + identity.size;
     unsigned char *key = leat_scratch(ctx, size), value[TIME_SIZE];

@@ -341,6 +341,16 @@ class Timers(Runs):
                 self.job.run("--close-windows")
                 self.assertEqual([value["v"] for value in self.values()], [1, 2, 3, 4])
 
+    def test_the_result_of_a_timer_passes_distinct_exactly_one_ttl_later(self):
+        alarm = {"state": "timestamp", "select": "SELECT 0 AS v FROM record", "until": "state + 3000",
+                 "end": "SELECT 0 AS v FROM record"}
+        self.write({"alarm": {"use": "sql_keyed", "from": "in", "params": alarm},
+                    "once": {"use": "distinct", "from": "alarm", "params": {"ttl": "3s"}}})
+        self.job.create_topics()
+        self.job.produce("in", [{**reading(0, 0), "key": "a"}])
+        self.job.run("--close-windows")
+        self.assertEqual([(record["timestamp_ms"] - T) // SECOND for record in self.job.consume("out")], [0, 3])
+
     def test_closing_fires_the_timers_of_a_chain_in_order_of_time(self):
         def alarm(ms):
             return {"state": "timestamp", "select": "SELECT 0 AS v FROM record", "until": f"state + {ms}",
