@@ -8,6 +8,7 @@ leat_add_script_test(random_jobs LABEL random_jobs TIMEOUT 900 COMMAND "${tester
 leat_add_script_test(random_graphs LABEL random_jobs TIMEOUT 900 COMMAND "${tester}" --kind graphs --seeds 1..12 --parallel 6)
 leat_add_script_test(random_changes LABEL random_jobs COMMAND "${tester}" --kind changes --seeds 1..6 --parallel 3)
 leat_add_script_test(random_changes_more LABEL random_jobs prove TIMEOUT 1800 COMMAND "${tester}" --kind changes --seeds 7..300 --parallel 8 --shrink)
+leat_add_script_test(random_swarm LABEL random_jobs prove TIMEOUT 1800 COMMAND "${tester}" --kind swarm --seeds 1..300 --parallel 8 --shrink)
 leat_add_script_test(random_jobs_planted LABEL random_jobs COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/planted.py")
 # Each is a part of scripts/prove, which has 30 minutes.
 foreach(first RANGE 81 2080 500)

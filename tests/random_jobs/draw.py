@@ -21,6 +21,8 @@ MOST_RESULTS = 800
 class Drawing:
     """A job that is being drawn."""
 
+    NODE_COUNTS = 1, 2, 2, 3, 3, 4, 5
+
     def __init__(self, seed):
         self.random = random.Random(f"job {seed}")
         self.data = data.Data(self.random)
@@ -29,6 +31,7 @@ class Drawing:
         self.oracle = Oracle(self.job)
         self.flows = []
         self.name_count = 0
+        self.weights = dict(draw_nodes.WEIGHTS)
 
     def chance(self, probability):
         return self.random.random() < probability
@@ -81,7 +84,7 @@ class Drawing:
             return flow
         flow = self.source(self.data.table(), is_table=True, placement="hashed")
         if may_be_mixed and self.chance(0.2):
-            return dataclasses.replace(flow, name=[flow.name, self.source(self.data.table()).name])
+            return dataclasses.replace(flow, name=[flow.name, self.source(self.data.table()).name], is_mixed=True)
         return flow
 
     def rekeyed_stream(self):
@@ -92,7 +95,7 @@ class Drawing:
             return None
         statement = f"SELECT {key} AS key FROM record WHERE {key} <> ''"
         name = self.add("operators", {"use": "sql", "from": flow.name, "params": {"select": statement}})
-        return Flow(self.add("repartitions", {"from": name}), flow.fields, is_table=True, placement="hashed")
+        return Flow(self.add("repartitions", {"from": name}), flow.fields, is_table=True, is_mixed=True, placement="hashed")
 
     # ---- Nodes ----
 
@@ -110,7 +113,7 @@ class Drawing:
 
     def try_node(self):
         """A node that is refused stays in the topology, until `prune` finds that nothing reads it."""
-        (draw_node,) = self.random.choices(list(draw_nodes.WEIGHTS), draw_nodes.WEIGHTS.values())
+        (draw_node,) = self.random.choices(list(self.weights), self.weights.values())
         node, flow = draw_node(self)
         flow = dataclasses.replace(self.add_clauses(node, flow), name=self.add("operators", node))
         try:
@@ -120,6 +123,22 @@ class Drawing:
             return None
         self.flows += [] if flow.is_last else [flow]
         return flow.name
+
+
+class SwarmDrawing(Drawing):
+    """A longer job that favours a few kinds of nodes and some rare options, so that these meet each other (swarm testing)."""
+
+    NODE_COUNTS = 3, 4, 5
+
+    def __init__(self, seed):
+        super().__init__(seed)
+        self.probabilities = {}
+        self.weights |= dict.fromkeys(self.random.choices(list(self.weights), self.weights.values(), k=3), 100)
+
+    def chance(self, probability):
+        """Choices of one probability are all favoured in a job, or none of them is."""
+        raised = self.random.choice((probability, max(probability, 0.6)))
+        return super().chance(self.probabilities.setdefault(probability, raised))
 
 
 def prune(job, names):
@@ -140,9 +159,9 @@ def prune(job, names):
     return {"topology": kept, "records": {name: job["records"][name] for name in kept["sources"]}}
 
 
-def draw_job(seed):
-    drawing = Drawing(seed)
-    count, names = drawing.random.choice((1, 2, 2, 3, 3, 4, 5)), []
+def draw_job(seed, drawing_class=Drawing):
+    drawing = drawing_class(seed)
+    count, names = drawing.random.choice(drawing.NODE_COUNTS), []
     while len(names) < count:
         names += filter(None, [drawing.try_node()])
     job = prune(drawing.job, names)

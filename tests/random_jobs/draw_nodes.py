@@ -13,6 +13,7 @@ class Flow:
     name: str | list[str]
     fields: dict[str, str]  # The kind of each field, by its path.
     is_table: bool = False
+    is_mixed: bool = False  # The updates of one row may come from several partitions.
     is_last: bool = False  # No node may read it.
     # "hashed": each key is where murmur2 puts it. "together": each key is in one task. Else "scattered".
     placement: str = "scattered"
@@ -300,11 +301,17 @@ def join_table(drawing):
     if "history" not in params and drawing.chance(0.4):
         params["ttl"] = "36500d"
     node, fields = join_node(drawing, "join_table", left, right, params, keys)
-    return node, replace(flow, fields=fields)
+    # Delayed results count as ordered only for the first node with a store.
+    return node, replace(flow, fields=fields, in_time_order=flow.in_time_order and not flow.delay_ms)
 
 
 def join_tables(drawing):
     left, right = drawing.table(), drawing.table()
+    # Rows from several partitions give the join a sorter, which would rightly warn of disorder on its other side.
+    if left.is_mixed and right.disorder_ms:
+        right = drawing.source(drawing.data.table(), is_table=True, placement="hashed")
+    elif right.is_mixed and left.disorder_ms:
+        left = drawing.source(drawing.data.table(), is_table=True, placement="hashed")
     params = {"type": drawing.random.choice(("inner", "left", "outer"))}
     keys, flow = {"left": "key", "right": "key"}, Flow("", {}, is_table=True, placement="hashed")
     field = draw_sql.field(drawing, left, "group")

@@ -158,10 +158,18 @@ class Oracle:
         if node.get("x-late"):
             records = [record for record, is_late in with_lateness(node["params"], records) if is_late == late]
         if node["params"].get("table") or node["use"] == "join_tables":
+            need_keys(self.updates(feeds))
             records = as_table(records)
         if where:
             records = [record for record in records if holds(where, record)]
         return [regrouped(record, by, side is not None) for record in records] if by else records
+
+    def updates(self, feeds):
+        """Records with the keys that a table has on the way to its final rows, as far as they are known."""
+        node = self.job["topology"]["operators"].get(feeds) if isinstance(feeds, str) else None
+        if node is None or node["use"] != "aggregate" or not node["params"].get("table") or "by" not in node:
+            return self.merged(feeds)
+        return [regrouped(record, node["by"], False) for record in self.merged(node["from"]) if record.value is not None]
 
     def is_behind_end(self, node):
         nodes = self.job["topology"]["operators"] | self.job["topology"]["repartitions"]
