@@ -156,6 +156,13 @@ struct graph_signature {
     const char *parameters; /* The names of those that it depends on, or NULL. */
 };
 
+/** What the time of a lookup table moves, if its node has timers that release records. */
+enum graph_table_time {
+    GRAPH_TABLE_MOVES_NODE,
+    GRAPH_TABLE_MOVES_UPSTREAM, /* It also moves the nodes that feed the node's other inputs. */
+    GRAPH_TABLE_MOVES_NOTHING   /* It only holds the node's watermark back. */
+};
+
 struct graph_node {
     enum graph_kind kind;
     const char *name;
@@ -181,13 +188,12 @@ struct graph_node {
     uint32_t releases_above; /* repartitions between it and the farthest node that releases to it */
     uint32_t name_hash;      /* stands for it where its times are committed */
     uint32_t grouping; /* With a store: a hash of what `by` and `table` do in front of it, or 0. */
-    struct graph_waiting waiting; /* Only the plan writes it, and the next eight. */
+    struct graph_waiting waiting; /* Only the plan writes it, and the next seven. */
     bool needs_order;
     struct graph_disorder disorder;
     bool expires_rows;      /* Its timers send tombstones, as with `ttl`. */
-    bool may_keep_history;  /* The time of its lookup table can make its other records late. */
-    bool table_only_holds;  /* Its lookup table holds its watermark back, and never moves it. */
     bool has_ordered_input; /* Its records come in order without a sorter. */
+    enum graph_table_time table_time;
     struct graph_signature signature;
     const char *passes_rows_to; /* The node whose table needs this one's tombstones, or NULL. */
     bool readable;              /* It has a reader. The plan writes this too, and the next. */

@@ -257,8 +257,8 @@ static void pass_clock(const struct graph *graph, const struct graph_output *out
             add_follow(&own[edge->node], held);
             add_follow(&passed[edge->node], held);
         } else if (edge->counts) {
-            bool holds =
-                follow.holds || (edge->lookup && graph->nodes[edge->node].table_only_holds);
+            bool holds = follow.holds || (edge->lookup && graph->nodes[edge->node].table_time ==
+                                                              GRAPH_TABLE_MOVES_NOTHING);
             add_follow(&own[edge->node], (struct graph_follow){follow.clock, holds, edge->lookup});
             add_follow(&passed[edge->node],
                        (struct graph_follow){follow.clock, follow.holds || edge->lookup});

@@ -11,6 +11,7 @@ T, SECOND = 1714554000000, 1000
 KEYS = "abc"
 LATEST = {"use": "aggregate", "params": {"columns": ["latest(at) AS at"]}}
 PEAK = {"use": "aggregate", "params": {"columns": ["max(at) AS at"], "window": "tumbling", "size": "10s", "grace": "7s"}}
+SECONDS = {"use": "aggregate", "from": "events", "params": {"columns": ["max(at) AS at"], "window": "tumbling", "size": "1s"}}
 
 
 def records(seconds):
@@ -157,12 +158,10 @@ class Lookups(harness.TestCase):
                 self.expect({1: 0, 107: 100, 108: None})
 
     def define_window_before_join(self, by, keeps="ttl"):
-        window = {"use": "aggregate", "from": "events",
-                  "params": {"columns": ["max(at) AS at"], "window": "tumbling", "size": "1s"}}
         join = {"use": "join_table", "from": {"left": "window", "right": "rows"}, "params": {"wait": "500ms", keeps: "80s"},
                 "select": "left.at AS event, right.at AS found", **({"by": dict.fromkeys(by, "key")} if by else {})}
         self.job.write({"application": "t", "sources": {name: {"topic": name} for name in ("events", "rows")},
-                        "operators": {"window": window, "joined": join}, "sinks": {"out": {"topic": "out", "from": "joined"}}})
+                        "operators": {"window": SECONDS, "joined": join}, "sinks": {"out": {"topic": "out", "from": "joined"}}})
         self.job.create_topics()
 
     def test_a_later_row_does_not_expire_the_row_of_an_open_window(self):
@@ -176,16 +175,36 @@ class Lookups(harness.TestCase):
                 self.job.run("--close-windows")
                 self.expect({1: 0})
 
-    def test_idle_advance_releases_the_last_window_while_the_table_is_busy(self):
-        self.define_window_before_join([])
+    def test_idle_advance_releases_the_last_window_while_the_tables_are_busy(self):
+        self.define_waiting_joins(SECONDS)
         self.run_with([0], [1])
         self.job.start("run", "--set", "idle_advance=1s", "--log-level", "warn")
 
         def has_results_after_another_row():
-            self.job.produce("rows", [records([200])[0] | {"key": "other"}])
+            for topic in "rows", "others":
+                self.job.produce(topic, [records([200])[0] | {"key": "other"}])
             return len(self.job.consume("out")) == len(KEYS)
 
         harness.wait_until(has_results_after_another_row, lambda: "the window has no result")
+        self.expect({1: 0})
+
+    def define_waiting_joins(self, window=None):
+        """`events`, or their windows, look up `others` and then `rows`."""
+        join = {"use": "join_table", "params": {"wait": "500ms", "ttl": "80s"}}
+        operators = {"window": window} if window else {}
+        operators["first"] = join | {"from": {"left": "window" if window else "events", "right": "others"},
+                                     "select": "left.at AS at"}
+        operators["second"] = join | {"from": {"left": "first", "right": "rows"}, "select": "left.at AS event, right.at AS found"}
+        self.job.write({"application": "t", "sources": {name: {"topic": name} for name in ("events", "rows", "others")},
+                        "operators": operators, "sinks": {"out": {"topic": "out", "from": "second"}}})
+        self.job.create_topics()
+        self.job.produce("others", records([0]))
+
+    def test_the_table_of_a_second_join_ends_the_wait_at_both(self):
+        self.define_waiting_joins()
+        self.run_with([0], [1])
+        self.job.produce("rows", [records([200])[0] | {"key": "other"}])
+        self.job.run()
         self.expect({1: 0})
 
     def test_a_record_that_a_table_releases_early_makes_none_late_at_the_next_join(self):

@@ -299,7 +299,8 @@ void node_times_update(struct node_times *times)
             int64_t time = larger(time_of_clocks(times, node, true), downstream_ms);
             struct time_node *own = &times->nodes[index];
             own->downstream_ms = own->downstream_stream_ms = node->pulls ? time : downstream_ms;
-            if (node->time_use.lookups != 0 && node->pulls && !node->may_keep_history) {
+            if (node->time_use.lookups != 0 && node->pulls &&
+                node->table_time != GRAPH_TABLE_MOVES_UPSTREAM) {
                 own->downstream_stream_ms =
                     larger(time_of_clocks(times, node, false), downstream_ms);
             }
@@ -308,24 +309,28 @@ void node_times_update(struct node_times *times)
     }
 }
 
-/* Adds the wall time that has passed to the watermark. This is no reason for a commit, so it leaves
-   `moved` alone. */
+/* Adds the wall time that has passed to the watermark, up to the time of any lookup table that
+   still gets rows. This is no reason for a commit, so it leaves `moved` alone. */
 void node_times_advance_quiet(struct node_times *times, uint32_t node, int64_t now_ms,
                               int64_t wait_ms)
 {
     const struct graph_node *planned = &times->graph->nodes[node];
     struct time_node *own = &times->nodes[node];
     int64_t since_ms = 0;
+    int64_t limit = INT64_MAX;
     for (uint32_t i = 0; i < planned->follow_count; i++) {
         const struct graph_follow *follow = &planned->follows[i];
-        /* A table that cannot advance its join need not be quiet while it is ahead. */
-        if (!follow->table || !follow->holds || clock_time(times, follow) <= own->watermark) {
-            since_ms = larger(since_ms, input_of(times, follow->clock)->quiet_since_ms);
+        int64_t quiet_since_ms = input_of(times, follow->clock)->quiet_since_ms;
+        bool is_table = (follow->table || follow->holds) && !follow->awaited;
+        if (is_table && now_ms - quiet_since_ms <= wait_ms) {
+            limit = smaller(limit, clock_time(times, follow));
+        } else {
+            since_ms = larger(since_ms, quiet_since_ms);
         }
     }
-    if (own->watermark != NO_TIME && now_ms - since_ms > wait_ms) {
+    if (own->watermark != NO_TIME && own->watermark < limit && now_ms - since_ms > wait_ms) {
         int64_t ms = now_ms - larger(own->advanced_ms, since_ms + wait_ms);
-        own->watermark += smaller(ms, INT64_MAX - own->watermark);
+        own->watermark += smaller(ms, limit - own->watermark);
         times->lagging = true;
     }
     own->advanced_ms = now_ms;

@@ -91,12 +91,8 @@ enum { FLOW_TO_STREAM = 1, FLOW_TO_TABLE = 2 };
 unsigned flow_sides(const struct planning *planning, uint32_t from, uint32_t to);
 /** Whether an operator picks rows by time. It does if it limits how old a record may be. */
 bool flow_has_history(const struct planning *planning, uint32_t node);
-/** Whether an operator expires state, and has not declared that it takes records of any age. Unlike
- *  flow_has_history, this also holds for a plugin that declares no inputs. */
-bool flow_may_keep_history(const struct planning *planning, uint32_t node);
-/** Whether a lookup table must not advance its operator's time. That time would expire rows which
- *  results that still wait upstream, such as open windows, have yet to look up. */
-bool flow_table_only_holds(const struct planning *planning, uint32_t node);
+/** Chooses what the time of an operator's lookup table moves. */
+enum graph_table_time flow_table_time(const struct planning *planning, uint32_t node);
 /** Whether the node's timers send tombstones for the rows of its table, as with `ttl`. */
 bool flow_expires_rows(const struct planning *planning, uint32_t node);
 /** Whether the input is a table whose rows come after the node's timers have released their

@@ -23,7 +23,9 @@ bool flow_has_history(const struct planning *planning, uint32_t node)
     return has;
 }
 
-bool flow_may_keep_history(const struct planning *planning, uint32_t node)
+/* Whether an operator expires state, and has not declared that it takes records of any age. Unlike
+   flow_has_history, this also holds for a plugin that declares no inputs. */
+static bool may_keep_history(const struct planning *planning, uint32_t node)
 {
     const struct declared *declared = planning_declared(planning, node);
     bool limits_age = false;
@@ -54,30 +56,44 @@ unsigned flow_sides(const struct planning *planning, uint32_t from, uint32_t to)
     return sides;
 }
 
-/* Whether an upstream node can hold results back while a join's table advances. The table of a join
-   with a history advances the nodes of its task, so there only windows of other tasks count. */
-static bool may_fall_behind(const struct planning *planning, uint32_t node, uint32_t join)
+/* Returns what the table of a join that expires rows may move, given one node upstream of the
+   join's records. Results that wait at that node must reach the join before their rows expire. So
+   either the node goes along with the join, or the table does not move the join. */
+static enum graph_table_time table_time_after(const struct planning *planning, uint32_t node,
+                                              uint32_t join)
 {
     const struct graph_node *own = &planning->graph->nodes[node];
-    if (flow_may_keep_history(planning, join)) {
-        return (flow_output_flags(planning, node, 0) & LEAT_PORT_AT_CLOSE) != 0 &&
-               !graph_reaches(planning->graph, node, join, GRAPH_IN_TASK);
+    if (may_keep_history(planning, join)) {
+        bool is_window = (flow_output_flags(planning, node, 0) & LEAT_PORT_AT_CLOSE) != 0;
+        bool goes_along = graph_reaches(planning->graph, node, join, GRAPH_IN_TASK);
+        return is_window && !goes_along ? GRAPH_TABLE_MOVES_NOTHING : GRAPH_TABLE_MOVES_UPSTREAM;
     }
-    return graph_releases(own) || own->waiting.table.while_idle ||
-           (graph_has_event_timers(own) && !own->time_use.expires);
+    /* A waiting join without a history can go along, since no record is late for it. */
+    bool is_waiting_join =
+        own->time_use.lookups != 0 && own->time_use.releases && !may_keep_history(planning, node);
+    if (!own->waiting.sorter && (is_waiting_join || !graph_has_event_timers(own))) {
+        return GRAPH_TABLE_MOVES_UPSTREAM;
+    }
+    bool holds_results = graph_releases(own) || own->waiting.table.while_idle ||
+                         (graph_has_event_timers(own) && !own->time_use.expires);
+    return holds_results ? GRAPH_TABLE_MOVES_NOTHING : GRAPH_TABLE_MOVES_NODE;
 }
 
-bool flow_table_only_holds(const struct planning *planning, uint32_t node)
+enum graph_table_time flow_table_time(const struct planning *planning, uint32_t node)
 {
     const struct graph *graph = planning->graph;
-    const struct graph_time_use *use = &graph->nodes[node].time_use;
-    for (uint32_t i = 0; use->lookups != 0 && use->expires && i < graph->node_count; i++) {
-        if (graph_reaches(graph, i, node, GRAPH_ANYWHERE) && may_fall_behind(planning, i, node) &&
+    if (graph->nodes[node].time_use.lookups == 0 || !graph->nodes[node].time_use.expires) {
+        return GRAPH_TABLE_MOVES_NODE;
+    }
+    enum graph_table_time least = GRAPH_TABLE_MOVES_UPSTREAM;
+    for (uint32_t i = 0; i < graph->node_count && least != GRAPH_TABLE_MOVES_NOTHING; i++) {
+        if (graph_reaches(graph, i, node, GRAPH_ANYWHERE) &&
             (flow_sides(planning, i, node) & FLOW_TO_STREAM) != 0) {
-            return true;
+            enum graph_table_time allowed = table_time_after(planning, i, node);
+            least = allowed == GRAPH_TABLE_MOVES_UPSTREAM ? least : allowed;
         }
     }
-    return false;
+    return least;
 }
 
 bool flow_expires_rows(const struct planning *planning, uint32_t node)

@@ -61,8 +61,7 @@ static void keep_node(struct planning *planning, uint32_t index)
                        : waiting->sorter       ? node->ordered_for
                                                : GRAPH_NONE;
     planning->graph->nodes[index].expires_rows = flow_expires_rows(planning, index);
-    planning->graph->nodes[index].may_keep_history = flow_may_keep_history(planning, index);
-    planning->graph->nodes[index].table_only_holds = flow_table_only_holds(planning, index);
+    planning->graph->nodes[index].table_time = flow_table_time(planning, index);
     planning->graph->nodes[index].needs_order = node->ordered_for != GRAPH_NONE;
     kept->inputs = memory_allocate((node->input_count + 1) * sizeof *kept->inputs);
     for (uint32_t i = 0; i < node->input_count; i++) {
