@@ -36,6 +36,18 @@ class ResetWait(harness.TestCase):
         harness.wait_until(lambda: len(self.results()) > before, lambda: "no result")
         return process
 
+    def member_files(self):
+        return [file for file in self.job.folder.glob("state/*/a/.member*") if file.stat().st_size > 0]
+
+    def start_and_kill(self):
+        """Kills a run once both workers know their member ids. One worker can write a result before the other has joined."""
+        for file in self.member_files():
+            file.unlink()
+        process = self.start()
+        harness.wait_until(lambda: len(self.member_files()) == 2, lambda: "a worker has not noted its member id")
+        process.kill()
+        process.wait()
+
     def reset_at_once(self, *words):
         self.assertNotIn("waiting up to", self.job.call("reset", *RESET, *words).stderr)
 
@@ -43,12 +55,17 @@ class ResetWait(harness.TestCase):
         self.define("4m")
         self.job.run()
         self.reset_at_once()
-        process = self.start()
-        process.kill()
-        process.wait()
+        self.start_and_kill()
         self.reset_at_once()
         self.job.run()
         self.assertEqual(self.results(), ["1"] * 3)
+
+    def test_it_waits_for_a_worker_that_was_killed_before_it_knew_its_member_id(self):
+        self.define("4m")
+        self.start_and_kill()
+        self.member_files()[0].unlink()
+        reset = self.job.start("reset", *RESET, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
+        self.assertTrue(any("waiting up to" in line for line in reset.stderr))
 
     def test_for_a_sink_with_its_own_group(self):
         self.define("4m", lake={"use": "files", "from": "in", "delivery": "at_least_once", "params": {"folder": "lake"}})
