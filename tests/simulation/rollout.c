@@ -5,12 +5,13 @@
 #include "base/log.h"
 #include "engine/change/shape_wait.h"
 #include "sim_remote.h"
+#include "workers.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { KEYS = 12, MOST_WORKERS = 2, FAULTS_MS = 40000, PATIENCE_MS = 120000, FEED_US = 150000 };
+enum { KEYS = 12, FAULTS_MS = 40000, PATIENCE_MS = 120000, FEED_US = 150000 };
 
 enum file {
     FILE_NARROW,    /* It counts the keys of "in". */
@@ -21,12 +22,6 @@ enum file {
 };
 
 static const char *const topics[] = {"in", "more"};
-
-struct worker_fiber {
-    struct worker_options options;
-    enum status status;
-    struct error error;
-};
 
 struct host {
     struct config *configs[FILES];
@@ -158,49 +153,6 @@ static bool pause_start(void *self, int64_t ms)
     return atomic_load(&host_of(instance)->stop) == 0;
 }
 
-static void run_worker(void *argument)
-{
-    struct worker_fiber *fiber = argument;
-    fiber->status = worker_run(&fiber->options, &fiber->error);
-    recorder_destroy(fiber->options.recorder);
-    if (fiber->status != STATUS_OK) {
-        atomic_store(fiber->options.stop, 1);
-    }
-}
-
-static enum status run_workers(struct instance *instance, const struct program *program,
-                               const struct prepared_topics *prepared, struct error *error)
-{
-    const struct rollout *rollout = instance->world->options.context;
-    struct worker_fiber fibers[MOST_WORKERS] = {0};
-    atomic_bool leaves = false;
-    for (uint32_t i = rollout->workers; i-- > 0;) {
-        fibers[i].options =
-            (struct worker_options){.program = program,
-                                    .broker = broker_of(instance),
-                                    .recorder = recorder_create(program->graph, GRAPH_NONE),
-                                    .clock = &instance->clock.clock,
-                                    .seed = instance->index * 1000 + instance->starts * 2 + i,
-                                    .index = i,
-                                    .stop = &host_of(instance)->stop,
-                                    .topics = prepared->items,
-                                    .leaves = &leaves,
-                                    .shape_version = prepared->compatibility.version,
-                                    .begun = prepared->begun,
-                                    .store_open = sim_store_open};
-        if (i > 0) {
-            world_spawn(instance, run_worker, &fibers[i]);
-        }
-    }
-    run_worker(&fibers[0]);
-    while (!world_alone(instance)) {
-        sim_wait_us(instance->world->sim, 1000);
-    }
-    const struct worker_fiber *first = &fibers[fibers[0].status == STATUS_OK ? 1 : 0];
-    *error = first->error;
-    return first->status;
-}
-
 static void judge_end(struct rollout *rollout, const struct instance *instance, enum status status,
                       const struct error *error)
 {
@@ -246,7 +198,9 @@ static bool live(struct instance *instance)
         fail(rollout, "instance %s joins with a file that cannot read the state", instance->name);
     }
     if (status == STATUS_OK) {
-        status = run_workers(instance, wait.program, &prepared, &error);
+        const struct worker_options options = {
+            .program = wait.program, .broker = wait.broker, .stop = &host->stop};
+        status = workers_run(instance, options, &prepared, &error);
     }
     prepare_finish(&prepared);
     judge_end(rollout, instance, status, &error);
@@ -470,7 +424,7 @@ static void set_up(struct rollout *rollout, uint64_t seed, const char *directory
         .context = rollout,
         .verbose = verbose};
     bool dynamic = random_below(&random, 4) == 0;
-    rollout->workers = 1 + (uint32_t)random_below(&random, MOST_WORKERS);
+    rollout->workers = 1 + (uint32_t)random_below(&random, WORKERS_LIMIT);
     rollout->partitions = (int32_t)(options.instance_count * rollout->workers);
     struct world *world = rollout->world = world_create(&options);
     log_set_sink(take_log, rollout);

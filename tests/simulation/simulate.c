@@ -11,6 +11,7 @@
  *
  * Exit 0: all hold. 1: some do not; each is printed with the command that replays it.
  */
+#include "job.h"
 #include "rollout.h"
 #include "scenario.h"
 
@@ -131,7 +132,7 @@ static void print_verdict(const struct verdict *verdict)
            verdict->failure[0] == '\0' ? "holds" : verdict->failure);
 }
 
-/* A rollout writes no history. */
+/* Rollouts and job cases write no history. */
 static void run_seed(uint64_t seed, const char *directory, enum scenario_store store, bool verbose,
                      const char *history, struct verdict *verdict)
 {
@@ -139,6 +140,9 @@ static void run_seed(uint64_t seed, const char *directory, enum scenario_store s
         rollout_run(seed, directory, verbose, verdict);
     } else {
         scenario_run(seed, directory, store, verbose, history, verdict);
+    }
+    if (job_has_seed(seed) && history == NULL && verdict->failure[0] == '\0') {
+        job_run(seed, directory, verbose, verdict);
     }
 }
 
