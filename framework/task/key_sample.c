@@ -180,6 +180,13 @@ static void add_key(struct key_sample *sample, uint16_t *slot, leat_bytes key,
     insert(sample, slot, added);
 }
 
+/* Returns the bit of a use in `sides`. A missed lookup always counts for the first input, since a
+   timer, which has no input, may report it. */
+static inline uint8_t side_of(leat_key_use use, uint32_t input)
+{
+    return (use == LEAT_KEY_STATE ? input == 0 : use == LEAT_KEY_MISSED) ? 1 : 2;
+}
+
 /* Adds a sampled key, or updates its last use. It is not inlined, so that the common path saves no
    registers. */
 __attribute__((noinline)) static void record_use(struct key_sample *sample, leat_bytes key,
@@ -190,9 +197,7 @@ __attribute__((noinline)) static void record_use(struct key_sample *sample, leat
     }
     uint64_t hash = hash_key(key.data, key.size);
     uint16_t *slot = find_slot(sample, hash);
-    /* A missed lookup always counts for the first input, since a timer, which has no input, may
-       report it. */
-    uint8_t side = (use == LEAT_KEY_STATE ? input == 0 : use == LEAT_KEY_MISSED) ? 1 : 2;
+    uint8_t side = side_of(use, input);
     begin_change(sample);
     if (*slot == 0) {
         struct sampled_key added = {.hash = hash,
@@ -221,7 +226,8 @@ void key_sample_add(struct key_sample *sample, leat_bytes key, leat_key_use use,
         return;
     }
     uint16_t slot = *find_slot(sample, hash);
-    if (slot == 0 || sample->keys[slot - 1].use != use || sample->timed) {
+    if (slot == 0 || sample->keys[slot - 1].use != use || sample->timed ||
+        (sample->keys[slot - 1].sides & side_of(use, input)) == 0) {
         record_use(sample, key, use, input, time_ms);
     }
 }

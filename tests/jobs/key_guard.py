@@ -173,6 +173,15 @@ class Guard(harness.TestCase):
         self.job.call("reset", "--to", "beginning", "--execute")
         self.stops('Keys of input "right" follow CRC32')
 
+    def test_the_hint_counts_keys_that_the_other_input_used_first(self):
+        self.topology(JOIN | {"use": "join_tables"})
+        placed = [(f"c{i}", crc32(f"c{i}")) for i in range(30)]
+        self.send("left", *placed, *((f"d{i}", 0) for i in range(30)))
+        self.send("right", *placed, at=2000)
+        self.passes()
+        self.send("left", *((key, (place + 1) % PARTITIONS) for key, place in placed), at=3000)
+        self.stops('Keys of input "right" follow CRC32')
+
 
 if __name__ == "__main__":
     unittest.main()
