@@ -33,6 +33,7 @@ struct next_timer {
 
 struct timers {
     struct next_timer next[2]; /* By kind. */
+    int64_t last_result_ms;    /* All later timers of stream time only remove expired state. */
     struct buffer step; /* The identity of the step, while task->stepping is this instance. */
 };
 
@@ -54,6 +55,7 @@ void task_forget_timers(struct task *task)
         bool none = instance->plugin->descriptor.timer == NULL;
         instance->timers->next[LEAT_STREAM_TIME] = instance->timers->next[LEAT_WALL_TIME] =
             (struct next_timer){none ? INT64_MAX : INT64_MIN, false};
+        instance->timers->last_result_ms = INT64_MAX;
     }
     task->stepping = NULL;
     task_reschedule(task);
@@ -214,6 +216,10 @@ enum status timer_set(struct instance *instance, leat_time_kind kind, uint32_t i
     TRY(holds ? hold_step(instance, time_ms, key)
               : timer_write(instance, kind, id, time_ms, key, empty));
     timer_note_set(instance, kind, time_ms);
+    if (time_ms > instance->timers->last_result_ms && kind == LEAT_STREAM_TIME &&
+        !is_expiry(instance, &(leat_timer){.id = id})) {
+        instance->timers->last_result_ms = time_ms;
+    }
     return STATUS_OK;
 }
 
@@ -309,11 +315,14 @@ int64_t timer_due_time(const struct instance *instance, int64_t time_ms)
 }
 
 /* Moves `*time_ms` on to the first timer of the instance that is not one of a `ttl`. Those come
-   last among the timers of their time, so one search passes them all. */
+   last among the timers of their time, so one search passes them all. A table has such a timer for
+   each row, so `last_result_ms` spares later calls the way to the end. */
 static enum status skip_expiry(struct instance *instance, int64_t *time_ms, struct error *error)
 {
     enum status status = STATUS_OK;
-    for (bool found = false; status == STATUS_OK && !found && *time_ms != INT64_MAX;) {
+    int64_t last_ms = smaller(instance->timers->last_result_ms, INT64_MAX - 1);
+    bool found = false;
+    while (status == STATUS_OK && !found && *time_ms <= last_ms) {
         struct store_cursor *cursor = NULL;
         struct bytes key;
         leat_timer timer;
@@ -327,8 +336,14 @@ static enum status skip_expiry(struct instance *instance, int64_t *time_ms, stru
         }
         store_cursor_close(cursor);
     }
-    *time_ms = status == STATUS_NOT_FOUND ? INT64_MAX : *time_ms;
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    if (found || (status != STATUS_OK && status != STATUS_NOT_FOUND)) {
+        return status;
+    }
+    *time_ms = INT64_MAX;
+    if (instance->task->stepping != instance) { /* The search does not see a step in memory. */
+        instance->timers->last_result_ms = INT64_MIN;
+    }
+    return STATUS_OK;
 }
 
 enum status timer_first_result(struct instance *instance, int64_t *time_ms, struct error *error)
