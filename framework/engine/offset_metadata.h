@@ -53,6 +53,7 @@ enum metadata_entry {
     METADATA_WAITING =
         'w', /* 1: records wait in the node's sorter, and its `order` is no duration */
     METADATA_UNFINISHED = 'u', /* 1: what the task has read has more results. Its hash is 0. */
+    METADATA_DRAINED = 'q',    /* 1: no row of a lookup table can give this repartition a record */
     METADATA_DUE = 'd', /* the task's first result for this join's table, or for this repartition */
     METADATA_CLOSED = 'c' /* 1: no timer at or upstream of the node has a result left to release */
 };

@@ -101,7 +101,8 @@ enum graph_reach {
     GRAPH_IN_TASK = 2,    /* through operators alone */
     GRAPH_IN_TIME = 4,    /* not through the lookup table of a node that needs no time of it */
     GRAPH_WAITED_FOR = 8, /* as GRAPH_IN_TIME, or through a lookup table that the node waits for */
-    GRAPH_TO_IDLE_TABLE = 16 /* into a lookup table that the node waits for while it is idle */
+    GRAPH_TO_IDLE_TABLE = 16, /* into a lookup table that the node waits for while it is idle */
+    GRAPH_AS_STREAM = 32      /* through no lookup table */
 };
 
 /** One reader of an output. */

@@ -44,6 +44,7 @@ static void reach_through(struct graph *graph, uint32_t from, const struct graph
     uint8_t *row = reach_row(graph, from);
     const uint8_t *beyond = reach_row(graph, edge->node);
     uint8_t ways = GRAPH_ANYWHERE | GRAPH_IN_TASK;
+    ways |= edge->lookup ? 0 : GRAPH_AS_STREAM;
     ways |= edge->counts ? GRAPH_IN_TIME : 0;
     ways |= edge->counts || edge->awaited ? GRAPH_WAITED_FOR : 0;
     bool to_idle_table = edge->awaited && graph->nodes[edge->node].waiting.table.while_idle;

@@ -188,6 +188,24 @@ class Lookups(harness.TestCase):
         harness.wait_until(has_results_after_another_row, lambda: "the window has no result")
         self.expect({1: 0})
 
+    def test_a_busy_table_keeps_no_window_open_after_a_repartition(self):
+        join = {"use": "join_table", "from": {"left": "events", "right": "rows"}, "params": {"wait": "500ms"},
+                "select": "left.at AS at"}
+        self.job.write({"application": "t", "idle_advance": "1s", "sources": {name: {"topic": name} for name in ("events", "rows")},
+                        "operators": {"joined": join, "window": SECONDS | {"from": "joined", "by": "key", "select": "at"}},
+                        "sinks": {"out": {"topic": "out", "from": "window"}}})
+        self.job.create_topics(partitions=4)
+        self.job.produce("rows", records([0]))
+        self.job.produce("events", records([1]))
+        self.job.start("run", "--log-level", "warn")
+
+        def has_results_after_more_rows():
+            self.job.produce("rows", [records([200])[0] | {"key": f"other{i}"} for i in range(20)])
+            return len(self.job.consume("out")) == len(KEYS)
+
+        harness.wait_until(has_results_after_more_rows, lambda: "the window has no result")
+        self.assertEqual([json.loads(record["value"]) for record in self.job.consume("out")], [{"at": 1}] * len(KEYS))
+
     def define_waiting_joins(self, window=None):
         """`events`, or their windows, look up `others` and then `rows`."""
         join = {"use": "join_table", "params": {"wait": "500ms", "ttl": "80s"}}

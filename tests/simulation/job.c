@@ -26,7 +26,8 @@ struct job {
     size_t run;        /* This is the index of the current run, which the next fields describe. */
     json_t *unmatched; /* A live run gets these records again and again. */
     bool live, close_windows;
-    bool stopping; /* A live run has its results. */
+    int least_seconds; /* A live run lasts at least so long. */
+    bool stopping;     /* A live run has its results. */
     struct verdict verdict;
 };
 
@@ -138,9 +139,11 @@ static void start_run(struct job *job)
     int live = 0;
     int close_windows = 0;
     job->unmatched = NULL;
-    ensure(json_unpack(json_array_get(job->test.runs, job->run), "{s?o, s?o, s?b, s?b, s:o !}",
+    job->least_seconds = 0;
+    ensure(json_unpack(json_array_get(job->test.runs, job->run), "{s?o, s?o, s?b, s?b, s?i, s:o !}",
                        "input", &input, "unmatched", &job->unmatched, "live", &live,
-                       "close_windows", &close_windows, "results", &results) == 0);
+                       "close_windows", &close_windows, "seconds", &job->least_seconds, "results",
+                       &results) == 0);
     job->live = live;
     job->close_windows = close_windows;
     job->stopping = false;
@@ -160,6 +163,7 @@ static void finish_run(struct job *job)
 {
     struct world *world = job->world;
     if (job->live) {
+        sim_wait_us(world->sim, job->least_seconds * INT64_C(1000000));
         if (!wait_until(world, has_results)) {
             AUTO_FREE char *difference = job_case_compare(&job->test, world->cluster, job->run);
             fail(job, difference);

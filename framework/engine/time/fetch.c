@@ -25,6 +25,7 @@ struct fetch_history {
     const struct graph *graph;
     int64_t counted_us;
     struct topic_history *topics; /* by index of graph->topics */
+    int64_t *quiet_us;            /* by index of graph->nodes, as in struct fetched_node */
 };
 
 struct fetch_history *fetch_history_create(struct environment *env)
@@ -32,6 +33,7 @@ struct fetch_history *fetch_history_create(struct environment *env)
     struct fetch_history *all = memory_allocate(sizeof *all);
     *all = (struct fetch_history){env, &env->options, env->graph};
     all->topics = memory_allocate(all->graph->topic_count * sizeof *all->topics);
+    all->quiet_us = memory_allocate(all->graph->node_count * sizeof *all->quiet_us);
     for (uint32_t t = 0; t < all->graph->topic_count; t++) {
         struct topic_history *topic = &all->topics[t];
         topic->partitions = env->options.topics[t].partition_count;
@@ -47,6 +49,7 @@ void fetch_history_destroy(struct fetch_history *all)
         free(all->topics[t].silences);
     }
     free(all->topics);
+    free(all->quiet_us);
     free(all);
 }
 
@@ -288,6 +291,7 @@ struct task_time {
     bool backlog;      /* one of these inputs has a backlog */
     bool waiting;      /* a sorter at the node or upstream has records to release (T8) */
     bool overrun;      /* it has read a source beyond the end that until_end waits for */
+    int64_t quiet_us;  /* as in struct fetched_node */
     int64_t published; /* the node's fired time */
     int64_t reachable; /* the watermark of the node once all inputs are idle */
 };
@@ -352,12 +356,48 @@ static int64_t table_time(const void *opaque, const struct graph_follow *follow)
                : larger(time, graph_idle_table_time(join, clock_time, first_due_upstream, &task));
 }
 
+/* Whether all offsets that the node follows in a task say that its stream is drained (T11). A run
+   to the end reads its tables to their end too, so it needs no such entry. */
+static bool is_drained(const struct fetch *fetch, const struct graph_node *node, int32_t partition)
+{
+    bool drained = fetch->graph->config->idle_advance_ms > 0 && !fetch->all->options->until_end;
+    for (uint32_t i = 0; i < node->follow_count && drained; i++) {
+        uint32_t topic = followed_topic(fetch->graph, node, i);
+        drained = partition >= fetch_partitions(fetch, topic) ||
+                  metadata_find(fetch->offsets[fetch_place(fetch, topic, partition)].metadata,
+                                METADATA_DRAINED, node->name_hash, 0) == 1;
+    }
+    return drained;
+}
+
+/* Returns when a fetch last saw a source upstream of the node's task move. The sources of lookup
+   tables count unless the stream is `drained`. */
+static int64_t quiet_since(struct fetch *fetch, const struct graph_node *node, int32_t partition,
+                           bool drained)
+{
+    int64_t since_us = 0;
+    for (uint32_t i = 0; i < node->follow_count; i++) {
+        uint32_t index = followed_topic(fetch->graph, node, i);
+        const struct graph_topic *topic = &fetch->graph->topics[index];
+        if (partition < fetch_partitions(fetch, index) && !(drained && node->follows[i].holds)) {
+            since_us = larger(
+                since_us, topic->timed ? fetch_time(fetch, topic->node)->quiet_us
+                                       : fetch->all->topics[index].silences[partition].since_us);
+        }
+    }
+    return since_us;
+}
+
 static struct task_time find_task_time(struct fetch *fetch, const struct graph_node *node,
                                        int32_t partition)
 {
     const struct graph *graph = fetch->graph;
     const struct fetched_task task = {fetch, node, partition};
     struct task_time fetched = {.silent = true, .published = NO_TIME, .reachable = NO_TIME};
+    bool drained = is_drained(fetch, node, partition);
+    fetched.quiet_us = quiet_since(fetch, node, partition, drained);
+    bool ignores_tables =
+        drained && fetch->asked_us - fetched.quiet_us >= graph->config->idle_advance_ms * 1000;
     for (uint32_t i = 0; i < node->follow_count; i++) {
         uint32_t topic = followed_topic(graph, node, i);
         if (partition >= fetch_partitions(fetch, topic)) {
@@ -369,11 +409,11 @@ static struct task_time find_task_time(struct fetch *fetch, const struct graph_n
         const struct graph_clock *clock =
             &graph->sub_topologies[node->sub_topology].clocks[node->follows[i].clock];
         int64_t time = clock_time(&task, &node->follows[i]);
-        if (graph->topics[topic].timed) {
-            fetched.silent &= fetch_time(fetch, graph->topics[topic].node)->idle;
+        if (!ignores_tables || !node->follows[i].holds) {
+            fetched.silent &= seen->silent && (!graph->topics[topic].timed ||
+                                               fetch_time(fetch, graph->topics[topic].node)->idle);
         }
         fetched.present = true;
-        fetched.silent &= seen->silent;
         fetched.closed |= closed_in(offset->metadata, node);
         fetched.waiting |= waiting_in(graph, offset->metadata, (uint32_t)(node - graph->nodes));
         fetched.backlog |= seen->backlog;
@@ -432,11 +472,15 @@ const struct fetched_node *fetch_time(struct fetch *fetch, uint32_t node)
     }
     int64_t least = INT64_MAX;
     *found = (struct fetched_node){.known = true, .idle = true, .most = NO_TIME};
+    /* This time must not go back when a table stops counting. Otherwise the clocks of all nodes
+       downstream would start at once, and the results of one would be late at the next. */
+    found->quiet_us = fetch->all->quiet_us[node];
     for (int32_t p = 0;; p++) {
         struct task_time fetched = find_task_time(fetch, &fetch->graph->nodes[node], p);
         if (!fetched.present) {
             break;
         }
+        found->quiet_us = larger(found->quiet_us, fetched.quiet_us);
         found->most = larger(found->most, fetched.published);
         if (fetched.published <= least &&
             !(is_task_idle(fetch, node, fetched) && is_idle_above(fetch, node, p))) {
@@ -445,6 +489,7 @@ const struct fetched_node *fetch_time(struct fetch *fetch, uint32_t node)
             least = fetched.published;
         }
     }
+    fetch->all->quiet_us[node] = found->quiet_us;
     found->time = found->idle ? found->most : least;
     return found;
 }
@@ -537,19 +582,6 @@ size_t fetch_earliest_source(const struct fetch *fetch, uint32_t node)
     }
     ensure(best != NULL);
     return (size_t)(best - fetch->partitions);
-}
-
-int64_t fetch_quiet_since(const struct fetch *fetch, uint32_t node)
-{
-    const struct graph *graph = fetch->graph;
-    int64_t since_us = 0;
-    for (uint32_t t = 0; t < graph->topic_count; t++) {
-        for (int32_t p = 0; is_source_above(graph, t, node) && p < fetch_partitions(fetch, t);
-             p++) {
-            since_us = larger(since_us, fetch->all->topics[t].silences[p].since_us);
-        }
-    }
-    return since_us;
 }
 
 void fetch_count_partitions(const struct fetch *fetch)

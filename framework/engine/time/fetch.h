@@ -40,7 +40,8 @@ struct fetched_node {
     bool idle;    /* all of them are */
     int64_t time; /* the smallest time of those that are not; else `most` */
     int64_t most;
-    int32_t last; /* the partition of the one that is waited for */
+    int64_t quiet_us; /* when a fetch last saw a source move that could give the node a record */
+    int32_t last;     /* the partition of the one that is waited for */
 };
 
 /* The task with a backlog that has published the smallest time. */
@@ -106,8 +107,6 @@ struct slowest fetch_slowest(struct fetch *fetch, uint32_t node);
 bool fetch_has_backlog_above(const struct fetch *fetch, uint32_t node);
 /** The place of the source partition above the node that has the smallest time, idle ones last. */
 size_t fetch_earliest_source(const struct fetch *fetch, uint32_t node);
-/** When a fetch last saw a source upstream of the node move. */
-int64_t fetch_quiet_since(const struct fetch *fetch, uint32_t node);
 /** Partitions may be added to a source while it is read. */
 void fetch_count_partitions(const struct fetch *fetch);
 

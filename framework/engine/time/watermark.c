@@ -7,6 +7,7 @@
 #include "engine/time/fetch.h"
 #include "engine/time/request.h"
 #include "engine/time/sort_limits.h"
+#include "task/time/busy_tables.h"
 #include "task/time/closing.h"
 #include "task/time/idle_tables.h"
 #include "task/time/scheduler.h"
@@ -619,6 +620,23 @@ static bool publish_due(const struct assigned_task *assigned, char *metadata)
     return due_ms == INT64_MAX || metadata_add(metadata, METADATA_DUE, 0, due_ms);
 }
 
+/* Adds an entry for each repartition whose readers need not wait for the task's lookup tables
+   (T11). One that finds no room is left out, which only makes them wait. */
+static void publish_drained(const struct assigned_task *assigned, char *metadata)
+{
+    struct task *task = assigned->task;
+    if (task->program->config->idle_advance_ms == 0 || assigned->state != TASK_RUNNING) {
+        return;
+    }
+    for (uint32_t i = 0; i < task->sub->node_count && strlen(metadata) < OWN_ENTRIES_SIZE; i++) {
+        const struct graph_node *node = &task->program->graph->nodes[task->sub->nodes[i]];
+        if (node->kind == GRAPH_REPARTITION && node->timed &&
+            task_stream_is_drained(task, task->sub->nodes[i])) {
+            (void)metadata_add(metadata, METADATA_DRAINED, node->name_hash, 1);
+        }
+    }
+}
+
 /* Whether what the task has read is still to give results (C3). In a task without an order, a timer
    for wall time 0 matters only to the end of a run. */
 static bool has_more_results(const struct assigned_task *assigned)
@@ -662,6 +680,7 @@ enum status watermark_publish(const struct input *input, int64_t sequence,
     if (strlen(metadata) < OWN_ENTRIES_SIZE) {
         groupings_write_removed(&watch_of(input)->removed, metadata);
     }
+    publish_drained(input->assigned, metadata);
     return STATUS_OK;
 }
 
@@ -976,7 +995,7 @@ static void take_found(struct fetch *fetch, const struct input *input)
         bool idle = found->idle && !watch->asked.busy_since;
         int64_t due_ms = idle ? fetch_first_due(fetch, input->node) : NO_TIME;
         note_pending(input, (struct pending){end, found->time, idle, due_ms});
-        watch->quiet_us = fetch_quiet_since(fetch, input->node);
+        watch->quiet_us = found->quiet_us;
         warn_stalled(fetch, input);
         if (fetch->graph->topics[input->index].awaited &&
             table_wait_of(input->assigned) != TABLE_NOT_WAITED_FOR) {

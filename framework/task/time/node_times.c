@@ -420,6 +420,19 @@ bool node_times_idle(const struct node_times *times, uint32_t node)
     return i == planned->follow_count;
 }
 
+bool node_times_idle_but_for_tables(const struct node_times *times, uint32_t node)
+{
+    const struct graph_node *planned = &times->graph->nodes[node];
+    bool has_table = false;
+    for (uint32_t i = 0; i < planned->follow_count; i++) {
+        if (!planned->follows[i].holds && !input_of(times, planned->follows[i].clock)->idle) {
+            return false;
+        }
+        has_table |= planned->follows[i].holds;
+    }
+    return has_table;
+}
+
 /* ---- The record or timer that runs ---- */
 
 struct record_time node_times_begin_record(struct node_times *times)
