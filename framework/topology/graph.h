@@ -276,6 +276,14 @@ static inline bool graph_releases(const struct graph_node *node)
     return node->time_use.releases || node->waiting.order_ms > 0 ||
            (node->limited && node->waiting.sorter);
 }
+/** Whether a clock of a repartition is that of a lookup table which may be busy while the writer
+ *  counts as idle. The table of a join with `wait` keeps the readers waiting for a quiet stream,
+ *  and jobs may rely on that. So it is ignored only with `idle_advance`. */
+static inline bool graph_may_ignore_table(const struct graph *graph,
+                                          const struct graph_follow *follow)
+{
+    return follow->awaited || (follow->holds && graph->config->idle_advance_ms > 0);
+}
 /** Gives a time that belongs to a clock of one task. */
 typedef int64_t graph_clock_time(const void *opaque, const struct graph_follow *follow);
 /** How far the tables that `limits` let the watermark of a node go, or INT64_MAX. `time_of` gives

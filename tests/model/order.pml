@@ -25,6 +25,7 @@
  *   NOLIMIT   an idle table holds nothing back
  *   NOSHIFT   the join's records do not run later by that delay
  *   NOPASS    an idle table holds records back although it owes no row
+ *   ATTABLE   the last record is joined when a busy table is at its time, and not past it
  *   NOBEHIND  an idle table that owes no row is not awaited for its delay
  *
  * CHAIN: node A feeds node B in one task, which may die. Both have timers for two keys, and A also
@@ -213,6 +214,11 @@ byte joined;       /* The records up to this time are done. */
 #else
 #define SHIFT LOOKUP
 #endif
+#ifdef ATTABLE
+#define PASSED(time) ((time) <= BEHIND(table))
+#else
+#define PASSED(time) ((time) < BEHIND(table))
+#endif
 #define ROW_DUE (owed != 0 && (FIRST + LOOKUP < table || closed))
 #define HOLD BEHIND((table_idle -> MAX(table, IDLE_TIME) : table))
 #define TARGET (closed && owed == 0 -> left : MIN(left, HOLD))
@@ -234,6 +240,9 @@ active proctype join()
     :: d_step { ROW_DUE -> assert(FIRST > joined); owed = owed & ~(1 << FIRST) }
     /* The task runs what is due in order of time plus lag, and of equal times the table first. */
     :: d_step { joined + 1 < watermark && !(ROW_DUE && FIRST + LOOKUP <= joined + 1 + SHIFT) ->
+                joined++ }
+    /* With the left input idle, its last record waits only until the table has passed it. */
+    :: d_step { joined + 1 == left && PASSED(left) && !(ROW_DUE && FIRST + LOOKUP <= left + SHIFT) ->
                 joined++ }
     :: table_ended && owed == 0 && joined + LOOKUP >= LAST -> break
     od

@@ -27,6 +27,8 @@ struct job {
     json_t *unmatched; /* A live run gets these records again and again. */
     bool live, close_windows;
     int least_seconds; /* A live run lasts at least so long. */
+    bool continues;    /* The instances do not stop before the next run. */
+    int repeats;       /* This counts how often the run has fed `unmatched`. */
     bool stopping;     /* A live run has its results. */
     struct verdict verdict;
 };
@@ -100,7 +102,7 @@ static void feed_unmatched(void *subject, uint64_t run)
     if (job->run != run) {
         return;
     }
-    job_case_feed(&job->test, job->world->cluster, job->unmatched, true);
+    job_case_feed(&job->test, job->world->cluster, job->unmatched, true, job->repeats++);
     if (job->live) {
         sim_at(sim, sim_now_us(sim) + FEED_US, feed_unmatched, job, run);
     }
@@ -137,24 +139,28 @@ static void start_run(struct job *job)
     json_t *input = NULL;
     json_t *results = NULL;
     int live = 0;
+    int continues = 0;
+    bool is_running = job->continues;
     int close_windows = 0;
     job->unmatched = NULL;
     job->least_seconds = 0;
-    ensure(json_unpack(json_array_get(job->test.runs, job->run), "{s?o, s?o, s?b, s?b, s?i, s:o !}",
-                       "input", &input, "unmatched", &job->unmatched, "live", &live,
-                       "close_windows", &close_windows, "seconds", &job->least_seconds, "results",
-                       &results) == 0);
+    ensure(json_unpack(json_array_get(job->test.runs, job->run),
+                       "{s?o, s?o, s?b, s?b, s?b, s?i, s:o !}", "input", &input, "unmatched",
+                       &job->unmatched, "live", &live, "continues", &continues, "close_windows",
+                       &close_windows, "seconds", &job->least_seconds, "results", &results) == 0);
     job->live = live;
+    job->continues = continues;
+    job->repeats = 0;
     job->close_windows = close_windows;
     job->stopping = false;
     sim_note(world->sim, "==== %s, run %zu", job->test.name, job->run + 1);
-    job_case_feed(&job->test, world->cluster, input, false);
+    job_case_feed(&job->test, world->cluster, input, false, 0);
     feed_unmatched(job, job->run);
     if (job->run == 0) {
         world_start(world);
         return;
     }
-    for (uint32_t i = 0; i < world->options.instance_count; i++) {
+    for (uint32_t i = 0; i < world->options.instance_count && !is_running; i++) {
         world_revive(&world->instances[i]);
     }
 }
@@ -167,6 +173,9 @@ static void finish_run(struct job *job)
         if (!wait_until(world, has_results)) {
             AUTO_FREE char *difference = job_case_compare(&job->test, world->cluster, job->run);
             fail(job, difference);
+        }
+        if (job->continues) {
+            return;
         }
         job->stopping = true;
         for (uint32_t i = 0; i < world->options.instance_count; i++) {
@@ -208,7 +217,11 @@ static void load_program(struct job *job, const struct instance *instance, int w
 
 static void take_log(void *opaque, const char *line)
 {
-    const struct job *job = opaque;
+    struct job *job = opaque;
+    /* That limit would hide a sorter that is stuck. */
+    if (strstr(line, "has waited a minute") != NULL) {
+        fail(job, "a sorter has reached the limit of its wait");
+    }
     sim_note(job->world->sim, "  log: %s", line + strcspn(line, " "));
 }
 

@@ -71,7 +71,7 @@ static void find_unmatched_key(char key[KEY_SIZE], int32_t partition, int32_t pa
 }
 
 static void feed_at(const struct job_case *job, struct sim_cluster *cluster, const char *topic,
-                    json_int_t second, bool unmatched)
+                    json_int_t second, bool unmatched, int later_ms)
 {
     int32_t partition_count = sim_partition_count(cluster, topic);
     ensure(partition_count > 0);
@@ -85,19 +85,20 @@ static void feed_at(const struct job_case *job, struct sim_cluster *cluster, con
             format_key(key, i);
         }
         (void)sim_append(cluster, topic, hash_partition(key, strlen(key), partition_count),
-                         bytes_of(key), bytes_of(value), START_MS + second * 1000);
+                         bytes_of(key), bytes_of(value), START_MS + second * 1000 + later_ms);
     }
 }
 
 void job_case_feed(const struct job_case *job, struct sim_cluster *cluster, json_t *times_by_topic,
-                   bool unmatched)
+                   bool unmatched, int later_ms)
 {
     const char *topic;
     json_t *times;
     json_object_foreach(times_by_topic, topic, times)
     {
         for (size_t i = 0; i < json_array_size(times); i++) {
-            feed_at(job, cluster, topic, json_integer_value(json_array_get(times, i)), unmatched);
+            feed_at(job, cluster, topic, json_integer_value(json_array_get(times, i)), unmatched,
+                    later_ms);
         }
     }
 }

@@ -23,9 +23,10 @@ void job_case_init(struct job_case *job, uint64_t number);
 void job_case_finish(struct job_case *job);
 void job_case_create_topics(const struct job_case *job, struct sim_cluster *cluster,
                             int32_t partition_count);
-/** Appends the records of a run's "input" or "unmatched". NULL stands for no records. */
+/** Appends the records of a run's "input" or "unmatched", and adds `later_ms` to their timestamps.
+ *  NULL stands for no records. */
 void job_case_feed(const struct job_case *job, struct sim_cluster *cluster, json_t *times_by_topic,
-                   bool unmatched);
+                   bool unmatched, int later_ms);
 /** Compares the committed results with those of all runs up to `last_run`. Returns NULL if they are
  *  equal, and otherwise a message that the caller frees. */
 char *job_case_compare(const struct job_case *job, struct sim_cluster *cluster, size_t last_run);

@@ -360,7 +360,7 @@ static int64_t table_time(const void *opaque, const struct graph_follow *follow)
    to the end reads its tables to their end too, so it needs no such entry. */
 static bool is_drained(const struct fetch *fetch, const struct graph_node *node, int32_t partition)
 {
-    bool drained = fetch->graph->config->idle_advance_ms > 0 && !fetch->all->options->until_end;
+    bool drained = !fetch->all->options->until_end;
     for (uint32_t i = 0; i < node->follow_count && drained; i++) {
         uint32_t topic = followed_topic(fetch->graph, node, i);
         drained = partition >= fetch_partitions(fetch, topic) ||
@@ -370,22 +370,52 @@ static bool is_drained(const struct fetch *fetch, const struct graph_node *node,
     return drained;
 }
 
-/* Returns when a fetch last saw a source upstream of the node's task move. The sources of lookup
-   tables count unless the stream is `drained`. */
-static int64_t quiet_since(struct fetch *fetch, const struct graph_node *node, int32_t partition,
-                           bool drained)
+/* What a fetch shows of some inputs of a task, and of everything upstream of them. */
+struct activity {
+    bool silent;
+    int64_t quiet_us; /* as in struct fetched_node */
+};
+
+static struct activity find_activity(struct fetch *fetch, const struct graph_node *node,
+                                     int32_t partition, bool with_tables)
 {
-    int64_t since_us = 0;
+    struct activity found = {.silent = true};
     for (uint32_t i = 0; i < node->follow_count; i++) {
-        uint32_t index = followed_topic(fetch->graph, node, i);
-        const struct graph_topic *topic = &fetch->graph->topics[index];
-        if (partition < fetch_partitions(fetch, index) && !(drained && node->follows[i].holds)) {
-            since_us = larger(
-                since_us, topic->timed ? fetch_time(fetch, topic->node)->quiet_us
-                                       : fetch->all->topics[index].silences[partition].since_us);
+        uint32_t topic = followed_topic(fetch->graph, node, i);
+        if (partition >= fetch_partitions(fetch, topic) ||
+            (!with_tables && graph_may_ignore_table(fetch->graph, &node->follows[i]))) {
+            continue;
         }
+        int64_t quiet_us = fetch->all->topics[topic].silences[partition].since_us;
+        if (fetch->graph->topics[topic].timed) {
+            const struct fetched_node *writers =
+                fetch_time(fetch, fetch->graph->topics[topic].node);
+            found.silent &= writers->idle;
+            quiet_us = writers->quiet_us;
+        }
+        found.silent &= fetch->partitions[fetch_place(fetch, topic, partition)].silent;
+        found.quiet_us = larger(found.quiet_us, quiet_us);
     }
-    return since_us;
+    return found;
+}
+
+/* Sets `silent` and `quiet_us` of a task. Its lookup tables stop counting when its stream is drained
+   and they no longer hold its published time back (T11). What still waits in a sorter is then a row
+   of such a table. */
+static void note_activity(struct fetch *fetch, const struct graph_node *node, int32_t partition,
+                          struct task_time *fetched)
+{
+    struct activity all = find_activity(fetch, node, partition, true);
+    fetched->silent = all.silent;
+    fetched->quiet_us = all.quiet_us;
+    if (fetched->published < fetched->reachable || !is_drained(fetch, node, partition)) {
+        return;
+    }
+    struct activity stream = find_activity(fetch, node, partition, false);
+    int64_t advance_us = fetch->graph->config->idle_advance_ms * 1000;
+    fetched->silent |= stream.silent && fetch->asked_us - stream.quiet_us >= advance_us;
+    fetched->quiet_us = stream.quiet_us;
+    fetched->waiting = false;
 }
 
 static struct task_time find_task_time(struct fetch *fetch, const struct graph_node *node,
@@ -393,11 +423,7 @@ static struct task_time find_task_time(struct fetch *fetch, const struct graph_n
 {
     const struct graph *graph = fetch->graph;
     const struct fetched_task task = {fetch, node, partition};
-    struct task_time fetched = {.silent = true, .published = NO_TIME, .reachable = NO_TIME};
-    bool drained = is_drained(fetch, node, partition);
-    fetched.quiet_us = quiet_since(fetch, node, partition, drained);
-    bool ignores_tables =
-        drained && fetch->asked_us - fetched.quiet_us >= graph->config->idle_advance_ms * 1000;
+    struct task_time fetched = {.published = NO_TIME, .reachable = NO_TIME};
     for (uint32_t i = 0; i < node->follow_count; i++) {
         uint32_t topic = followed_topic(graph, node, i);
         if (partition >= fetch_partitions(fetch, topic)) {
@@ -409,10 +435,6 @@ static struct task_time find_task_time(struct fetch *fetch, const struct graph_n
         const struct graph_clock *clock =
             &graph->sub_topologies[node->sub_topology].clocks[node->follows[i].clock];
         int64_t time = clock_time(&task, &node->follows[i]);
-        if (!ignores_tables || !node->follows[i].holds) {
-            fetched.silent &= seen->silent && (!graph->topics[topic].timed ||
-                                               fetch_time(fetch, graph->topics[topic].node)->idle);
-        }
         fetched.present = true;
         fetched.closed |= closed_in(offset->metadata, node);
         fetched.waiting |= waiting_in(graph, offset->metadata, (uint32_t)(node - graph->nodes));
@@ -426,6 +448,7 @@ static struct task_time find_task_time(struct fetch *fetch, const struct graph_n
     if (node->limited && !fetch->all->options->close_windows) {
         fetched.reachable = smaller(fetched.reachable, graph_table_limit(node, table_time, &task));
     }
+    note_activity(fetch, node, partition, &fetched);
     return fetched;
 }
 

@@ -625,7 +625,7 @@ static bool publish_due(const struct assigned_task *assigned, char *metadata)
 static void publish_drained(const struct assigned_task *assigned, char *metadata)
 {
     struct task *task = assigned->task;
-    if (task->program->config->idle_advance_ms == 0 || assigned->state != TASK_RUNNING) {
+    if (assigned->watermark->all->options->until_end || assigned->state != TASK_RUNNING) {
         return;
     }
     for (uint32_t i = 0; i < task->sub->node_count && strlen(metadata) < OWN_ENTRIES_SIZE; i++) {

@@ -31,9 +31,9 @@
  *      a backlog, and not as idle. The offsets say so with an entry 'u'.
  * T10. The worker goes on while a fetch is under way. The answer counts only for tasks that have
  *      been running since it was asked for, and says nothing of records that came after that.
- * T11. With `idle_advance`, a busy lookup table does not keep a writer from being idle, once the
- *      writer's other inputs have been quiet for that long and no result waits on their way. The
- *      offsets say the latter with an entry 'q'.
+ * T11. A busy lookup table does not keep a writer from being idle, if it has reached the time of
+ *      the writer's other inputs, and no node between those and the repartition holds a result. The
+ *      offsets say the latter with an entry 'q'. A join with `wait` needs `idle_advance` for this.
  */
 #ifndef LEAT_ENGINE_WATERMARK_H
 #define LEAT_ENGINE_WATERMARK_H

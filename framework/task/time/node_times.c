@@ -321,9 +321,9 @@ void node_times_advance_quiet(struct node_times *times, uint32_t node, int64_t n
     for (uint32_t i = 0; i < planned->follow_count; i++) {
         const struct graph_follow *follow = &planned->follows[i];
         int64_t quiet_since_ms = input_of(times, follow->clock)->quiet_since_ms;
-        bool is_table = (follow->table || follow->holds) && !follow->awaited;
+        bool is_table = follow->table || follow->holds;
         if (is_table && now_ms - quiet_since_ms <= wait_ms) {
-            limit = smaller(limit, clock_time(times, follow));
+            limit = smaller(limit, clock_time(times, follow) - follow->lag_ms);
         } else {
             since_ms = larger(since_ms, quiet_since_ms);
         }
@@ -410,14 +410,22 @@ int64_t node_times_fired(const struct node_times *times, uint32_t node)
     return times->nodes[node].fired;
 }
 
-bool node_times_idle(const struct node_times *times, uint32_t node)
+bool node_times_idle_until(const struct node_times *times, uint32_t node, int64_t time)
 {
     const struct graph_node *planned = &times->graph->nodes[node];
-    uint32_t i = 0;
-    while (i < planned->follow_count && input_of(times, planned->follows[i].clock)->idle) {
-        i++;
+    for (uint32_t i = 0; i < planned->follow_count; i++) {
+        const struct graph_follow *follow = &planned->follows[i];
+        bool passed = follow->awaited && clock_time(times, follow) - follow->lag_ms > time;
+        if (!passed && !input_of(times, follow->clock)->idle) {
+            return false;
+        }
     }
-    return i == planned->follow_count;
+    return true;
+}
+
+bool node_times_idle(const struct node_times *times, uint32_t node)
+{
+    return node_times_idle_until(times, node, INT64_MAX);
 }
 
 bool node_times_idle_but_for_tables(const struct node_times *times, uint32_t node)
@@ -425,10 +433,11 @@ bool node_times_idle_but_for_tables(const struct node_times *times, uint32_t nod
     const struct graph_node *planned = &times->graph->nodes[node];
     bool has_table = false;
     for (uint32_t i = 0; i < planned->follow_count; i++) {
-        if (!planned->follows[i].holds && !input_of(times, planned->follows[i].clock)->idle) {
+        bool is_table = graph_may_ignore_table(times->graph, &planned->follows[i]);
+        if (!is_table && !input_of(times, planned->follows[i].clock)->idle) {
             return false;
         }
-        has_table |= planned->follows[i].holds;
+        has_table |= is_table;
     }
     return has_table;
 }

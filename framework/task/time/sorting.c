@@ -392,7 +392,8 @@ bool task_waits_for_table(const struct instance *instance)
 /* Returns whether the first record may be released: the watermark has passed it, or all inputs are
    idle and `order_ms` is 0. The watermark never passes the last records of idle inputs, so those
    would otherwise wait forever. Results of closed windows can even be ahead of the watermark. The
-   watermark is then raised to their time, so that earlier timers fire first. */
+   watermark is then raised to their time, so that earlier timers fire first. A lookup table need
+   not be idle once it has passed the record. */
 bool task_release_is_due(struct instance *instance, bool upstream_may_send)
 {
     const struct sorter *sorter = instance->sorter;
@@ -401,7 +402,8 @@ bool task_release_is_due(struct instance *instance, bool upstream_may_send)
         task_next_release(instance) <= node_times_watermark(times, instance->node)) {
         return true;
     }
-    if (sorter->order_ms > 0 || upstream_may_send || !node_times_idle(times, instance->node)) {
+    if (sorter->order_ms > 0 || upstream_may_send ||
+        !node_times_idle_until(times, instance->node, sort_queue_first_time(sorter->queue))) {
         return false;
     }
     if (node_times_is_limited(times, instance->node) && task_waits_for_table(instance)) {
