@@ -191,7 +191,8 @@ class Lookups(harness.TestCase):
     def test_a_busy_table_keeps_no_window_open_after_a_repartition(self):
         join = {"use": "join_table", "from": {"left": "events", "right": "rows"}, "params": {"wait": "500ms"},
                 "select": "left.at AS at"}
-        self.job.write({"application": "t", "idle_advance": "1s", "sources": {name: {"topic": name} for name in ("events", "rows")},
+        self.job.write({"application": "t", "idle_advance": "1s",
+                        "sources": {name: {"topic": name} for name in ("events", "rows")},
                         "operators": {"joined": join, "window": SECONDS | {"from": "joined", "by": "key", "select": "at"}},
                         "sinks": {"out": {"topic": "out", "from": "window"}}})
         self.job.create_topics(partitions=4)

@@ -257,6 +257,10 @@ static void set_up(struct job *job, uint64_t seed, const char *directory, bool v
     job->world = world_create(&options);
     log_set_sink(take_log, job);
     sim_store_attach(job->world->sim, &(struct sim_disk_faults){.slow = 10});
+    /* Each fault restarts the wait of `idle_advance`, and so could hide a clock that runs early. */
+    if (random_below(&random, 3) == 0 || !job->test.allows_faults) {
+        world_heal(job->world);
+    }
     job_case_create_topics(&job->test, job->world->cluster, partition_count);
     for (uint32_t i = 0; i < instance_count; i++) {
         load_program(job, &job->world->instances[i], workers, dynamic);

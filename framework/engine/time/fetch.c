@@ -399,9 +399,9 @@ static struct activity find_activity(struct fetch *fetch, const struct graph_nod
     return found;
 }
 
-/* Sets `silent` and `quiet_us` of a task. Its lookup tables stop counting when its stream is drained
-   and they no longer hold its published time back (T11). What still waits in a sorter is then a row
-   of such a table. */
+/* Sets `silent` and `quiet_us` of a task. Its lookup tables stop counting when its stream is
+   drained and they no longer hold its published time back (T11). What still waits in a sorter is
+   then a row of such a table. */
 static void note_activity(struct fetch *fetch, const struct graph_node *node, int32_t partition,
                           struct task_time *fetched)
 {

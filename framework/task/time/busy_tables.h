@@ -13,7 +13,7 @@
 
 /** Returns whether the repartition follows a lookup table, and its *stream* is drained: all its
  *  other inputs are idle, and no node on their way holds a result back. A store that fails counts
- *  as holding one. */
+ *  as holding one. With `idle_advance`, so does any node in another task that could hold one. */
 bool task_stream_is_drained(struct task *task, uint32_t repartition);
 
 #endif
