@@ -44,7 +44,8 @@ def order(job, numbers):
 
 def load(job, count):
     """Loads the numbers below `count` from a file, and the next number of the command."""
-    file = job.write_file("lines.jsonl", json_lines({"key": None, "value": str(number), "timestamp_ms": 1} for number in range(count)))
+    records = ({"key": None, "value": str(number), "timestamp_ms": 1} for number in range(count))
+    file = job.write_file("lines.jsonl", json_lines(records))
     log = job.call("produce", "lines", "--resume", "drop", "--format", "json", file).stderr
     assert "warning" not in log, f"the file is not recognised:\n{log}"
     job.call("produce", "lines", "--resume", "drop", "--command", COMMAND)
