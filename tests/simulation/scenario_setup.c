@@ -37,6 +37,9 @@ static int commit_interval_ms(struct scenario *scenario)
     return one_in(scenario, 2) ? 20 : 100;
 }
 
+/* A plugin with timers gets a sorter by default. Only the seeds that judge order may have one. */
+#define UNSORTED ", \"order\": \"arrival\""
+
 /* Windows behind a repartition, or windows of windows behind two. */
 static void add_windows(const struct scenario *scenario, struct buffer *text)
 {
@@ -48,14 +51,18 @@ static void add_windows(const struct scenario *scenario, struct buffer *text)
                                            : "\"front\"",
                   front == FRONT_DIAMOND ? ", \"round\": {\"from\": [\"front.round\"]}" : "",
                   two ? ", \"again\": {\"from\": [\"chain\"]}" : "");
-    buffer_format(text,
-                  "\"operators\": {\"chain\": {\"use\": \"chain\", \"from\": [\"by_key\"]%s}%s",
-                  scenario->order_ms > 0 ? ", \"order\": \"1h\"" : "",
-                  two ? ", \"second\": {\"use\": \"chain\", \"from\": [\"again\"]}" : "");
+    const char *order = scenario->sorts ? "" : UNSORTED;
+    buffer_format(text, "\"operators\": {\"chain\": {\"use\": \"chain\", \"from\": [\"by_key\"]%s}",
+                  scenario->order_ms > 0 ? ", \"order\": \"1h\"" : order);
+    if (two) {
+        buffer_format(text, ", \"second\": {\"use\": \"chain\", \"from\": [\"again\"]%s}", order);
+    }
     if (front != FRONT_NONE) {
         buffer_format(text, ", \"front\": {\"use\": \"front\", \"from\": %s%s}",
                       front_has_table(front) ? "{\"in\": \"in\", \"table\": \"rows\"}" : "\"in\"",
-                      front == FRONT_REGROUPED ? ", \"by\": {\"table\": \"key\"}" : "");
+                      front == FRONT_REGROUPED ? ", \"by\": {\"table\": \"key\"}"
+                      : front == FRONT_WAIT    ? UNSORTED
+                                               : "");
     }
     buffer_format(text,
                   "}, \"sinks\": {\"out\": {\"topic\": \"out\", \"from\": [\"%s\"]}, "
@@ -72,7 +79,7 @@ static void add_lookup(const struct scenario *scenario, struct buffer *text)
         text,
         "\"repartitions\": {\"by_key\": {\"from\": \"rows\"}, %s"
         "\"round\": {\"from\": \"in\"}}, "
-        "\"operators\": {\"chain\": {\"use\": \"chain\", \"from\": \"by_key\"}, "
+        "\"operators\": {\"chain\": {\"use\": \"chain\", \"from\": \"by_key\"" UNSORTED "}, "
         "\"front\": {\"use\": \"front\", \"from\": {\"in\": \"round\", \"table\": \"%s\"}}}, "
         "\"sinks\": {\"out\": {\"topic\": \"out\", \"from\": \"front\"}}}",
         two ? "\"again\": {\"from\": \"chain\"}, " : "", two ? "again" : "chain");
@@ -115,8 +122,10 @@ static char *topology_text(struct scenario *scenario, const char *instance)
         last = "by_key";
     }
     if (scenario->topology != TOPOLOGY_COPY) {
-        buffer_format(
-            &text, "\"operators\": {\"chain\": {\"use\": \"chain\", \"from\": [\"%s\"]}}, ", last);
+        buffer_format(&text,
+                      "\"operators\": {\"chain\": {\"use\": \"chain\", \"from\": [\"%s\"]" UNSORTED
+                      "}}, ",
+                      last);
         last = "chain";
     }
     buffer_format(&text, "\"sinks\": {\"out\": {\"topic\": \"out\", \"from\": [\"%s\"]}", last);
