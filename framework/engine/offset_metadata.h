@@ -17,6 +17,9 @@
  * of the node that assigns their time, or 0. The hash 0 in a mark of closing stands for all of
  * them, and in an entry 'w' for all sorters.
  *
+ * An entry 'd' with the hash 0 stands for the holds that found no room. With `idle_advance` it is
+ * always there, which tells a task without holds from one of a release that published none.
+ *
  * The entries 'f', 't' and 'h' say which version of the file has committed, and what state it has
  * left (shape.h). Older releases ignore them.
  *
@@ -54,7 +57,7 @@ enum metadata_entry {
         'w', /* 1: records wait in the node's sorter, and its `order` is no duration */
     METADATA_UNFINISHED = 'u', /* 1: what the task has read has more results. Its hash is 0. */
     METADATA_DRAINED = 'q',    /* 1: no row of a lookup table can give this repartition a record */
-    METADATA_DUE = 'd', /* the task's first result for this join's table, or for this repartition */
+    METADATA_HOLD = 'd',  /* the task's earliest hold for this join's table or this repartition */
     METADATA_CLOSED = 'c' /* 1: no timer at or upstream of the node has a result left to release */
 };
 

@@ -2,7 +2,7 @@
 #include "base/try.h"
 #include "task/dead_letters.h"
 #include "task/time/closing.h"
-#include "task/time/idle_tables.h"
+#include "task/time/holds.h"
 #include "task/time/scheduler.h"
 #include "task/write_buffer.h"
 #include "testing/driver.h"
@@ -365,19 +365,19 @@ static enum status catch_up(leat_driver *driver, struct task *task, enum status 
     return deliver_repartitions(driver, first);
 }
 
-/* Returns when the first result for a lookup table is due in the tasks upstream of a
-   repartition. */
-static int64_t first_due_above(const leat_driver *driver, uint32_t node)
+/* Returns the earliest hold in the tasks upstream of a repartition. */
+static int64_t hold_above(const leat_driver *driver, uint32_t node)
 {
     const struct graph *graph = driver->program->graph;
-    int64_t due_ms = INT64_MAX;
-    for (uint32_t t = 0; graph->nodes[node].limits && t < graph->topic_count; t++) {
+    bool needed = graph_needs_holds(graph, &graph->nodes[node]);
+    int64_t hold_ms = INT64_MAX;
+    for (uint32_t t = 0; needed && t < graph->topic_count; t++) {
         const struct graph_topic *topic = &graph->topics[t];
         if (graph_is_input(topic) && graph_reaches(graph, topic->node, node, GRAPH_ANYWHERE)) {
-            due_ms = smaller(due_ms, task_first_due_for(driver->tasks[topic->sub_topology], node));
+            hold_ms = smaller(hold_ms, task_hold_for(driver->tasks[topic->sub_topology], node));
         }
     }
-    return due_ms;
+    return hold_ms;
 }
 
 /* The input has been read to its end. A timed repartition has come as far as its writer. */
@@ -391,8 +391,7 @@ static enum status end_input(leat_driver *driver, const struct graph_topic *topi
         task_note_fired(writer);
         node_times_raise_input(task->times, topic->position,
                                node_times_fired(writer->times, topic->node));
-        node_times_set_first_due(task->times, topic->position,
-                                 first_due_above(driver, topic->node));
+        node_times_set_hold(task->times, topic->position, hold_above(driver, topic->node));
     }
     node_times_set_idle(task->times, topic->position, true);
     return catch_up(driver, task, first);
@@ -511,7 +510,7 @@ static enum status advance_quiet(leat_driver *driver)
         const struct graph_node *node = &graph->nodes[graph->order[i]];
         if (node->kind == GRAPH_OPERATOR) {
             struct task *task = driver->tasks[node->sub_topology];
-            node_times_advance_quiet(task->times, graph->order[i], driver->wall_ms, wait_ms);
+            task_follow_clock(task, graph->order[i], driver->wall_ms, wait_ms);
             first = end_repartitions(driver, catch_up(driver, task, first));
         }
     }

@@ -265,6 +265,21 @@ static inline bool graph_has_event_timers(const struct graph_node *node)
 {
     return node->kind == GRAPH_OPERATOR && node->has_timers && !node->time_use.unused;
 }
+/** Whether the node's timers of event time may give results, and so make a hold (task/time/holds.h).
+ *  They may unless its operator has declared otherwise. */
+static inline bool graph_has_result_timers(const struct graph_node *node)
+{
+    return graph_has_event_timers(node) &&
+           (node->time_use.releases || node->expires_rows || !node->time_use.expires);
+}
+/** Whether tasks publish their holds for the node, since time that does not come from records must
+ *  stop before them. It is a join that waits for an idle table, or a repartition. */
+static inline bool graph_needs_holds(const struct graph *graph, const struct graph_node *node)
+{
+    return node->kind == GRAPH_REPARTITION
+               ? node->limits || (node->timed && graph->config->idle_advance_ms > 0)
+               : node->waiting.table.while_idle;
+}
 /** Whether the host may call `process` of an operator twice for a record. */
 static inline bool graph_is_pure(const struct graph_node *node)
 {
@@ -291,9 +306,9 @@ typedef int64_t graph_clock_time(const void *opaque, const struct graph_follow *
 int64_t graph_table_limit(const struct graph_node *node, graph_clock_time *time_of,
                           const void *opaque);
 /** The time that the idle tables of a join count as having reached, since no row is due before it.
- *  `due_of` gives the first result that is due upstream of a table's clock, or INT64_MAX. */
+ *  `hold_of` gives the earliest hold upstream of a table's clock, or INT64_MAX. */
 int64_t graph_idle_table_time(const struct graph_node *join, graph_clock_time *time_of,
-                              graph_clock_time *due_of, const void *opaque);
+                              graph_clock_time *hold_of, const void *opaque);
 /** Whether the node has some of its time from a repartition that its task reads. */
 bool graph_follows_repartition(const struct graph *graph, uint32_t node);
 /** Whether one way alone leads to the node, on which each topic has one partition. */

@@ -354,13 +354,13 @@ int64_t graph_table_limit(const struct graph_node *node, graph_clock_time *time_
 /* Keeps a delayed table at the time of the join's records. Its source may resume that far behind
    them, and its rows would then be late. */
 int64_t graph_idle_table_time(const struct graph_node *join, graph_clock_time *time_of,
-                              graph_clock_time *due_of, const void *opaque)
+                              graph_clock_time *hold_of, const void *opaque)
 {
     int64_t due_ms = INT64_MAX, records_ms = -1;
     for (uint32_t i = 0; i < join->follow_count; i++) {
         const struct graph_follow *follow = &join->follows[i];
         if (follow->limits) {
-            due_ms = smaller(due_ms, due_of(opaque, follow));
+            due_ms = smaller(due_ms, hold_of(opaque, follow));
         } else if (!follow->holds) {
             records_ms = larger(records_ms, time_of(opaque, follow));
         }
@@ -379,6 +379,7 @@ bool graph_follows_repartition(const struct graph *graph, uint32_t index)
     return follows;
 }
 
+/* Counts the head starts that a node gives to writers which publish no holds (watermark.c). */
 static void count_releases_above(struct graph *graph)
 {
     AUTO_FREE bool *released_to = memory_allocate(graph->node_count * sizeof *released_to);

@@ -260,27 +260,48 @@ void fetch_evaluate(struct fetch *fetch)
 
 /* ---- How far the tasks of a node are ---- */
 
-/* Returns when the first result for a join or repartition is due in the task of a partition. */
-static int64_t due_in(const struct fetch *fetch, uint32_t topic, int32_t partition, uint32_t target)
+/* Returns the earliest hold for a join or repartition in the task of a partition. */
+static int64_t hold_in(const struct fetch *fetch, uint32_t topic, int32_t partition,
+                       uint32_t target)
 {
     const char *metadata = fetch->offsets[fetch_place(fetch, topic, partition)].metadata;
     uint32_t hash = fetch->graph->nodes[target].name_hash;
-    return smaller(metadata_find(metadata, METADATA_DUE, hash, INT64_MAX),
-                   metadata_find(metadata, METADATA_DUE, 0, INT64_MAX));
+    return smaller(metadata_find(metadata, METADATA_HOLD, hash, INT64_MAX),
+                   metadata_find(metadata, METADATA_HOLD, 0, INT64_MAX));
 }
 
-int64_t fetch_first_due(const struct fetch *fetch, uint32_t node)
+static bool is_input_upstream(const struct graph *graph, uint32_t topic, uint32_t node)
+{
+    return graph_is_input(&graph->topics[topic]) &&
+           graph_reaches(graph, graph->topics[topic].node, node, GRAPH_ANYWHERE);
+}
+
+int64_t fetch_hold(const struct fetch *fetch, uint32_t node)
 {
     const struct graph *graph = fetch->graph;
-    int64_t due_ms = INT64_MAX;
-    for (uint32_t t = 0; graph->nodes[node].limits && t < graph->topic_count; t++) {
-        bool upstream = graph_is_input(&graph->topics[t]) &&
-                        graph_reaches(graph, graph->topics[t].node, node, GRAPH_ANYWHERE);
-        for (int32_t p = 0; upstream && p < fetch_partitions(fetch, t); p++) {
-            due_ms = smaller(due_ms, due_in(fetch, t, p, node));
+    bool needed = graph_needs_holds(graph, &graph->nodes[node]);
+    int64_t hold_ms = INT64_MAX;
+    for (uint32_t t = 0; needed && t < graph->topic_count; t++) {
+        for (int32_t p = 0; is_input_upstream(graph, t, node) && p < fetch_partitions(fetch, t);
+             p++) {
+            hold_ms = smaller(hold_ms, hold_in(fetch, t, p, node));
         }
     }
-    return due_ms;
+    return hold_ms;
+}
+
+bool fetch_knows_holds(const struct fetch *fetch, uint32_t node)
+{
+    const struct graph *graph = fetch->graph;
+    bool knows = graph->config->idle_advance_ms > 0;
+    for (uint32_t t = 0; knows && t < graph->topic_count; t++) {
+        for (int32_t p = 0; is_input_upstream(graph, t, node) && p < fetch_partitions(fetch, t);
+             p++) {
+            const char *metadata = fetch->offsets[fetch_place(fetch, t, p)].metadata;
+            knows &= metadata_find(metadata, METADATA_HOLD, 0, INT64_MIN) != INT64_MIN;
+        }
+    }
+    return knows;
 }
 
 /* One task of a node, as its committed offsets show it. */
@@ -307,7 +328,7 @@ struct fetched_task {
     struct fetch *fetch;
     const struct graph_node *node;
     int32_t partition;
-    uint32_t join; /* Whose table first_due_upstream is about. */
+    uint32_t join; /* Whose table hold_upstream is about. */
 };
 
 /* Returns the time that a clock of the task has once it has read its input, or NO_TIME. */
@@ -330,9 +351,8 @@ static int64_t clock_time(const void *opaque, const struct graph_follow *follow)
                    parsed->record_time);
 }
 
-/* Returns the first result that is due upstream of a table's clock, in the task or upstream of
-   it. */
-static int64_t first_due_upstream(const void *opaque, const struct graph_follow *follow)
+/* Returns the earliest hold upstream of a table's clock, in the task or upstream of it. */
+static int64_t hold_upstream(const void *opaque, const struct graph_follow *follow)
 {
     const struct fetched_task *task = opaque;
     struct fetch *fetch = task->fetch;
@@ -340,8 +360,8 @@ static int64_t first_due_upstream(const void *opaque, const struct graph_follow 
     uint32_t topic = sub->inputs[sub->clocks[follow->clock].input];
     return task->partition >= fetch_partitions(fetch, topic)
                ? INT64_MAX
-               : smaller(due_in(fetch, topic, task->partition, task->join),
-                         fetch_first_due(fetch, fetch->graph->topics[topic].node));
+               : smaller(hold_in(fetch, topic, task->partition, task->join),
+                         fetch_hold(fetch, fetch->graph->topics[topic].node));
 }
 
 /* Returns the time that a table's clock counts as once all inputs are idle, or NO_TIME. */
@@ -353,7 +373,7 @@ static int64_t table_time(const void *opaque, const struct graph_follow *follow)
     int64_t time = clock_time(&task, follow);
     return time == NO_TIME
                ? NO_TIME
-               : larger(time, graph_idle_table_time(join, clock_time, first_due_upstream, &task));
+               : larger(time, graph_idle_table_time(join, clock_time, hold_upstream, &task));
 }
 
 /* Whether all offsets that the node follows in a task say that its stream is drained (T11). A run

@@ -96,9 +96,11 @@ void fetch_evaluate(struct fetch *fetch);
 
 /** Nodes form no cycle, so this ends also where a task reads what it writes. */
 const struct fetched_node *fetch_time(struct fetch *fetch, uint32_t node);
-/** When the first result for a lookup table is due in the tasks upstream of the node, or
+/** Returns the earliest hold (task/time/holds.h) in the tasks upstream of a repartition, or
  *  INT64_MAX. */
-int64_t fetch_first_due(const struct fetch *fetch, uint32_t node);
+int64_t fetch_hold(const struct fetch *fetch, uint32_t node);
+/** Returns whether all those tasks publish their holds for `idle_advance`. */
+bool fetch_knows_holds(const struct fetch *fetch, uint32_t node);
 int64_t fetch_unread(const struct fetch *fetch, size_t at);
 /** Where the task that is waited for has most to read. If it has read all, it waits itself. */
 size_t fetch_awaited_partition(struct fetch *fetch, uint32_t node);

@@ -7,9 +7,8 @@
 #include "engine/time/fetch.h"
 #include "engine/time/request.h"
 #include "engine/time/sort_limits.h"
-#include "task/time/busy_tables.h"
 #include "task/time/closing.h"
-#include "task/time/idle_tables.h"
+#include "task/time/holds.h"
 #include "task/time/scheduler.h"
 #include "task/time/sorting.h"
 #include "topology/source_time.h"
@@ -72,7 +71,7 @@ struct watermarks {
 struct pending {
     int64_t end, time;
     bool idle;
-    int64_t first_due_ms; /* as fetch_first_due gives it */
+    int64_t hold_ms; /* as fetch_hold gives it */
 };
 
 /* What an input was like when the broker was last asked (T10). */
@@ -84,16 +83,17 @@ struct asked_input {
 };
 
 struct input_watch {
-    bool timed;           /* a timed repartition */
-    bool repartition;     /* its records may have TIME_HEADER */
-    bool idle;            /* of a timed repartition */
-    int64_t first_due_ms; /* of a timed repartition, as last taken */
-    int64_t record_time;  /* of a timed repartition: that of its last record */
-    int64_t quiet_us;     /* of a timed repartition: since when the sources above it stand still */
-    int64_t idle_end;     /* of another input: the end at which the broker found it idle, or -1 */
-    int64_t checked_us;   /* of another input: when the broker was last asked for its end */
-    int64_t log_end;      /* of another input: its answer, open transactions included */
-    bool was_ahead;       /* of a source: a record was far ahead of the clock */
+    bool timed;          /* a timed repartition */
+    bool repartition;    /* its records may have TIME_HEADER */
+    bool idle;           /* of a timed repartition */
+    int64_t hold_ms;     /* of a timed repartition, as last taken */
+    bool knows_holds;    /* of a timed repartition: all tasks upstream publish their holds */
+    int64_t record_time; /* of a timed repartition: that of its last record */
+    int64_t quiet_us;    /* of a timed repartition: since when the sources above it stand still */
+    int64_t idle_end;    /* of another input: the end at which the broker found it idle, or -1 */
+    int64_t checked_us;  /* of another input: when the broker was last asked for its end */
+    int64_t log_end;     /* of another input: its answer, open transactions included */
+    bool was_ahead;      /* of a source: a record was far ahead of the clock */
     struct pending pending[PENDING_LIMIT];
     size_t pending_count;
     struct asked_input asked;
@@ -341,9 +341,8 @@ static void take_pending(const struct input *input)
         node_times_raise_input(input->assigned->task->times, input->position,
                                watch->pending[taken].time);
         watch->idle = watch->pending[taken].idle;
-        watch->first_due_ms = watch->pending[taken].first_due_ms;
-        node_times_set_first_due(input->assigned->task->times, input->position,
-                                 watch->first_due_ms);
+        watch->hold_ms = watch->pending[taken].hold_ms;
+        node_times_set_hold(input->assigned->task->times, input->position, watch->hold_ms);
         taken += 1;
     }
     if (taken > 0) {
@@ -365,12 +364,13 @@ static bool is_blocked(const struct input *input)
 static void advance_quiet(const struct assigned_task *assigned, int64_t wait_ms)
 {
     struct watermark *watermark = assigned->watermark;
-    const struct task *task = assigned->task;
+    struct task *task = assigned->task;
     int64_t now_us = watermark->all->env->now_us;
     if (now_us - watermark->turned_us > SLEPT_US) {
         watermark->awake_us = now_us; /* records may have come, and are on their way */
     }
     watermark->turned_us = now_us;
+    bool knows_holds = true;
     FOR_EACH_INPUT (input, assigned) {
         const struct input_watch *watch = watch_of(input);
         bool quiet = input->end >= 0 && input->buffered == 0 &&
@@ -378,12 +378,14 @@ static void advance_quiet(const struct assigned_task *assigned, int64_t wait_ms)
         int64_t since_us =
             larger(watch->timed ? watch->quiet_us : input->end_us, watermark->awake_us);
         node_times_set_quiet(task->times, input->position, quiet ? since_us / 1000 : INT64_MAX);
+        knows_holds &= !watch->timed || !watch->idle || watch->knows_holds;
     }
     for (size_t i = 0; i < task->instance_count; i++) {
         const struct instance *instance = &task->instances[i];
-        /* The same clock moves the nodes above it, whose results need time to get here. */
-        int64_t behind_ms = (int64_t)instance->graph_node->releases_above * (IDLE_US / 1000);
-        node_times_advance_quiet(task->times, instance->node, now_us / 1000, wait_ms + behind_ms);
+        /* Writers that publish no holds get a head start, in which their results can arrive. */
+        int64_t behind_ms =
+            knows_holds ? 0 : (int64_t)instance->graph_node->releases_above * (IDLE_US / 1000);
+        task_follow_clock(task, instance->node, now_us / 1000, wait_ms + behind_ms);
     }
 }
 
@@ -599,25 +601,26 @@ static bool publish_waiting(const struct task *task, char *metadata)
     return true;
 }
 
-/* Adds when the task's first result is due for each of its joins, and for each repartition on the
-   way to a lookup table. If there is little room, one entry stands for the rest. */
-static bool publish_due(const struct assigned_task *assigned, char *metadata)
+/* Adds the task's earliest hold for each node that needs it (T12). If there is little room, one
+   entry stands for the rest. */
+static bool publish_holds(const struct assigned_task *assigned, char *metadata)
 {
     struct task *task = assigned->task;
     const struct graph *graph = task->program->graph;
-    int64_t due_ms = INT64_MAX;
+    int64_t rest_ms = INT64_MAX;
     for (uint32_t n = 0; n < graph->node_count; n++) {
         const struct graph_node *node = &graph->nodes[n];
         bool elsewhere = node->kind == GRAPH_OPERATOR && node->sub_topology != task->sub_index;
-        int64_t own_ms =
-            is_due_target(node) && !elsewhere ? task_first_due_for(task, n) : INT64_MAX;
-        if (own_ms != INT64_MAX &&
+        int64_t hold_ms =
+            graph_needs_holds(graph, node) && !elsewhere ? task_hold_for(task, n) : INT64_MAX;
+        if (hold_ms != INT64_MAX &&
             (strlen(metadata) >= OWN_ENTRIES_SIZE ||
-             !metadata_add(metadata, METADATA_DUE, node->name_hash, own_ms))) {
-            due_ms = smaller(due_ms, own_ms);
+             !metadata_add(metadata, METADATA_HOLD, node->name_hash, hold_ms))) {
+            rest_ms = smaller(rest_ms, hold_ms);
         }
     }
-    return due_ms == INT64_MAX || metadata_add(metadata, METADATA_DUE, 0, due_ms);
+    return (rest_ms == INT64_MAX && graph->config->idle_advance_ms == 0) ||
+           metadata_add(metadata, METADATA_HOLD, 0, rest_ms);
 }
 
 /* Adds an entry for each repartition whose readers need not wait for the task's lookup tables
@@ -631,7 +634,7 @@ static void publish_drained(const struct assigned_task *assigned, char *metadata
     for (uint32_t i = 0; i < task->sub->node_count && strlen(metadata) < OWN_ENTRIES_SIZE; i++) {
         const struct graph_node *node = &task->program->graph->nodes[task->sub->nodes[i]];
         if (node->kind == GRAPH_REPARTITION && node->timed &&
-            task_stream_is_drained(task, task->sub->nodes[i])) {
+            task_may_ignore_tables(task, task->sub->nodes[i])) {
             (void)metadata_add(metadata, METADATA_DRAINED, node->name_hash, 1);
         }
     }
@@ -659,7 +662,7 @@ enum status watermark_publish(const struct input *input, int64_t sequence,
         ensure(metadata_add(metadata, METADATA_UNFINISHED, 0, 1));
     }
     if (!groupings_write(env->graph, &env->graph->topics[input->index], metadata) ||
-        !publish_due(input->assigned, metadata) || !publish_waiting(task, metadata)) {
+        !publish_holds(input->assigned, metadata) || !publish_waiting(task, metadata)) {
         return error_set(
             error, STATUS_BAD_CONFIG, ERROR_CONFIG,
             "topic %s feeds too many nodes with \"by\" or \"table\": an offset takes %d "
@@ -963,10 +966,9 @@ static void note_pending(const struct input *input, struct pending fresh)
             : (struct pending){
                   .time = node_times_clock(input->assigned->task->times, input->position),
                   .idle = watch->idle,
-                  .first_due_ms = watch->first_due_ms,
+                  .hold_ms = watch->hold_ms,
               };
-    if (fresh.time <= last.time && fresh.idle == last.idle &&
-        fresh.first_due_ms == last.first_due_ms) {
+    if (fresh.time <= last.time && fresh.idle == last.idle && fresh.hold_ms == last.hold_ms) {
         return;
     }
     if (watch->pending_count == PENDING_LIMIT) {
@@ -993,8 +995,9 @@ static void take_found(struct fetch *fetch, const struct input *input)
         const struct fetched_node *found = fetch_time(fetch, input->node);
         int64_t end = fetch->partitions[fetch_place(fetch, input->index, input->partition)].end;
         bool idle = found->idle && !watch->asked.busy_since;
-        int64_t due_ms = idle ? fetch_first_due(fetch, input->node) : NO_TIME;
-        note_pending(input, (struct pending){end, found->time, idle, due_ms});
+        int64_t hold_ms = idle ? fetch_hold(fetch, input->node) : NO_TIME;
+        note_pending(input, (struct pending){end, found->time, idle, hold_ms});
+        watch->knows_holds = idle && fetch_knows_holds(fetch, input->node);
         watch->quiet_us = found->quiet_us;
         warn_stalled(fetch, input);
         if (fetch->graph->topics[input->index].awaited &&

@@ -34,6 +34,9 @@
  * T11. A busy lookup table does not keep a writer from being idle, if it has reached the time of
  *      the writer's other inputs, and no node between those and the repartition holds a result. The
  *      offsets say the latter with an entry 'q'. A join with `wait` needs `idle_advance` for this.
+ * T12. Time that does not come from records stops before the earliest hold upstream, in any task
+ *      (task/time/holds.h). The offsets have a task's holds in entries 'd'. A reader takes them
+ *      with the watermark (T1), and they count while the writers are idle.
  */
 #ifndef LEAT_ENGINE_WATERMARK_H
 #define LEAT_ENGINE_WATERMARK_H

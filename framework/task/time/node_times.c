@@ -31,7 +31,7 @@ struct time_input {
     bool published; /* The input is a timed repartition, whose clock follows its writers. */
     bool unlimited; /* Assigned timestamps may run ahead of its clock. */
     int64_t quiet_since_ms;
-    int64_t first_due_ms; /* See node_times_set_first_due. */
+    int64_t hold_ms; /* See node_times_set_hold. */
 };
 
 struct time_clock {
@@ -48,6 +48,7 @@ struct time_node {
     int64_t lag_ms;               /* The watermark stays this far behind awaited lookup tables. */
     int64_t idle_table_ms;        /* A join's idle lookup tables are complete up to this time. */
     bool tables_closed;           /* Its idle lookup tables no longer hold it back. */
+    bool held;                    /* A hold has stopped its clock. */
 };
 
 struct node_times {
@@ -76,7 +77,7 @@ struct node_times *node_times_create(const struct graph *graph, uint32_t sub_top
     times->taken = (struct record_time){NO_TIME, true};
     for (uint32_t i = 0; i < sub->input_count; i++) {
         times->inputs[i].idle = true;
-        times->inputs[i].first_due_ms = INT64_MAX;
+        times->inputs[i].hold_ms = INT64_MAX;
         times->inputs[i].published = graph->topics[sub->inputs[i]].timed;
     }
     for (uint32_t i = 0; i < sub->clock_count; i++) {
@@ -144,9 +145,9 @@ void node_times_set_idle(struct node_times *times, uint32_t input, bool idle)
     times->inputs[input].idle = idle;
 }
 
-void node_times_set_first_due(struct node_times *times, uint32_t input, int64_t due_ms)
+void node_times_set_hold(struct node_times *times, uint32_t input, int64_t hold_ms)
 {
-    times->inputs[input].first_due_ms = due_ms;
+    times->inputs[input].hold_ms = hold_ms;
     times->knows_idle_tables = false;
 }
 
@@ -181,20 +182,20 @@ static int64_t clock_time(const void *opaque, const struct graph_follow *follow)
     return cap_at_input(times, follow->clock, times->clocks[follow->clock].time);
 }
 
-/* Returns when the first result upstream of an idle input is due, or NO_TIME if it is not idle. */
-static int64_t first_due_upstream(const void *opaque, const struct graph_follow *follow)
+/* Returns the earliest hold upstream of an idle input, or NO_TIME if the input is busy. */
+static int64_t hold_upstream(const void *opaque, const struct graph_follow *follow)
 {
     const struct time_input *input = input_of(opaque, follow->clock);
-    return input->idle ? input->first_due_ms : NO_TIME;
+    return input->idle ? input->hold_ms : NO_TIME;
 }
 
-/* Lets a join go on up to the first result that is due upstream of its idle lookup table, since the
-   table can get no row before that. Returns whether that time has changed. */
-bool node_times_pass_idle_table(struct node_times *times, uint32_t join, int64_t first_due_ms)
+/* Lets a join go on up to the earliest hold upstream of its idle lookup table, since the table can
+   get no row before that. Returns whether that time has changed. */
+bool node_times_pass_idle_table(struct node_times *times, uint32_t join, int64_t hold_ms)
 {
     const struct graph_node *node = &times->graph->nodes[join];
-    int64_t time = smaller(larger(first_due_ms, 0) - 1,
-                           graph_idle_table_time(node, clock_time, first_due_upstream, times));
+    int64_t time = smaller(larger(hold_ms, 0) - 1,
+                           graph_idle_table_time(node, clock_time, hold_upstream, times));
     bool changes = !times->knows_idle_tables || time != times->nodes[join].idle_table_ms;
     times->nodes[join].idle_table_ms = time;
     times->knows_idle_tables = true;
@@ -309,10 +310,38 @@ void node_times_update(struct node_times *times)
     }
 }
 
-/* Adds the wall time that has passed to the watermark, up to the time of any lookup table that
-   still gets rows. This is no reason for a commit, so it leaves `moved` alone. */
-void node_times_advance_quiet(struct node_times *times, uint32_t node, int64_t now_ms,
-                              int64_t wait_ms)
+static bool is_table_clock(const struct graph_follow *follow)
+{
+    return follow->table || follow->holds;
+}
+
+int64_t node_times_idle_since(const struct node_times *times, uint32_t node)
+{
+    const struct graph_node *planned = &times->graph->nodes[node];
+    int64_t since_ms = 0;
+    for (uint32_t i = 0; i < planned->follow_count; i++) {
+        if (!is_table_clock(&planned->follows[i])) {
+            since_ms = larger(since_ms, input_of(times, planned->follows[i].clock)->quiet_since_ms);
+        }
+    }
+    return since_ms;
+}
+
+/* Returns the hold that one idle input sets for the clock of a node. That of a table counts only
+   for a join with `wait`, and only until the join has passed it, because the times of a table may
+   be years behind those of the records. */
+static int64_t hold_of_input(const struct node_times *times, const struct graph_follow *follow,
+                             int64_t watermark)
+{
+    int64_t hold_ms = input_of(times, follow->clock)->hold_ms;
+    bool counts = !is_table_clock(follow) || (follow->table && hold_ms > watermark);
+    return counts ? hold_ms : INT64_MAX;
+}
+
+/* Adds the wall time that has passed to the watermark, up to the holds and to the time of any busy
+   lookup table. This is no reason for a commit, so it leaves `moved` alone. */
+void node_times_follow_clock(struct node_times *times, uint32_t node, int64_t now_ms,
+                             int64_t wait_ms, int64_t hold_ms)
 {
     const struct graph_node *planned = &times->graph->nodes[node];
     struct time_node *own = &times->nodes[node];
@@ -321,19 +350,27 @@ void node_times_advance_quiet(struct node_times *times, uint32_t node, int64_t n
     for (uint32_t i = 0; i < planned->follow_count; i++) {
         const struct graph_follow *follow = &planned->follows[i];
         int64_t quiet_since_ms = input_of(times, follow->clock)->quiet_since_ms;
-        bool is_table = follow->table || follow->holds;
-        if (is_table && now_ms - quiet_since_ms <= wait_ms) {
+        if (is_table_clock(follow) && now_ms - quiet_since_ms <= wait_ms) {
             limit = smaller(limit, clock_time(times, follow) - follow->lag_ms);
         } else {
             since_ms = larger(since_ms, quiet_since_ms);
+            hold_ms = smaller(hold_ms, hold_of_input(times, follow, own->watermark));
         }
     }
-    if (own->watermark != NO_TIME && own->watermark < limit && now_ms - since_ms > wait_ms) {
+    limit = smaller(limit, hold_ms - 1);
+    bool runs = own->watermark != NO_TIME && now_ms - since_ms > wait_ms;
+    if (runs && own->watermark < limit) {
         int64_t ms = now_ms - larger(own->advanced_ms, since_ms + wait_ms);
         own->watermark += smaller(ms, limit - own->watermark);
         times->lagging = true;
     }
+    own->held = runs && own->watermark >= hold_ms - 1;
     own->advanced_ms = now_ms;
+}
+
+bool node_times_is_held(const struct node_times *times, uint32_t node)
+{
+    return times->nodes[node].held;
 }
 
 /* Returns whether a node's earlier timers must fire before it gets a later record. Upstream of a

@@ -17,8 +17,8 @@
  * Invariants
  *  - A watermark falls only when the task begins again from what was committed.
  *  - When a timed node moves on, so do its upstream nodes: their results would be late otherwise.
- *    Closing, the setting `idle_advance` and sorters move no upstream node. Nor does the lookup
- *    table of a node that keeps no history, since such a node takes records of any age.
+ *    Closing, the setting `idle_advance` and sorters move no upstream node. What a lookup table
+ *    moves is the node's `table_time` (graph.h).
  *
  * Nodes are named by their index in the graph, inputs by their position in the sub-topology.
  */
@@ -51,8 +51,8 @@ bool node_times_take_record(struct node_times *times, uint32_t input, struct rec
 /** Raises the time of a timed repartition to the watermark of its writers. */
 void node_times_raise_input(struct node_times *times, uint32_t input, int64_t time);
 void node_times_set_idle(struct node_times *times, uint32_t input, bool idle);
-/** Sets when the first result is due upstream of an idle repartition, or INT64_MAX. */
-void node_times_set_first_due(struct node_times *times, uint32_t input, int64_t due_ms);
+/** Sets the earliest hold (holds.h) upstream of an idle repartition, or INT64_MAX. */
+void node_times_set_hold(struct node_times *times, uint32_t input, int64_t hold_ms);
 /** Lets timestamps that nodes assign run ahead of this input's own time from now on. */
 void node_times_lift_limit(struct node_times *times, uint32_t input);
 /** Sets since when the input has had no record, for `idle_advance`. INT64_MAX means that records
@@ -63,21 +63,26 @@ void node_times_set_quiet(struct node_times *times, uint32_t input, int64_t sinc
 
 /** Computes all watermarks from the clocks. */
 void node_times_update(struct node_times *times);
+/** Returns since when the node's inputs other than lookup tables have had no record, or
+ *  INT64_MAX. */
+int64_t node_times_idle_since(const struct node_times *times, uint32_t node);
 /** Moves the watermark on with the wall clock, once the node's inputs have had no record for
- *  `wait_ms`. This implements `idle_advance`. */
-void node_times_advance_quiet(struct node_times *times, uint32_t node, int64_t now_ms,
-                              int64_t wait_ms);
+ *  `wait_ms`. It stops before the holds of its inputs, and before `hold_ms`, which is the earliest
+ *  one upstream within the task. */
+void node_times_follow_clock(struct node_times *times, uint32_t node, int64_t now_ms,
+                             int64_t wait_ms, int64_t hold_ms);
+/** Returns whether a hold has stopped the clock in the last node_times_follow_clock. */
+bool node_times_is_held(const struct node_times *times, uint32_t node);
 /** Closes the node up to `time`, and also the downstream nodes that rely on the order of its
  *  results. */
 void node_times_close(struct node_times *times, uint32_t node, int64_t time);
 /** Sets whether the idle lookup tables that the node waits for are closed. Closed tables no longer
  *  hold watermarks back. Returns whether the value has changed. */
 bool node_times_set_tables_closed(struct node_times *times, uint32_t node, bool closed);
-/** Lets a join's watermark advance to just before the first result that is due upstream of its idle
- *  lookup table. `first_due_ms` is the earliest such result within this task. Call it for all joins
- *  of the task in a row. The effect lasts until the next record. Returns whether anything
- *  changed. */
-bool node_times_pass_idle_table(struct node_times *times, uint32_t join, int64_t first_due_ms);
+/** Lets a join's watermark advance to just before the earliest hold upstream of its idle lookup
+ *  table. `hold_ms` is the earliest one within this task. Call it for all joins of the task in a
+ *  row. The effect lasts until the next record. Returns whether anything changed. */
+bool node_times_pass_idle_table(struct node_times *times, uint32_t join, int64_t hold_ms);
 /** Returns whether an idle table may still have rows for the times beyond the node's watermark. */
 bool node_times_is_limited(const struct node_times *times, uint32_t node);
 /** Raises the fired times, given that every timer has fired whose time plus its node's `lag_ms`

@@ -33,6 +33,7 @@ struct next_timer {
 
 struct timers {
     struct next_timer next[2]; /* By kind. */
+    int64_t last_ms;           /* It has no timer of stream time after this. */
     int64_t last_result_ms;    /* All later timers of stream time only remove expired state. */
     struct buffer step; /* The identity of the step, while task->stepping is this instance. */
 };
@@ -55,7 +56,7 @@ void task_forget_timers(struct task *task)
         bool none = instance->plugin->descriptor.timer == NULL;
         instance->timers->next[LEAT_STREAM_TIME] = instance->timers->next[LEAT_WALL_TIME] =
             (struct next_timer){none ? INT64_MAX : INT64_MIN, false};
-        instance->timers->last_result_ms = INT64_MAX;
+        instance->timers->last_ms = instance->timers->last_result_ms = INT64_MAX;
     }
     task->stepping = NULL;
     task_reschedule(task);
@@ -201,6 +202,9 @@ enum status task_save_step(struct task *task, struct error *error)
 
 void timer_note_set(struct instance *instance, leat_time_kind kind, int64_t time_ms)
 {
+    if (kind == LEAT_STREAM_TIME && time_ms > instance->timers->last_ms) {
+        instance->timers->last_ms = time_ms;
+    }
     if (time_ms <= instance->timers->next[kind].time_ms) {
         instance->timers->next[kind] = (struct next_timer){.time_ms = time_ms, .exact = true};
         task_reschedule(instance->task);
@@ -346,9 +350,16 @@ static enum status skip_expiry(struct instance *instance, int64_t *time_ms, stru
     return STATUS_OK;
 }
 
+/* A commit may ask this, so `last_ms` spares a node without timers the way through those of all
+   other nodes. */
 enum status timer_first_result(struct instance *instance, int64_t *time_ms, struct error *error)
 {
-    TRY(timer_search(instance, LEAT_STREAM_TIME, INT64_MAX, error));
+    struct timers *timers = instance->timers;
+    TRY(timer_search(instance, LEAT_STREAM_TIME, timers->last_ms, error));
+    if (!timers->next[LEAT_STREAM_TIME].exact) {
+        timers->next[LEAT_STREAM_TIME].time_ms = INT64_MAX;
+        timers->last_ms = INT64_MIN;
+    }
     *time_ms = timer_bound(instance, LEAT_STREAM_TIME);
     return instance->graph_node->time_use.lookups == 0 ? STATUS_OK
                                                        : skip_expiry(instance, time_ms, error);

@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "task/time/holds.h"
+
+#include "task/time/scheduler.h"
+#include "task/time/sorting.h"
+#include "task/time/timer.h"
+
+int64_t instance_hold(struct instance *instance)
+{
+    struct error ignored; /* Firing the timer reports the same failure. */
+    int64_t timer_ms = INT64_MAX;
+    if (graph_has_result_timers(instance->graph_node) &&
+        timer_first_result(instance, &timer_ms, &ignored) != STATUS_OK) {
+        return 0;
+    }
+    return larger(smaller(task_next_release(instance), timer_due_time(instance, timer_ms)), 0);
+}
+
+/* Returns the earliest hold among the nodes of the task that reach `target` in the given way. */
+static int64_t hold_upstream(struct task *task, uint32_t target, enum graph_reach how)
+{
+    int64_t hold_ms = INT64_MAX;
+    /* A record that is processed in steps, and is not finished, may still set any timer. */
+    bool unknown = task->continuation_count > 0;
+    for (size_t i = 0; i < task->instance_count; i++) {
+        struct instance *instance = &task->instances[i];
+        if (graph_reaches(task->program->graph, instance->node, target, how)) {
+            hold_ms = smaller(hold_ms, unknown ? 0 : instance_hold(instance));
+        }
+    }
+    return hold_ms;
+}
+
+int64_t task_hold_for(struct task *task, uint32_t target)
+{
+    const struct graph_node *node = &task->program->graph->nodes[target];
+    return hold_upstream(task, target,
+                         node->kind != GRAPH_REPARTITION ? GRAPH_TO_IDLE_TABLE
+                         : node->limits                  ? GRAPH_ANYWHERE
+                                                         : GRAPH_AS_STREAM);
+}
+
+/* The holds of other tasks come with the inputs. Those of this task need a search of the store, so
+   they are found only if the clock may move. */
+void task_follow_clock(struct task *task, uint32_t node, int64_t now_ms, int64_t wait_ms)
+{
+    bool may_move = now_ms - node_times_idle_since(task->times, node) > wait_ms;
+    node_times_follow_clock(task->times, node, now_ms, wait_ms,
+                            may_move ? hold_upstream(task, node, GRAPH_AS_STREAM) : INT64_MAX);
+}
+
+bool task_pass_idle_tables(struct task *task)
+{
+    bool moves = false;
+    for (size_t i = 0; i < task->instance_count; i++) {
+        uint32_t node = task->instances[i].node;
+        if (task->instances[i].graph_node->limited) {
+            moves |= node_times_pass_idle_table(task->times, node, task_hold_for(task, node));
+        }
+    }
+    return moves;
+}
+
+bool task_may_ignore_tables(struct task *task, uint32_t repartition)
+{
+    bool may =
+        node_times_idle_but_for_tables(task->times, repartition) && !task_is_unfinished(task);
+    for (size_t i = 0; i < task->instance_count && may; i++) {
+        struct instance *instance = &task->instances[i];
+        may = !graph_reaches(task->program->graph, instance->node, repartition, GRAPH_AS_STREAM) ||
+              instance_hold(instance) == INT64_MAX;
+    }
+    return may;
+}

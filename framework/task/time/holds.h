@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A node's *hold* is the earliest watermark at which it may give a result without another record.
+ * Time that does not come from records stops before the earliest hold upstream, in any task:
+ *
+ *  - The clock of `idle_advance` stops 1 ms before it.
+ *  - A join counts its idle lookup table as complete up to 1 ms before the table's hold.
+ *  - A busy lookup table stops keeping its task busy only when no node of the task has a hold.
+ *  - `--close-windows` closes a node only after all nodes upstream of it (closing.h).
+ *
+ * This file finds the holds of one task. Other tasks learn them from the entry 'd' of its offsets
+ * (engine/time/watermark.h). docs/internals/protocol.md has the rules under "Holds".
+ */
+#ifndef LEAT_TASK_HOLDS_H
+#define LEAT_TASK_HOLDS_H
+
+#include "task/task.h"
+
+/** Returns the hold that the node's timers and sorter make, or INT64_MAX if they make none. It is
+ *  at least 0. A store that fails gives 0, so that time stands. */
+int64_t instance_hold(struct instance *instance);
+/** Returns the task's earliest hold upstream of `target`, periodic timers included. For a join that
+ *  waits for an idle lookup table only the way into that table counts. Otherwise a join that feeds
+ *  another join's table would wait for its own records. */
+int64_t task_hold_for(struct task *task, uint32_t target);
+
+/** Lets the node's watermark follow the wall clock once its inputs have been idle for `wait_ms`, up
+ *  to just before the earliest hold upstream. This implements `idle_advance`. */
+void task_follow_clock(struct task *task, uint32_t node, int64_t now_ms, int64_t wait_ms);
+/** Allows the watermark of each join to advance to just before the hold of its idle lookup table.
+ *  Returns whether a watermark may move. The caller then calls task_update_time. */
+bool task_pass_idle_tables(struct task *task);
+/** Returns whether the readers of a repartition need not wait for the task's lookup tables. A row
+ *  gives no result of its own, but it can end the wait of a record. So all other inputs must be
+ *  idle, and no node on their way may have a hold. */
+bool task_may_ignore_tables(struct task *task, uint32_t repartition);
+
+#endif
