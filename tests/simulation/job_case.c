@@ -19,20 +19,17 @@ void job_case_init(struct job_case *job, uint64_t number)
     const char *path = found.gl_pathv[number % found.gl_pathc];
     json_error_t error;
     const char *about = NULL;
-    int faults = 1;
     int key_count = DEFAULT_KEY_COUNT;
     job->partition_count = 0;
     job->file = json_load_file(path, JSON_REJECT_DUPLICATES, &error);
     if (job->file == NULL ||
-        json_unpack_ex(job->file, &error, JSON_STRICT, "{s:s, s?b, s?i, s?i, s:o, s:o}", "about",
-                       &about, "faults", &faults, "keys", &key_count, "partitions",
-                       &job->partition_count, "topology", &job->topology, "runs",
-                       &job->runs) != 0) {
+        json_unpack_ex(job->file, &error, JSON_STRICT, "{s:s, s?i, s?i, s:o, s:o}", "about", &about,
+                       "keys", &key_count, "partitions", &job->partition_count, "topology",
+                       &job->topology, "runs", &job->runs) != 0) {
         (void)fprintf(stderr, "%s: %s\n", path, error.text);
         abort();
     }
     ensure(key_count > 0 && json_array_size(job->runs) > 0);
-    job->allows_faults = faults;
     job->key_count = (size_t)key_count;
     job->name = memory_text(strrchr(path, '/') + 1);
     globfree(&found);

@@ -15,7 +15,6 @@ struct job_case {
     json_t *file; /* It owns `topology` and `runs`. */
     json_t *topology, *runs;
     size_t key_count;
-    bool allows_faults;
     int partition_count; /* It is 0 if the case holds for any number. */
 };
 
