@@ -87,6 +87,15 @@ static size_t count_passing(const struct plan *plan)
     return count;
 }
 
+static size_t count_repeatable(const struct plan *plan)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < plan->finding_count; i++) {
+        count += plan->findings[i].repeatable;
+    }
+    return count;
+}
+
 static void print_unchecked(json_t *unchecked)
 {
     for (void *at = json_object_iter(unchecked); at != NULL;
@@ -124,7 +133,8 @@ static bool print_good(const struct command_line *line, const struct program *pr
     }
     warnings_each(program->warnings, add_warning, warnings); /* The log has shown them as text. */
     size_t messages = json_array_size(warnings) - online_count + json_array_size(notes);
-    bool repeatable = messages == 0, passes = messages == count_passing(program->plan);
+    bool repeatable = messages == count_repeatable(program->plan);
+    bool passes = messages == count_passing(program->plan);
     if (!command_json(line)) {
         json_decref(notes);
         (void)printf("%s: good: application %s, %zu nodes, %zu sub-topolog%s%s%s\n", config->file,

@@ -6,6 +6,7 @@
 #include "engine/time/watermark.h"
 #include "registry/registry.h"
 #include "task/dead_letters.h"
+#include "task/input_end.h"
 #include "task/time/closing.h"
 #include "task/time/scheduler.h"
 #include "topology/source_time.h"
@@ -636,6 +637,7 @@ static enum status close_windows(struct process *process, struct assigned_task *
 {
     const struct environment *env = process->env;
     int64_t until_us = env->now_us + CLOSE_SLICE_US;
+    input_end_note(assigned->task);
     while (env->now_us < until_us && !env_stop(env) && !assigned->interrupted &&
            !release_needs_call(process, assigned->task) && task_close_next(assigned->task)) {
         TRY(run_timers(process, assigned, true, error));

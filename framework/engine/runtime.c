@@ -10,6 +10,7 @@
 #include "state/directory.h"
 #include "task/call_limit.h"
 #include "task/crash.h"
+#include "task/input_end.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -189,7 +190,8 @@ static void warn_late(const struct program *program, const struct metrics *metri
     for (uint32_t node = 0; node < program->graph->node_count; node++) {
         struct late_counts counts = {metrics_meter(metrics, node, METER_LATE_DROPPED),
                                      metrics_meter(metrics, node, METER_LATE_PARTIAL)};
-        late_warn(program->late, node, counts, clock_monotonic_ms(clock_system()), end);
+        late_warn(program->late, program->warnings, node, counts,
+                  clock_monotonic_ms(clock_system()), end);
     }
 }
 
@@ -352,6 +354,7 @@ static void report_end(struct watch *watch, bool complete)
     node_report_take(&report, metrics, program->graph, COUNTED_AT_END);
     if (complete) {
         warn_open_windows(program, &report);
+        input_end_warn(program);
         warnings_end(program->warnings);
         explain_no_output(&watch->no_output, &report);
     }

@@ -19,6 +19,7 @@
 #include "task/continuation.h"
 #include "task/crash.h"
 #include "task/declare.h"
+#include "task/input_end.h"
 #include "task/look_ahead.h"
 #include "task/shared.h"
 #include "task/store_format.h"
@@ -709,6 +710,9 @@ static const void *host_extension(leat_context *context, const char *id)
     }
     if (strcmp(id, LEAT_WRITE_BUFFER) == 0) {
         return &write_buffer_extension;
+    }
+    if (strcmp(id, LEAT_EMPTY_WINDOWS) == 0) {
+        return &input_end_extension;
     }
     if (strcmp(id, LEAT_SIGHTINGS) == 0) {
         return &sightings;

@@ -14,6 +14,7 @@
 #include "base/bytes.h"
 #include "base/try.h"
 #include "task/dry_run.h"
+#include "task/input_end.h"
 #include "task/shared.h"
 
 #include <stdio.h>
@@ -318,6 +319,7 @@ static enum status load_all(const struct loading *loading, struct error *error)
         TRY(make_plan(loading, error));
     }
     program->late = program->graph == NULL ? NULL : late_create(program->graph);
+    program->input_ends = program->graph == NULL ? NULL : input_end_create(program->graph);
     program->time_planned = true;
     return load_nodes(loading, config->operator_count, plugin_node_count(config), error);
 }
@@ -441,6 +443,7 @@ void program_destroy(struct program *program)
     free(program->parameters);
     warnings_destroy(program->warnings);
     late_destroy(program->late);
+    free(program->input_ends);
     free(program->plugins);
     free(program);
 }

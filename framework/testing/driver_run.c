@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/try.h"
 #include "task/dead_letters.h"
+#include "task/input_end.h"
 #include "task/time/closing.h"
 #include "task/time/holds.h"
 #include "task/time/scheduler.h"
@@ -536,6 +537,7 @@ leat_status leat_driver_advance(leat_driver *driver, int64_t ms)
 static enum status close_task(leat_driver *driver, struct task *task, enum status first)
 {
     first = catch_up(driver, task, first);
+    input_end_note(task);
     while (driver->open && may_go_on(first) && task_close_next(task)) {
         first = first_failure(first, run_timers(driver, task));
     }
@@ -577,6 +579,7 @@ leat_status driver_close_windows(leat_driver *driver)
         first = close_task(driver, driver->tasks[i], first);
     }
     set_closing(driver, false);
+    input_end_warn(driver->program);
     driver_warn_of_open_timers(driver);
     return answer_of(first);
 }

@@ -61,7 +61,11 @@ struct plan_finding {
     char *text;
     bool needs_partitions; /* It does not apply if the node has one task. */
     bool passes_strict;    /* The job may be right, and `check --strict` of a release passed it. */
+    bool repeatable;       /* It doubts what the job means, but not that the job is repeatable. */
 };
+
+/** The id of the warning of a table that moves event time. */
+#define PLAN_TABLE_TIME "table_time"
 
 struct plan {
     struct plan_node *nodes; /* By node of the graph. */

@@ -4,6 +4,7 @@
 #include "base/decimal.h"
 #include "base/stored.h"
 #include "parameters.h"
+#include "record/extensions/empty_windows.h"
 #include "record/extensions/parts.h"
 #include "result_fields.h"
 #include "sql_base/expressions.h"
@@ -108,7 +109,7 @@ static leat_status remember(leat_store *entries, leat_bytes key, bool fails, boo
 
 /* `key` is that of the records. */
 static leat_status forward_having(const struct results *results, leat_context *ctx, leat_record out,
-                                  leat_bytes key, int64_t start, bool first)
+                                  leat_bytes key, int64_t start, bool first, bool *passed)
 {
     bool fails = false, failed = true;
     leat_status status = LEAT_OK;
@@ -124,6 +125,7 @@ static leat_status forward_having(const struct results *results, leat_context *c
     if (status != LEAT_OK) {
         return status;
     }
+    *passed = !fails;
     if (fails && (failed || first)) {
         leat_count_filtered(ctx);
         return LEAT_OK;
@@ -132,15 +134,35 @@ static leat_status forward_having(const struct results *results, leat_context *c
     return leat_forward(ctx, 0, &out);
 }
 
-leat_status results_apply(const struct results *results, leat_context *ctx,
-                          const leat_record *result, int64_t start, bool first)
+/* Clears `*passed` if the result fails `having`. */
+static leat_status apply(const struct results *results, leat_context *ctx,
+                         const leat_record *result, int64_t start, bool first, bool *passed)
 {
     leat_record out = *result;
     if (results->window_key) {
         out.key = window_key(ctx, result->key, start);
     }
-    return results->having == NULL ? leat_forward(ctx, 0, &out)
-                                   : forward_having(results, ctx, out, result->key, start, first);
+    return results->having == NULL
+               ? leat_forward(ctx, 0, &out)
+               : forward_having(results, ctx, out, result->key, start, first, passed);
+}
+
+leat_status results_apply(const struct results *results, leat_context *ctx,
+                          const leat_record *result, int64_t start, bool first)
+{
+    return apply(results, ctx, result, start, first, &(bool){true});
+}
+
+leat_status results_forward_empty(const struct results *results, leat_context *ctx,
+                                  const leat_record *result, int64_t start)
+{
+    bool passed = true;
+    leat_status status = results == NULL ? leat_forward(ctx, 0, result)
+                                         : apply(results, ctx, result, start, true, &passed);
+    if (status == LEAT_OK && passed) {
+        leat_report_empty_window(ctx, start);
+    }
+    return status;
 }
 
 leat_status results_withdraw(const struct results *results, leat_context *ctx,

@@ -30,6 +30,9 @@ static inline leat_status results_forward(const struct results *results, leat_co
     return results == NULL ? leat_forward(ctx, 0, result)
                            : results_apply(results, ctx, result, start, first);
 }
+/** Forwards the result of a window without records, and tells the host if it passes `having`. */
+leat_status results_forward_empty(const struct results *results, leat_context *ctx,
+                                  const leat_record *result, int64_t start);
 /** With `window_key`, sends a tombstone for a session start that the record has ended. */
 leat_status results_withdraw(const struct results *results, leat_context *ctx,
                              const leat_record *record, int64_t start);

@@ -15,6 +15,9 @@ UPDATES, IDLE = {"a": DEBEZIUM, "b": DEBEZIUM}, {"idle_advance": "1m"}
 HISTORY, TTL, LATEST = {"history": "1h"}, {"ttl": "1h"}, {"columns": ["latest(x) AS x"]}
 RANK, LOOKUP = {"columns": ["row_number(x, 2) AS x"]}, {"url": "http://127.0.0.1:1/{key}"}
 SCRIPT, PREPARING = DECLARING.with_name("script.so"), DECLARING.with_name("preparing_keyed.so")
+LISTING = DECLARING.with_name("listing_first.so")
+LOCAL = {"sources": {"a": {"timestamp": "at", "timestamp_zone": "Asia/Kolkata"}}}
+LOCAL_DAYS = {"size": "1d", "time_zone": "Europe/Berlin"}
 
 
 def lookup(right="b", params=None, **keys):
@@ -89,6 +92,15 @@ CASES = [
             where="x"),
     setting("drops_rows", '"table": true, or false', {"s": sql("b", "SELECT * FROM record WHERE x"), "j": lookup("s", HISTORY)},
             "s", table=True),
+    setting("utc_windows", '"time_zone": "Asia/Kolkata"', LOCAL | {"w": window("a", {"size": "1d"}, by="x")}, "w",
+            params={"window": "tumbling", "size": "1d", "time_zone": "Asia/Kolkata"}),
+    setting("utc_windows", '"offset": "30m"', LOCAL | {"w": window("a", {"size": "1h"}, by="x")}, "w",
+            params={"window": "tumbling", "size": "1h", "offset": "30m"}),
+    setting("fixed_hours", 'write "156h"',
+            {"w": window("a", LOCAL_DAYS, by="x"), "n": window("w", {"window": "sliding", "size": "7d"})}, "n",
+            params={"window": "sliding", "size": "156h"}),
+    setting("table_time", "LEAT_TIME_LOOKUP",
+            {"l": node(LISTING, {"events": "a", "rows": "b"}), "w": window("l", by="x")}, "l", params={"looks_up": True}),
     Case("appends_updates", "write the table into a database",
          {"n": count("a", params=LATEST), "sink": {"use": "files", "params": {"folder": "lake", "parquet": ["x long"]}}},
          {"sink": {"use": "sqlite", "params": {"file": "t.db", "write": "REPLACE INTO t (id, x) VALUES (:key, :value.x)",
@@ -127,6 +139,7 @@ class Advice(PlanCase):
 
     def test_each_message_of_the_plan_has_a_case(self):
         code = "".join(file.read_text() for file in (harness.ROOT / "framework" / "topology" / "plan").glob("*.c"))
+        code = code.replace("PLAN_TABLE_TIME", '"table_time"')
         calls = re.findall(r'findings_add\(\s*&?planning,[^";]*"(\w+)"(?: : "(\w+)")?', code)
         self.assertEqual({name for names in calls for name in names if name}, {case.id for case in CASES})
 

@@ -12,7 +12,9 @@
 
 #include "base/bounds.h"
 #include "base/hash.h"
+#include "base/try.h"
 #include "leat/json.h"
+#include "task/table_cause.h"
 
 #include <inttypes.h>
 
@@ -80,37 +82,48 @@ static const char *source_name(const struct graph *graph, struct sort_source sou
     return known ? graph->nodes[graph->topics[source.topic].node].name : "?";
 }
 
+/* Appends why a record of the source is `behind_ms` out of order, and the setting that sorts it. */
+static void append_reason(const struct disorder *disorder, const char *source, int64_t behind_ms,
+                          int64_t missed_ms, struct buffer *why)
+{
+    char duration[DURATION_TEXT_SIZE];
+    const char *setting = disorder->node->disorder.setting;
+    if (missed_ms >= 0) {
+        value_print_duration(missed_ms + PAUSE_MS, duration);
+        buffer_format(why,
+                      ", because its partition had paused; set \"idle\": \"%s\" on source \"%s\"",
+                      duration, source);
+        behind_ms = larger(behind_ms, disorder->node->waiting.order_ms + missed_ms + 1);
+    } else {
+        buffer_format(why, ", because a partition of source \"%s\" is not in order of time",
+                      source);
+    }
+    if (setting != NULL) {
+        value_print_duration(behind_ms, duration);
+        buffer_format(why, "%s \"%s\": \"%s\" on this node", missed_ms >= 0 ? ", or" : "; set",
+                      setting, duration);
+    } else if (missed_ms < 0) {
+        buffer_append_text(why, "; updates of a table cannot be sorted back, so give the source a "
+                                "\"timestamp\" that rises with each update");
+    }
+}
+
 /* Warns of a record that is older than the last one of its key. `missed_ms` is how far the node's
    sorter had already gone past the record, or -1. */
 static void warn_out_of_order(const struct disorder *disorder, const struct last_record *last,
                               const struct last_record *now, int64_t time_ms, int64_t missed_ms)
 {
-    const char *source = source_name(disorder->graph, now->source);
+    const struct graph *graph = disorder->graph;
+    uint32_t node = (uint32_t)(disorder->node - graph->nodes);
     int64_t behind_ms = larger(time_ms, last->timestamp_ms) - now->timestamp_ms;
-    char duration[DURATION_TEXT_SIZE];
-    const char *setting = disorder->node->disorder.setting;
-    struct buffer why = {0};
-    if (missed_ms >= 0) {
-        value_print_duration(missed_ms + PAUSE_MS, duration);
-        buffer_format(&why, "its partition had paused; set \"idle\": \"%s\" on source \"%s\"",
-                      duration, source);
-        behind_ms = larger(behind_ms, disorder->node->waiting.order_ms + missed_ms + 1);
-    } else {
-        buffer_format(&why, "a partition of source \"%s\" is not in order of time", source);
+    AUTO(buffer_finish) struct buffer why = {0};
+    if (!table_cause_is_likely(graph, disorder->warnings, node, larger(behind_ms, missed_ms))) {
+        append_reason(disorder, source_name(graph, now->source), behind_ms, missed_ms, &why);
     }
-    if (setting != NULL) {
-        value_print_duration(behind_ms, duration);
-        buffer_format(&why, "%s \"%s\": \"%s\" on this node", missed_ms >= 0 ? ", or" : "; set",
-                      setting, duration);
-    } else if (missed_ms < 0) {
-        buffer_append_text(&why, "; updates of a table cannot be sorted back, so give the source a "
-                                 "\"timestamp\" that rises with each update");
-    }
+    table_cause_append(graph, disorder->warnings, node, &why);
     warnings_once(disorder->warnings, disorder->node->name, "out of order",
-                  "records are out of order: timestamp %" PRId64 " came after %" PRId64
-                  ", because %s",
+                  "records are out of order: timestamp %" PRId64 " came after %" PRId64 "%s",
                   now->timestamp_ms, last->timestamp_ms, buffer_text(&why));
-    buffer_finish(&why);
 }
 
 /* Warns that two records of a key have one timestamp, and come from different partitions. */

@@ -13,6 +13,8 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "base/try.h"
+#include "task/table_cause.h"
 
 #include <inttypes.h>
 #include <stdatomic.h>
@@ -149,13 +151,17 @@ void late_warn_backlog(struct late *late, struct warnings *warnings, uint32_t no
     const struct graph *graph = late->graph;
     if (is_first(&late->nodes[node].keeps_late) && graph_follows_repartition(graph, node) &&
         !graph->nodes[node].waiting.sorter) {
-        char grace[DURATION_TEXT_SIZE];
-        value_print_duration(grace_ms, grace);
+        AUTO(buffer_finish) struct buffer fix = {0};
+        if (!table_cause_is_likely(graph, warnings, node, grace_ms)) {
+            char grace[DURATION_TEXT_SIZE];
+            value_print_duration(grace_ms, grace);
+            buffer_format(&fix, "; it needed \"grace\": \"%s\"", grace);
+        }
+        table_cause_append(graph, warnings, node, &fix);
         warnings_once(warnings, graph->nodes[node].name, "backlog",
                       "a record that is more than \"grace\" out of order still counts, so the "
-                      "results of a backlog and of live input can differ; it needed \"grace\": "
-                      "\"%s\"",
-                      grace);
+                      "results of a backlog and of live input can differ%s",
+                      buffer_text(&fix));
     }
 }
 
@@ -192,6 +198,18 @@ static void append_counts(struct buffer *text, struct late_counts counts)
     }
 }
 
+static void append_needed_grace(struct buffer *text, const struct graph_node *node,
+                                int64_t grace_ms, bool end)
+{
+    bool looks_up = node->time_use.lookups != 0;
+    buffer_format(text, ", and \"%s\": \"", looks_up ? "history" : "grace");
+    append_duration(text, grace_ms);
+    buffer_append_text(text, "\" would have kept it");
+    if (end && !looks_up) {
+        buffer_append_text(text, ", unless an earlier --close-windows had closed its window");
+    }
+}
+
 void late_note_disorder(struct late *late, uint32_t node, int64_t order_ms, bool warned)
 {
     raise_to(&late->nodes[node].order_ms, order_ms);
@@ -202,12 +220,13 @@ void late_note_disorder(struct late *late, uint32_t node, int64_t order_ms, bool
 
 /* Logs a warning with the duration that would have sorted all records of the run. The earlier
    warning of disorder.c covers only the first record that was out of order. */
-static void warn_of_disorder(struct late *late, uint32_t node)
+static void warn_of_disorder(struct late *late, struct warnings *warnings, uint32_t node)
 {
     const struct graph_node *own = &late->graph->nodes[node];
     int64_t order_ms = atomic_load(&late->nodes[node].order_ms);
     if (atomic_load(&late->nodes[node].disordered) && order_ms > own->waiting.order_ms &&
-        own->disorder.setting != NULL) {
+        own->disorder.setting != NULL &&
+        !table_cause_is_likely(late->graph, warnings, node, order_ms)) {
         char order[DURATION_TEXT_SIZE];
         value_print_duration(order_ms, order);
         log_warn("task",
@@ -217,8 +236,8 @@ static void warn_of_disorder(struct late *late, uint32_t node)
     }
 }
 
-void late_warn(struct late *late, uint32_t node, struct late_counts counts, int64_t now_ms,
-               bool end)
+void late_warn(struct late *late, struct warnings *warnings, uint32_t node,
+               struct late_counts counts, int64_t now_ms, bool end)
 {
     const struct graph *graph = late->graph;
     struct late_node *own = &late->nodes[node];
@@ -226,7 +245,7 @@ void late_warn(struct late *late, uint32_t node, struct late_counts counts, int6
     int64_t since_ms = own->warned_count == 0 ? INT64_MAX : now_ms - own->warned_ms;
     bool due = end || (count > own->warned_count && since_ms >= WARN_EVERY_MS);
     if (end) {
-        warn_of_disorder(late, node);
+        warn_of_disorder(late, warnings, node);
     }
     if (count == 0 || !due) {
         return;
@@ -237,12 +256,9 @@ void late_warn(struct late *late, uint32_t node, struct late_counts counts, int6
     append_counts(&text, counts);
     buffer_append_text(&text, end ? "; the latest came " : " so far; the latest came ");
     append_duration(&text, atomic_load(&own->lateness_ms));
-    bool looks_up = graph->nodes[node].time_use.lookups != 0;
-    buffer_format(&text, " late, and \"%s\": \"", looks_up ? "history" : "grace");
-    append_duration(&text, atomic_load(&own->grace_ms));
-    buffer_append_text(&text, "\" would have kept it");
-    if (end && !looks_up) {
-        buffer_append_text(&text, ", unless an earlier --close-windows had closed its window");
+    buffer_append_text(&text, " late");
+    if (!table_cause_is_likely(graph, warnings, node, atomic_load(&own->grace_ms))) {
+        append_needed_grace(&text, &graph->nodes[node], atomic_load(&own->grace_ms), end);
     }
     if (end) {
         buffer_append_text(&text, "; topology reset reads dropped records again");
@@ -257,6 +273,7 @@ void late_warn(struct late *late, uint32_t node, struct late_counts counts, int6
                           graph->nodes[upstream].name);
         }
     }
+    table_cause_append(graph, warnings, node, &text);
     log_warn("task", "node \"%s\": %s", graph->nodes[node].name, buffer_text(&text));
     buffer_finish(&text);
 }

@@ -17,6 +17,19 @@ struct plan_finding *findings_add(struct planning *planning, enum plan_level lev
                                   const char *id, const char *format, ...)
     __attribute__((format(printf, 5, 6)));
 
+/** Marks a warning about a job that may be right, and that is repeatable either way. */
+static inline void findings_doubt(struct plan_finding *finding)
+{
+    finding->passes_strict = true;
+    finding->repeatable = true;
+}
+
+/** Whether the bit of a port is set in `lookups` or `assigns` of a node. */
+static inline bool findings_has_port(uint64_t ports, uint32_t port)
+{
+    return port < GRAPH_TIME_PORTS && (ports >> port & 1) != 0;
+}
+
 static inline const char *findings_name(const struct planning *planning, uint32_t node)
 {
     return planning->graph->nodes[node].name;
@@ -28,6 +41,10 @@ void findings_on_nodes(struct planning *planning);
 void findings_on_tables(struct planning *planning);
 /** plan/fields.c */
 void findings_on_fields(struct planning *planning);
+/** plan/zones.c */
+void findings_on_zones(struct planning *planning);
+/** plan/table_time.c */
+void findings_on_table_time(struct planning *planning);
 /** plan/quiet.c */
 void findings_on_quiet_partitions(struct planning *planning);
 

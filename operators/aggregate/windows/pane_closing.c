@@ -269,9 +269,11 @@ static leat_status close_key(const struct windows *windows, leat_context *ctx, b
         status = results_forget(windows->results, ctx, merge->key, from);
     }
     const leat_record result = {.key = merge->key, .timestamp_ms = to - 1};
-    return status == LEAT_OK && reports
-               ? windows_forward(windows, ctx, result, from, to, totals, true)
-               : status;
+    if (status != LEAT_OK || !reports) {
+        return status;
+    }
+    return empty ? windows_forward_empty(windows, ctx, result, from, to, totals)
+                 : windows_forward(windows, ctx, result, from, to, totals, true);
 }
 
 /* ---- A window ---- */

@@ -372,6 +372,18 @@ leat_status windows_forward(const struct windows *windows, leat_context *ctx, le
     return results_forward(windows->results, ctx, &record, start, first);
 }
 
+leat_status windows_forward_empty(const struct windows *windows, leat_context *ctx,
+                                  leat_record record, int64_t start, int64_t end,
+                                  struct total *totals)
+{
+    if (windows->columns.ranking != NULL) {
+        return windows_forward(windows, ctx, record, start, end, totals, true);
+    }
+    record.value =
+        totals_result(ctx, &windows->columns, totals, write_bounds(windows->bounds, start, end));
+    return results_forward_empty(windows->results, ctx, &record, start);
+}
+
 /* Partials are sent only while nothing takes the output `late`. They can be late all the same, if
  * the watermark has passed a partition that was idle. */
 leat_status windows_late(const struct windows *windows, leat_context *ctx,

@@ -94,6 +94,10 @@ static inline struct entries windows_entries(const struct windows *windows, leat
 /** Forwards the record with the result as its value. `first` is that of results_forward. */
 leat_status windows_forward(const struct windows *windows, leat_context *ctx, leat_record record,
                             int64_t start, int64_t end, struct total *totals, bool first);
+/** The same for a window without records, which `fill` adds. */
+leat_status windows_forward_empty(const struct windows *windows, leat_context *ctx,
+                                  leat_record record, int64_t start, int64_t end,
+                                  struct total *totals);
 /** Forwards the next record, which came too late, unchanged. `grace` would have kept it. */
 leat_status windows_late(const struct windows *windows, leat_context *ctx,
                          struct arrivals *arrivals, int64_t grace);
