@@ -194,9 +194,11 @@ static json_t *describe_plan(const struct program *program, const struct graph_n
         if (node->waiting.order_ms > 0) {
             append_duration(text, ", also within a partition by up to ", node->waiting.order_ms);
         }
-        buffer_format(text, ", since %s %s\n", nodes[planned->sorted_for].name,
-                      nodes[planned->sorted_for].waiting.only_for_table ? "waits for its table"
-                                                                        : "needs order");
+        const struct graph_node *asker = &nodes[planned->sorted_for];
+        buffer_format(text, ", since %s %s\n", asker->name,
+                      asker->waiting.only_for_table    ? "waits for its table"
+                      : asker->waiting.only_for_timers ? "has timers"
+                                                       : "needs order");
     }
     if (node->waiting.extra_grace_ms > 0) {
         append_duration(text, "    waits      extra grace ", node->waiting.extra_grace_ms);

@@ -51,6 +51,7 @@ enum metadata_entry {
     METADATA_SUMMARY = 's', /* the smallest fired time of the nodes without 'p' behind a clock */
     METADATA_PUBLISHED = 'p', /* the fired time of a timed node or repartition; else <published> */
     METADATA_ASSIGNED = 'a', /* the largest time that the node assigned; else the smaller of both */
+    METADATA_EARLIEST = 'b', /* on a source: the earliest timestamp of a clock, for schedules */
     METADATA_GROUPING = 'g', /* on a source: the grouping of a node downstream of it; else 0 */
     METADATA_REMOVED = 'r',  /* on a source: the last 'g' of a node that the file no longer has */
     METADATA_WAITING =

@@ -238,9 +238,8 @@ static leat_status host_schedule(leat_context *context, leat_time_kind kind, int
             task_fail(task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
                       "leat_schedule needs a timer callback, a known kind and an interval > 0"));
     }
-    int64_t stream_ms = instance_time(instance, node_times_watermark(task->times, instance->node));
-    ticks_add(&instance->ticks, kind, id, interval_ms,
-              kind == LEAT_WALL_TIME ? task->wall_ms : stream_ms);
+    instance->time_use.schedules |= kind == LEAT_STREAM_TIME;
+    ticks_add(instance, kind, id, interval_ms);
     return LEAT_OK;
 }
 

@@ -242,6 +242,13 @@ static void keep_timer_roles(leat_context *context, const struct leat_timer_role
 {
     (void)declared_of(context, "leat_declare_timer_roles");
     context->instance->time_use.timers = *roles;
+    context->instance->time_use.shipped = true;
+}
+
+static void note_user_timers(leat_context *context)
+{
+    (void)declared_of(context, "leat_declare_user_timers");
+    context->instance->time_use.user_timers = true;
 }
 
 /* Returns the time up to which the node's timers have fired, or a negative value if there is
@@ -252,7 +259,8 @@ static int64_t fired_time(leat_context *context)
     return instance_time(instance, node_times_fired(instance->task->times, instance->node));
 }
 
-const struct leat_timer_roles_extension declare_timer_roles = {keep_timer_roles, fired_time};
+const struct leat_timer_roles_extension declare_timer_roles = {keep_timer_roles, fired_time,
+                                                               note_user_timers};
 
 /* Records a field that the operator uses, and how. */
 static void keep_field(leat_context *context, enum leat_field_use use, const char *name,

@@ -17,6 +17,7 @@
 #include "task/time/order.h"
 #include "task/time/scheduler.h"
 #include "task/time/sorting.h"
+#include "task/time/ticks.h"
 #include "task/time/timer.h"
 #include "task/work.h"
 
@@ -305,6 +306,9 @@ static inline enum status call_process(struct instance *instance, const leat_rec
     struct task *task = instance->task;
     instance->input = record->input;
     instance->filters_record = instance->keeps_nothing;
+    if (instance->ticks != NULL && !lookup) {
+        ticks_note_record(instance->ticks);
+    }
     task_enter(instance, record->timestamp_ms);
     leat_status returned = lookup ? process_row(instance, record)
                            : record->value.data == NULL

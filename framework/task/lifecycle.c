@@ -14,7 +14,9 @@
 #include "task/shared.h"
 #include "task/task.h"
 #include "task/time/sorting.h"
+#include "task/time/ticks.h"
 #include "task/time/timer.h"
+#include "task/time/timer_chains.h"
 #include "task/work.h"
 
 #include <inttypes.h>
@@ -57,6 +59,7 @@ static void task_make_instances(struct task *task)
             .plugin = program->plugins[index],
             .parameters = program->parameters[index],
             .timers = timers_create(),
+            .chains = timer_chains_create(&graph->nodes[node]),
             .keeps_nothing = keeps_nothing(&graph->nodes[node], &program->config->operators[index]),
             .extra_grace_ms = graph->nodes[graph->nodes[node].owner].waiting.extra_grace_ms,
         };
@@ -122,6 +125,7 @@ void task_destroy(struct task *task)
     for (size_t i = 0; i < task->instance_count; i++) {
         free(task->instances[i].stores);
         timers_destroy(task->instances[i].timers);
+        free(task->instances[i].chains);
     }
     for (uint32_t i = 0; i < task->table_count; i++) {
         free(task->tables[i].name);
@@ -289,6 +293,7 @@ enum status task_open_instances(struct task *task, int64_t wall_ms, struct error
     for (size_t i = 0; i < task->instance_count && status == STATUS_OK; i++) {
         ensure(task->instances[i].phase == INSTANCE_CLOSED);
         status = instance_open(&task->instances[i], error);
+        status = status == STATUS_OK ? ticks_load(&task->instances[i], error) : status;
     }
     status = status == STATUS_OK ? task_open_sorters(task, error) : status;
     if (status != STATUS_OK) {

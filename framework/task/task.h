@@ -149,6 +149,7 @@ struct instance {
     struct leat_store *stores;      /* by index of plugin->stores */
     struct timers *timers;          /* Private to time/timer.c. */
     struct ticks *ticks;            /* Private to time/ticks.c. NULL: it has no periodic timer. */
+    struct timer_chains *chains;    /* Private to time/timer_chains.c. It may be NULL. */
     int64_t extra_grace_ms;         /* A part has the extra grace of its node. */
     int64_t least_time_ms;          /* The watermark's lower bound. grace.c writes it. */
     struct graph_time_use time_use; /* as init has declared it */
@@ -223,6 +224,7 @@ struct task {
 
     struct codec *codec; /* NULL unless a sink of the task has a format */
     bool round_trip;     /* for tests: what a sink encodes is decoded again */
+    bool takes_turns;    /* for tests: all other inputs are idle whenever a record comes */
     bool exact_loans;    /* for tests: see loans.c. It is set before the instances open. */
 
     bool has_special_sink;  /* A sink has a format or `topic_by`. */

@@ -60,6 +60,8 @@ void task_destroy_work(struct task *task);
 
 /** Returns whether the running work item has written to the table. */
 bool task_has_written(const struct task *task, uint32_t table);
+/** Returns whether the running work item has given a key of the instance's stores another value. */
+bool task_has_changed_stores(const struct instance *instance);
 /** Writes as task_put does, but the write remains if the running work item is undone. */
 enum status task_put_without_undo(struct task *task, uint32_t table, struct bytes key,
                                   struct bytes value, struct error *error);

@@ -24,6 +24,7 @@
 #include "task/task.h"
 #include "task/time/scheduler.h"
 #include "task/time/sorting.h"
+#include "task/time/ticks.h"
 #include "task/time/timer.h"
 #include "task/work.h"
 #include "task/write_buffer.h"
@@ -181,6 +182,7 @@ enum status task_write_deferred(struct task *task, struct error *error)
 {
     TRY(task_save_step(task, error));
     TRY(task_save_sorters(task, error));
+    TRY(task_save_ticks(task, error));
     TRY(write_buffers_flush(task, error));
     for (size_t i = 0; task->changes.deferred_count > 0; i++) {
         const struct change *change = &task->changes.items[i];
@@ -218,6 +220,22 @@ bool task_has_written(const struct task *task, uint32_t table)
         written = task->changes.items[task->work->undo[i].change].table == table;
     }
     return written;
+}
+
+bool task_has_changed_stores(const struct instance *instance)
+{
+    const struct task *task = instance->task;
+    bool changed = false;
+    for (size_t i = 0; i < task->work->undo_count && !changed; i++) {
+        const struct undo *undo = &task->work->undo[i];
+        const struct change *change = &task->changes.items[undo->change];
+        for (uint32_t s = 0; s < instance->plugin->store_count; s++) {
+            changed |= change->table == instance->stores[s].table &&
+                       ((undo->old.data == NULL) != (change->value.data == NULL) ||
+                        !bytes_equal(undo->old, change->value));
+        }
+    }
+    return changed;
 }
 
 void task_clear_failure(struct task *task)

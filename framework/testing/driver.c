@@ -229,6 +229,7 @@ static void make_tasks(leat_driver *driver)
         driver->tasks[i]->routes = driver->routes;
         driver->tasks[i]->round_trip = true;
         driver->tasks[i]->exact_loans = true;
+        driver->tasks[i]->takes_turns = true;
     }
 }
 

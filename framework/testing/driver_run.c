@@ -392,6 +392,8 @@ static enum status end_input(leat_driver *driver, const struct graph_topic *topi
         task_note_fired(writer);
         node_times_raise_input(task->times, topic->position,
                                node_times_fired(writer->times, topic->node));
+        node_times_lower_earliest(task->times, topic->position,
+                                  node_times_earliest(writer->times, topic->node));
         node_times_set_hold(task->times, topic->position, hold_above(driver, topic->node));
     }
     node_times_set_idle(task->times, topic->position, true);

@@ -71,9 +71,12 @@ struct graph_operator {
 
 enum { GRAPH_TIME_PORTS = 64 };
 
-/** What an operator has said with leat_declare_time and leat_declare_timer_roles. */
+/** What an operator has said with leat_declare_time, leat_declare_timer_roles and leat_schedule. */
 struct graph_time_use {
     bool declared, unused, expires, releases;
+    bool schedules; /* It has a periodic timer of event time, or is too old to tell. */
+    bool shipped;   /* It comes with Leat, and orders its timers and records by comparing times. */
+    bool user_timers;          /* It is shipped, but a user's code sets its timers. */
     uint64_t lookups, assigns; /* one bit for each input, and for each output */
     struct leat_timer_roles timers;
 };
@@ -138,7 +141,8 @@ struct graph_waiting {
     int64_t order_ms;       /* The sorter also repairs so much disorder within a partition. */
     int64_t extra_grace_ms; /* Its timers fire so much later, and its watermark is earlier. */
     struct graph_table_wait table;
-    bool only_for_table; /* The node has its sorter for that wait alone, and needs no order. */
+    bool only_for_table;  /* The node has its sorter for that wait alone, and needs no order. */
+    bool only_for_timers; /* The same holds for a sorter that graph_orders_timers asks for. */
 };
 
 /** When a node warns of records that are out of order (task/time/disorder.h). */
@@ -265,8 +269,14 @@ static inline bool graph_has_event_timers(const struct graph_node *node)
 {
     return node->kind == GRAPH_OPERATOR && node->has_timers && !node->time_use.unused;
 }
-/** Whether the node's timers of event time may give results, and so make a hold (task/time/holds.h).
- *  They may unless its operator has declared otherwise. */
+/** Whether Leat keeps the node's timers in order of time with its records. It does for every
+ *  plugin of a user, whatever that declares. */
+static inline bool graph_orders_timers(const struct graph_node *node)
+{
+    return graph_has_event_timers(node) && !node->time_use.shipped;
+}
+/** Whether the node's timers of event time may give results, and so make a hold
+ *  (task/time/holds.h). They may unless its operator has declared otherwise. */
 static inline bool graph_has_result_timers(const struct graph_node *node)
 {
     return graph_has_event_timers(node) &&
@@ -290,6 +300,17 @@ static inline bool graph_releases(const struct graph_node *node)
 {
     return node->time_use.releases || node->waiting.order_ms > 0 ||
            (node->limited && node->waiting.sorter);
+}
+/** Whether it depends on the time at which the input ends, which timers --close-windows fires. */
+static inline bool graph_closes_to_end(const struct graph_node *node)
+{
+    return graph_orders_timers(node) && graph_has_result_timers(node) &&
+           (node->time_use.releases ? node->time_use.schedules : node->waiting.extra_grace_ms > 0);
+}
+/** Whether --close-windows may have work to do at the node. */
+static inline bool graph_closes(const struct graph_node *node)
+{
+    return graph_releases(node) || graph_closes_to_end(node);
 }
 /** Whether a clock of a repartition is that of a lookup table which may be busy while the writer
  *  counts as idle. The table of a join with `wait` keeps the readers waiting for a quiet stream,
@@ -318,6 +339,8 @@ bool graph_has_one_path(const struct graph *graph, uint32_t node, const int32_t 
 bool graph_sorter_passes(const struct graph *graph, uint32_t node, const int32_t *partitions);
 /** Whether a sorter gets the results of the node, or what is made of them. */
 bool graph_leads_to_sorter(const struct graph *graph, uint32_t node);
+/** Whether a node downstream has a periodic timer of event time. */
+bool graph_leads_to_schedule(const struct graph *graph, uint32_t node);
 /** Whether the node or one downstream of it has a timer callback. */
 bool graph_leads_to_timers(const struct graph *graph, uint32_t node);
 /** Whether a repartition is read first, up to all that its writers had to read at the start. Its

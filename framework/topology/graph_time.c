@@ -458,6 +458,16 @@ static void mark_repartitions(struct graph *graph)
     }
 }
 
+bool graph_leads_to_schedule(const struct graph *graph, uint32_t node)
+{
+    bool leads = false;
+    for (uint32_t to = 0; to < graph->node_count && !leads; to++) {
+        leads =
+            graph->nodes[to].time_use.schedules && graph_reaches(graph, node, to, GRAPH_IN_TIME);
+    }
+    return leads;
+}
+
 bool graph_leads_to_timers(const struct graph *graph, uint32_t node)
 {
     bool leads = graph->nodes[node].has_timers;

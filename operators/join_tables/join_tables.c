@@ -9,6 +9,7 @@
 #include "base/joined.h"
 #include "base/try.h"
 #include "record/extensions/parts.h"
+#include "record/extensions/timer_roles.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -31,6 +32,7 @@ static leat_status tables_init(leat_context *ctx, void **self)
     joined_declare_fields(ctx);
     leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE);
     leat_declare_time(ctx, LEAT_TIME_UNUSED, 0);
+    leat_declare_timer_roles(ctx, (struct leat_timer_roles){0});
     leat_declare_input(ctx, JOINED_LEFT, LEAT_PORT_TABLE, INT64_MAX);
     leat_declare_input(ctx, JOINED_RIGHT, LEAT_PORT_TABLE, INT64_MAX);
     leat_declare_output(ctx, 0, LEAT_PORT_TABLE | LEAT_PORT_KEEPS_KEY, 0);

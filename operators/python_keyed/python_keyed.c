@@ -208,6 +208,7 @@ static leat_status keyed_init(leat_context *ctx, void **self)
         return status;
     }
     leat_declare_timer_roles(ctx, (struct leat_timer_roles){.first_expiry_id = ALARM_CLEARS});
+    leat_declare_user_timers(ctx);
     leat_declare_time(
         ctx, keyed->caller.script->timer != NULL ? LEAT_TIME_RELEASES : LEAT_TIME_UNUSED, 0);
     leat_declare_input(ctx, 0, LEAT_PORT_NEEDS_ORDER, -1);

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 # The engine through the `topology` program, on the embedded broker, with an operator that runs the
 # statements it is given (script.c), one that crashes, a careless one,
-# four for the plan, and one that looks ahead.
+# four for the plan, one with timers, and one that looks ahead.
 
-foreach(operator script pure newer faulty declaring listing listing_first backdating natural older preparing preparing_keyed)
+foreach(operator alarms script pure newer faulty declaring listing listing_first backdating natural older preparing preparing_keyed)
     add_library(engine_${operator} MODULE)
     target_link_libraries(engine_${operator} PRIVATE leat::operator leat_flags)
     set_target_properties(engine_${operator} PROPERTIES PREFIX "" OUTPUT_NAME ${operator} SUFFIX ".so"
@@ -13,6 +13,7 @@ target_sources(engine_script PRIVATE script.c)
 target_sources(engine_pure PRIVATE script.c)
 target_sources(engine_newer PRIVATE script.c)
 target_sources(engine_faulty PRIVATE faulty.c)
+target_sources(engine_alarms PRIVATE alarms.c)
 target_sources(engine_declaring PRIVATE declaring.c)
 target_sources(engine_listing PRIVATE listing.c)
 target_sources(engine_listing_first PRIVATE listing.c)

@@ -37,7 +37,7 @@ Test(engine_inputs, that_are_silent_are_not_waited_for_by_timers)
     run_send(&run, "l", 0, 1000, "k", "set s 1 1500 t;fwd set");
     run_send(&run, "l", 0, 2000, "k", "fwd next");
     run_await(&run, "out", 4);
-    run_expect(&run, "out", "k=old\nk=set\nk=next\nt=stream 1 1500 t\n");
+    run_expect(&run, "out", "k=old\nk=set\nt=stream 1 1500 t\nk=next\n");
     cr_assert_eq(run_signal(&run, SIGTERM), 0, "%s", run.log);
 }
 

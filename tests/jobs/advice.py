@@ -18,6 +18,7 @@ SCRIPT, PREPARING = DECLARING.with_name("script.so"), DECLARING.with_name("prepa
 LISTING = DECLARING.with_name("listing_first.so")
 LOCAL = {"sources": {"a": {"timestamp": "at", "timestamp_zone": "Asia/Kolkata"}}}
 LOCAL_DAYS = {"size": "1d", "time_zone": "Europe/Berlin"}
+ALARMS = DECLARING.with_name("alarms.so")
 
 
 def lookup(right="b", params=None, **keys):
@@ -46,6 +47,9 @@ CASES = [
             {"n": count("a", params=(SESSION := {"window": "session", "gap": "1m", "emit": "update"}))},
             "n", params=SESSION | {"window_key": True}),
     Case("undeclared", "call leat_declare_input", {"n": node(SCRIPT, {"left": "a"})}, {"n": keyed("a")}),
+    setting("schedule", "its schedule counts", {"n": node(ALARMS, {"in": "a"}, {"flags": 0, "every": 1000})}, "n", by={"in": "key"}),
+    setting("delay", 'later records; write "order": "11m"',
+            {"j": LEFT_JOIN, "n": node(ALARMS, {"in": "j"}, {"flags": 2, "grace": 2**63 - 1})}, "n", order="11m"),
     Case("lazy_pattern", "[^ ]*", {**lines("^(.*?) "), "s": sql("a")}, lines("^([^ ]*) ")),
     Case("part_plugin", 'write "where"', {"n": node("part_rows", "a")}, {"n": sql("a", where="x")}),
     setting("per_partition", '"per_partition"', {"n": count("a", per_partition=True)}, "n", per_partition=None),

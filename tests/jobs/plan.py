@@ -356,6 +356,8 @@ class Plugins(PlanCase):
     def test_a_plugin_that_declares_no_input(self):
         self.define(p=node(DECLARING, "a", by="shop"))
         self.expect(notes=["leat_declare_input"])
+        self.assertEqual(self.sorted_nodes(), {"p"}, "it has a timer callback")
+        self.define(p=node(DECLARING, "a", by="shop", order="arrival"))
         self.assertEqual(self.sorted_nodes(), set())
 
     def test_declarations_count_as_those_of_shipped_operators(self):

@@ -58,7 +58,7 @@ void fetch_history_destroy(struct fetch_history *all)
 bool fetch_needs_mark(const struct graph *graph, uint32_t node)
 {
     const struct graph_node *own = &graph->nodes[node];
-    bool needs = graph_releases(own);
+    bool needs = graph_closes(own);
     for (uint32_t i = 0; own->kind == GRAPH_REPARTITION && i < graph->node_count && !needs; i++) {
         needs = (graph->nodes[i].has_timers || graph_releases(&graph->nodes[i])) &&
                 graph_reaches(graph, i, node, GRAPH_IN_TASK);
@@ -321,6 +321,32 @@ static uint32_t followed_topic(const struct graph *graph, const struct graph_nod
 {
     const struct graph_sub_topology *sub = &graph->sub_topologies[node->sub_topology];
     return sub->inputs[sub->clocks[node->follows[i].clock].input];
+}
+
+int64_t fetch_earliest(const struct fetch *fetch, uint32_t node)
+{
+    const struct graph *graph = fetch->graph;
+    const struct graph_node *own = &graph->nodes[node];
+    int64_t earliest = INT64_MAX;
+    for (uint32_t i = 0; i < own->follow_count; i++) {
+        const struct graph_follow *follow = &own->follows[i];
+        uint32_t topic = followed_topic(graph, own, i);
+        if (follow->holds) {
+            continue;
+        }
+        if (graph->topics[topic].timed) {
+            earliest = smaller(earliest, fetch_earliest(fetch, graph->topics[topic].node));
+            continue;
+        }
+        uint32_t hash =
+            clock_hash(graph, &graph->sub_topologies[own->sub_topology].clocks[follow->clock]);
+        for (int32_t p = 0; p < fetch_partitions(fetch, topic); p++) {
+            const char *metadata = fetch->offsets[fetch_place(fetch, topic, p)].metadata;
+            earliest =
+                smaller(earliest, metadata_find(metadata, METADATA_EARLIEST, hash, INT64_MAX));
+        }
+    }
+    return earliest;
 }
 
 /* One task of a node, for graph_table_limit. */

@@ -101,6 +101,9 @@ const struct fetched_node *fetch_time(struct fetch *fetch, uint32_t node);
 int64_t fetch_hold(const struct fetch *fetch, uint32_t node);
 /** Returns whether all those tasks publish their holds for `idle_advance`. */
 bool fetch_knows_holds(const struct fetch *fetch, uint32_t node);
+/** Returns the earliest timestamp that the sources upstream of a repartition have had, or
+ *  INT64_MAX. Tasks publish it only for a periodic timer downstream. */
+int64_t fetch_earliest(const struct fetch *fetch, uint32_t node);
 int64_t fetch_unread(const struct fetch *fetch, size_t at);
 /** Where the task that is waited for has most to read. If it has read all, it waits itself. */
 size_t fetch_awaited_partition(struct fetch *fetch, uint32_t node);

@@ -5,6 +5,7 @@
 #include "engine/change/groupings.h"
 #include "engine/checkpoint.h"
 #include "engine/time/fetch.h"
+#include "engine/time/kept_results.h"
 #include "engine/time/request.h"
 #include "engine/time/sort_limits.h"
 #include "task/time/closing.h"
@@ -31,7 +32,6 @@ enum {
     STALLED_MS = 60000,   /* after this, the log names the partition that holds a watermark back */
     SLEPT_US = 1000000,   /* a longer gap between two turns means that the process was suspended */
     ANSWER_POLL_US = 2000,
-    LOOK_US = 1000000,
     FAR_AHEAD_MS = 900000, /* The alert LeatTimeAhead has the same limit. */
     PENDING_LIMIT = 32,
     OWN_ENTRIES_SIZE = 2500 /* of the metadata, if the other nodes are summarized */
@@ -87,6 +87,7 @@ struct input_watch {
     bool repartition;    /* its records may have TIME_HEADER */
     bool idle;           /* of a timed repartition */
     int64_t hold_ms;     /* of a timed repartition, as last taken */
+    bool scheduled;      /* A node downstream has a periodic timer of event time. */
     bool knows_holds;    /* of a timed repartition: all tasks upstream publish their holds */
     int64_t record_time; /* of a timed repartition: that of its last record */
     int64_t quiet_us;    /* of a timed repartition: since when the sources above it stand still */
@@ -106,9 +107,9 @@ struct watermark {
     int64_t committed_us;        /* when its last commit began */
     int64_t arrived_us;          /* when it last took a record of a repartition */
     bool asked;                  /* It has been running since the broker was last asked. */
+    uint32_t closed_count;       /* what count_closed gave for its last offsets */
     struct sort_limits *limits;
-    int64_t looked_us;           /* when it last looked for a timer that a quiet partition keeps */
-    int64_t kept_us;             /* since when there is one; 0: there is none */
+    struct kept_results *kept;
     struct input_watch inputs[]; /* by position in the sub-topology */
 };
 
@@ -144,10 +145,12 @@ struct watermark *watermark_create(const struct watermarks *all, struct task *ta
         memory_allocate(sizeof *watermark + sub->input_count * sizeof *watermark->inputs);
     watermark->all = all;
     watermark->limits = sort_limits_create(all->env, task);
+    watermark->kept = kept_results_create();
     for (uint32_t i = 0; i < sub->input_count; i++) {
         const struct graph_topic *topic = &all->graph->topics[sub->inputs[i]];
         watermark->inputs[i].timed = topic->timed;
         watermark->inputs[i].repartition = topic->role == TOPIC_REPARTITION;
+        watermark->inputs[i].scheduled = graph_leads_to_schedule(all->graph, topic->node);
         watermark->inputs[i].record_time = NO_TIME;
         watermark->inputs[i].idle_end = -1;
     }
@@ -157,6 +160,7 @@ struct watermark *watermark_create(const struct watermarks *all, struct task *ta
 void watermark_destroy(struct watermark *watermark)
 {
     free(watermark->limits);
+    free(watermark->kept);
     free(watermark);
 }
 
@@ -359,25 +363,34 @@ static bool is_blocked(const struct input *input)
     return watch_of(input)->log_end > input->end;
 }
 
-/* Moves the watermarks of quiet operators by the wall clock, for `idle_advance`. A repartition is
-   left alone, since its readers move themselves. */
-static void advance_quiet(const struct assigned_task *assigned, int64_t wait_ms)
+/* Tells the task since when each input has had no record. */
+static void note_pauses(const struct assigned_task *assigned)
 {
     struct watermark *watermark = assigned->watermark;
-    struct task *task = assigned->task;
     int64_t now_us = watermark->all->env->now_us;
     if (now_us - watermark->turned_us > SLEPT_US) {
         watermark->awake_us = now_us; /* records may have come, and are on their way */
     }
     watermark->turned_us = now_us;
-    bool knows_holds = true;
     FOR_EACH_INPUT (input, assigned) {
         const struct input_watch *watch = watch_of(input);
         bool quiet = input->end >= 0 && input->buffered == 0 &&
                      (watch->timed ? watch->idle : !is_blocked(input));
         int64_t since_us =
             larger(watch->timed ? watch->quiet_us : input->end_us, watermark->awake_us);
-        node_times_set_quiet(task->times, input->position, quiet ? since_us / 1000 : INT64_MAX);
+        node_times_set_quiet(assigned->task->times, input->position,
+                             quiet ? since_us / 1000 : INT64_MAX);
+    }
+}
+
+/* Moves the watermarks of operators by the wall clock, for `idle_advance`. A repartition is left
+   alone, since its readers move themselves. */
+static void follow_clock(const struct assigned_task *assigned, int64_t wait_ms)
+{
+    struct task *task = assigned->task;
+    bool knows_holds = true;
+    FOR_EACH_INPUT (input, assigned) {
+        const struct input_watch *watch = watch_of(input);
         knows_holds &= !watch->timed || !watch->idle || watch->knows_holds;
     }
     for (size_t i = 0; i < task->instance_count; i++) {
@@ -385,45 +398,35 @@ static void advance_quiet(const struct assigned_task *assigned, int64_t wait_ms)
         /* Writers that publish no holds get a head start, in which their results can arrive. */
         int64_t behind_ms =
             knows_holds ? 0 : (int64_t)instance->graph_node->releases_above * (IDLE_US / 1000);
-        task_follow_clock(task, instance->node, now_us / 1000, wait_ms + behind_ms);
-    }
-}
-
-/* Warns if a quiet partition has kept a result back for a minute. A task that reads a source sees
-   only its own partitions. While these are quiet its windows stay open, which no default can change
-   without a loss. */
-static void look_for_kept_timers(const struct assigned_task *assigned)
-{
-    struct watermark *watermark = assigned->watermark;
-    struct task *task = assigned->task;
-    const struct program *program = task->program;
-    int64_t now_us = watermark->all->env->now_us;
-    bool at_end = true;
-    const struct instance *keeper = NULL;
-    watermark->looked_us = now_us;
-    FOR_EACH_INPUT (input, assigned) {
-        at_end = at_end && input->end >= 0 && now_us - input->end_us >= IDLE_US;
-    }
-    for (size_t i = 0; i < task->instance_count; i++) {
-        struct instance *instance = &task->instances[i];
-        if (graph_releases(instance->graph_node) && !instance->config->per_partition &&
-            !graph_follows_repartition(program->graph, instance->node)) {
-            int64_t most = late_note_watermark(program->late, instance->node,
-                                               node_times_watermark(task->times, instance->node));
-            keeper = at_end && task_next_result(instance) <= most ? instance : keeper;
-        }
-    }
-    if (keeper == NULL || watermark->kept_us == 0) {
-        watermark->kept_us = keeper == NULL ? 0 : now_us;
-    } else if (now_us - watermark->kept_us >= STALLED_MS * INT64_C(1000)) {
-        late_warn_quiet(program->warnings, keeper->graph_node, keeper->plugin->input_count,
-                        task->partition);
+        task_follow_clock(task, instance->node, assigned->watermark->all->env->now_us / 1000,
+                          wait_ms + behind_ms);
     }
 }
 
 bool watermark_is_ahead(const struct assigned_task *assigned)
 {
     return sort_limits_pauses(assigned->watermark->limits);
+}
+
+static bool is_closed(struct assigned_task *assigned, uint32_t node)
+{
+    const struct watermarks *all = assigned->watermark->all;
+    return all->options->close_windows && fetch_needs_mark(all->graph, node) &&
+           !assigned->override.replacing &&
+           task_is_closed(assigned->task, node, env_wall_ms(all->env));
+}
+
+/* Counts the closed nodes among those that the end of the input alone can close. No timer fires
+   then, so the mark of such a node needs a commit of its own (T5). */
+static uint32_t count_closed(struct assigned_task *assigned)
+{
+    const struct task *task = assigned->task;
+    uint32_t count = 0;
+    for (size_t i = 0; task->closing && i < task->instance_count; i++) {
+        count += graph_closes_to_end(task->instances[i].graph_node) &&
+                 is_closed(assigned, task->instances[i].node);
+    }
+    return count;
 }
 
 bool watermark_advance(struct assigned_task *assigned)
@@ -434,19 +437,24 @@ bool watermark_advance(struct assigned_task *assigned)
         take_pending(&assigned->inputs[i]);
     }
     note_idle(assigned);
-    /* An answer that is under way may show that the inputs are not quiet. */
-    if (options->program->config->idle_advance_ms > 0 &&
-        assigned->watermark->all->request == NULL) {
-        advance_quiet(assigned, options->program->config->idle_advance_ms);
+    /* An answer that is under way may show that the inputs are busy. */
+    bool is_current = assigned->watermark->all->request == NULL;
+    if (is_current) {
+        note_pauses(assigned);
+    }
+    if (is_current && options->program->config->idle_advance_ms > 0) {
+        follow_clock(assigned, options->program->config->idle_advance_ms);
     }
     (void)task_pass_idle_tables(assigned->task);
     task_update_time(assigned->task);
-    if (assigned->watermark->all->env->now_us - assigned->watermark->looked_us >= LOOK_US) {
-        look_for_kept_timers(assigned);
+    if (is_current && !options->until_end) {
+        kept_results_look(assigned->watermark->kept, assigned->task,
+                          assigned->watermark->all->env->now_us / 1000);
     }
     watermark_report(assigned);
     return node_times_moved(assigned->task->times) >=
-           (options->until_end ? MOVED_NODE : MOVED_REPARTITION);
+               (options->until_end ? MOVED_NODE : MOVED_REPARTITION) ||
+           count_closed(assigned) != assigned->watermark->closed_count;
 }
 
 void watermark_report(const struct assigned_task *assigned)
@@ -492,14 +500,6 @@ static int64_t least_fired(const struct task *task)
         }
     }
     return least == INT64_MAX ? node_times_least_input(task->times) : least;
-}
-
-static bool is_closed(struct assigned_task *assigned, uint32_t node)
-{
-    const struct watermarks *all = assigned->watermark->all;
-    return all->options->close_windows && fetch_needs_mark(all->graph, node) &&
-           !assigned->override.replacing &&
-           task_is_closed(assigned->task, node, env_wall_ms(all->env));
 }
 
 /* Adds a node's fired time and whether it is closed, and returns whether they fit. A fired time
@@ -623,12 +623,29 @@ static bool publish_holds(const struct assigned_task *assigned, char *metadata)
            metadata_add(metadata, METADATA_HOLD, 0, rest_ms);
 }
 
+/* Adds the earliest timestamp of each clock of a source, from which periodic timers count. */
+static bool publish_earliest(const struct input *input, char *metadata)
+{
+    const struct task *task = input->assigned->task;
+    bool needed = watch_of(input)->scheduled && !watch_of(input)->timed;
+    bool fits = true;
+    for (uint32_t c = 0; needed && c < task->sub->clock_count && fits; c++) {
+        const struct graph_clock *clock = &task->sub->clocks[c];
+        int64_t time = node_times_clock_earliest(task->times, c);
+        fits = clock->input != input->position || time == INT64_MAX ||
+               metadata_add(metadata, METADATA_EARLIEST, clock_hash(task->program->graph, clock),
+                            time);
+    }
+    return fits;
+}
+
 /* Adds an entry for each repartition whose readers need not wait for the task's lookup tables
    (T11). One that finds no room is left out, which only makes them wait. */
 static void publish_drained(const struct assigned_task *assigned, char *metadata)
 {
     struct task *task = assigned->task;
-    if (assigned->watermark->all->options->until_end || assigned->state != TASK_RUNNING) {
+    if (assigned->watermark->all->options->until_end || assigned->state != TASK_RUNNING ||
+        task_is_unfinished(task)) {
         return;
     }
     for (uint32_t i = 0; i < task->sub->node_count && strlen(metadata) < OWN_ENTRIES_SIZE; i++) {
@@ -662,7 +679,8 @@ enum status watermark_publish(const struct input *input, int64_t sequence,
         ensure(metadata_add(metadata, METADATA_UNFINISHED, 0, 1));
     }
     if (!groupings_write(env->graph, &env->graph->topics[input->index], metadata) ||
-        !publish_holds(input->assigned, metadata) || !publish_waiting(task, metadata)) {
+        !publish_holds(input->assigned, metadata) || !publish_waiting(task, metadata) ||
+        !publish_earliest(input, metadata)) {
         return error_set(
             error, STATUS_BAD_CONFIG, ERROR_CONFIG,
             "topic %s feeds too many nodes with \"by\" or \"table\": an offset takes %d "
@@ -684,6 +702,7 @@ enum status watermark_publish(const struct input *input, int64_t sequence,
         groupings_write_removed(&watch_of(input)->removed, metadata);
     }
     publish_drained(input->assigned, metadata);
+    input->assigned->watermark->closed_count = count_closed(input->assigned);
     return STATUS_OK;
 }
 
@@ -706,6 +725,9 @@ void watermark_restore(struct assigned_task *assigned, const struct broker_offse
             if (clock->input == input->position) {
                 int64_t time = fetch_clock(graph, &input->metadata, offsets[i].metadata, clock);
                 node_times_restore_clock(task->times, c, watch->timed ? NO_TIME : time);
+                node_times_lower_earliest(task->times, c,
+                                          metadata_find(offsets[i].metadata, METADATA_EARLIEST,
+                                                        clock_hash(graph, clock), INT64_MAX));
             }
         }
     }
@@ -999,6 +1021,10 @@ static void take_found(struct fetch *fetch, const struct input *input)
         note_pending(input, (struct pending){end, found->time, idle, hold_ms});
         watch->knows_holds = idle && fetch_knows_holds(fetch, input->node);
         watch->quiet_us = found->quiet_us;
+        if (watch->scheduled) {
+            node_times_lower_earliest(input->assigned->task->times, input->position,
+                                      fetch_earliest(fetch, input->node));
+        }
         warn_stalled(fetch, input);
         if (fetch->graph->topics[input->index].awaited &&
             table_wait_of(input->assigned) != TABLE_NOT_WAITED_FOR) {

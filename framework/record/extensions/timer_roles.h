@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Timer roles: a shipped operator names those of its timer ids that the host is to treat specially.
- * It is an extension, and no part of the ABI: raise the number when it changes.
+ * It is an extension, and no part of the ABI: raise the number when it changes, unless its table of
+ * functions only grows.
+ *
+ * An operator that declares roles, even none, orders its timers and records by comparing their
+ * times. For any other the host keeps that order (graph_orders_timers in topology/graph.h).
  */
 #ifndef LEAT_RECORD_TIMER_ROLES_H
 #define LEAT_RECORD_TIMER_ROLES_H
@@ -33,6 +37,7 @@ struct leat_timer_roles {
 struct leat_timer_roles_extension {
     void (*declare)(leat_context *, const struct leat_timer_roles *);
     int64_t (*fired_time)(leat_context *);
+    void (*declare_user_timers)(leat_context *);
 };
 
 /** In init, and by the parameters alone. Only `may_lag` may depend on the stores too. */
@@ -41,6 +46,15 @@ static inline void leat_declare_timer_roles(leat_context *ctx, struct leat_timer
     const struct leat_timer_roles_extension *host = leat_extension(ctx, LEAT_TIMER_ROLES);
     if (host != NULL) {
         host->declare(ctx, &roles);
+    }
+}
+
+/** In init. A user's code sets the timers, so the host watches for chains that do not end. */
+static inline void leat_declare_user_timers(leat_context *ctx)
+{
+    const struct leat_timer_roles_extension *host = leat_extension(ctx, LEAT_TIMER_ROLES);
+    if (host != NULL) {
+        host->declare_user_timers(ctx);
     }
 }
 

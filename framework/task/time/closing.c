@@ -8,17 +8,43 @@
 #include "task/time/closing.h"
 
 #include "task/time/sorting.h"
+#include "task/time/ticks.h"
 #include "task/time/timer.h"
 
-int64_t task_next_result(struct instance *instance)
+/* Returns the time of the first timer or tick that closing fires, or INT64_MAX. With
+   LEAT_TIME_RELEASES these are all timers, and the ticks up to the end of the last period. Other
+   timers fire only if the input has reached their time, so that only extra grace keeps them. */
+static int64_t first_timer_to_fire(struct instance *instance)
 {
-    struct error error;
+    const struct graph_node *node = instance->graph_node;
+    const struct node_times *times = instance->task->times;
+    bool to_end = graph_closes_to_end(node);
+    struct error ignored; /* Firing the timer reports the same failure. */
     int64_t time_ms = INT64_MAX;
-    if (instance->graph_node->time_use.releases &&
-        timer_first_result(instance, &time_ms, &error) != STATUS_OK) {
+    if (to_end && (instance->phase == INSTANCE_CLOSED || !node_times_idle(times, instance->node))) {
         return INT64_MIN;
     }
-    return smaller(task_next_release(instance), timer_due_time(instance, time_ms));
+    if ((node->time_use.releases || to_end) &&
+        timer_first_result(instance, &time_ms, &ignored) != STATUS_OK) {
+        return INT64_MIN;
+    }
+    if (!to_end) {
+        return time_ms;
+    }
+    int64_t end_ms = node_times_of_inputs(times, instance->node);
+    if (node->time_use.releases) {
+        return smaller(time_ms, ticks_first_begun(instance->ticks, end_ms));
+    }
+    /* The release of the last record takes its task 1 ms further, so all tasks go that far. */
+    time_ms = smaller(time_ms, ticks_first(instance));
+    return time_ms <= end_ms + (node->waiting.order_ms > 0 && end_ms < INT64_MAX) ? time_ms
+                                                                                  : INT64_MAX;
+}
+
+int64_t task_next_to_close(struct instance *instance)
+{
+    return smaller(task_next_release(instance),
+                   timer_due_time(instance, first_timer_to_fire(instance)));
 }
 
 bool task_is_closed_upstream(struct task *task, uint32_t node)
@@ -26,7 +52,7 @@ bool task_is_closed_upstream(struct task *task, uint32_t node)
     for (size_t i = 0; i < task->instance_count; i++) {
         struct instance *upstream = &task->instances[i];
         if (graph_reaches(task->program->graph, upstream->node, node, GRAPH_IN_TASK) &&
-            task_next_result(upstream) != INT64_MAX) {
+            task_next_to_close(upstream) != INT64_MAX) {
             return false;
         }
     }
@@ -49,7 +75,7 @@ bool task_close_next(struct task *task)
     int64_t earliest = INT64_MAX;
     for (size_t i = 0; i < task->instance_count; i++) {
         struct instance *instance = &task->instances[i];
-        bool ready = graph_releases(instance->graph_node) &&
+        bool ready = graph_closes(instance->graph_node) &&
                      node_times_idle(task->times, instance->node) &&
                      task_is_closed_upstream(task, instance->node);
         if (ready && instance->graph_node->waiting.table.while_idle &&
@@ -58,7 +84,7 @@ bool task_close_next(struct task *task)
             task_reschedule(task);
             return true;
         }
-        int64_t time_ms = ready ? task_next_result(instance) : INT64_MAX;
+        int64_t time_ms = ready ? task_next_to_close(instance) : INT64_MAX;
         if (time_ms < earliest) {
             best = instance;
             earliest = time_ms;

@@ -12,9 +12,9 @@
 
 /** Sets whether the input is complete, so that windows are to be closed. */
 void task_set_closing(struct task *task, bool closing);
-/** Returns the watermark at which the node's next result is due, from a timer or from a record that
- *  waits to be sorted. Returns INT64_MAX if there is none, and INT64_MIN on a store error. */
-int64_t task_next_result(struct instance *instance);
+/** Returns the watermark of the node's next hold (holds.h) that closing passes, or INT64_MAX. It is
+ *  INT64_MIN while that is not known, as before the input has ended or on a store error. */
+int64_t task_next_to_close(struct instance *instance);
 /** Moves the watermark of one node to its next pending result. It takes a node whose inputs are
  *  idle and whose upstream nodes are closed, and returns false if there is none. Call it only when
  *  no timer is due. */

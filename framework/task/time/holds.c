@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "task/time/holds.h"
 
-#include "task/time/scheduler.h"
 #include "task/time/sorting.h"
+#include "task/time/ticks.h"
 #include "task/time/timer.h"
 
 int64_t instance_hold(struct instance *instance)
@@ -16,6 +16,18 @@ int64_t instance_hold(struct instance *instance)
     return larger(smaller(task_next_release(instance), timer_due_time(instance, timer_ms)), 0);
 }
 
+static int64_t hold_of_tick(const struct instance *instance, int64_t time_ms)
+{
+    return graph_has_result_timers(instance->graph_node) ? timer_due_time(instance, time_ms)
+                                                         : INT64_MAX;
+}
+
+int64_t instance_awaited_hold(struct instance *instance)
+{
+    return smaller(instance_hold(instance),
+                   hold_of_tick(instance, ticks_first_awaited(instance->ticks)));
+}
+
 /* Returns the earliest hold among the nodes of the task that reach `target` in the given way. */
 static int64_t hold_upstream(struct task *task, uint32_t target, enum graph_reach how)
 {
@@ -26,9 +38,15 @@ static int64_t hold_upstream(struct task *task, uint32_t target, enum graph_reac
         struct instance *instance = &task->instances[i];
         if (graph_reaches(task->program->graph, instance->node, target, how)) {
             hold_ms = smaller(hold_ms, unknown ? 0 : instance_hold(instance));
+            hold_ms = smaller(hold_ms, hold_of_tick(instance, ticks_first(instance)));
         }
     }
     return hold_ms;
+}
+
+int64_t task_hold_upstream(struct task *task, uint32_t node)
+{
+    return hold_upstream(task, node, GRAPH_AS_STREAM);
 }
 
 int64_t task_hold_for(struct task *task, uint32_t target)
@@ -46,7 +64,7 @@ void task_follow_clock(struct task *task, uint32_t node, int64_t now_ms, int64_t
 {
     bool may_move = now_ms - node_times_idle_since(task->times, node) > wait_ms;
     node_times_follow_clock(task->times, node, now_ms, wait_ms,
-                            may_move ? hold_upstream(task, node, GRAPH_AS_STREAM) : INT64_MAX);
+                            may_move ? task_hold_upstream(task, node) : INT64_MAX);
 }
 
 bool task_pass_idle_tables(struct task *task)
@@ -63,8 +81,7 @@ bool task_pass_idle_tables(struct task *task)
 
 bool task_may_ignore_tables(struct task *task, uint32_t repartition)
 {
-    bool may =
-        node_times_idle_but_for_tables(task->times, repartition) && !task_is_unfinished(task);
+    bool may = node_times_idle_but_for_tables(task->times, repartition);
     for (size_t i = 0; i < task->instance_count && may; i++) {
         struct instance *instance = &task->instances[i];
         may = !graph_reaches(task->program->graph, instance->node, repartition, GRAPH_AS_STREAM) ||

@@ -19,7 +19,12 @@
 /** Returns the hold that the node's timers and sorter make, or INT64_MAX if they make none. It is
  *  at least 0. A store that fails gives 0, so that time stands. */
 int64_t instance_hold(struct instance *instance);
-/** Returns the task's earliest hold upstream of `target`, periodic timers included. For a join that
+/** Works like instance_hold, but also counts a periodic timer whose period has had a record. */
+int64_t instance_awaited_hold(struct instance *instance);
+/** Returns the earliest hold upstream of a node within the task, periodic timers included. Nodes
+ *  that only feed a lookup table do not count. */
+int64_t task_hold_upstream(struct task *task, uint32_t node);
+/** Returns the hold that the task publishes for a node that graph_needs_holds. For a join that
  *  waits for an idle lookup table only the way into that table counts. Otherwise a join that feeds
  *  another join's table would wait for its own records. */
 int64_t task_hold_for(struct task *task, uint32_t target);

@@ -29,6 +29,7 @@ struct late_node {
     atomic_bool disordered; /* A sorter has warned of disorder. */
     atomic_bool backdates;  /* The node has made a timestamp older. */
     atomic_bool keeps_late; /* It has accepted a record that needed more grace. */
+    atomic_bool paused;     /* Its results have waited for idle input. */
     atomic_bool *delays;    /* For each output: a timer's result was older than declared. */
     int64_t warned_count, warned_ms;
 };
@@ -294,6 +295,11 @@ void late_warn_quiet(struct warnings *warnings, const struct graph_node *node, u
                   partition,
                   input_count > 1 ? "{\"left\": \"key\", \"right\": \"key\"}" : "\"key\"",
                   node->name);
+}
+
+bool late_is_first_pause(struct late *late, uint32_t node)
+{
+    return is_first(&late->nodes[node].paused);
 }
 
 void late_note_waiting(struct late *late, uint32_t node, int64_t count)

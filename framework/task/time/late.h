@@ -42,6 +42,8 @@ int64_t late_note_watermark(struct late *late, uint32_t node, int64_t watermark)
  *  tasks are past its time. */
 void late_warn_quiet(struct warnings *warnings, const struct graph_node *node, uint32_t input_count,
                      int32_t partition);
+/** Returns true to the first task that finds the node's results waiting for idle input. */
+bool late_is_first_pause(struct late *late, uint32_t node);
 /** Adds to the records that still wait to be sorted at the end of a run. */
 void late_note_waiting(struct late *late, uint32_t node, int64_t count);
 /** Warns of those records, if there are any. */

@@ -37,6 +37,7 @@ struct time_input {
 struct time_clock {
     int64_t time;
     int64_t assigning; /* the largest timestamp that the running record has been given */
+    int64_t earliest;  /* the smallest timestamp so far, or INT64_MAX */
 };
 
 struct time_node {
@@ -81,7 +82,7 @@ struct node_times *node_times_create(const struct graph *graph, uint32_t sub_top
         times->inputs[i].published = graph->topics[sub->inputs[i]].timed;
     }
     for (uint32_t i = 0; i < sub->clock_count; i++) {
-        times->clocks[i] = (struct time_clock){NO_TIME, NO_TIME};
+        times->clocks[i] = (struct time_clock){NO_TIME, NO_TIME, INT64_MAX};
     }
     for (uint32_t i = 0; i < sub->node_count; i++) {
         const struct graph_node *node = &graph->nodes[sub->nodes[i]];
@@ -127,6 +128,9 @@ bool node_times_take_record(struct node_times *times, uint32_t input, struct rec
     if (times->inputs[input].published) {
         return false;
     }
+    if (time.counts) {
+        node_times_lower_earliest(times, input, time.ms);
+    }
     if (!time.counts || time.ms <= *latest) {
         times->taken.ms = *latest;
         return false;
@@ -138,6 +142,13 @@ bool node_times_take_record(struct node_times *times, uint32_t input, struct rec
 void node_times_raise_input(struct node_times *times, uint32_t input, int64_t time)
 {
     times->clocks[input].time = larger(times->clocks[input].time, time);
+}
+
+void node_times_lower_earliest(struct node_times *times, uint32_t clock, int64_t time)
+{
+    if (time < times->clocks[clock].earliest && time >= 0) {
+        times->clocks[clock].earliest = time;
+    }
 }
 
 void node_times_set_idle(struct node_times *times, uint32_t input, bool idle)
@@ -377,7 +388,8 @@ bool node_times_is_held(const struct node_times *times, uint32_t node)
    sorter, their results would otherwise take the sort key of that record (order.c). */
 static bool fires_in_order(const struct graph *graph, uint32_t node)
 {
-    return graph->nodes[node].needs_order || graph_leads_to_sorter(graph, node);
+    return graph_orders_timers(&graph->nodes[node]) || graph->nodes[node].needs_order ||
+           graph_leads_to_sorter(graph, node);
 }
 
 /* Raises the watermarks of downstream nodes that rely on ordered input and have no sorter. Their
@@ -389,7 +401,7 @@ static void close_ordered_readers(struct node_times *times, const struct graph_n
         for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
             const struct graph_edge *edge = &node->outputs[o].edges[e];
             const struct graph_node *reader = &times->graph->nodes[edge->node];
-            bool releases = reader->time_use.releases;
+            bool releases = reader->time_use.releases || graph_orders_timers(reader);
             if (edge->lookup || !reader->has_ordered_input || reader->waiting.sorter ||
                 (releases && !fires_in_order(times->graph, edge->node))) {
                 continue;
@@ -409,7 +421,8 @@ static bool only_expires_rows(const struct node_times *times, uint32_t node)
     const struct graph_node *own = &times->graph->nodes[node];
     bool joins_at_once = own->time_use.lookups != 0 && own->time_use.expires &&
                          !own->time_use.releases && !node_times_is_limited(times, node);
-    return (own->expires_rows || joins_at_once) && own->waiting.order_ms == 0;
+    return (own->expires_rows || joins_at_once) && own->waiting.order_ms == 0 &&
+           !graph_orders_timers(own);
 }
 
 /* Raises the watermark of a node without input, so that its results up to `time` are written. */
@@ -445,6 +458,23 @@ int64_t node_times_watermark(const struct node_times *times, uint32_t node)
 int64_t node_times_fired(const struct node_times *times, uint32_t node)
 {
     return times->nodes[node].fired;
+}
+
+int64_t node_times_of_inputs(const struct node_times *times, uint32_t node)
+{
+    return time_of_clocks(times, &times->graph->nodes[node], true);
+}
+
+int64_t node_times_earliest(const struct node_times *times, uint32_t node)
+{
+    const struct graph_node *planned = &times->graph->nodes[node];
+    int64_t earliest = INT64_MAX;
+    for (uint32_t i = 0; i < planned->follow_count; i++) {
+        if (!is_table_clock(&planned->follows[i])) {
+            earliest = smaller(earliest, times->clocks[planned->follows[i].clock].earliest);
+        }
+    }
+    return earliest;
 }
 
 bool node_times_idle_until(const struct node_times *times, uint32_t node, int64_t time)
@@ -520,6 +550,7 @@ void node_times_end_assign(struct node_times *times, bool succeeded)
     for (uint32_t i = times->sub->input_count; i < times->sub->clock_count; i++) {
         struct time_clock *clock = &times->clocks[i];
         clock->time = succeeded ? larger(clock->time, clock->assigning) : clock->time;
+        node_times_lower_earliest(times, i, succeeded ? clock->assigning : NO_TIME);
         clock->assigning = NO_TIME;
     }
 }
@@ -550,6 +581,11 @@ int64_t node_times_clock(const struct node_times *times, uint32_t clock)
     return times->clocks[clock].time;
 }
 
+int64_t node_times_clock_earliest(const struct node_times *times, uint32_t clock)
+{
+    return times->clocks[clock].earliest;
+}
+
 int64_t node_times_least_input(const struct node_times *times)
 {
     int64_t least = INT64_MAX;
@@ -562,7 +598,7 @@ int64_t node_times_least_input(const struct node_times *times)
 void node_times_restore_clock(struct node_times *times, uint32_t clock, int64_t time)
 {
     struct time_input *input = &times->inputs[times->sub->clocks[clock].input];
-    times->clocks[clock] = (struct time_clock){time, NO_TIME};
+    times->clocks[clock] = (struct time_clock){time, NO_TIME, INT64_MAX};
     times->knows_idle_tables = false;
     input->present = true;
     input->idle = false;

@@ -53,6 +53,9 @@ void node_times_raise_input(struct node_times *times, uint32_t input, int64_t ti
 void node_times_set_idle(struct node_times *times, uint32_t input, bool idle);
 /** Sets the earliest hold (holds.h) upstream of an idle repartition, or INT64_MAX. */
 void node_times_set_hold(struct node_times *times, uint32_t input, int64_t hold_ms);
+/** Lowers the earliest timestamp of a clock, to a committed one or to that of a repartition's
+ *  writers. */
+void node_times_lower_earliest(struct node_times *times, uint32_t clock, int64_t time);
 /** Lets timestamps that nodes assign run ahead of this input's own time from now on. */
 void node_times_lift_limit(struct node_times *times, uint32_t input);
 /** Sets since when the input has had no record, for `idle_advance`. INT64_MAX means that records
@@ -91,6 +94,10 @@ void node_times_fire_until(struct node_times *times, int64_t due);
 
 int64_t node_times_watermark(const struct node_times *times, uint32_t node);
 int64_t node_times_fired(const struct node_times *times, uint32_t node);
+/** Returns the watermark that the node's inputs alone give it, without closing or the clock. */
+int64_t node_times_of_inputs(const struct node_times *times, uint32_t node);
+/** Returns the earliest timestamp of the clocks that advance the node, or INT64_MAX. */
+int64_t node_times_earliest(const struct node_times *times, uint32_t node);
 /** Returns whether every input that the node follows is idle. */
 bool node_times_idle(const struct node_times *times, uint32_t node);
 /** Works like node_times_idle, but an awaited lookup table may be busy if it is past `time`. */
@@ -126,6 +133,8 @@ enum node_times_moved node_times_moved(const struct node_times *times);
 void node_times_committing(struct node_times *times);
 /** Returns the largest timestamp of a clock, not capped at the time of the clock's input. */
 int64_t node_times_clock(const struct node_times *times, uint32_t clock);
+/** Returns the earliest timestamp of a clock, or INT64_MAX. */
+int64_t node_times_clock_earliest(const struct node_times *times, uint32_t clock);
 /** Returns the smallest time of the inputs that the task has. */
 int64_t node_times_least_input(const struct node_times *times);
 /** Sets a clock to its committed time, and marks its input as assigned and not idle. */

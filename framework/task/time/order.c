@@ -37,6 +37,16 @@ struct order {
     struct node_order nodes[];
 };
 
+/* Returns whether a lookup table can hold the node's timers back while its records go on. */
+static bool waits_for_table(const struct graph_node *node)
+{
+    bool waits = false;
+    for (uint32_t i = 0; i < node->follow_count; i++) {
+        waits |= !node->follows[i].awaited && (node->follows[i].table || node->follows[i].holds);
+    }
+    return waits;
+}
+
 struct order *order_create(const struct graph *graph, uint32_t sub_topology, int32_t partition)
 {
     struct order *order = memory_allocate(sizeof *order + graph->node_count * sizeof *order->nodes);
@@ -52,7 +62,8 @@ struct order *order_create(const struct graph *graph, uint32_t sub_topology, int
             .keeps_last = node->sub_topology == sub_topology &&
                           (node->has_timers || node->waiting.sorter) &&
                           graph_leads_to_sorter(graph, index),
-            .is_ordered = node->waiting.sorter || node->has_ordered_input,
+            .is_ordered =
+                node->waiting.sorter || (node->has_ordered_input && !waits_for_table(node)),
             .last = no_key,
         };
     }

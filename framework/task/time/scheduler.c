@@ -5,7 +5,7 @@
  * Work of wall time follows.
  *
  *   timer    a stored timer for a key (timer.h)
- *   tick     a periodic timer, which is kept in memory only
+ *   tick     a periodic timer (ticks.h)
  *   release  a record leaves the *sorter*, the buffer that puts a node's records in order
  *   removal  a timer that only removes expired state, and so *may lag*. The task counts the writes
  *            of removals, and pauses them at a limit, so that they do not hold records up. All
@@ -16,10 +16,12 @@
 #include "base/try.h"
 #include "task/continuation.h"
 #include "task/time/closing.h"
+#include "task/time/holds.h"
 #include "task/time/order.h"
 #include "task/time/sorting.h"
 #include "task/time/ticks.h"
 #include "task/time/timer.h"
+#include "task/time/timer_chains.h"
 #include "task/work.h"
 
 /* ---- Timers that may lag ---- */
@@ -139,7 +141,7 @@ static enum status search_instances(struct task *task, leat_time_kind kind, int6
                  (struct due){DUE_TIMER, instance, .time_ms = timer_bound(instance, kind)});
         if (instance->ticks != NULL) {
             struct due one = {.what = DUE_TICK, .instance = instance};
-            one.tick = ticks_next(instance->ticks, kind, now_ms, &one.time_ms);
+            one.tick = ticks_next(instance, kind, now_ms, &one.time_ms);
             consider(due, kind, now_ms, one);
         }
     }
@@ -227,7 +229,7 @@ bool task_is_closed(struct task *task, uint32_t node, int64_t wall_ms)
     struct instance *own = task->by_node[node];
     return task->continuation_count == 0 && !task_timer_due(task, wall_ms) &&
            task_is_closed_upstream(task, node) &&
-           (own == NULL || task_next_result(own) == INT64_MAX);
+           (own == NULL || task_next_to_close(own) == INT64_MAX);
 }
 
 void task_update_time(struct task *task)
@@ -309,13 +311,37 @@ static enum status call_timer(const struct due *due, const leat_timer *timer,
     task->work->removes = may_lag(instance, timer->kind);
     if (!fails_again(task, failed_timers)) {
         move_to_timer(due, timer);
+        bool watched = instance->chains != NULL && due->what == DUE_TIMER;
+        if (watched) {
+            timer_chains_begin(instance->chains, timer);
+        }
         task_enter(instance, task->work->given.timestamp_ms);
         leat_status returned =
             instance->plugin->descriptor.timer(instance->self, &instance->context, timer);
         task->work->firing = NULL;
         (void)task_leave(instance, returned);
+        if (watched) {
+            timer_chains_end(instance);
+        }
     }
     return task_finish_work(task, error);
+}
+
+/* Moves a tick on to its next time. It skips a long gap before the node's next record, or a jump of
+   years would take as many calls as it has intervals. */
+static void pass_tick(struct instance *instance, struct tick *tick)
+{
+    tick_pass(tick);
+    int64_t until_ms = present_time(instance, LEAT_STREAM_TIME, 0);
+    if (!tick_has_long_gap(tick, until_ms)) {
+        return;
+    }
+    int64_t record_ms =
+        smaller(task_next_release(instance), task_hold_upstream(instance->task, instance->node));
+    until_ms = smaller(until_ms, instance_time(instance, record_ms) - 1);
+    if (tick_has_long_gap(tick, until_ms)) {
+        tick_skip_gap(tick, until_ms);
+    }
 }
 
 /* Calls the operator for a tick, and moves the tick on to its next time if the call succeeds. */
@@ -328,7 +354,7 @@ static enum status run_tick(const struct due *due, leat_time_kind kind,
     task->work->timer = timer_tick_identity(due->instance, &timer);
     task->work->tick = due->tick;
     TRY(call_timer(due, &timer, failed_timers, error));
-    tick_pass(due->tick);
+    pass_tick(due->instance, due->tick);
     return STATUS_OK;
 }
 
@@ -412,7 +438,7 @@ enum status task_drop_timer(struct task *task, uint32_t flags, struct error *err
     ensure(task->work->failed && task->abort_reason == STATUS_OK);
     ensure(task->work->timer.data != NULL);
     if (task->work->tick != NULL) {
-        tick_pass(task->work->tick);
+        pass_tick(timer_parse(task, task->work->timer, &(leat_timer){0}), task->work->tick);
         return STATUS_OK;
     }
     task_clear_failure(task);

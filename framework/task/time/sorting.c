@@ -96,7 +96,11 @@ static void open_sorter(struct instance *instance)
     struct sorter *sorter = instance->sorter = memory_allocate(sizeof *sorter);
     sorter->queue = sort_queue_create(name);
     sorter->order_ms = node->waiting.order_ms;
-    sorter->passes = !node->waiting.sorter ||
+    /* In the test of one operator, no record is ahead of the watermark. */
+    bool in_turn = node->waiting.only_for_timers && task->takes_turns &&
+                   task->program->graph->config->operator_count == 1 &&
+                   !graph_follows_repartition(task->program->graph, instance->node);
+    sorter->passes = !node->waiting.sorter || in_turn ||
                      graph_sorter_passes(task->program->graph, instance->node, task->partitions);
     sorter->waiting_slot = meters_name(task->meters, node->owner, METER_SORT_WAITING);
     sorter->disorder_slot = meters_name(task->meters, node->owner, "out_of_order");

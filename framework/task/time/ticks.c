@@ -1,20 +1,28 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Keeps the periodic timers (*ticks*) that one operator has set with leat_schedule, and finds the
- * next one to fire. A tick goes by the watermark (LEAT_STREAM_TIME) or by the wall clock. Ticks are
- * in memory only. If several intervals have passed, a tick fires once, with the newest time.
+ * A node's ticks of event time are one entry of ORDER_TABLE. Its key is 01, the node's name and
+ * 00 00, which the sorters of every release pass over. For each tick, its value has the id in 4
+ * bytes, the interval and the next time in 8 bytes each, and a byte of flags.
  */
 #include "task/time/ticks.h"
 
-#include "base/bytes.h"
-#include "base/status.h"
+#include "base/try.h"
 
-#define NOT_STARTED INT64_MIN
+#include <string.h>
+
+#define NOT_STARTED INT64_MAX
+
+enum { STORED_SIZE = 21, FLAG_FIXED = 1, FLAG_AWAITED = 2 };
+enum { LONGEST_GAP = 1000 }; /* So many intervals without a record still get a tick each. */
 
 struct tick {
     leat_time_kind kind;
     uint32_t id;
     int64_t interval_ms, next_ms;
+    bool skips;   /* If several intervals have passed, it fires once. */
+    bool fixed;   /* An earlier record no longer moves its first interval. */
+    bool awaited; /* The operator has had a record since the tick last fired. */
+    bool changed; /* The store has other values. */
 };
 
 struct ticks {
@@ -22,16 +30,131 @@ struct ticks {
     struct tick items[];
 };
 
-void ticks_add(struct ticks **ticks, leat_time_kind kind, uint32_t id, int64_t interval_ms,
-               int64_t now_ms)
+static int64_t one_interval_after(const struct tick *tick, int64_t time_ms)
+{
+    return time_ms + smaller(tick->interval_ms, NOT_STARTED - time_ms);
+}
+
+/* Returns whether only the records of one source partition advance the node's watermark. */
+static bool follows_one_partition(const struct instance *instance)
+{
+    const struct graph_node *node = instance->graph_node;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < node->follow_count; i++) {
+        count += !node->follows[i].table && !node->follows[i].holds;
+    }
+    return count <= 1 && !graph_follows_repartition(instance->task->program->graph, instance->node);
+}
+
+/* A node that has a watermark, and whose store has no such tick, counts from that watermark. */
+void ticks_add(struct instance *instance, leat_time_kind kind, uint32_t id, int64_t interval_ms)
 {
     ensure(interval_ms > 0);
-    size_t count = *ticks == NULL ? 0 : (*ticks)->count;
-    *ticks = memory_resize(*ticks, sizeof **ticks + (count + 1) * sizeof(struct tick));
-    (*ticks)->count = count + 1;
-    (*ticks)->items[count] =
-        (struct tick){kind, id, interval_ms, now_ms < 0 ? NOT_STARTED : now_ms + interval_ms};
+    const struct task *task = instance->task;
+    int64_t now_ms =
+        kind == LEAT_WALL_TIME
+            ? task->wall_ms
+            : instance_time(instance, node_times_watermark(task->times, instance->node));
+    struct tick tick = {.kind = kind,
+                        .id = id,
+                        .interval_ms = interval_ms,
+                        .skips = kind == LEAT_WALL_TIME || follows_one_partition(instance),
+                        .fixed = now_ms >= 0,
+                        .changed = now_ms >= 0};
+    tick.next_ms = now_ms < 0 ? NOT_STARTED : one_interval_after(&tick, now_ms);
+    size_t count = instance->ticks == NULL ? 0 : instance->ticks->count;
+    instance->ticks =
+        memory_resize(instance->ticks, sizeof(struct ticks) + (count + 1) * sizeof tick);
+    instance->ticks->items[count] = tick;
+    instance->ticks->count = count + 1;
 }
+
+/* ---- The store ---- */
+
+static struct bytes stored_key(const struct instance *instance, struct buffer *key)
+{
+    buffer_format(key, "\x01%s", instance->graph_node->name);
+    buffer_append(key, "\0", 2);
+    return (struct bytes){key->data, key->size};
+}
+
+/* Finds the node's entry. Its size is 0 if there is none. */
+static enum status read_entry(const struct instance *instance, struct bytes *value,
+                              struct error *error)
+{
+    struct store_table *table = instance->task->tables[ORDER_TABLE].table;
+    AUTO(buffer_finish) struct buffer key = {0};
+    enum status status = table == NULL ? STATUS_NOT_FOUND
+                                       : store_get(table, stored_key(instance, &key), value, error);
+    if (status == STATUS_NOT_FOUND) {
+        *value = (struct bytes){0};
+        return STATUS_OK;
+    }
+    return status;
+}
+
+static void load_tick(struct tick *tick, struct bytes entry)
+{
+    for (size_t at = 0; at + STORED_SIZE <= entry.size; at += STORED_SIZE) {
+        const uint8_t *stored = (const uint8_t *)entry.data + at;
+        if (get_u32(stored) == tick->id && (int64_t)get_u64(stored + 4) == tick->interval_ms) {
+            tick->next_ms = (int64_t)get_u64(stored + 12);
+            tick->fixed = (stored[20] & FLAG_FIXED) != 0;
+            tick->awaited = (stored[20] & FLAG_AWAITED) != 0;
+            tick->changed = false;
+        }
+    }
+}
+
+enum status ticks_load(struct instance *instance, struct error *error)
+{
+    struct bytes entry;
+    if (!ticks_have(instance->ticks, LEAT_STREAM_TIME)) {
+        return STATUS_OK;
+    }
+    if (read_entry(instance, &entry, error) != STATUS_OK) {
+        return task_store_failed(instance->task, error);
+    }
+    for (size_t i = 0; i < instance->ticks->count; i++) {
+        if (instance->ticks->items[i].kind == LEAT_STREAM_TIME) {
+            load_tick(&instance->ticks->items[i], entry);
+        }
+    }
+    return STATUS_OK;
+}
+
+static enum status save_ticks(struct instance *instance, struct error *error)
+{
+    AUTO(buffer_finish) struct buffer key = {0};
+    AUTO(buffer_finish) struct buffer entry = {0};
+    bool changed = false;
+    for (size_t i = 0; i < instance->ticks->count; i++) {
+        struct tick *tick = &instance->ticks->items[i];
+        if (tick->kind == LEAT_STREAM_TIME) {
+            uint8_t stored[STORED_SIZE];
+            put_u32(stored, tick->id);
+            put_u64(stored + 4, (uint64_t)tick->interval_ms);
+            put_u64(stored + 12, (uint64_t)tick->next_ms);
+            stored[20] = (tick->fixed ? FLAG_FIXED : 0) | (tick->awaited ? FLAG_AWAITED : 0);
+            buffer_append(&entry, stored, sizeof stored);
+            changed |= tick->changed;
+            tick->changed = false;
+        }
+    }
+    return changed ? task_put(instance->task, ORDER_TABLE, stored_key(instance, &key),
+                              (struct bytes){entry.data, entry.size}, error)
+                   : STATUS_OK;
+}
+
+enum status task_save_ticks(struct task *task, struct error *error)
+{
+    for (size_t i = 0; i < task->instance_count; i++) {
+        TRY(task->instances[i].ticks == NULL ? STATUS_OK : save_ticks(&task->instances[i], error));
+    }
+    return STATUS_OK;
+}
+
+/* ---- Which tick comes next ---- */
 
 bool ticks_have(const struct ticks *ticks, leat_time_kind kind)
 {
@@ -42,26 +165,93 @@ bool ticks_have(const struct ticks *ticks, leat_time_kind kind)
     return found;
 }
 
+void ticks_note_record(struct ticks *ticks)
+{
+    for (size_t i = 0; i < ticks->count; i++) {
+        ticks->items[i].changed |= !ticks->items[i].awaited;
+        ticks->items[i].awaited = true;
+    }
+}
+
+int64_t ticks_first_begun(const struct ticks *ticks, int64_t end_ms)
+{
+    int64_t first_ms = INT64_MAX;
+    for (size_t i = 0; ticks != NULL && i < ticks->count; i++) {
+        const struct tick *tick = &ticks->items[i];
+        if (tick->kind == LEAT_STREAM_TIME &&
+            (tick->awaited || tick->next_ms - tick->interval_ms <= end_ms)) {
+            first_ms = smaller(first_ms, tick->next_ms);
+        }
+    }
+    return first_ms;
+}
+
+int64_t ticks_first_awaited(const struct ticks *ticks)
+{
+    return ticks_first_begun(ticks, INT64_MIN);
+}
+
+/* A task's first commit comes before the init of its operators, and publishes their holds too. */
+int64_t ticks_first(const struct instance *instance)
+{
+    struct bytes entry;
+    struct error ignored; /* ticks_load reports the same failure. */
+    if (instance->phase != INSTANCE_CLOSED || !instance->graph_node->time_use.schedules) {
+        return ticks_first_begun(instance->ticks, INT64_MAX);
+    }
+    if (read_entry(instance, &entry, &ignored) != STATUS_OK) {
+        return 0;
+    }
+    int64_t first_ms = INT64_MAX;
+    for (size_t at = 0; at + STORED_SIZE <= entry.size; at += STORED_SIZE) {
+        first_ms = smaller(first_ms, (int64_t)get_u64((const uint8_t *)entry.data + at + 12));
+    }
+    return first_ms;
+}
+
+/* Lets the first interval begin at the first record. If records are sorted or come from several
+   partitions, that is the earliest one, which may still come until the tick has fired. */
+static void start_tick(const struct instance *instance, struct tick *tick)
+{
+    const struct node_times *times = instance->task->times;
+    tick->fixed = tick->skips && !instance->graph_node->waiting.sorter;
+    int64_t first_ms = tick->fixed ? INT64_MAX : node_times_earliest(times, instance->node);
+    if (tick->next_ms == NOT_STARTED) {
+        first_ms = smaller(first_ms, node_times_watermark(times, instance->node));
+    }
+    if (one_interval_after(tick, first_ms) < tick->next_ms) {
+        tick->next_ms = one_interval_after(tick, first_ms);
+        tick->changed = true;
+    }
+}
+
 /* Returns the newest time of the tick that is due, or else its next time. */
-static int64_t firing_time(const struct tick *tick, int64_t now_ms)
+static int64_t newest_time(const struct tick *tick, int64_t now_ms)
 {
     return tick->next_ms > now_ms ? tick->next_ms
                                   : now_ms - (now_ms - tick->next_ms) % tick->interval_ms;
 }
 
+static int64_t firing_time(const struct tick *tick, int64_t now_ms)
+{
+    return tick->skips ? newest_time(tick, now_ms) : tick->next_ms;
+}
+
 /* Finds the next tick. Ticks of event time are ordered by the time with which they will fire.
    Otherwise a tick that has missed intervals would move the time past timers that have not fired.
    Among ticks of wall time the longest overdue comes first, so that none starves. */
-struct tick *ticks_next(struct ticks *ticks, leat_time_kind kind, int64_t now_ms, int64_t *time_ms)
+struct tick *ticks_next(struct instance *instance, leat_time_kind kind, int64_t now_ms,
+                        int64_t *time_ms)
 {
+    struct ticks *ticks = instance->ticks;
     struct tick *next = NULL;
     *time_ms = INT64_MAX;
     for (struct tick *tick = ticks->items; tick < ticks->items + ticks->count; tick++) {
         if (tick->kind != kind) {
             continue;
         }
-        if (tick->next_ms == NOT_STARTED) {
-            tick->next_ms = now_ms + tick->interval_ms;
+        if (!tick->fixed) {
+            start_tick(instance, tick);
         }
         int64_t own_ms = kind == LEAT_STREAM_TIME ? firing_time(tick, now_ms) : tick->next_ms;
         if (own_ms < *time_ms) {
@@ -72,6 +262,8 @@ struct tick *ticks_next(struct ticks *ticks, leat_time_kind kind, int64_t now_ms
     return next;
 }
 
+/* ---- Firing ---- */
+
 leat_timer tick_begin(struct tick *tick, int64_t now_ms)
 {
     ensure(tick->next_ms <= now_ms);
@@ -81,5 +273,19 @@ leat_timer tick_begin(struct tick *tick, int64_t now_ms)
 
 void tick_pass(struct tick *tick)
 {
-    tick->next_ms += tick->interval_ms;
+    tick->next_ms = one_interval_after(tick, tick->next_ms);
+    tick->fixed = tick->changed = true;
+    tick->awaited = false;
+}
+
+bool tick_has_long_gap(const struct tick *tick, int64_t until_ms)
+{
+    return !tick->skips && until_ms > tick->next_ms &&
+           (until_ms - tick->next_ms) / tick->interval_ms >= LONGEST_GAP;
+}
+
+void tick_skip_gap(struct tick *tick, int64_t until_ms)
+{
+    tick->next_ms = newest_time(tick, until_ms);
+    tick->changed = true;
 }

@@ -9,9 +9,11 @@
  *   instance  the operator of one node, as one task runs it
  *   role      a special meaning that an operator has declared for one of its timer ids
  *   step      a timer that a firing timer sets for its own time, to go on with long work
- *   tick      a periodic timer, which is kept in memory only
+ *   tick      a periodic timer (ticks.h)
  */
 #include "task/time/timer.h"
+#include "task/time/ticks.h"
+#include "task/time/timer_chains.h"
 #include "task/work.h"
 
 #include "base/try.h"
@@ -220,6 +222,9 @@ enum status timer_set(struct instance *instance, leat_time_kind kind, uint32_t i
     TRY(holds ? hold_step(instance, time_ms, key)
               : timer_write(instance, kind, id, time_ms, key, empty));
     timer_note_set(instance, kind, time_ms);
+    if (instance->chains != NULL) {
+        timer_chains_note_set(instance, &(leat_timer){kind, id, time_ms, key});
+    }
     if (time_ms > instance->timers->last_result_ms && kind == LEAT_STREAM_TIME &&
         !is_expiry(instance, &(leat_timer){.id = id})) {
         instance->timers->last_result_ms = time_ms;
@@ -432,6 +437,9 @@ enum status task_count_timers(struct task *task, struct open_timers *counts, int
     for (size_t i = 0; i < task->instance_count; i++) {
         const struct instance *instance = &task->instances[i];
         struct open_timers *count = &counts[instance->node];
+        int64_t tick_ms = ticks_first_awaited(instance->ticks);
+        count->event_time += tick_ms != INT64_MAX;
+        count->next_ms = smaller(count->next_ms, timer_due_time(instance, tick_ms));
         count->incomplete = status == STATUS_OK && !shares[instance->node];
         count->watermark_ms =
             instance->graph_node->timed ? node_times_watermark(task->times, instance->node) : -1;
@@ -507,7 +515,7 @@ void timer_drop(struct task *task)
     task_forget_timers(task);
 }
 
-/* Builds a tick's identity without its time, since a periodic timer counts anew after an abort. */
+/* Builds a tick's identity without its time, since that may differ after an abort. */
 struct bytes timer_tick_identity(struct instance *instance, const leat_timer *tick)
 {
     return timer_key(instance, tick->kind | TIMER_TICK, tick->id, 0, (leat_bytes){0});

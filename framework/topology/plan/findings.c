@@ -85,28 +85,33 @@ static void note_requests(struct planning *planning, uint32_t index)
     }
 }
 
-/* An input without a setting for grace gets no extra grace, since Leat cannot know what is late. */
+/* A shipped operator without a setting for grace gets no extra grace, since Leat cannot know what
+   is late. A plugin's timers do wait, which gives the right order if all records have one delay. */
 static void warn_of_delay(struct planning *planning, uint32_t index, uint32_t input)
 {
+    const struct graph_node *node = &planning->graph->nodes[index];
     const struct flow *flow = &planning->nodes[index].inputs[input];
-    const struct declared *declared = planning_declared(planning, index);
+    int64_t grace_ms = planning_declared(planning, index)->inputs[input].grace_ms;
     bool needs_order = planning->nodes[index].ordered_for != GRAPH_NONE;
-    if (declared->inputs[input].grace_ms >= 0 ||
-        flow->delay_ms <= planning->graph->nodes[index].waiting.order_ms ||
-        planning_given(planning, index)->order.kind != CONFIG_ORDER_ABSENT ||
-        !(graph_has_event_timers(&planning->graph->nodes[index]) ||
-          (needs_order && !flow->at_close))) {
+    bool minds =
+        graph_orders_timers(node)
+            ? !flow->at_close && (grace_ms < 0 || grace_ms == INT64_MAX)
+            : grace_ms < 0 && (graph_has_event_timers(node) || (needs_order && !flow->at_close));
+    if (!minds || flow->delay_ms <= node->waiting.order_ms ||
+        planning_given(planning, index)->order.kind != CONFIG_ORDER_ABSENT) {
         return;
     }
     struct duration_text delay = findings_duration(flow->delay_ms);
     bool table = flow->table_by != GRAPH_NONE;
     findings_add(planning, PLAN_WARNING, index, "delay",
                  "results of \"%s\" come up to %s after their timestamp, so it gets them after "
-                 "later records and timers; %s\"order\": \"%s\" on \"%s\"%s",
+                 "later records%s; %s\"order\": \"%s\" on \"%s\"%s",
                  findings_name(planning, flow->delayed_by), delay.text,
+                 graph_orders_timers(node) ? "" : " and timers",
                  table ? "updates of a table cannot be sorted back, so write " : "write ",
                  table ? "time" : delay.text, findings_name(planning, index),
-                 table ? " if that is meant" : " to wait for them");
+                 table ? " if that is meant" : " to wait for them")
+        ->passes_strict = grace_ms >= 0;
 }
 
 static void check_lookup(struct planning *planning, uint32_t index, uint32_t input)
@@ -174,7 +179,8 @@ static void warn_of_small_batches(struct planning *planning, uint32_t index)
         findings_add(planning, PLAN_WARNING, index, "small_batches",
                      "its sorter releases records one by one, so each is prepared alone; write "
                      "\"by\": \"key\" on \"%s\" to get batches",
-                     name);
+                     name)
+            ->passes_strict = graph->nodes[index].waiting.only_for_timers;
     } else if (!graph->nodes[index].waiting.sorter && upstream != GRAPH_NONE) {
         findings_add(planning, PLAN_WARNING, index, "small_batches",
                      "it cannot look ahead through \"%s\", so each record from there is prepared "

@@ -119,6 +119,25 @@ static bool declares_order(const struct planning *planning, uint32_t index)
     return needs;
 }
 
+/* Whether records can be ahead of the node's watermark, and so of the timers before them. They
+   cannot if they all come from one topic of a source. */
+static bool may_pass_watermark(const struct graph *graph, uint32_t index)
+{
+    uint32_t source_count = 0;
+    for (uint32_t i = 0; i < graph->node_count; i++) {
+        const struct graph_node *node = &graph->nodes[i];
+        if (node->kind == GRAPH_OPERATOR || !graph_reaches(graph, i, index, GRAPH_IN_TASK)) {
+            continue;
+        }
+        if (node->kind != GRAPH_SOURCE ||
+            !config_source_is_single(&graph->config->sources[node->config_index])) {
+            return true;
+        }
+        source_count += 1;
+    }
+    return source_count > 1;
+}
+
 static void choose_sorter(struct planning *planning, uint32_t index)
 {
     struct flow_node *node = &planning->nodes[index];
@@ -144,6 +163,10 @@ static void choose_sorter(struct planning *planning, uint32_t index)
         waiting->only_for_table = !waiting->sorter;
         waiting->sorter = true;
     }
+    if (graph_orders_timers(&planning->graph->nodes[index]) && allowed && wanted &&
+        !waiting->sorter && may_pass_watermark(planning->graph, index)) {
+        waiting->sorter = waiting->only_for_timers = true;
+    }
 }
 
 /* Decides when the node warns of disorder. A partition keeps its own order on purpose, unless the
@@ -153,7 +176,8 @@ static struct graph_disorder choose_disorder(const struct planning *planning, ui
     const struct flow_node *node = &planning->nodes[index];
     const struct graph_waiting *waiting = &planning->graph->nodes[index].waiting;
     const struct declared *declared = planning_declared(planning, index);
-    if (waiting->only_for_table || (declared->parts & LEAT_PARTS_ROWS) != 0) {
+    if (waiting->only_for_table || waiting->only_for_timers ||
+        (declared->parts & LEAT_PARTS_ROWS) != 0) {
         return (struct graph_disorder){0};
     }
     bool updates = node->sorted.table_by != GRAPH_NONE;
@@ -201,6 +225,13 @@ static void choose_extra_grace(struct planning *planning, uint32_t index)
         int64_t sorting = flow_is_sorted(planning, index, i) ? waiting->order_ms : 0;
         bool by_feed = grace >= 0 && flow->delay_ms > sorting;
         int64_t extra = (by_feed ? flow->delay_ms : sorting) - (grace < 0 ? 0 : grace);
+        /* A plugin's timers wait for all of its sorter. Only a stated grace shortens a delay. */
+        if (graph_orders_timers(&planning->graph->nodes[index]) &&
+            flow_is_sorted(planning, index, i)) {
+            int64_t delay = flow->delay_ms - (grace < 0 || grace == INT64_MAX ? 0 : grace);
+            by_feed = delay > sorting;
+            extra = by_feed ? delay : sorting;
+        }
         if (flow_lags_behind_wait(planning, index, i)) {
             by_feed = true;
             extra = flow->delay_ms + 1 - planning->graph->nodes[index].outputs[0].delay_ms;
@@ -225,7 +256,7 @@ static void find_order(const struct planning *planning, uint32_t index, uint32_t
                        struct flow *flow)
 {
     const struct graph_waiting *waiting = &planning->graph->nodes[index].waiting;
-    if ((flags & LEAT_PORT_AT_CLOSE) != 0 || (waiting->sorter && !waiting->only_for_table)) {
+    if ((flags & LEAT_PORT_AT_CLOSE) != 0 || flow_sorts_for_order(waiting)) {
         make_ordered(flow);
     } else if (planning->nodes[index].destabilizes) {
         flow->order = PLAN_UNSTABLE;

@@ -74,6 +74,12 @@ static inline bool planning_is_rows(const struct planning *planning, uint32_t no
     return given != NULL && given->part == CONFIG_PART_ROWS;
 }
 
+/** Whether the node has a sorter because it, or a node downstream, needs its records in order. */
+static inline bool flow_sorts_for_order(const struct graph_waiting *waiting)
+{
+    return waiting->sorter && !waiting->only_for_table && !waiting->only_for_timers;
+}
+
 /* plan/flow.c */
 /** Fills the flows, and the `waiting` of all nodes. */
 void flow_derive(struct planning *planning);

@@ -82,6 +82,13 @@ static enum graph_table_time table_time_after(const struct planning *planning, u
 enum graph_table_time flow_table_time(const struct planning *planning, uint32_t node)
 {
     const struct graph *graph = planning->graph;
+    const struct graph_node *own = &graph->nodes[node];
+    /* A row would fire a plugin's timers before their records. One that declares a delay lets its
+       records wait for rows, as a join with `wait` does, and needs the table's time for that. */
+    if (own->time_use.lookups != 0 && graph_orders_timers(own) &&
+        (own->output_count == 0 || own->outputs[0].delay_ms == 0)) {
+        return GRAPH_TABLE_MOVES_NOTHING;
+    }
     if (graph->nodes[node].time_use.lookups == 0 || !graph->nodes[node].time_use.expires) {
         return GRAPH_TABLE_MOVES_NODE;
     }

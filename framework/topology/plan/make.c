@@ -57,9 +57,9 @@ static void keep_node(struct planning *planning, uint32_t index)
     const struct flow_node *node = &planning->nodes[index];
     struct plan_node *kept = &planning->plan->nodes[index];
     const struct graph_waiting *waiting = &planning->graph->nodes[index].waiting;
-    kept->sorted_for = waiting->only_for_table ? index
-                       : waiting->sorter       ? node->ordered_for
-                                               : GRAPH_NONE;
+    kept->sorted_for = flow_sorts_for_order(waiting) ? node->ordered_for
+                       : waiting->sorter             ? index
+                                                     : GRAPH_NONE;
     planning->graph->nodes[index].expires_rows = flow_expires_rows(planning, index);
     planning->graph->nodes[index].table_time = flow_table_time(planning, index);
     planning->graph->nodes[index].needs_order = node->ordered_for != GRAPH_NONE;

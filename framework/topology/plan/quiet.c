@@ -8,6 +8,7 @@
  * only delayed would lose records, and if the second node waited, a dead partition would stop it.
  */
 #include "base/bytes.h"
+#include "base/try.h"
 #include "topology/plan/findings.h"
 
 #include <stdlib.h>
@@ -130,6 +131,16 @@ static void report_other_source(struct planning *planning, uint32_t index, uint3
 }
 
 /* `of_sources` has the ways of each source. Sources are the first nodes. */
+static bool reads_source(const struct planning *planning, uint32_t index,
+                         uint8_t *const *of_sources)
+{
+    bool reads = false;
+    for (size_t s = 0; s < planning->graph->config->source_count; s++) {
+        reads |= (of_sources[s][index] & IN_TASK) != 0;
+    }
+    return reads;
+}
+
 static void check_node(struct planning *planning, uint32_t index, uint8_t *const *of_sources)
 {
     const struct graph *graph = planning->graph;
@@ -148,14 +159,28 @@ static void check_node(struct planning *planning, uint32_t index, uint8_t *const
             }
         }
     }
-    bool reads_source = false;
-    for (uint32_t s = 0; s < source_count; s++) {
-        reads_source |= (of_sources[s][index] & IN_TASK) != 0;
-    }
-    if (reads_source) {
+    if (reads_source(planning, index, of_sources)) {
         report_own_partition(planning, index, first_follower);
     }
     free(ways);
+}
+
+/* Notes a periodic timer that goes by the time of one partition. */
+static void note_schedule(struct planning *planning, uint32_t index, uint8_t *const *of_sources)
+{
+    const struct graph_time_use *use = &planning->graph->nodes[index].time_use;
+    if (!use->schedules || !(use->declared || planning_declared(planning, index)->has_input) ||
+        planning_given(planning, index)->per_partition ||
+        !reads_source(planning, index, of_sources)) {
+        return;
+    }
+    AUTO(buffer_finish) struct buffer fix = {0};
+    append_fix(planning, index, &fix);
+    findings_add(planning, PLAN_NOTE, index, "schedule",
+                 "its schedule counts from the first record of each partition, so its results "
+                 "depend on how the records are spread over partitions; set %s",
+                 buffer_text(&fix))
+        ->passes_strict = true;
 }
 
 /* Whether `follower` goes on without the results that the node keeps back. Within a task, a node
@@ -169,7 +194,7 @@ static bool may_overtake(const struct planning *planning, uint32_t index, uint32
         (flow_sides(planning, index, follower) & FLOW_TO_TABLE) != 0) {
         return true;
     }
-    return node->waiting.sorter && !node->waiting.only_for_table &&
+    return flow_sorts_for_order(&node->waiting) &&
            ((way & REPARTITIONED) != 0 || (way != 0 && !graph_has_event_timers(node)));
 }
 
@@ -206,8 +231,10 @@ static void note_ways_around(struct planning *planning, uint32_t join)
     for (uint32_t s = 0; s < graph->config->source_count; s++) {
         uint8_t *around = find_ways(planning, s, join);
         for (uint32_t i = 0; i < graph->node_count; i++) {
+            const struct graph_waiting *waiting = &graph->nodes[i].waiting;
             if ((ways[i] & REPARTITIONED) != 0 && around[i] != 0 &&
-                (graph->nodes[i].waiting.sorter || minds_late_records(planning, i))) {
+                ((waiting->sorter && !waiting->only_for_timers) ||
+                 minds_late_records(planning, i))) {
                 findings_add(planning, minds_late_records(planning, i) ? PLAN_WARNING : PLAN_NOTE,
                              join, "quiet_table",
                              "its records wait while its table is quiet, so other records of "
@@ -233,6 +260,7 @@ void findings_on_quiet_partitions(struct planning *planning)
             check_node(planning, i, of_sources);
             note_other_sources(planning, i, of_sources);
         }
+        note_schedule(planning, i, of_sources);
         if (planning->graph->nodes[i].waiting.table.while_idle) {
             note_ways_around(planning, i);
         }

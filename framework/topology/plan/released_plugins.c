@@ -37,11 +37,25 @@ static void declare_for_0_3_0(struct declared *declared)
     }
 }
 
+static bool is_join_table(const struct declared *declared)
+{
+    bool has_wait = false;
+    for (uint32_t i = 0; i < declared->param_count; i++) {
+        has_wait |= strcmp(declared->descriptor->params[i].name, "wait") == 0;
+    }
+    return has_wait && strcmp(declared->descriptor->name, "join_table") == 0;
+}
+
 void plan_complete_released(const struct config_operator *node, struct declared *declared)
 {
-    if (declared->descriptor->abi_version == ABI_OF_0_2_0 && node->owner == NULL) {
+    if (declared->descriptor->abi_version < ABI_OF_0_2_0) {
+        /* Its init is not called for the plan, so nothing shows whether it has a schedule. */
+        declared->time_use.schedules = declared->descriptor->timer != NULL;
+    } else if (declared->descriptor->abi_version == ABI_OF_0_2_0 && node->owner == NULL) {
         declare_for_0_2_0(node, declared);
     } else if (declared->descriptor->abi_version == ABI_OF_0_3_0) {
         declare_for_0_3_0(declared);
     }
+    /* Timer roles mark a shipped operator only since 0.4.0. */
+    declared->time_use.shipped |= declared->parts != 0 || is_join_table(declared);
 }

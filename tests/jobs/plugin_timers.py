@@ -1,0 +1,243 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""The timers and schedules of a user's plugin keep the order of time, and come to an end. The operator is alarms.c."""
+import collections
+import random
+import unittest
+
+import harness
+
+ALARMS = str(harness.BUILD / "tests" / "engine_operators" / "alarms.so")
+NEEDS_ORDER, ANY_AGE = 2, 2**63 - 1
+START, MINUTE, HOUR = 1_700_000_123_456, 60_000, 3_600_000
+DECLARATIONS = [{}, {"flags": 0, "grace": ANY_AGE}, {"flags": 0, "grace": 0}, {"flags": NEEDS_ORDER, "grace": -1},
+                {"flags": NEEDS_ORDER, "grace": 5 * MINUTE}, {"flags": NEEDS_ORDER, "grace": ANY_AGE}]
+USUAL = {"flags": NEEDS_ORDER, "grace": ANY_AGE, "releases": True}
+
+
+def draw_events(count, most_gap_ms):
+    """Returns pairs of a key and a time, in order of time."""
+    draw, at, events = random.Random(count), START, []
+    for _ in range(count):
+        events.append((f"k{draw.randrange(5)}", at))
+        at += draw.randrange(1, most_gap_ms)
+    return events
+
+
+def timeouts(events, timeout_ms):
+    """Returns the key, count and time of each timer that no record moves."""
+    results, open_runs = [], {}
+    for key, at in sorted(events, key=lambda event: event[1]):
+        count, due = open_runs.get(key, (0, at + 1))
+        if due <= at:
+            results.append((key, count, due))
+        open_runs[key] = (count + 1 if due > at else 1, at + timeout_ms)
+    return sorted(results + [(key, count, due) for key, (count, due) in open_runs.items()])
+
+
+def periods(events, interval_ms):
+    """Returns the key, count and end of each period that has records."""
+    first = min(at for _, at in events)
+    counts = collections.Counter((key, at + interval_ms - (at - first) % interval_ms) for key, at in events)
+    return sorted((key, count, end) for (key, end), count in counts.items())
+
+
+class Case(harness.TestCase):
+    def define(self, params, upstream=None, top=None, **keys):
+        node = {"use": ALARMS, "from": {"in": "up" if upstream else "in"}, "by": {"in": "key"}, "params": params, **keys}
+        sources = {"in": {"topic": "in", "timestamp": "at", "timestamp_unit": "ms"}}
+        if "table" in node["from"]:
+            sources["rows"] = {"topic": "rows"}
+        self.job.write({"application": "t", "sources": sources, "sinks": {"out": {"topic": "out", "from": "n"}}, **(top or {}),
+                        "operators": {**({"up": upstream} if upstream else {}),
+                                      "n": {name: value for name, value in node.items() if value is not None}}})
+
+    def send(self, events, partitions=1):
+        self.job.produce("in", [{"key": key, "value": {"at": at, "k": key}, "partition": i % partitions}
+                                for i, (key, at) in enumerate(events)])
+
+    def results(self, records=None):
+        records = self.job.consume("out") if records is None else records
+        return sorted((record["key"], int(record["value"]), record["timestamp_ms"]) for record in records)
+
+    def run_in_parts(self, events, partitions=3, parts=1):
+        """Returns the log of the last run, which closes windows."""
+        self.job.create_topics(partitions=partitions)
+        size = len(events) // parts
+        for part in range(parts - 1):
+            self.send(events[part * size:(part + 1) * size], partitions)
+            self.job.run()
+        self.send(events[(parts - 1) * size:], partitions)
+        return self.job.run("--close-windows")
+
+    def tried(self, events, code=0):
+        self.job.write_file("in.jsonl", harness.json_lines({"at": at, "k": key} for key, at in events))
+        return self.job.call("try", "in.jsonl", "--output", "json", code=code)
+
+
+class Order(Case):
+    EVENTS = draw_events(120, 20 * MINUTE)
+
+    def test_timers_keep_their_place_whatever_the_plugin_declares(self):
+        for declared in DECLARATIONS:
+            for order in None, "10m":
+                with self.subTest(declared=declared, order=order), harness.Job() as self.job:
+                    self.define({**declared, "releases": True, "timeout": HOUR}, order=order)
+                    self.run_in_parts(self.EVENTS)
+                    self.assertEqual(self.results(), timeouts(self.EVENTS, HOUR))
+
+    def test_timers_wait_for_records_that_are_out_of_order(self):
+        draw = random.Random(1)
+        shuffled = sorted(self.EVENTS, key=lambda event: event[1] + draw.randrange(30 * MINUTE))
+        for by in {"in": "key"}, None:
+            with self.subTest(by=by), harness.Job() as self.job:
+                self.define({**USUAL, "timeout": HOUR}, order="30m", by=by)
+                self.run_in_parts(shuffled, partitions=3 if by else 1, parts=3)
+                self.assertEqual(self.results(), timeouts(self.EVENTS, HOUR))
+
+    def test_timers_wait_for_the_results_of_a_window_with_grace(self):
+        window = {"use": "aggregate", "from": "in", "by": "k",
+                  "params": {"window": "tumbling", "size": "10m", "grace": "2h", "columns": ["count(*) AS n"]}}
+        closed = {(key, at - at % (10 * MINUTE) + 10 * MINUTE - 1) for key, at in self.EVENTS}
+        for by in {"in": "key"}, None:
+            with self.subTest(by=by), harness.Job() as self.job:
+                self.define({**USUAL, "timeout": HOUR + 5}, window, by=by)
+                self.job.check("--strict")
+                self.run_in_parts(self.EVENTS, parts=2)
+                self.assertEqual(self.results(), timeouts(closed, HOUR + 5))
+
+    def test_closing_fires_undeclared_timers_up_to_the_end_of_the_input(self):
+        expected = [result for result in timeouts(self.EVENTS, HOUR) if result[2] <= self.EVENTS[-1][1]]
+        self.define({"timeout": HOUR}, order="5h")
+        self.job.create_topics(partitions=3)
+        self.send(self.EVENTS, 3)
+        self.job.run()
+        self.assertIn("LEAT_TIME_RELEASES", self.job.run("--close-windows"))
+        self.assertEqual(self.results(), expected)
+
+    def test_a_row_of_a_lookup_table_fires_no_timer(self):
+        self.define({**USUAL, "timeout": HOUR, "lookup": True}, **{"from": {"in": "in", "table": "rows"}})
+        self.job.create_topics(partitions=3)
+        self.job.produce("rows", [{"key": f"k{i}", "value": {}} for i in range(5)])
+        self.run_in_parts(self.EVENTS, parts=3)
+        self.assertEqual(self.results(), timeouts(self.EVENTS, HOUR))
+
+    def test_arrival_order_turns_the_sorter_off(self):
+        for order, has_sorter in (None, True), ("arrival", False):
+            self.define({"flags": 0, "grace": 0, "timeout": HOUR}, order=order)
+            self.assertEqual("since n has timers" in self.job.call("describe").stdout, has_sorter)
+
+
+class Schedules(Case):
+    EVENTS = draw_events(150, 50 * MINUTE)
+
+    def test_after_by_each_way_of_running_gives_the_same_periods(self):
+        for declared, partitions, parts in (USUAL, 1, 1), (USUAL, 4, 3), ({"releases": True}, 3, 2):
+            with self.subTest(declared=declared, partitions=partitions), harness.Job() as self.job:
+                self.define({**declared, "every": HOUR})
+                self.run_in_parts(self.EVENTS, partitions, parts)
+                self.job.run("--close-windows")
+                self.assertEqual(self.results(), periods(self.EVENTS, HOUR))
+        with harness.Job() as self.job:
+            self.define({**USUAL, "every": HOUR}, by={"in": "k"})
+            self.job.check("--strict")
+            self.assertEqual(self.results(harness.objects(self.tried(self.EVENTS).stdout)), periods(self.EVENTS, HOUR))
+
+    def test_periods_count_from_the_earliest_record_that_order_repairs(self):
+        events = [("a", START + 5 * MINUTE), ("b", START), *self.EVENTS[10:]]
+        self.define({**USUAL, "every": HOUR}, order="10m")
+        self.run_in_parts(events, partitions=1, parts=2)
+        self.assertEqual(self.results(), periods(events, HOUR))
+
+    def test_a_later_run_closes_the_last_period(self):
+        self.define({**USUAL, "every": HOUR})
+        self.job.create_topics(partitions=3)
+        self.send(self.EVENTS, 3)
+        self.assertIn("--close-windows", self.job.run())
+        self.assertNotIn("level=warn", self.job.run("--close-windows"))
+        self.assertEqual(self.results(), periods(self.EVENTS, HOUR))
+
+    def test_a_last_period_that_closing_leaves_open_is_named(self):
+        self.define({"flags": NEEDS_ORDER, "every": HOUR})
+        self.assertIn("LEAT_TIME_RELEASES", self.run_in_parts(self.EVENTS))
+        self.assertEqual(self.results(), [result for result in periods(self.EVENTS, HOUR) if result[2] <= self.EVENTS[-1][1]])
+
+    def test_a_gap_of_years_is_skipped_and_moves_no_period(self):
+        events = [("a", 1000), ("b", 1001), ("a", START), ("b", START + 25), ("a", START + 9000 * HOUR)]
+        self.define({**USUAL, "every": 10})
+        self.run_in_parts(events, partitions=2)
+        self.assertEqual(self.results(), periods(events, 10))
+
+    def test_without_by_a_restart_moves_no_tick(self):
+        events = draw_events(60, 10 * MINUTE)
+        self.define({**USUAL, "every": HOUR}, by=None)
+        self.assertIn("its schedule counts from the first record of each partition", self.job.check())
+        self.run_in_parts(events, partitions=1, parts=4)
+        self.assertEqual(self.results(), periods(events, HOUR))
+
+
+class Chains(Case):
+    def start(self, *words):
+        log = self.job.folder / "log"
+        with log.open("w") as file:
+            self.job.start("run", *words, stderr=file)
+        return log
+
+    def await_text(self, log, text):
+        harness.wait_until(lambda: text in log.read_text(), log.read_text)
+
+    def test_a_long_chain_runs_to_its_end(self):
+        for step, steps, warning in (HOUR, 3000, "after the end of the input"), (0, 120_000, "due at once"):
+            with self.subTest(step=step), harness.Job() as self.job:
+                self.define({**USUAL, "timeout": HOUR, "step": step, "steps": steps})
+                self.assertIn(warning, self.run_in_parts([("a", START)], partitions=1))
+                self.assertEqual(self.results(), [("a", 1, START + HOUR + step * steps)])
+
+    def test_many_short_chains_give_no_warning(self):
+        events = [(f"k{i}", START + i * 1000) for i in range(3000)]
+        self.define({**USUAL, "timeout": HOUR, "step": 1500, "steps": 3})
+        self.assertNotIn("level=warn", self.run_in_parts(events, partitions=1))
+        self.assertEqual(self.results(), sorted((key, 1, at + HOUR + 4500) for key, at in events))
+
+    def test_a_timer_that_sets_itself_for_its_own_time_is_named(self):
+        self.define({**USUAL, "timeout": 1, "steps": -1})
+        self.job.create_topics()
+        self.send([("a", START), ("b", START + 5)])
+        self.await_text(self.start(), 'due at once, last the timer 0 of key "a"')
+
+    def test_a_periodic_timer_in_python_is_named(self):
+        self.job.write_file("report.py", "def process(record, ctx):\n    ctx.set_timer(record.timestamp + 1000)\n"
+                                         "def timer(ctx):\n    ctx.set_timer(ctx.time + 1000)\n")
+        self.define({"file": "report.py"}, use="python_keyed", by="key", **{"from": "in"})
+        self.job.create_topics()
+        self.send([(f"k{i}", START + i) for i in range(20)])
+        self.await_text(self.start("--until-end", "--close-windows"), "have set themselves again 1000 times")
+
+
+class Limits(Case):
+    def test_a_timer_that_stands_still_fails(self):
+        self.define({**USUAL, "timeout": 1, "steps": -1})
+        self.job.create_topics()
+        self.send([("a", START), ("b", START + 5)])
+        self.assertIn("has set itself again 1000000 times without a change", self.job.run(code=None))
+
+    def test_a_periodic_timer_stops_the_closing_run(self):
+        self.define({**USUAL, "timeout": HOUR, "step": HOUR, "steps": -1}, by={"in": "k"})
+        self.assertIn("have set themselves again 2000000 times", self.tried([("a", START)], code=1).stderr)
+
+
+class IdleInput(Case):
+    def test_a_result_that_waits_only_for_input_names_idle_advance(self):
+        self.define({**USUAL, "timeout": 100})
+        self.job.create_topics(partitions=2)
+        self.send([("a", START), ("b", START + 1)], 2)
+        log = self.job.folder / "log"
+        with log.open("w") as file:
+            self.job.start("run", stderr=file)
+        harness.wait_until(lambda: "idle_advance" in log.read_text(), log.read_text)
+        self.assertRegex(log.read_text(), r'level=warn.*"n".*its input has been idle.*"idle_advance"')
+        self.assertEqual(self.results(), [])
+
+
+if __name__ == "__main__":
+    unittest.main()
