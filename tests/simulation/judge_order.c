@@ -30,6 +30,7 @@ struct source {
 struct level {
     struct judge_lists *lists;
     struct events timers;
+    int64_t delay_ms; /* The sort times of its records are so much later than their timestamps. */
     struct events *results; /* It is NULL for the last level, whose results are in a topic. */
 };
 
@@ -119,7 +120,7 @@ static void run_level(struct level *level, const struct events *records, int64_t
     int64_t now_ms = 0;
     for (size_t i = 0; i < records->count; i++) {
         const struct event *record = &records->items[i];
-        fire_timers(level, record->time_ms, now_ms, order_ms);
+        fire_timers(level, record->time_ms - level->delay_ms, now_ms, order_ms);
         now_ms = record->time_ms;
         set_timer(level, record->key, chain_order_timer_ms(record->timestamp_ms));
         add_link(level, record, record->value, now_ms + order_ms);
@@ -149,7 +150,7 @@ void judge_order(struct judge *judge)
         qsort(records.items, records.count, sizeof *records.items, compare_records);
     }
     struct level first = {.lists = judge_lists_make(judge), .results = two ? &results : NULL};
-    struct level second = {.lists = judge_lists_make(judge)};
+    struct level second = {.lists = judge_lists_make(judge), .delay_ms = scenario->order_ms};
     run_level(&first, &records, scenario->order_ms);
     run_level(&second, &results, 0);
     struct judge_lists *last = two ? second.lists : first.lists;
