@@ -28,15 +28,22 @@ import subprocess
 import sys
 import tempfile
 
+sys.dont_write_bytecode = True
+from shown import compare  # noqa: E402
+
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 
 
 def word_count(text):
-    return {word: str(count) for word, count in collections.Counter(text.split()).items()}
+    counts, lines = collections.Counter(), []
+    for word in text.split():
+        counts[word] += 1
+        lines.append(f"{word}\t{counts[word]}")
+    return lines
 
 
 def payments(text):
-    seen, balance = set(), collections.Counter()
+    seen, balance, lines = set(), collections.Counter(), []
     for line in text.splitlines():
         try:
             payment = json.loads(line)
@@ -45,7 +52,8 @@ def payments(text):
         if "id" in payment and payment["id"] not in seen:
             seen.add(payment["id"])
             balance[payment["account"]] += payment["amount"]
-    return {account: str(cents) for account, cents in balance.items()}
+            lines.append(f'{payment["account"]}\t{balance[payment["account"]]}')
+    return lines
 
 
 def orders(text):
@@ -180,8 +188,8 @@ def ledger(text):
     return sorted(f"{account}\t{balance}" for account, balance in balances.items())
 
 
-# Recomputation, input, store, output topic or the command that shows the result. Without a store all outputs count, not
-# the last of each key.
+# Recomputation, input, store, output topic or the command that shows the result. With a store, the order of a key's
+# updates is open, so only their number and the last one are compared.
 EXAMPLES = {
     "word_count": (word_count, "input.txt", "count/state", "counts"),
     "payments": (payments, "input.jsonl", "balance/state", "balances"),
@@ -204,7 +212,7 @@ def table(text):
     return dict(line.split("\t") for line in text.splitlines())
 
 
-def run_shell(commands, directory, binary=None, errors=subprocess.PIPE):
+def execute(commands, directory, binary=None):
     environment = {**os.environ, "LC_ALL": "C"}
     environment.pop("LEAT_OPERATOR_PATH", None)
     if binary is not None:
@@ -212,11 +220,14 @@ def run_shell(commands, directory, binary=None, errors=subprocess.PIPE):
         environment["CMAKE_PREFIX_PATH"] = str(binary.parent)
         environment["PKG_CONFIG_PATH"] = ":".join(map(str, binary.parent.glob("lib*/pkgconfig")))
     done = subprocess.run(["bash", "-euo", "pipefail", "-c", commands], cwd=directory,
-                          env=environment, stdout=subprocess.PIPE, stderr=errors, text=True,
-                          timeout=110, check=False)
+                          env=environment, capture_output=True, text=True, timeout=110, check=False)
     if done.returncode != 0:
-        sys.exit(f"exit code {done.returncode} of\n{commands}\n{done.stdout}{done.stderr or ''}")
-    return done.stdout
+        sys.exit(f"exit code {done.returncode} of\n{commands}\n{done.stdout}{done.stderr}")
+    return done
+
+
+def run_shell(commands, directory, binary=None):
+    return execute(commands, directory, binary).stdout
 
 
 def check(name, binary, work):
@@ -233,7 +244,8 @@ def check(name, binary, work):
     commands = readme_commands(example / "README.md")
     assert commands.count("topology ") >= 6, f"{name}: its README shows hardly any command"
     shell(commands)
-    right = recompute((example / source).read_text(encoding="utf-8"))
+    results = recompute((example / source).read_text(encoding="utf-8"))
+    right = read("\n".join(results))
     expected = read((example / "expected.txt").read_text(encoding="utf-8"))
     assert expected == right, f"{name}: expected.txt is {expected}, recomputed {right}"
     if store:
@@ -241,10 +253,12 @@ def check(name, binary, work):
         assert state == right, f"{name}: the state is {state}, recomputed {right}"
     output = shell(show)
     assert read(output) == right, f"{name}: the outputs are {read(output)}, recomputed {right}"
+    keys = [sorted(line.split("\t")[0] for line in lines) for lines in (output.splitlines(), results)]
+    assert keys[0] == keys[1], f"{name}: the outputs have the keys {keys[0]}, recomputed {keys[1]}"
     # A second run finds nothing to do and changes nothing.
     shell("topology run topology.json --until-end")
     again = shell(show)
-    assert sorted(again) == sorted(output), f"{name}: a second run changed the output"
+    assert sorted(again.splitlines()) == sorted(output.splitlines()), f"{name}: a second run changed the output"
 
 
 def check_on_kafka(name, build, address, work):
@@ -281,21 +295,21 @@ def apply_change(file, change):
 
 def follow(text, directory, binary=None):
     """From top to bottom: writes the files that a text shows (```json FILE), makes its changes (```diff FILE), runs its
-    commands (```sh). A block without a language shows lines that the commands before it print; "..." is any text."""
-    out = ""
-    for language, name, block in re.findall(r"^```(\w*) ?([^\n]*)\n(.*?)^```", text, re.S | re.M):
-        if language == "diff":
-            apply_change(directory / (name or "hello.c"), block)
-        elif language == "sh":
-            out = "\n" + run_shell(block, directory, binary, subprocess.STDOUT)
-        elif name:
-            (directory / name).write_text(block, encoding="utf-8")
-        elif language in ("", "json"):
-            at = 0
-            for line in block.splitlines():
-                found = re.compile(f"^{'.*'.join(map(re.escape, line.split('...')))}$", re.M).search(out, at)
-                assert found, f"the page shows\n{line}\nwhere its commands print\n{out}"
-                at = found.end() + 1
+    commands (```sh). The blocks without a language show all that the commands before them print, as shown.py describes."""
+    for part in re.split(r"^(?=```sh\b)", text, flags=re.M):
+        out, errors, shown = "", "", ""
+        for language, name, block in re.findall(r"^```(\w*) ?([^\n]*)\n(.*?)^```", part, re.S | re.M):
+            if language == "diff":
+                apply_change(directory / (name or "hello.c"), block)
+            elif language == "sh":
+                done = execute(block, directory, binary)
+                out, errors = done.stdout, done.stderr
+            elif name:
+                (directory / name).write_text(block, encoding="utf-8")
+            elif language in ("", "json"):
+                shown += block
+        if shown:
+            compare(shown, out, errors)
 
 
 def check_page(name, work, binary):
@@ -379,7 +393,7 @@ def check_upgrading(work, binary):
     """The sections behind "The example" begin where that ends."""
     example, begin = work / "hello_operator", work / "begin"
     shutil.copytree(ROOT / "examples" / "hello_operator", example)
-    run_shell(readme_commands(example / "README.md"), example, binary)
+    follow((example / "README.md").read_text(encoding="utf-8"), example, binary)
     page = (ROOT / "docs" / "extend" / "upgrading-operators.md").read_text(encoding="utf-8")
     sections = page.split("\n## ")[1:]
     assert [section.split("\n")[0] for section in sections] == [
@@ -415,12 +429,9 @@ def main():
             check_write_an_operator(work, binary)
         elif name == "writing-sinks":
             check_write_an_outlet(work, binary)
-        elif name.endswith("_outlet") or name in ("carts", "earthquakes", "live_totals", "jumps", "long_rides"):
+        elif name.endswith(("_outlet", "_operator")) or name in ("carts", "earthquakes", "live_totals", "jumps", "long_rides"):
             shutil.copytree(ROOT / "examples" / name, work / name)
             follow((work / name / "README.md").read_text(encoding="utf-8"), work / name, binary)
-        elif name.endswith("_operator"):
-            shutil.copytree(ROOT / "examples" / name, work / name)
-            run_shell(readme_commands(work / name / "README.md"), work / name, binary)
         elif name == "readme":
             (work / "build").mkdir()
             (work / "build" / "release").symlink_to(build)

@@ -26,7 +26,7 @@ class Case:
     operators: dict
     steps: list  # Topics that are sent to become sources, and an expected topic is a sink of the node of that name.
     more: dict = dataclasses.field(default_factory=dict)  # Further keys of the topology file.
-    partitions: int = 0  # If set, the case runs on the embedded broker, and the last value of each key is compared.
+    partitions: int = 0  # If set, the case runs on the embedded broker, and of a table the last value of each key is compared.
     commands: tuple = ()  # Pairs of a command that follows the run and a pattern for what it prints.
     balances: tuple = ()  # The rows that the database must hold after the run.
 
@@ -228,8 +228,9 @@ def run_on_broker(case, job, sources):
             found = tuple(database.execute("SELECT * FROM account"))
             assert found == case.balances, f"expected {case.balances}, found {found}"
             return
-    found = {record["key"]: record["value"] for record in job.consume("out")}
-    expected = {step["key"]: text_of(step["value"]) for step in case.steps if "from" in step}
+    gather = dict if case.operators["out"]["use"] in ("aggregate", "join_tables") else sorted
+    found = gather((record["key"], record["value"]) for record in job.consume("out"))
+    expected = gather((step["key"], text_of(step["value"])) for step in case.steps if "from" in step)
     assert found == expected, f"expected {expected}, found {found}"
     for command, pattern in case.commands:
         printed = job.call(*command.split()).stdout
