@@ -212,10 +212,10 @@ class TableTime(Case):
     def test_a_table_beside_a_stream_upstream_of_event_time(self):
         for mine in (listing(has_rows=True), listing("listing_first")):
             self.define(mine=mine, hours=window("mine", "1h"))
-            self.expect(self.CAUSE.format("hours") + "$")
+            self.expect(self.CAUSE.format("hours"))
         self.define(copy=node("sql", "b", {"select": "SELECT * FROM record"}, by=None, table=True),
                     mine=listing(rows="copy", has_rows=True, timed=True))
-        self.expect(self.CAUSE.format("mine") + ".*LEAT_TIME_EXPIRES")
+        self.expect(self.CAUSE.format("mine"))
 
     def test_inputs_that_do_no_harm(self):
         for mine in (listing(), listing(has_rows=True, looks_up=True), listing(rows="a", has_rows=True)):

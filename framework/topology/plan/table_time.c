@@ -75,20 +75,13 @@ static uint32_t find_timed(const struct graph *graph, uint32_t from)
 static void report(struct planning *planning, uint32_t node, uint32_t input, uint32_t source,
                    uint32_t timed)
 {
-    const struct graph_node *own = &planning->graph->nodes[node];
-    /* Timers that may give results follow even a lookup table (graph_time.c). */
-    bool still_follows =
-        graph_has_event_timers(own) && (own->time_use.releases || !own->time_use.expires);
     findings_doubt(findings_add(
         planning, PLAN_WARNING, node, PLAN_TABLE_TIME,
         "its input \"%s\" is a table, but the rows of source \"%s\" move the event time of \"%s\", "
         "so a new row can make older records late; let the operator call "
-        "leat_declare_time(ctx, LEAT_TIME_LOOKUP, %u)%s",
+        "leat_declare_time(ctx, LEAT_TIME_LOOKUP, %u)",
         planning_declared(planning, node)->descriptor->inputs[input].name,
-        findings_name(planning, source), findings_name(planning, timed), input,
-        still_follows ? ". Its own timers still follow the table, unless they only expire state "
-                        "and it declares LEAT_TIME_EXPIRES"
-                      : ""));
+        findings_name(planning, source), findings_name(planning, timed), input));
 }
 
 static void check_node(struct planning *planning, uint32_t node)
