@@ -378,8 +378,10 @@ static inline leat_status leat_store_open(leat_context *ctx, const char *name, l
 {
     return LEAT_HOST(ctx)->store_open(ctx, name, store);
 }
-/** A periodic timer with a null key, counted from the start (stream time: from the first record).
- *  Missed ticks are skipped; it is not durable. interval_ms > 0. */
+/** A periodic timer with a null key; interval_ms > 0. One of wall time counts from init, and skips
+ *  missed ticks. One of stream time counts from the first record, survives restarts, and keeps the
+ *  order of leat_timer_set. It skips missed ticks if the node reads one topic of a source, and
+ *  otherwise only in a gap of more than 1,000 intervals. */
 static inline leat_status leat_schedule(leat_context *ctx, leat_time_kind kind, int64_t interval_ms,
                                         uint32_t id)
 {
@@ -473,8 +475,9 @@ static inline void leat_cursor_close(leat_cursor *cursor)
 /** A durable keyed timer; its identity is (node, kind, id, time, key). Survives restart and machine
  *  loss, fires exactly once. `key` may be null. Set in the past: fires right after this callback.
  *  Timers fire in the order of their times, upstream nodes first on a tie. Those of stream time
- *  fire by the watermark, and before the record that makes them due. But the watermark can lag, so
- *  compare times, and do not rely on whether a timer has fired. */
+ *  fire by the watermark. One for T fires after the node's records before T, and before those at T
+ *  or later, whatever the operator declares. That needs each partition to be in order of time, or
+ *  within the node's `order`, and does not hold with "order": "arrival". */
 static inline leat_status leat_timer_set(leat_context *ctx, leat_time_kind kind, uint32_t id,
                                          int64_t time_ms, leat_bytes key)
 {
@@ -644,9 +647,10 @@ static inline void leat_expect_text(leat_context *ctx, const char *id, const cha
 /** In init, before anything that may fail, and by the parameters alone: the host also calls init
  *  and close on empty stores to learn this. `port` is the input of LEAT_TIME_LOOKUP or the
  *  output of LEAT_TIME_ASSIGNS, below 64; else 0. `run --close-windows` fires all timers of a node
- *  with LEAT_TIME_RELEASES, new ones included, until none is left. An input that is a lookup table
- *  of a node with LEAT_TIME_EXPIRES alone does not move that node's time either, and its rows come
- *  before records of the same timestamp. */
+ *  with LEAT_TIME_RELEASES, new ones included, until none is left, and the last tick of a schedule.
+ *  A lookup table does not move the node's own time either, unless timers may give results and
+ *  output 0 has a delay (leat_declare_output). With LEAT_TIME_EXPIRES alone, its rows come before
+ *  records of the same timestamp. */
 static inline void leat_declare_time(leat_context *ctx, leat_time_use use, uint32_t port)
 {
     LEAT_HOST(ctx)->declare_time(ctx, use, port);
@@ -670,8 +674,8 @@ static inline void leat_report_late(leat_context *ctx, uint32_t output, int64_t 
 /** `flags` are LEAT_PORT_TABLE, LEAT_PORT_NEEDS_ORDER and LEAT_PORT_ADDS_UP. Without the second,
  *  the input takes records in any order; with it, the host sorts them by time where that is needed.
  *  It takes records up to `grace_ms` behind its stream time: INT64_MAX means of any age, and -1
- *  that the operator has no such setting. If the job itself delays records by more than a
- *  `grace_ms` of 0 or above, the node's timers fire that much later. */
+ *  that the operator has no such setting. If the job itself delays records, the node's timers wait
+ *  for that delay, less a finite `grace_ms`. They always wait for the duration in `order`. */
 static inline void leat_declare_input(leat_context *ctx, uint32_t input, uint32_t flags,
                                       int64_t grace_ms)
 {

@@ -108,8 +108,9 @@ leat_status leat_driver_restart(leat_driver *driver);
  * finds, for example, an operator that keeps state in memory.
  *
  * False: leat_driver_error tells the seed, the calls, what was expected and what was found. The
- * same seed does the same again. Restarts move the ticks of leat_schedule, so a result that depends
- * on them is a difference too. What leat_driver_put wrote cannot be repeated: then it is false. */
+ * same seed does the same again. Restarts move the ticks of the wall clock, so a result that
+ * depends on them is a difference too. What leat_driver_put wrote cannot be repeated: then it is
+ * false. */
 bool leat_driver_prove(leat_driver *driver, uint64_t first, uint64_t last);
 
 /* ---- Outlets ---- */

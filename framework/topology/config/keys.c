@@ -647,7 +647,7 @@ const struct config_key config_keys[] = {
      .minimum = 0,
      .maximum = DAY_MS,
      MEMBER(struct config, idle_advance_ms),
-     .summary = "when the upstream sources of a node are quiet for this time, its watermark goes "
+     .summary = "when the upstream sources of a node are idle for this time, its watermark goes "
                 "on with the clock, so that windows close; 0ms = it stands still"},
     {.name = "on_error",
      .type = KEY_CHOICE,
