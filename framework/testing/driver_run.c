@@ -536,9 +536,26 @@ leat_status leat_driver_advance(leat_driver *driver, int64_t ms)
     return note_call(driver, NULL, NULL, ms, answer_of(first));
 }
 
+/* A node closes only when its inputs are idle, and the tasks that write them have closed by then. */
+static void note_closed_upstream(const leat_driver *driver, struct instance *instance)
+{
+    const struct graph *graph = driver->program->graph;
+    int64_t watermark = NO_TIME;
+    for (uint32_t n = 0; n < graph->node_count; n++) {
+        if (graph_closes_before(graph, n, instance->node)) {
+            const struct task *upstream = driver->tasks[graph->nodes[n].sub_topology];
+            watermark = larger(watermark, node_times_watermark(upstream->times, n));
+        }
+    }
+    task_note_closed_upstream(instance, watermark);
+}
+
 static enum status close_task(leat_driver *driver, struct task *task, enum status first)
 {
     first = catch_up(driver, task, first);
+    for (size_t i = 0; i < task->instance_count; i++) {
+        note_closed_upstream(driver, &task->instances[i]);
+    }
     input_end_note(task);
     while (driver->open && may_go_on(first) && task_close_next(task)) {
         first = first_failure(first, run_timers(driver, task));

@@ -140,6 +140,7 @@ struct graph_waiting {
     bool sorter;            /* Its records pass a sorter, but for lookup and `first` inputs. */
     int64_t order_ms;       /* The sorter also repairs so much disorder within a partition. */
     int64_t extra_grace_ms; /* Its timers fire so much later, and its watermark is earlier. */
+    int64_t delay_ms;       /* So much of the extra grace is for the delay of a plugin's input. */
     struct graph_table_wait table;
     bool only_for_table;  /* The node has its sorter for that wait alone, and needs no order. */
     bool only_for_timers; /* The same holds for a sorter that graph_orders_timers asks for. */
@@ -305,12 +306,17 @@ static inline bool graph_releases(const struct graph_node *node)
 static inline bool graph_closes_to_end(const struct graph_node *node)
 {
     return graph_orders_timers(node) && graph_has_result_timers(node) &&
-           (node->time_use.releases ? node->time_use.schedules : node->waiting.extra_grace_ms > 0);
+           (!node->time_use.releases || node->time_use.schedules);
 }
 /** Whether --close-windows may have work to do at the node. */
 static inline bool graph_closes(const struct graph_node *node)
 {
     return graph_releases(node) || graph_closes_to_end(node);
+}
+/** Whether --close-windows can make `from` send records to `to`. */
+static inline bool graph_closes_before(const struct graph *graph, uint32_t from, uint32_t to)
+{
+    return graph_closes(&graph->nodes[from]) && graph_reaches(graph, from, to, GRAPH_AS_STREAM);
 }
 /** Whether a clock of a repartition is that of a lookup table which may be busy while the writer
  *  counts as idle. The table of a join with `wait` keeps the readers waiting for a quiet stream,

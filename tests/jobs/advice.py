@@ -47,6 +47,7 @@ CASES = [
             {"n": count("a", params=(SESSION := {"window": "session", "gap": "1m", "emit": "update"}))},
             "n", params=SESSION | {"window_key": True}),
     Case("undeclared", "call leat_declare_input", {"n": node(SCRIPT, {"left": "a"})}, {"n": keyed("a")}),
+    setting("idle_timers", "keeps its timers back", {"n": node(ALARMS, {"in": "a"}, {"flags": 0})}, "n", by={"in": "key"}),
     setting("schedule", "its schedule counts", {"n": node(ALARMS, {"in": "a"}, {"flags": 0, "every": 1000})}, "n", by={"in": "key"}),
     setting("delay", 'later records; write "order": "11m"',
             {"j": LEFT_JOIN, "n": node(ALARMS, {"in": "j"}, {"flags": 2, "grace": 2**63 - 1})}, "n", order="11m"),

@@ -115,6 +115,21 @@ class Order(Case):
         self.assertIn("LEAT_TIME_RELEASES", self.job.run("--close-windows"))
         self.assertEqual(self.results(), expected)
 
+    def test_order_fires_no_undeclared_timer_after_the_end_of_the_input(self):
+        self.define({"timeout": 12}, order="5ms")
+        self.run_in_parts([("c", START - 1), ("a", START), ("b", START + 11)], partitions=1)
+        self.assertEqual(self.results(), [("c", 1, START + 11)])
+
+    def test_the_time_that_closing_reaches_upstream_counts_in_all_tasks(self):
+        window = {"use": "aggregate", "from": "in", "by": "k",
+                  "params": {"window": "session", "gap": "1h", "columns": ["count(*) AS n"]}}
+        events = [(f"k{i}", START + i * MINUTE) for i in range(8)]
+        for by in {"in": "key"}, None:
+            with self.subTest(by=by), harness.Job() as self.job:
+                self.define({"timeout": 90_000}, window, by=by)
+                self.run_in_parts(events, partitions=4)
+                self.assertEqual(self.results(), [(key, 1, at + 90_000) for key, at in events[:6]])
+
     def test_a_row_of_a_lookup_table_fires_no_timer(self):
         self.define({**USUAL, "timeout": HOUR, "lookup": True}, **{"from": {"in": "in", "table": "rows"}})
         self.job.create_topics(partitions=3)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/time/sort_limits.h"
 
+#include "task/time/holds.h"
 #include "task/time/sorting.h"
 
 #include <inttypes.h>
@@ -171,7 +172,8 @@ static void limit_wait(struct sort_limits *limits, const struct fetch *fetch, si
     struct waiting *waiting = &limits->waiting[index];
     struct sorter_view view = task_view_sorter(instance);
     int64_t now_us = limits->env->now_us;
-    if (view.first_ms > waiting->newest_ms || fetch_has_backlog_above(fetch, instance->node)) {
+    if (view.first_ms > waiting->newest_ms || fetch_has_backlog_above(fetch, instance->node) ||
+        instance_waits_for_hold(instance)) {
         *waiting = (struct waiting){view.newest_ms, now_us};
     } else if (now_us - waiting->since_us < WAIT_LIMIT_US) {
         return;

@@ -107,7 +107,7 @@ struct watermark {
     int64_t committed_us;        /* when its last commit began */
     int64_t arrived_us;          /* when it last took a record of a repartition */
     bool asked;                  /* It has been running since the broker was last asked. */
-    uint32_t closed_count;       /* what count_closed gave for its last offsets */
+    uint32_t settled_count;      /* what count_settled gave for its last offsets */
     struct sort_limits *limits;
     struct kept_results *kept;
     struct input_watch inputs[]; /* by position in the sub-topology */
@@ -395,11 +395,12 @@ static void follow_clock(const struct assigned_task *assigned, int64_t wait_ms)
     }
     for (size_t i = 0; i < task->instance_count; i++) {
         const struct instance *instance = &task->instances[i];
-        /* Writers that publish no holds get a head start, in which their results can arrive. */
+        /* Writers that publish no holds get a head start, in which their results can arrive. The
+           clock of a task after a repartition starts only when its writers are idle. */
         int64_t behind_ms =
             knows_holds ? 0 : (int64_t)instance->graph_node->releases_above * (IDLE_US / 1000);
         task_follow_clock(task, instance->node, assigned->watermark->all->env->now_us / 1000,
-                          wait_ms + behind_ms);
+                          behind_ms == 0 ? wait_ms : larger(wait_ms, IDLE_US / 1000) + behind_ms);
     }
 }
 
@@ -416,15 +417,18 @@ static bool is_closed(struct assigned_task *assigned, uint32_t node)
            task_is_closed(assigned->task, node, env_wall_ms(all->env));
 }
 
-/* Counts the closed nodes among those that the end of the input alone can close. No timer fires
-   then, so the mark of such a node needs a commit of its own (T5). */
-static uint32_t count_closed(struct assigned_task *assigned)
+/* Counts the nodes that have let a run reach its end without any work: the end of the input alone
+   has closed them (T5), or their sorter has begun to wait for a hold (T8). Others learn that only
+   from a commit. */
+static uint32_t count_settled(struct assigned_task *assigned)
 {
     const struct task *task = assigned->task;
     uint32_t count = 0;
-    for (size_t i = 0; task->closing && i < task->instance_count; i++) {
-        count += graph_closes_to_end(task->instances[i].graph_node) &&
-                 is_closed(assigned, task->instances[i].node);
+    for (size_t i = 0; assigned->watermark->all->options->until_end && i < task->instance_count;
+         i++) {
+        struct instance *instance = &task->instances[i];
+        count += graph_closes_to_end(instance->graph_node) && is_closed(assigned, instance->node);
+        count += instance_waits_for_hold(instance);
     }
     return count;
 }
@@ -454,7 +458,7 @@ bool watermark_advance(struct assigned_task *assigned)
     watermark_report(assigned);
     return node_times_moved(assigned->task->times) >=
                (options->until_end ? MOVED_NODE : MOVED_REPARTITION) ||
-           count_closed(assigned) != assigned->watermark->closed_count;
+           count_settled(assigned) != assigned->watermark->settled_count;
 }
 
 void watermark_report(const struct assigned_task *assigned)
@@ -584,13 +588,17 @@ static void publish_summary(const struct input *input, int64_t least, char *meta
 }
 
 /* Adds an entry for each sorter whose records idle inputs would release, so that its node does not
-   count as idle (T8). If there is little room, one entry stands for all. */
-static bool publish_waiting(const struct task *task, char *metadata)
+   count as idle (T8). If there is little room, one entry stands for all. In a live run, results of
+   the clock need none, since the sorter's hold stops the nodes downstream. */
+static bool publish_waiting(const struct task *task, bool until_end, char *metadata)
 {
     for (size_t i = 0; task->order != NULL && i < task->instance_count; i++) {
-        const struct graph_node *node = task->instances[i].graph_node;
-        if (node->waiting.order_ms > 0 || task_view_sorter(&task->instances[i]).count == 0 ||
-            task_waits_for_table(&task->instances[i])) {
+        struct instance *instance = &task->instances[i];
+        const struct graph_node *node = instance->graph_node;
+        if (node->waiting.order_ms > 0 || task_view_sorter(instance).count == 0 ||
+            task_waits_for_table(instance) ||
+            (until_end ? instance_waits_for_hold(instance)
+                       : instance_sorts_clock_result(instance))) {
             continue;
         }
         if (strlen(metadata) >= OWN_ENTRIES_SIZE) {
@@ -679,7 +687,8 @@ enum status watermark_publish(const struct input *input, int64_t sequence,
         ensure(metadata_add(metadata, METADATA_UNFINISHED, 0, 1));
     }
     if (!groupings_write(env->graph, &env->graph->topics[input->index], metadata) ||
-        !publish_holds(input->assigned, metadata) || !publish_waiting(task, metadata) ||
+        !publish_holds(input->assigned, metadata) ||
+        !publish_waiting(task, env->options.until_end, metadata) ||
         !publish_earliest(input, metadata)) {
         return error_set(
             error, STATUS_BAD_CONFIG, ERROR_CONFIG,
@@ -702,7 +711,7 @@ enum status watermark_publish(const struct input *input, int64_t sequence,
         groupings_write_removed(&watch_of(input)->removed, metadata);
     }
     publish_drained(input->assigned, metadata);
-    input->assigned->watermark->closed_count = count_closed(input->assigned);
+    input->assigned->watermark->settled_count = count_settled(input->assigned);
     return STATUS_OK;
 }
 
@@ -1108,6 +1117,11 @@ static int64_t add_topics(const struct watermarks *all, struct fetch *fetch)
         return 0;
     }
     FOR_EACH_TASK (assigned, all->assignment) {
+        for (size_t i = 0; i < assigned->task->instance_count; i++) {
+            if (task_needs_closed_upstream(&assigned->task->instances[i])) {
+                fetch_add_above(fetch, assigned->task->instances[i].node);
+            }
+        }
         FOR_EACH_INPUT (input, assigned) {
             if (assigned->task->sub->awaits && assigned->state == TASK_RUNNING) {
                 fetch_add_topic(fetch, input->index);
@@ -1132,8 +1146,29 @@ static void send_request(struct watermarks *all)
     time_request_send(all->request);
 }
 
+/* Tells a plugin how far closing has gone upstream, once all tasks there have closed. */
+static void take_closed_upstream(struct fetch *fetch, struct instance *instance)
+{
+    bool closed = true;
+    int64_t watermark = NO_TIME;
+    for (uint32_t n = 0; n < fetch->graph->node_count; n++) {
+        if (graph_closes_before(fetch->graph, n, instance->node)) {
+            closed &= fetch_time(fetch, n)->idle;
+            watermark = larger(watermark, fetch_time(fetch, n)->most);
+        }
+    }
+    if (closed) {
+        task_note_closed_upstream(instance, watermark);
+    }
+}
+
 static void take_fetch(struct fetch *fetch, const struct assigned_task *assigned)
 {
+    for (size_t i = 0; i < assigned->task->instance_count; i++) {
+        if (task_needs_closed_upstream(&assigned->task->instances[i])) {
+            take_closed_upstream(fetch, &assigned->task->instances[i]);
+        }
+    }
     FOR_EACH_INPUT (input, assigned) {
         if (fetch->topics[input->index].asked) {
             take_found(fetch, input);

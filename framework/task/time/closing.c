@@ -11,34 +11,85 @@
 #include "task/time/ticks.h"
 #include "task/time/timer.h"
 
+#define NOT_KNOWN INT64_MIN
+
+/* ---- Where the input of a plugin ends ---- */
+
+bool task_needs_closed_upstream(const struct instance *instance)
+{
+    const struct graph *graph = instance->task->program->graph;
+    bool closes_upstream = false;
+    if (!instance->task->closing || !graph_closes_to_end(instance->graph_node)) {
+        return false;
+    }
+    for (uint32_t n = 0; n < graph->node_count; n++) {
+        closes_upstream |= graph_closes_before(graph, n, instance->node);
+    }
+    return closes_upstream && graph_follows_repartition(graph, instance->node);
+}
+
+void task_note_closed_upstream(struct instance *instance, int64_t watermark)
+{
+    instance->closed_upstream_ms = watermark;
+}
+
+static bool knows_end(const struct instance *instance)
+{
+    return instance->phase != INSTANCE_CLOSED &&
+           node_times_idle(instance->task->times, instance->node) &&
+           (instance->closed_upstream_ms != NOT_KNOWN || !task_needs_closed_upstream(instance));
+}
+
+/* Returns the time that closing has reached upstream of the node, as its timers see it. All tasks
+   count, or its last timers would depend on which keys share a task. */
+static int64_t closed_upstream_time(const struct instance *instance)
+{
+    const struct task *task = instance->task;
+    int64_t watermark = larger(instance->closed_upstream_ms, NO_TIME);
+    for (size_t i = 0; i < task->instance_count; i++) {
+        if (graph_closes_before(task->program->graph, task->instances[i].node, instance->node)) {
+            watermark =
+                larger(watermark, node_times_watermark(task->times, task->instances[i].node));
+        }
+    }
+    return watermark - instance->graph_node->waiting.delay_ms;
+}
+
+static int64_t end_of_input(const struct instance *instance)
+{
+    return larger(node_times_of_inputs(instance->task->times, instance->node),
+                  closed_upstream_time(instance));
+}
+
+/* ---- Closing ---- */
+
 /* Returns the time of the first timer or tick that closing fires, or INT64_MAX. With
    LEAT_TIME_RELEASES these are all timers, and the ticks up to the end of the last period. Other
-   timers fire only if the input has reached their time, so that only extra grace keeps them. */
+   timers fire only up to the end of the input. */
 static int64_t first_timer_to_fire(struct instance *instance)
 {
     const struct graph_node *node = instance->graph_node;
-    const struct node_times *times = instance->task->times;
     bool to_end = graph_closes_to_end(node);
     struct error ignored; /* Firing the timer reports the same failure. */
     int64_t time_ms = INT64_MAX;
-    if (to_end && (instance->phase == INSTANCE_CLOSED || !node_times_idle(times, instance->node))) {
-        return INT64_MIN;
+    if (to_end && !knows_end(instance)) {
+        return NOT_KNOWN;
     }
     if ((node->time_use.releases || to_end) &&
         timer_first_result(instance, &time_ms, &ignored) != STATUS_OK) {
-        return INT64_MIN;
+        return NOT_KNOWN;
     }
     if (!to_end) {
         return time_ms;
     }
-    int64_t end_ms = node_times_of_inputs(times, instance->node);
     if (node->time_use.releases) {
-        return smaller(time_ms, ticks_first_begun(instance->ticks, end_ms));
+        /* The last result upstream is 1 ms earlier than the timer that has made it. */
+        int64_t last_ms = larger(node_times_of_inputs(instance->task->times, instance->node),
+                                 closed_upstream_time(instance) - 1);
+        return smaller(time_ms, ticks_first_begun(instance->ticks, last_ms));
     }
-    /* The release of the last record takes its task 1 ms further, so all tasks go that far. */
     time_ms = smaller(time_ms, ticks_first(instance));
-    return time_ms <= end_ms + (node->waiting.order_ms > 0 && end_ms < INT64_MAX) ? time_ms
-                                                                                  : INT64_MAX;
+    return time_ms <= end_of_input(instance) ? time_ms : INT64_MAX;
 }
 
 int64_t task_next_to_close(struct instance *instance)
@@ -63,21 +114,38 @@ void task_set_closing(struct task *task, bool closing)
 {
     task->closing = closing;
     for (size_t i = 0; i < task->instance_count; i++) {
+        task->instances[i].closed_upstream_ms = NOT_KNOWN;
         (void)node_times_set_tables_closed(task->times, task->instances[i].node, false);
     }
+}
+
+/* A record is due 1 ms after the timers of its time. If the node's timers stop at the end of the
+   input, its last records leave the sorter without that step, which would fire later timers. */
+static void close_up_to(struct instance *instance, int64_t watermark)
+{
+    const struct graph_node *node = instance->graph_node;
+    if (graph_closes_to_end(node) && !node->time_use.releases &&
+        watermark == task_next_release(instance) &&
+        watermark - 1 == timer_due_time(instance, end_of_input(instance)) &&
+        task_view_sorter(instance).first_ms == task_view_sorter(instance).newest_ms) {
+        task_drain_sorter(instance);
+        watermark -= 1;
+    }
+    node_times_close(instance->task->times, instance->node, watermark);
 }
 
 /* Raises the watermark of the node with the earliest pending result to that result's time. If a
    join still waits for a lookup table that is closed, the call only ends that wait. */
 bool task_close_next(struct task *task)
 {
-    const struct instance *best = NULL;
+    struct instance *best = NULL;
     int64_t earliest = INT64_MAX;
     for (size_t i = 0; i < task->instance_count; i++) {
         struct instance *instance = &task->instances[i];
         bool ready = graph_closes(instance->graph_node) &&
                      node_times_idle(task->times, instance->node) &&
-                     task_is_closed_upstream(task, instance->node);
+                     task_is_closed_upstream(task, instance->node) &&
+                     (!graph_closes_to_end(instance->graph_node) || knows_end(instance));
         if (ready && instance->graph_node->waiting.table.while_idle &&
             node_times_set_tables_closed(task->times, instance->node, true)) {
             node_times_update(task->times);
@@ -93,7 +161,7 @@ bool task_close_next(struct task *task)
     if (best == NULL) {
         return false;
     }
-    node_times_close(task->times, best->node, earliest);
+    close_up_to(best, earliest);
     task_reschedule(task);
     return true;
 }

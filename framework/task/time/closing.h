@@ -12,6 +12,11 @@
 
 /** Sets whether the input is complete, so that windows are to be closed. */
 void task_set_closing(struct task *task, bool closing);
+/** Returns whether the node can be closed only after task_note_closed_upstream. */
+bool task_needs_closed_upstream(const struct instance *instance);
+/** Tells the node the largest watermark, in any task, of the nodes that graph_closes_before it.
+ *  All of them must be closed. */
+void task_note_closed_upstream(struct instance *instance, int64_t watermark);
 /** Returns the watermark of the node's next hold (holds.h) that closing passes, or INT64_MAX. It is
  *  INT64_MIN while that is not known, as before the input has ended or on a store error. */
 int64_t task_next_to_close(struct instance *instance);

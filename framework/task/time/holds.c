@@ -67,6 +67,30 @@ void task_follow_clock(struct task *task, uint32_t node, int64_t now_ms, int64_t
                             may_move ? task_hold_upstream(task, node) : INT64_MAX);
 }
 
+bool instance_sorts_clock_result(const struct instance *instance)
+{
+    const struct task *task = instance->task;
+    if (task->program->config->idle_advance_ms == 0 || task->closing) {
+        return false;
+    }
+    int64_t first_ms = task_view_sorter(instance).first_ms;
+    int64_t records_ms = node_times_of_inputs(task->times, instance->node);
+    return first_ms != INT64_MAX && records_ms != NO_TIME && first_ms > records_ms;
+}
+
+/* The result of a hold sorts 1 ms before it, and may come before other results of that time. */
+bool instance_waits_for_hold(struct instance *instance)
+{
+    struct task *task = instance->task;
+    if (!instance_sorts_clock_result(instance) ||
+        !node_times_idle_until(task->times, instance->node, task_view_sorter(instance).first_ms)) {
+        return false;
+    }
+    int64_t hold_ms = smaller(node_times_hold_of_inputs(task->times, instance->node),
+                              task_hold_upstream(task, instance->node));
+    return task_view_sorter(instance).first_ms >= hold_ms - 1;
+}
+
 bool task_pass_idle_tables(struct task *task)
 {
     bool moves = false;

@@ -3,7 +3,8 @@
  * A node's *hold* is the earliest watermark at which it may give a result without another record.
  * Time that does not come from records stops before the earliest hold upstream, in any task:
  *
- *  - The clock of `idle_advance` stops 1 ms before it.
+ *  - The clock of `idle_advance` stops 1 ms before it. Results that the clock has made upstream
+ *    wait in a sorter while an earlier one may still come.
  *  - A join counts its idle lookup table as complete up to 1 ms before the table's hold.
  *  - A busy lookup table stops keeping its task busy only when no node of the task has a hold.
  *  - `--close-windows` closes a node only after all nodes upstream of it (closing.h).
@@ -32,6 +33,12 @@ int64_t task_hold_for(struct task *task, uint32_t target);
 /** Lets the node's watermark follow the wall clock once its inputs have been idle for `wait_ms`, up
  *  to just before the earliest hold upstream. This implements `idle_advance`. */
 void task_follow_clock(struct task *task, uint32_t node, int64_t now_ms, int64_t wait_ms);
+/** Returns whether the first record in the node's sorter is ahead of the time of all records, with
+ *  `idle_advance`. Only the clock of a task upstream can have made it. */
+bool instance_sorts_clock_result(const struct instance *instance);
+/** Returns whether that record must wait although the inputs are idle, since a node upstream may
+ *  still give a result that sorts before it. */
+bool instance_waits_for_hold(struct instance *instance);
 /** Allows the watermark of each join to advance to just before the hold of its idle lookup table.
  *  Returns whether a watermark may move. The caller then calls task_update_time. */
 bool task_pass_idle_tables(struct task *task);

@@ -349,6 +349,18 @@ static int64_t hold_of_input(const struct node_times *times, const struct graph_
     return counts ? hold_ms : INT64_MAX;
 }
 
+int64_t node_times_hold_of_inputs(const struct node_times *times, uint32_t node)
+{
+    const struct graph_node *planned = &times->graph->nodes[node];
+    int64_t hold_ms = INT64_MAX;
+    for (uint32_t i = 0; i < planned->follow_count; i++) {
+        if (!is_table_clock(&planned->follows[i])) {
+            hold_ms = smaller(hold_ms, input_of(times, planned->follows[i].clock)->hold_ms);
+        }
+    }
+    return hold_ms;
+}
+
 /* Adds the wall time that has passed to the watermark, up to the holds and to the time of any busy
    lookup table. This is no reason for a commit, so it leaves `moved` alone. */
 void node_times_follow_clock(struct node_times *times, uint32_t node, int64_t now_ms,

@@ -69,6 +69,9 @@ void node_times_update(struct node_times *times);
 /** Returns since when the node's inputs other than lookup tables have had no record, or
  *  INT64_MAX. */
 int64_t node_times_idle_since(const struct node_times *times, uint32_t node);
+/** Returns the earliest hold upstream of the node's inputs, in other tasks. It is NO_TIME while
+ *  an input is a busy repartition. */
+int64_t node_times_hold_of_inputs(const struct node_times *times, uint32_t node);
 /** Moves the watermark on with the wall clock, once the node's inputs have had no record for
  *  `wait_ms`. It stops before the holds of its inputs, and before `hold_ms`, which is the earliest
  *  one upstream within the task. */

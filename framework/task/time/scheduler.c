@@ -101,15 +101,15 @@ static inline void consider(struct due *first, leat_time_kind kind, int64_t now_
 }
 
 /* Makes the release of the sorter's first record the first due work, if it is due and earlier than
-   `first`. While --close-windows is closing windows upstream, the sorter must expect more records
-   even though the inputs are idle. */
+   `first`. The sorter must expect more records even though the inputs are idle, while
+   --close-windows is closing windows upstream or the clock has yet to reach a hold there. */
 static void consider_release(struct due *first, struct instance *instance)
 {
     struct task *task = instance->task;
     int64_t time_ms = instance_run_time(instance, task_next_release(instance));
     if (time_ms < first->time_ms &&
-        task_release_is_due(instance,
-                            task->closing && !task_is_closed_upstream(task, instance->node))) {
+        task_release_is_due(instance, task->closing ? !task_is_closed_upstream(task, instance->node)
+                                                    : instance_waits_for_hold(instance))) {
         *first = (struct due){DUE_RELEASE, instance, NULL, time_ms, first->earliest_ms};
     }
 }

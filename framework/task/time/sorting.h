@@ -73,7 +73,7 @@ void task_finish_sorting(struct task *task, bool succeeded);
  *  none. */
 int64_t task_next_release(const struct instance *instance);
 /** Returns whether the sorter's first record is due, and may raise the node's watermark. With
- *  `upstream_may_send`, upstream windows are still closing, so idle inputs release nothing. */
+ *  `upstream_may_send`, upstream windows may still close, so idle inputs release nothing. */
 bool task_release_is_due(struct instance *instance, bool upstream_may_send);
 /** Loads the sorter's first record into the running work item. It fails only if the store does. */
 enum status task_begin_release(struct instance *instance, struct error *error);

@@ -6,6 +6,7 @@
  */
 #include "topology/plan/flow.h"
 
+#include "base/bounds.h"
 #include "base/bytes.h"
 
 #include <stdlib.h>
@@ -231,6 +232,7 @@ static void choose_extra_grace(struct planning *planning, uint32_t index)
             int64_t delay = flow->delay_ms - (grace < 0 || grace == INT64_MAX ? 0 : grace);
             by_feed = delay > sorting;
             extra = by_feed ? delay : sorting;
+            waiting->delay_ms = larger(waiting->delay_ms, smaller(extra, flow->delay_ms));
         }
         if (flow_lags_behind_wait(planning, index, i)) {
             by_feed = true;

@@ -183,6 +183,26 @@ static void note_schedule(struct planning *planning, uint32_t index, uint8_t *co
         ->passes_strict = true;
 }
 
+/* Notes a plugin that reads a source, and has not said whether its timers give results. */
+static void note_undeclared_timers(struct planning *planning, uint32_t index,
+                                   uint8_t *const *of_sources)
+{
+    const struct graph_node *node = &planning->graph->nodes[index];
+    if (!graph_orders_timers(node) || !graph_has_result_timers(node) ||
+        holds_results(planning, index) || !planning_declared(planning, index)->has_input ||
+        planning_given(planning, index)->per_partition ||
+        !reads_source(planning, index, of_sources)) {
+        return;
+    }
+    AUTO(buffer_finish) struct buffer fix = {0};
+    append_fix(planning, index, &fix);
+    findings_add(planning, PLAN_NOTE, index, "idle_timers",
+                 "an idle partition keeps its timers back while other partitions go on; set %s. If "
+                 "they give no results, let the operator say so with leat_declare_time",
+                 buffer_text(&fix))
+        ->passes_strict = true;
+}
+
 /* Whether `follower` goes on without the results that the node keeps back. Within a task, a node
    with timers moves the time of those upstream along, and a sorter does not. */
 static bool may_overtake(const struct planning *planning, uint32_t index, uint32_t follower,
@@ -261,6 +281,7 @@ void findings_on_quiet_partitions(struct planning *planning)
             note_other_sources(planning, i, of_sources);
         }
         note_schedule(planning, i, of_sources);
+        note_undeclared_timers(planning, i, of_sources);
         if (planning->graph->nodes[i].waiting.table.while_idle) {
             note_ways_around(planning, i);
         }
