@@ -13,6 +13,7 @@ enum { RECORDS, TABLE };
 struct alarms {
     leat_store *store;
     int64_t timeout_ms, step_ms, steps;
+    bool keeps;
 };
 
 struct state {
@@ -40,7 +41,8 @@ static leat_status alarms_init(leat_context *ctx, void **self)
     }
     *alarms = (struct alarms){.timeout_ms = leat_param_int(ctx, "timeout"),
                               .step_ms = leat_param_int(ctx, "step"),
-                              .steps = leat_param_int(ctx, "steps")};
+                              .steps = leat_param_int(ctx, "steps"),
+                              .keeps = leat_param_bool(ctx, "keeps")};
     *self = alarms;
     return leat_store_open(ctx, "state", &alarms->store);
 }
@@ -68,7 +70,7 @@ static leat_status flush(const struct alarms *alarms, leat_context *ctx, leat_by
     char text[24];
     int size = snprintf(text, sizeof text, "%" PRId64, count);
     leat_status status = leat_forward(ctx, 0, &(leat_record){key, {text, (size_t)size}});
-    return status == LEAT_OK ? leat_remove(alarms->store, key) : status;
+    return status == LEAT_OK && !alarms->keeps ? leat_remove(alarms->store, key) : status;
 }
 
 static leat_status flush_all(const struct alarms *alarms, leat_context *ctx)
@@ -108,6 +110,7 @@ static const leat_param params[] = {
     {"lookup", LEAT_PARAM_BOOL, "false", "it declares LEAT_TIME_LOOKUP"},
     {"every", LEAT_PARAM_INT, "0", "a schedule flushes all keys at this interval"},
     {"timeout", LEAT_PARAM_INT, "0", "a timer flushes a key so long after its last record"},
+    {"keeps", LEAT_PARAM_BOOL, "false", "a flush keeps the count"},
     {"steps", LEAT_PARAM_INT, "0", "that timer first sets itself so often; -1 is for ever"},
     {"step", LEAT_PARAM_INT, "0", "each time so much later"},
     {0},

@@ -177,6 +177,27 @@ class Schedules(Case):
         self.assertIn("LEAT_TIME_RELEASES", self.run_in_parts(self.EVENTS))
         self.assertEqual(self.results(), [result for result in periods(self.EVENTS, HOUR) if result[2] <= self.EVENTS[-1][1]])
 
+    def test_closing_fires_no_tick_after_the_last_period(self):
+        self.define({**USUAL, "every": 10, "timeout": 30, "keeps": True})
+        self.run_in_parts([("a", START), ("b", START + 5)], partitions=1)
+        self.assertEqual(self.results(), [("a", 1, START + 10), ("a", 1, START + 30), ("b", 1, START + 10), ("b", 1, START + 35)])
+
+    def test_a_source_that_only_a_later_node_reads_moves_no_period(self):
+        source = {"timestamp": "at", "timestamp_unit": "ms"}
+        self.job.write({
+            "application": "t", "sources": {"in": {"topic": "in", **source}, "other": {"topic": "other", **source}},
+            "operators": {"n": {"use": ALARMS, "from": {"in": "in"}, "by": {"in": "key"}, "params": {**USUAL, "every": 10}},
+                          "j": {"use": "join_streams", "from": {"left": "other", "right": "n"}, "by": {"left": "key"},
+                                "params": {"before": "1h", "after": "1h"}}},
+            "sinks": {"out": {"topic": "out", "from": "n"}, "pairs": {"topic": "pairs", "from": "j"}}})
+        self.job.create_topics()
+        self.job.produce("other", [{"key": "a", "value": {"at": START}}])
+        self.job.run()
+        events = [("a", START + 103), ("a", START + 140)]
+        self.send(events)
+        self.job.run("--close-windows")
+        self.assertEqual(self.results(), periods(events, 10))
+
     def test_a_gap_of_years_is_skipped_and_moves_no_period(self):
         events = [("a", 1000), ("b", 1001), ("a", START), ("b", START + 25), ("a", START + 9000 * HOUR)]
         self.define({**USUAL, "every": 10})

@@ -8,7 +8,6 @@
 #include "task/time/closing.h"
 
 #include "task/time/sorting.h"
-#include "task/time/ticks.h"
 #include "task/time/timer.h"
 
 #define NOT_KNOWN INT64_MIN
@@ -61,6 +60,19 @@ static int64_t end_of_input(const struct instance *instance)
                   closed_upstream_time(instance));
 }
 
+/* The last result upstream is 1 ms earlier than the timer that has made it. */
+static int64_t last_record_time(const struct instance *instance)
+{
+    return larger(node_times_of_inputs(instance->task->times, instance->node),
+                  closed_upstream_time(instance) - 1);
+}
+
+bool task_tick_is_past_end(const struct instance *instance, const struct tick *tick)
+{
+    return instance->task->closing && graph_closes_to_end(instance->graph_node) &&
+           knows_end(instance) && !tick_has_begun(tick, last_record_time(instance));
+}
+
 /* ---- Closing ---- */
 
 /* Returns the time of the first timer or tick that closing fires, or INT64_MAX. With
@@ -83,10 +95,7 @@ static int64_t first_timer_to_fire(struct instance *instance)
         return time_ms;
     }
     if (node->time_use.releases) {
-        /* The last result upstream is 1 ms earlier than the timer that has made it. */
-        int64_t last_ms = larger(node_times_of_inputs(instance->task->times, instance->node),
-                                 closed_upstream_time(instance) - 1);
-        return smaller(time_ms, ticks_first_begun(instance->ticks, last_ms));
+        return smaller(time_ms, ticks_first_begun(instance->ticks, last_record_time(instance)));
     }
     time_ms = smaller(time_ms, ticks_first(instance));
     return time_ms <= end_of_input(instance) ? time_ms : INT64_MAX;

@@ -8,7 +8,7 @@
 #ifndef LEAT_TASK_CLOSING_H
 #define LEAT_TASK_CLOSING_H
 
-#include "task/task.h"
+#include "task/time/ticks.h"
 
 /** Sets whether the input is complete, so that windows are to be closed. */
 void task_set_closing(struct task *task, bool closing);
@@ -17,6 +17,9 @@ bool task_needs_closed_upstream(const struct instance *instance);
 /** Tells the node the largest watermark, in any task, of the nodes that graph_closes_before it.
  *  All of them must be closed. */
 void task_note_closed_upstream(struct instance *instance, int64_t watermark);
+/** Returns whether closing has gone beyond the last period of a tick of event time. It has only in
+ *  the tasks that have later timers, so the tick is skipped. */
+bool task_tick_is_past_end(const struct instance *instance, const struct tick *tick);
 /** Returns the watermark of the node's next hold (holds.h) that closing passes, or INT64_MAX. It is
  *  INT64_MIN while that is not known, as before the input has ended or on a store error. */
 int64_t task_next_to_close(struct instance *instance);

@@ -353,6 +353,11 @@ static enum status run_tick(const struct due *due, leat_time_kind kind,
         tick_begin(due->tick, present_time(due->instance, kind, task->wall_ms));
     task->work->timer = timer_tick_identity(due->instance, &timer);
     task->work->tick = due->tick;
+    if (kind == LEAT_STREAM_TIME && task_tick_is_past_end(due->instance, due->tick)) {
+        tick_skip_gap(due->tick, present_time(due->instance, kind, task->wall_ms));
+        tick_pass(due->tick);
+        return task_finish_work(task, error);
+    }
     TRY(call_timer(due, &timer, failed_timers, error));
     pass_tick(due->instance, due->tick);
     return STATUS_OK;

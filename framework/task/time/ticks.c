@@ -60,7 +60,7 @@ void ticks_add(struct instance *instance, leat_time_kind kind, uint32_t id, int6
                         .interval_ms = interval_ms,
                         .skips = kind == LEAT_WALL_TIME || follows_one_partition(instance),
                         .fixed = now_ms >= 0,
-                        .changed = now_ms >= 0};
+                        .changed = true};
     tick.next_ms = now_ms < 0 ? NOT_STARTED : one_interval_after(&tick, now_ms);
     size_t count = instance->ticks == NULL ? 0 : instance->ticks->count;
     instance->ticks =
@@ -173,13 +173,17 @@ void ticks_note_record(struct ticks *ticks)
     }
 }
 
+bool tick_has_begun(const struct tick *tick, int64_t end_ms)
+{
+    return tick->awaited || tick->next_ms - tick->interval_ms <= end_ms;
+}
+
 int64_t ticks_first_begun(const struct ticks *ticks, int64_t end_ms)
 {
     int64_t first_ms = INT64_MAX;
     for (size_t i = 0; ticks != NULL && i < ticks->count; i++) {
         const struct tick *tick = &ticks->items[i];
-        if (tick->kind == LEAT_STREAM_TIME &&
-            (tick->awaited || tick->next_ms - tick->interval_ms <= end_ms)) {
+        if (tick->kind == LEAT_STREAM_TIME && tick_has_begun(tick, end_ms)) {
             first_ms = smaller(first_ms, tick->next_ms);
         }
     }
@@ -214,10 +218,15 @@ int64_t ticks_first(const struct instance *instance)
 static void start_tick(const struct instance *instance, struct tick *tick)
 {
     const struct node_times *times = instance->task->times;
+    /* The watermark would not do, since a node downstream can raise it by another source. */
+    int64_t input_ms = node_times_of_inputs(times, instance->node);
+    if (input_ms == NO_TIME) {
+        return;
+    }
     tick->fixed = tick->skips && !instance->graph_node->waiting.sorter;
     int64_t first_ms = tick->fixed ? INT64_MAX : node_times_earliest(times, instance->node);
     if (tick->next_ms == NOT_STARTED) {
-        first_ms = smaller(first_ms, node_times_watermark(times, instance->node));
+        first_ms = smaller(first_ms, input_ms);
     }
     if (one_interval_after(tick, first_ms) < tick->next_ms) {
         tick->next_ms = one_interval_after(tick, first_ms);

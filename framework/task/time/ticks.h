@@ -33,7 +33,9 @@ int64_t ticks_first_awaited(const struct ticks *ticks);
 /** Returns the time of the next tick of event time, or INT64_MAX. If the operator is closed, that
  *  is read from the store, and a store that fails gives 0. */
 int64_t ticks_first(const struct instance *instance);
-/** Returns the time of the next tick whose period has begun by `end_ms`, or INT64_MAX. */
+/** Returns whether the period that the tick ends has begun by `end_ms`, or has had a record. */
+bool tick_has_begun(const struct tick *tick, int64_t end_ms);
+/** Returns the time of the first tick of event time for which that is true, or INT64_MAX. */
 int64_t ticks_first_begun(const struct ticks *ticks, int64_t end_ms);
 
 /** Returns the tick of this kind that fires next, or NULL, and sets `*time_ms` to its time. The
