@@ -13,6 +13,7 @@
 enum { LAST_STEP_MS = 100 };
 
 static bool has_second;
+static int64_t first_grace_ms;
 
 int64_t chain_order_timer_ms(int64_t timestamp_ms)
 {
@@ -99,11 +100,12 @@ static leat_status open_ordered(leat_context *context, void **self)
     const struct leat_continuations *continuations = leat_extension(context, LEAT_CONTINUATIONS);
     (void)continuations->declare(context, resume);
     leat_declare_time(context, LEAT_TIME_RELEASES, 0);
-    leat_declare_input(context, 0, LEAT_PORT_NEEDS_ORDER, -1);
+    bool is_first = strcmp(leat_node(context), "chain") == 0;
+    leat_declare_input(context, 0, LEAT_PORT_NEEDS_ORDER, is_first ? first_grace_ms : -1);
     return chain_open(context, self);
 }
 
-const leat_operator *order_chain_operator(bool second)
+const leat_operator *order_chain_operator(bool second, int64_t grace_ms)
 {
     static const leat_store_spec stores[] = {{"state", "count and checksum per key", 0}, {0}};
     static const leat_port outputs[] = {{"out", "each link"}, {"late", "nothing"}, {0}};
@@ -119,5 +121,6 @@ const leat_operator *order_chain_operator(bool second)
         .timer = run_timer,
     };
     has_second = second;
+    first_grace_ms = grace_ms;
     return &descriptor;
 }

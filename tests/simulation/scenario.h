@@ -303,8 +303,9 @@ const leat_operator *chain_with_blocks(const leat_operator *inner);
 const leat_operator *wall_chain_operator(bool schedules);
 /** Windows of an hour, closed by stream time: chain_windows.c. */
 const leat_operator *windows_chain_operator(void);
-/** A chain of records and timers that needs order, with a `second` level or not: chain_order.c. */
-const leat_operator *order_chain_operator(bool second);
+/** A chain of records and timers that needs order, with a `second` level or not: chain_order.c.
+ *  The first level declares `grace_ms`, which must not change when its timers fire. */
+const leat_operator *order_chain_operator(bool second, int64_t grace_ms);
 int64_t chain_order_timer_ms(int64_t timestamp_ms);
 /** The number of the window that a timestamp lies in, and the stream time that closes it. */
 int64_t chain_window(int64_t timestamp_ms);

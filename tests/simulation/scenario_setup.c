@@ -515,7 +515,8 @@ static const leat_operator *choose_operator(const struct scenario *scenario)
         return lookup_table_operator();
     }
     if (scenario->sorts) {
-        return order_chain_operator(scenario->levels == 2);
+        static const int64_t graces_ms[] = {-1, INT64_MAX, 0, CHAIN_TICK_MS, INT64_MAX};
+        return order_chain_operator(scenario->levels == 2, graces_ms[scenario->seed / 10 % 5]);
     }
     return scenario->topology == TOPOLOGY_TIMERS    ? timer_chain_operator()
            : scenario->topology == TOPOLOGY_WALL    ? wall_chain_operator(scenario->schedules)
