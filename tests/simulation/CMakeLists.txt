@@ -26,11 +26,15 @@ if(TARGET leat_engine AND TARGET leat_topology AND TARGET leat_plugin AND TARGET
     add_executable(simulate simulate.c history_writer.c rollout.c scenario.c scenario_setup.c scenario_life.c epilogue.c epilogue_reset.c sim_lmdb.c sim_registry.c sim_remote.c marks.c oracle.c judge.c judge_state.c
         judge_lookup.c judge_order.c judge_wall.c judge_windows.c chain.c chain_blocks.c chain_front.c chain_lookup.c chain_order.c
         chain_prepare.c chain_wall.c chain_windows.c scenario_windows.c scenario_intents.c scenario_outlets.c scenario_standby.c judge_outlets.c
-        job.c job_case.c job_world.c workers.c)
-    # The job cases load the shipped operators.
+        job.c job_case.c job_world.c drawn_job.c drawn_plan.c drawn_judge.c workers.c)
+    add_library(drawn_plugin MODULE drawn_plugin.c)
+    target_link_libraries(drawn_plugin PRIVATE leat::json leat_flags)
+    set_target_properties(drawn_plugin PROPERTIES PREFIX "" SUFFIX ".so" C_VISIBILITY_PRESET hidden
+        LIBRARY_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests/simulation_operators")
+    # Job cases and drawn jobs load their operators from files.
     target_compile_definitions(simulate PRIVATE JOB_CASES_DIRECTORY="${CMAKE_CURRENT_SOURCE_DIR}/jobs"
-        JOB_OPERATORS_DIRECTORY="$<TARGET_FILE_DIR:aggregate>")
-    add_dependencies(simulate aggregate join_table join_tables sql sql_keyed part_clause part_combine part_rows)
+        JOB_OPERATORS_DIRECTORY="$<TARGET_FILE_DIR:aggregate>" JOB_PLUGINS_DIRECTORY="$<TARGET_FILE_DIR:drawn_plugin>")
+    add_dependencies(simulate aggregate join_table join_tables sql sql_keyed part_clause part_combine part_rows drawn_plugin)
     target_link_libraries(simulate PRIVATE leat_flags leat_simulation)
     if(TARGET leat_broker)
         target_link_libraries(simulate PRIVATE leat_outlet leat_engine)

@@ -120,10 +120,11 @@ static void load_program(struct job_world *job, const struct instance *instance,
         json_pack("{s:s, s:s, s:i, s:i, s:s}", "kind", "local", "directory", "none",
                   "session_timeout", SCENARIO_SESSION_MS, "transaction_timeout", TRANSACTION_MS,
                   "membership", options->dynamic ? "dynamic" : "static");
-    json_auto_t *file = json_pack("{s:s, s:s, s:i, s:o, s:{s:s}, s:[s]}", "application", "app",
-                                  "instance", instance->name, "workers", options->workers, "broker",
-                                  broker, "state", "directory", job->world->options.directory,
-                                  "operator_directories", JOB_OPERATORS_DIRECTORY);
+    json_auto_t *file =
+        json_pack("{s:s, s:s, s:i, s:o, s:{s:s}, s:[s, s]}", "application", "app", "instance",
+                  instance->name, "workers", options->workers, "broker", broker, "state",
+                  "directory", job->world->options.directory, "operator_directories",
+                  JOB_OPERATORS_DIRECTORY, JOB_PLUGINS_DIRECTORY);
     ensure(json_object_update(file, options->topology) == 0);
     AUTO_FREE char *text = json_dumps(file, 0);
     struct error error;

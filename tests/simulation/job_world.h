@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The instances of a job whose operators are loaded from files, as `topology run` loads them. Job
- * cases (job.h) run in such a world.
+ * cases (job.h) and drawn jobs (drawn_job.h) run in such a world.
  */
 #ifndef LEAT_SIMULATION_JOB_WORLD_H
 #define LEAT_SIMULATION_JOB_WORLD_H

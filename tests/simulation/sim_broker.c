@@ -383,6 +383,19 @@ static enum status remove_records(struct broker *broker, const char *topic, int3
     return status;
 }
 
+void sim_hide_holds(struct sim_cluster *cluster, uint32_t partitions)
+{
+    cluster->without_holds = partitions;
+}
+
+static void remove_holds(char *metadata)
+{
+    for (char *entry = strstr(metadata, " d"); entry != NULL; entry = strstr(entry, " d")) {
+        const char *rest = entry + 1 + strcspn(entry + 1, " ");
+        memmove(entry, rest, strlen(rest) + 1);
+    }
+}
+
 static enum status get_unstable(struct broker *broker, const char *group,
                                 struct broker_offset *offsets, size_t count, int64_t timeout_ms,
                                 struct error *error)
@@ -399,6 +412,10 @@ static enum status get_unstable(struct broker *broker, const char *group,
             sim_group_offset_get(found, offsets[i].topic, offsets[i].partition);
         offsets[i].offset = place->offset;
         memcpy(offsets[i].metadata, place->metadata, sizeof offsets[i].metadata);
+        if (offsets[i].partition < 32 &&
+            (cluster->without_holds >> offsets[i].partition & 1) != 0) {
+            remove_holds(offsets[i].metadata);
+        }
     }
     return STATUS_OK;
 }

@@ -111,6 +111,9 @@ const char *sim_group_metadata(struct sim_cluster *cluster, const char *group, c
                                int32_t partition);
 void sim_group_set_offset(struct sim_cluster *cluster, const char *group, const char *topic,
                           int32_t partition, int64_t offset, const char *metadata);
+/** From now on, the tasks of these partitions (one bit each) seem to be of a release that publishes
+ *  no holds: a fetch of watermarks gets their offsets without the entries `d`. */
+void sim_hide_holds(struct sim_cluster *cluster, uint32_t partitions);
 /** All members must rejoin. */
 void sim_group_rebalance(struct sim_cluster *cluster, const char *group);
 /** No transaction is open or waits for its markers. */

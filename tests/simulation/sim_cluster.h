@@ -300,6 +300,7 @@ struct sim_cluster {
     struct sim_client **clients;
     size_t client_count;
     uint64_t client_number, serial;
+    uint32_t without_holds; /* See sim_hide_holds. */
     /* May be NULL. Returns true if it has written the value that consumers get of the record. */
     bool (*rewrite)(const char *topic, const struct sim_record *record, struct buffer *value);
 };

@@ -11,6 +11,7 @@
  *
  * Exit 0: all hold. 1: some do not; each is printed with the command that replays it.
  */
+#include "drawn_job.h"
 #include "job.h"
 #include "rollout.h"
 #include "scenario.h"
@@ -132,7 +133,7 @@ static void print_verdict(const struct verdict *verdict)
            verdict->failure[0] == '\0' ? "holds" : verdict->failure);
 }
 
-/* Rollouts and job cases write no history. */
+/* Rollouts, job cases and drawn jobs write no history. */
 static void run_seed(uint64_t seed, const char *directory, enum scenario_store store, bool verbose,
                      const char *history, struct verdict *verdict)
 {
@@ -143,6 +144,9 @@ static void run_seed(uint64_t seed, const char *directory, enum scenario_store s
     }
     if (job_has_seed(seed) && history == NULL && verdict->failure[0] == '\0') {
         job_run(seed, directory, verbose, verdict);
+    }
+    if (drawn_job_has_seed(seed) && history == NULL && verdict->failure[0] == '\0') {
+        drawn_job_run(seed, directory, verbose, verdict);
     }
 }
 
