@@ -94,12 +94,12 @@ suite others 'all other tests with the label prove' "${unclaimed[@]}" -E "$pages
 part seeds-rest dev 'simulated seeds 1,001 to 2,500' "$tests/simulate" --seeds 1001..2500 --parallel "$cores"
 rare=yes part seeds-fixed dev 'simulated seeds 2,501 to 10,000' "$tests/simulate" --seeds 2501..10000 --parallel "$cores"
 
-# A core gets through about 40 jobs in a minute, and the two kinds share the time.
+# A core gets through about 40 jobs in a minute, and the three kinds share the time.
 new_jobs() {
     local first=$((first_seed + ($1 - 1) * 10000000)) kind
-    for kind in oracle graphs; do
+    for kind in oracle plugins graphs; do
         part "new-jobs/$kind-$1" dev "random jobs from seed $first" tests/random_jobs/random_jobs.py --kind "$kind" \
-            --seeds "$first..$((first + $2 * 20 * cores - 1))" --parallel $((4 * cores)) --shrink
+            --seeds "$first..$((first + $2 * 13 * cores - 1))" --parallel $((4 * cores)) --shrink
     done
 }
 seeds() {

@@ -23,6 +23,9 @@ class Agreement(Judge):
             self.reference = job, written
         return self.reference[1]
 
+    def unfinished_plugins(self, _):
+        return set()
+
     def try_job(self, job, seed):
         self.events["jobs"] += 1
         one, other = (1, 4) if seed % 2 else (4, 1)

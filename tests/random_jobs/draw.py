@@ -10,6 +10,7 @@ import random
 
 import data
 import draw_nodes
+import draw_plugins
 import draw_sql
 from draw_nodes import Flow
 from oracle import Oracle, feeds_of
@@ -31,7 +32,7 @@ class Drawing:
         self.oracle = Oracle(self.job)
         self.flows = []
         self.name_count = 0
-        self.weights = dict(draw_nodes.WEIGHTS)
+        self.weights = draw_nodes.WEIGHTS | draw_plugins.WEIGHTS
 
     def chance(self, probability):
         return self.random.random() < probability
@@ -55,7 +56,9 @@ class Drawing:
         streams = [flow for flow in self.flows if not flow.is_table]
         if streams and self.chance(0.85):
             return streams[-1] if self.chance(0.6) else self.random.choice(streams)
-        keyed = self.chance(0.4)
+        return self.new_stream(keyed=self.chance(0.4))
+
+    def new_stream(self, keyed):
         flow = self.source(self.data.stream(keyed), placement="hashed" if keyed else "scattered",
                            disorder_ms=self.data.disorder_ms, in_time_order=self.data.disorder_ms == 0)
         if self.chance(0.5):
@@ -66,9 +69,10 @@ class Drawing:
     def streams(self):
         """One stream, or two that are merged."""
         one = self.stream()
-        if self.chance(0.85):
-            return one
-        other = self.stream()
+        return one if self.chance(0.85) else self.merged(one, self.stream())
+
+    def merged(self, one, other):
+        """It is only the first stream if the two do not fit together."""
         shared = {name: kind for name, kind in one.fields.items() if other.fields.get(name) == kind}
         if one.name == other.name or not shared or one.own_width or other.own_width:
             return one
@@ -111,9 +115,13 @@ class Drawing:
         fields = {f"f{i}": flow.fields[name] for i, name in enumerate(names)}
         return dataclasses.replace(flow, fields=fields | {"computed": "integer"})
 
-    def try_node(self):
+    def weights_at(self, _place, _count):
+        """How often each kind of node is drawn, for this place in a job of `count` nodes."""
+        return self.weights
+
+    def try_node(self, weights):
         """A node that is refused stays in the topology, until `prune` finds that nothing reads it."""
-        (draw_node,) = self.random.choices(list(self.weights), self.weights.values())
+        (draw_node,) = self.random.choices(list(weights), weights.values())
         node, flow = draw_node(self)
         flow = dataclasses.replace(self.add_clauses(node, flow), name=self.add("operators", node))
         try:
@@ -141,6 +149,24 @@ class SwarmDrawing(Drawing):
         return super().chance(self.probabilities.setdefault(probability, raised))
 
 
+class PluginDrawing(Drawing):
+    """Mostly a chain of nodes, one of which is a user's plugin with state. The others are often windows or further plugins."""
+
+    NODE_COUNTS = 1, 2, 2, 2, 3, 3
+
+    def __init__(self, seed):
+        super().__init__(seed)
+        self.place = self.random.randrange(6)
+        self.weights |= {draw_nodes.window: 45, draw_plugins.timed: 12, draw_plugins.rekeyed_in_python: 3}
+
+    def stream(self):
+        streams = [flow for flow in self.flows if not flow.is_table]
+        return streams[-1] if streams and self.chance(0.8) else super().stream()
+
+    def weights_at(self, place, count):
+        return draw_plugins.WITH_STATE if place == self.place % count else self.weights
+
+
 def prune(job, names):
     """A copy of the job with a sink for each of these nodes, and only what they need."""
     topology = job["topology"]
@@ -163,7 +189,7 @@ def draw_job(seed, drawing_class=Drawing):
     drawing = drawing_class(seed)
     count, names = drawing.random.choice(drawing.NODE_COUNTS), []
     while len(names) < count:
-        names += filter(None, [drawing.try_node()])
+        names += filter(None, [drawing.try_node(drawing.weights_at(len(names), count))])
     job = prune(drawing.job, names)
     read = {feed for section in ("repartitions", "operators") for node in job["topology"][section].values()
             for feed in feeds_of(node)}

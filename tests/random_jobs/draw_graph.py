@@ -10,8 +10,10 @@ import random
 
 from data import START_MS
 from draw import prune
+from draw_plugins import draw_plugin, timers_give_results
 from oracle import feeds_of
 from running import Trial
+from user_plugins import has_plugin, is_repeatable
 
 KEYS = ("a", "d", "m", "z")
 CHECKSUM = "(coalesce(state.n, 0) * 31 + n) % 9973"
@@ -50,6 +52,15 @@ class Graph:
     def record(self, key, group, unit):
         time_ms = START_MS + unit * self.unit_ms
         return {"key": key, "value": json.dumps({"g": group, "n": unit}), "timestamp_ms": time_ms, "arrival": time_ms}
+
+    def loaded_table(self):
+        """A source whose rows are there before the first run, and are newer than all records."""
+        name = f"s{len(self.topology['sources'])}"
+        self.topology["sources"][name] = {"topic": name}
+        first = SPAN * len(self.topology["sources"])
+        self.job["records"][name] = [self.record(key, key, unit) | {"value": json.dumps({"id": unit}), "arrival": 0}
+                                     for unit, key in enumerate(KEYS[1:], first)]
+        return name
 
     def duration(self, *units):
         return f"{self.random.choice(units) * self.unit_ms}ms"
@@ -142,6 +153,18 @@ class Graph:
                 "params": {"columns": ["g", "sum(n) AS n"]}}
         return node, Output(name, feed.causes, True, True, has_ties=True)
 
+    def plugin(self, name):
+        feed, has_table = self.events(), self.random.random() < 0.15
+        durations = (self.random.choice(units) * self.unit_ms for units in ((1, 2, 3, 5), (2, 5, 9), (1, 3)))
+        params, keys = draw_plugin(self.random, *durations, may_be_python=not has_table)
+        node = self.keyed("timed", feed, params | {"field": "n"}, **(keys | self.order()),
+                          select="key AS g, (checksum * 31 + seen + at % 997) % 9973 AS n")
+        if has_table:
+            node |= {"use": "timed_with_table", "from": {"left": feed.name, "right": self.loaded_table()}}
+            node |= {"by": {"left": node["by"]}} if "by" in node else {}
+        causes = (feed.causes if params["passes"] else frozenset()) | ({name} if timers_give_results(params) else set())
+        return node, Output(name, causes, has_ties="every" in params)
+
     # ---- The graph ----
 
     def with_sinks(self):
@@ -157,24 +180,26 @@ class Graph:
         operators[name], output = draw(self, name)
         with Trial(self.with_sinks()) as trial:
             report = json.loads(trial.program.call("check", "--json", code=None).stdout)
-        if report["good"] and report["repeatable"]:
+        if report["good"] and is_repeatable(report):
             self.outputs.append(dataclasses.replace(output, name=name))
         else:
             del operators[name]
 
 
 WEIGHTS = {Graph.checksum: 4, Graph.timer: 7, Graph.distinct: 1, Graph.running_total: 2, Graph.window: 3, Graph.lookup: 5,
-           Graph.join_streams: 1, Graph.join_tables: 1, Graph.sum_of_rows: 0.5}
+           Graph.join_streams: 1, Graph.join_tables: 1, Graph.sum_of_rows: 0.5, Graph.plugin: 6}
 # Some graphs begin so, since chance seldom gives timers of equal times in two nodes and then a node that shows their order.
 CHAIN = Graph.timer, Graph.timer, Graph.checksum
 
 
-def draw_graph(seed):
+def draw_graph(seed, with_plugin=False):
     """A job as draw.py gives it. It also lists the nodes whose outputs are "tables"."""
     graph = Graph(seed)
     count = graph.random.choice((2, 3, 3, 4, 4, 5))
     while graph.is_chain and len(graph.topology["operators"]) < len(CHAIN):
         graph.try_node(CHAIN[len(graph.topology["operators"])])
     while len(graph.topology["operators"]) < count:
-        graph.try_node()
+        graph.try_node(Graph.plugin if with_plugin and graph.random.random() < 0.4 else None)
+    while with_plugin and not has_plugin(graph.topology):
+        graph.try_node(Graph.plugin)
     return graph.with_sinks() | {"tables": [output.name for output in graph.outputs if output.is_table]}

@@ -6,8 +6,11 @@ Each operator is a function of its parameters and of all records of its inputs.
 import sqlite3
 
 from expressions import evaluate, holds, key_text, parse, project, query
-from oracle_aggregate import aggregate, with_lateness
+from oracle_aggregate import aggregate, windows, with_lateness
+from oracle_clock import clock_of, pulled_plugins
+from oracle_timed import Unfinished, timed
 from results import FAILED, Record, Table, Undetermined, as_table, by_key, in_order, milliseconds, need_keys
+from user_plugins import TIMED
 
 
 def sql(params, records):
@@ -95,7 +98,8 @@ def join_tables(params, left, right):
 
 
 OPERATORS = {function.__name__: function
-             for function in (aggregate, distinct, join_streams, join_table, join_tables, sql, sql_keyed)}
+             for function in (aggregate, distinct, join_streams, join_table, join_tables, sql, sql_keyed, timed)}
+OPERATORS["timed_with_table"] = timed
 
 
 def regrouped(record, by, on_join):
@@ -131,6 +135,7 @@ class Oracle:
         self.job = job
         self.outputs = {}
         self.dead_letters = 0
+        self.unfinished = set()  # The plugins that still have a timer at the end.
 
     def output(self, name):
         """All that the source, repartition or operator of this name gives. Undetermined: the job has no single result."""
@@ -145,7 +150,7 @@ class Oracle:
                 node = topology["operators"][name.removesuffix(".late")]
                 self.outputs[name] = self.input(node, None, late=True)
             else:
-                self.outputs[name] = self.compute(topology["operators"][name])
+                self.outputs[name] = self.compute(name)
         return self.outputs[name]
 
     def merged(self, feeds):
@@ -174,12 +179,31 @@ class Oracle:
     def is_behind_end(self, node):
         nodes = self.job["topology"]["operators"] | self.job["topology"]["repartitions"]
         above = [nodes[feed] for feed in feeds_of(node) if feed in nodes]
-        return any("end" in other.get("params", {}) or self.is_behind_end(other) for other in above)
+        return any(other.get("params", {}).keys() & {"end", "reports", "every"} or self.is_behind_end(other) for other in above)
 
-    def compute(self, node):
+    def last_window_end(self, node, clock):
+        """When the last window upstream ends. None, unless the node reads a window, and closing moves no other node before it."""
+        feed = feeds_of(node)[0]
+        if clock.closed_upstream != {feed} or isinstance(node["from"], list):
+            return None
+        window = self.job["topology"]["operators"][feed]
+        if window["params"].get("window", "sliding") == "sliding":
+            return None
+        return max((end for group in by_key(self.input(window, None)).values() for _, end in windows(window["params"], group)),
+                   default=0)
+
+    def compute(self, name, is_pulled=False):
+        """`is_pulled`: a node downstream may raise the watermark of this one."""
+        node = self.job["topology"]["operators"][name]
+        for plugin in pulled_plugins(self.job, name):
+            self.compute(plugin, is_pulled=True)
         sides = ("left", "right") if isinstance(node["from"], dict) else (None,)
         params = node["params"] | {"x-behind-end": self.is_behind_end(node)}
+        if node["use"] in TIMED:
+            clock = clock_of(self.job, name, is_pulled)
+            params |= {"x-lag": node.get("x-lag", 0), "x-clock": clock, "x-window-end": self.last_window_end(node, clock)}
         results = OPERATORS[node["use"]](params, *(self.input(node, side) for side in sides))
+        self.unfinished |= {name} if isinstance(results, Unfinished) else set()
         kept = [after_clauses(node, result) for result in results]
         self.dead_letters += kept.count(FAILED) if node.get("on_error") == "dead_letter" else 0
         kept = [result for result in kept if result not in (None, FAILED)]
@@ -191,6 +215,14 @@ def expected(job):
     oracle, topology = Oracle(job), job["topology"]
     results = {sink["topic"]: oracle.output(sink["from"]) for sink in topology["sinks"].values()}
     return results | ({topology["dead_letter"]: [FAILED] * oracle.dead_letters} if "dead_letter" in topology else {})
+
+
+def unfinished_plugins(job):
+    oracle = Oracle(job)
+    for name, node in job["topology"]["operators"].items():
+        if node["use"] in TIMED:
+            oracle.output(name)
+    return oracle.unfinished
 
 
 def is_determined(job):

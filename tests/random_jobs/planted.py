@@ -5,7 +5,7 @@ import copy
 import unittest
 
 import ways
-from draw import draw_job
+from draw import Drawing, PluginDrawing, draw_job
 from random_jobs import work_in_memory
 from results import milliseconds
 from shrink import shrink
@@ -33,14 +33,22 @@ def without_order(job):
     return job
 
 
+def declaring_no_results(job):
+    job = copy.deepcopy(job)
+    for node in job["topology"]["operators"].values():
+        if node["params"].get("time") == "releases":
+            node["params"]["time"] = "absent"
+    return job
+
+
 def each_source(change):
     return lambda job: job | {"records": {name: change(records) for name, records in job["records"].items()}}
 
 
 class Planted(unittest.TestCase):
-    def find(self, plant, kind="results differ"):
+    def find(self, plant, kind="results differ", drawing_class=Drawing):
         judge = Judge(plant=plant)
-        jobs = (job for job in map(draw_job, SEEDS) if plant(job) != job)
+        jobs = (job for job in (draw_job(seed, drawing_class) for seed in SEEDS) if plant(job) != job)
         failures = filter(None, (judge.try_way(job, ways.backlog(2)) for job in jobs))
         failure = next((failure for failure in failures if failure.kind == kind), None)
         self.assertIsNotNone(failure, "no seed shows the fault")
@@ -55,6 +63,15 @@ class Planted(unittest.TestCase):
 
     def test_a_join_interval_that_is_short_by_1_ms(self):
         self.find(one_less("after"))
+
+    def test_a_timer_of_a_plugin_that_is_early_by_1_ms(self):
+        self.find(one_less("timeout"), drawing_class=PluginDrawing)
+
+    def test_a_schedule_that_is_short_by_1_ms(self):
+        self.find(one_less("every"), drawing_class=PluginDrawing)
+
+    def test_timers_of_a_plugin_that_closing_leaves_out(self):
+        self.find(declaring_no_results, drawing_class=PluginDrawing)
 
     def test_disorder_that_is_not_repaired(self):
         self.find(without_order)

@@ -11,8 +11,9 @@ import time
 import uuid
 
 import harness
-import in_python
+import user_plugins
 from data import START_MS
+from draw_plugins import timers_give_results
 from expressions import parse
 from results import FAILED, Record
 
@@ -28,7 +29,7 @@ def slices(job, after, until):
 def holds_results(topology):
     """Other jobs must give all their results with `--until-end` alone."""
     return any(node["params"].keys() & {"window", "until", "wait", "after"} or node.get("order", "time") != "time"
-               for node in topology["operators"].values())
+               or timers_give_results(node["params"]) for node in topology["operators"].values())
 
 
 class Trial:
@@ -43,7 +44,6 @@ class Trial:
         self.outputs = [sink["topic"] for sink in self.topology["sinks"].values()]
         self.outputs += [self.topology["dead_letter"]] if "dead_letter" in self.topology else []
         self.program = harness.Job(self.file())
-        shutil.copy(in_python.__file__, self.program.folder)
 
     def __enter__(self):
         return self
@@ -60,20 +60,9 @@ class Trial:
                   for section in ("sources", "sinks")}
         if "dead_letter" in self.topology:
             topics["dead_letter"] = self.prefix + self.topology["dead_letter"]
+        operators = {name: user_plugins.as_run(name, node, self.topology) for name, node in self.topology["operators"].items()}
         return {"application": self.prefix + "job", "instance": "a", "broker": broker, "state": {"directory": "state"},
-                **self.topology, **topics, "operators": self.operators()}
-
-    def operators(self):
-        """Every second sql_keyed with a timer runs as python_keyed, if only sinks read it. A node after it might need `by`."""
-        def ported(node):
-            params = {"file": "in_python.py", "args": [f"{name}={text}" for name, text in node["params"].items()]}
-            return node | {"use": "python_keyed", "params": params}
-
-        has_python = (harness.BUILD / "operators" / "python_keyed.so").exists()
-        feeds = json.dumps([node["from"] for kind in ("operators", "repartitions") for node in self.topology[kind].values()])
-        return {name: ported(node) if has_python and "end" in node["params"] and node["params"]["until"].startswith("state + ")
-                and name[-1] in "13579" and f'"{name}"' not in feeds
-                else node for name, node in self.topology["operators"].items()}
+                **self.topology, **topics, "operators": operators}
 
     def has_sorter(self):
         parts = json.loads(self.program.call("describe", "--json").stdout)["sub_topologies"]

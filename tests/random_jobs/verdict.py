@@ -1,10 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """Decides whether the program runs a job rightly."""
 import collections
+import re
 import subprocess
 
 import oracle
+import user_plugins
 import ways
+from oracle_clock import paths_to
 from results import differences
 from running import Trial
 from shrink import shrink
@@ -20,6 +23,13 @@ def is_false(warning):
     return any(text in warning for text in BROKEN_CONDITION)
 
 
+def is_about_local_days(job, warning):
+    """Such a warning is right only downstream of a window in a zone that is not UTC. It leaves the results as they are."""
+    found = re.match(r'node "(\w+)": .*(counts 24 hours for each day|are aligned to UTC)', warning)
+    return found and any(step.node.get("params", {}).get("time_zone", "UTC") != "UTC"
+                         for path in paths_to(job, found[1]) for step in path.steps[:-1])
+
+
 class Judge:
     """`plant` changes the job that the program gets, but not the oracle's. `events` counts what the runs went through."""
 
@@ -29,6 +39,16 @@ class Judge:
 
     def expected(self, job):
         return oracle.expected(job)
+
+    def unfinished_plugins(self, job):
+        return oracle.unfinished_plugins(job)
+
+    def wrong_about_timers(self, job, log):
+        """Timers that closing leaves get a warning, unless their plugin declares that they only expire state."""
+        warned = set(re.findall(r'timers? of node "(\w+)" ha\w+ not fired', log))
+        expiring = {name for name, node in job["topology"]["operators"].items() if node["params"].get("time") == "expires"}
+        return [f"a warning of the timers of {name}" for name in warned & expiring] + \
+            [f"no warning of the timers of {name}" for name in self.unfinished_plugins(job) - expiring - warned]
 
     def shrink(self, failure):
         return shrink(self, failure)
@@ -52,6 +72,8 @@ class Judge:
             return Failure("results differ", "\n".join([*lines[:12], f"({len(lines)} in all)", *warnings[:6]]), job, way)
         if wrong := [warning for warning in warnings if is_false(warning)]:
             return Failure("a false warning", "\n".join(wrong), job, way)
+        if wrong := self.wrong_about_timers(job, trial.log):
+            return Failure("wrong warnings of timers", "\n".join([*wrong, *warnings[:6]]), job, way)
         return None
 
     def try_job(self, job, seed):
@@ -60,17 +82,20 @@ class Judge:
             try:
                 report = trial.check()
                 # What a quiet partition keeps back reaches a sorter too late for its place.
-                is_quiet = any("a quiet partition" in note for note in report["notes"]) and trial.has_sorter()
+                is_quiet = any(re.search("(a quiet|an idle) partition", note) for note in report["notes"]) and trial.has_sorter()
             except AssertionError as error:
                 return Failure("a command fails", str(error), job, ways.backlog(1))
-        # Only a quiet partition is drawn of all that `check` warns of.
-        if wrong := [warning for warning in report["warnings"] if "then drops them" not in warning]:
+        # Apart from local days, only a quiet partition is drawn of all that `check` warns of.
+        warnings = [warning for warning in report["warnings"] if not is_about_local_days(job, warning)]
+        if wrong := [warning for warning in warnings if "then drops them" not in warning]:
             return Failure("check warns", "\n".join(wrong), job, ways.backlog(1))
         self.events["jobs"] += 1
         self.events["records"] += sum(map(len, job["records"].values()))
-        chosen = [ways.draw_way(job, seed, in_one_run=is_quiet or bool(report["warnings"]))]
-        if report["repeatable"]:
+        chosen = [ways.draw_way(job, seed, in_one_run=is_quiet or bool(warnings))]
+        one, other = (1, 4) if seed % 2 else (4, 1)
+        if user_plugins.is_repeatable(report):
             self.events["repeatable jobs"] += 1
-            one, other = (1, 4) if seed % 2 else (4, 1)
             chosen += [ways.TEST, ways.TRY, ways.backlog(one), ways.live(other, seed)]
+        elif user_plugins.has_plugin(job["topology"]):
+            chosen += [ways.TEST, ways.TRY, ways.backlog(one)]
         return next(filter(None, (self.try_way(job, way) for way in chosen)), None)

@@ -1,0 +1,42 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Tells the program where the files of plugins/ are, and runs some nodes in Python.
+
+A job names the C plugin as `timed` or `timed_with_table`. A node with "x-python" runs as that Python file, which gives the same
+results, if the build has Python.
+"""
+import json
+import pathlib
+
+import harness
+
+TIMED = ("timed", "timed_with_table")
+PYTHON_OPERATORS = {"silence.py": "python_keyed", "timed.py": "python_keyed", "rekey.py": "python"}
+
+
+def has_plugin(topology):
+    return any(node["use"] in TIMED or "x-python" in node for node in topology["operators"].values())
+
+
+def is_repeatable(report):
+    """By a report of `check`. A plugin that declares no input gets a note, but its timer callback gives it a sorter anyway."""
+    only_undeclared = report["notes"] and all("leat_declare_input" in note for note in report["notes"])
+    return report["repeatable"] or bool(only_undeclared and not report["warnings"])
+
+
+def python_file(name, node, topology):
+    """Every second sql_keyed with a timer runs in Python too, if only sinks read it. A node after it might need `by`."""
+    feeds = json.dumps([other["from"] for kind in ("operators", "repartitions") for other in topology[kind].values()])
+    is_silence = "end" in node["params"] and node["params"]["until"].startswith("state + ")
+    return "silence.py" if is_silence and name[-1] in "13579" and f'"{name}"' not in feeds else node.get("x-python")
+
+
+def as_run(name, node, topology):
+    """The node as the topology file has it."""
+    file = python_file(name, node, topology)
+    if file and (harness.BUILD / "operators" / "python_keyed.so").exists():
+        params = {"file": str(pathlib.Path(__file__).resolve().parent / "plugins" / file),
+                  "args": [f"{parameter}={text}" for parameter, text in node["params"].items()]}
+        return node | {"use": PYTHON_OPERATORS[file], "params": params}
+    if node["use"] in TIMED:
+        return node | {"use": str(harness.BUILD / "tests" / "random_jobs" / f"{node['use']}.so")}
+    return node
