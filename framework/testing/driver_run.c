@@ -536,7 +536,7 @@ leat_status leat_driver_advance(leat_driver *driver, int64_t ms)
     return note_call(driver, NULL, NULL, ms, answer_of(first));
 }
 
-/* A node closes only when its inputs are idle, and the tasks that write them have closed by then. */
+/* A node closes only when its inputs are idle, and their writers have closed by then. */
 static void note_closed_upstream(const leat_driver *driver, struct instance *instance)
 {
     const struct graph *graph = driver->program->graph;

@@ -218,16 +218,14 @@ int64_t ticks_first(const struct instance *instance)
 static void start_tick(const struct instance *instance, struct tick *tick)
 {
     const struct node_times *times = instance->task->times;
-    /* The watermark would not do, since a node downstream can raise it by another source. */
-    int64_t input_ms = node_times_of_inputs(times, instance->node);
-    if (input_ms == NO_TIME) {
+    int64_t first_ms = node_times_earliest(times, instance->node);
+    if (first_ms == INT64_MAX && tick->next_ms == NOT_STARTED) {
+        first_ms = node_times_of_inputs(times, instance->node); /* An older release is upstream. */
+    }
+    if (first_ms == NO_TIME) {
         return;
     }
     tick->fixed = tick->skips && !instance->graph_node->waiting.sorter;
-    int64_t first_ms = tick->fixed ? INT64_MAX : node_times_earliest(times, instance->node);
-    if (tick->next_ms == NOT_STARTED) {
-        first_ms = smaller(first_ms, input_ms);
-    }
     if (one_interval_after(tick, first_ms) < tick->next_ms) {
         tick->next_ms = one_interval_after(tick, first_ms);
         tick->changed = true;
