@@ -67,8 +67,8 @@ static leat_status alarms_process(void *self, leat_context *ctx, const leat_reco
 static leat_status flush(const struct alarms *alarms, leat_context *ctx, leat_bytes key,
                          int64_t count)
 {
-    char text[24];
-    int size = snprintf(text, sizeof text, "%" PRId64, count);
+    char text[40];
+    int size = snprintf(text, sizeof text, "{\"n\":%" PRId64 "}", count);
     leat_status status = leat_forward(ctx, 0, &(leat_record){key, {text, (size_t)size}});
     return status == LEAT_OK && !alarms->keeps ? leat_remove(alarms->store, key) : status;
 }

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The timers and schedules of a user's plugin keep the order of time, and come to an end. The operator is alarms.c."""
 import collections
+import json
 import random
 import unittest
 
@@ -58,7 +59,8 @@ class Case(harness.TestCase):
 
     def results(self, records=None):
         records = self.job.consume("out") if records is None else records
-        return sorted((record["key"], int(record["value"]), record["timestamp_ms"]) for record in records)
+        return sorted((record["key"], json.loads(harness.text_of(record["value"]))["n"], record["timestamp_ms"])
+                      for record in records)
 
     def run_in_parts(self, events, partitions=3, parts=1):
         """Returns the log of the last run, which closes windows."""

@@ -153,6 +153,7 @@ set_tests_properties(kafka_two_clusters PROPERTIES RUN_SERIAL TRUE)
 
 leat_add_script_test(kafka_consume_restart LABEL kafka prove TIMEOUT 600 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/consume_restart.py")
 leat_add_script_test(kafka_try LABEL kafka prove TIMEOUT 600 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/try_command.py")
+leat_add_script_test(kafka_clock_under_kills LABEL kafka prove TIMEOUT 600 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/clock_under_kills.py")
 leat_add_script_test(kafka_operations LABEL kafka prove TIMEOUT 900 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/operations.py")
 
 # These start brokers of their own, to stop, kill and lock them.
