@@ -186,7 +186,13 @@ bool fetch_is_unfinished(const struct fetch *fetch, size_t at)
     return metadata_find(fetch->offsets[at].metadata, METADATA_UNFINISHED, 0, 0) == 1;
 }
 
-/* Whether the partition is idle by the answers of the broker (T3). */
+static bool publishes_holds(const struct fetch *fetch, size_t at)
+{
+    return metadata_find(fetch->offsets[at].metadata, METADATA_HOLD, 0, INT64_MIN) != INT64_MIN;
+}
+
+/* Whether the partition is idle by the answers of the broker (T3). A timed repartition needs no
+   wait if holds tell what may still come. The clock upstream may never leave it alone for 2 s. */
 static bool is_silent(const struct fetch *fetch, uint32_t topic, int32_t partition)
 {
     struct fetch_history *all = fetch->all;
@@ -203,8 +209,10 @@ static bool is_silent(const struct fetch *fetch, uint32_t topic, int32_t partiti
     int64_t idle_us = node->kind != GRAPH_SOURCE
                           ? 0
                           : all->graph->config->sources[node->config_index].idle_ms * 1000;
+    bool is_foreseen = all->graph->config->idle_advance_ms > 0 && all->graph->topics[topic].timed &&
+                       publishes_holds(fetch, at);
     return committed >= larger(fetch_log_end(fetch, topic, partition), 0) &&
-           (all->options->until_end ||
+           (all->options->until_end || is_foreseen ||
             fetch->asked_us - silence->since_us >= larger(idle_us, IDLE_US));
 }
 
@@ -297,8 +305,7 @@ bool fetch_knows_holds(const struct fetch *fetch, uint32_t node)
     for (uint32_t t = 0; knows && t < graph->topic_count; t++) {
         for (int32_t p = 0; is_input_upstream(graph, t, node) && p < fetch_partitions(fetch, t);
              p++) {
-            const char *metadata = fetch->offsets[fetch_place(fetch, t, p)].metadata;
-            knows &= metadata_find(metadata, METADATA_HOLD, 0, INT64_MIN) != INT64_MIN;
+            knows &= publishes_holds(fetch, fetch_place(fetch, t, p));
         }
     }
     return knows;

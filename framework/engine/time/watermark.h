@@ -17,6 +17,7 @@
  *      now on is earlier. So it stays behind the timers that are due.
  *  T3. A partition is idle when the broker has said twice, 2 s apart, that it ends where it was
  *      committed or read. That no record came here proves nothing: the process may have slept.
+ *      With holds (T12), a timed repartition needs one answer only.
  *  T4. An input stops being idle at once: when a fetch finds a busy writer, or when the task takes
  *      a record of a source upstream of it.
  *  T5. With `--close-windows` a writer is idle only when it has also marked itself closed.

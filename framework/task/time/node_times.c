@@ -388,7 +388,8 @@ void node_times_follow_clock(struct node_times *times, uint32_t node, int64_t no
         times->lagging = true;
     }
     own->held = runs && own->watermark >= hold_ms - 1;
-    own->advanced_ms = now_ms;
+    /* Results of the clock upstream make an input busy for a moment, and that time still counts. */
+    own->advanced_ms = since_ms == INT64_MAX ? own->advanced_ms : now_ms;
 }
 
 bool node_times_is_held(const struct node_times *times, uint32_t node)
