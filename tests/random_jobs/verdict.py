@@ -91,11 +91,14 @@ class Judge:
             return Failure("check warns", "\n".join(wrong), job, ways.backlog(1))
         self.events["jobs"] += 1
         self.events["records"] += sum(map(len, job["records"].values()))
-        chosen = [ways.draw_way(job, seed, in_one_run=is_quiet or bool(warnings))]
+        has_plugin = user_plugins.has_plugin(job["topology"])
+        # A second source passes the results that an idle input keeps back. `topology test` gives its lines one by one, too.
+        is_passed = has_plugin and any(re.search("while its input is (quiet|idle)", text) for text in warnings + report["notes"])
+        chosen = [ways.draw_way(job, seed, in_one_run=is_quiet or is_passed or bool(warnings))]
         one, other = (1, 4) if seed % 2 else (4, 1)
         if user_plugins.is_repeatable(report):
             self.events["repeatable jobs"] += 1
             chosen += [ways.TEST, ways.TRY, ways.backlog(one), ways.live(other, seed)]
-        elif user_plugins.has_plugin(job["topology"]):
-            chosen += [ways.TEST, ways.TRY, ways.backlog(one)]
+        elif has_plugin:
+            chosen += [ways.TEST] * (not is_passed) + [ways.TRY, ways.backlog(one)]
         return next(filter(None, (self.try_way(job, way) for way in chosen)), None)
