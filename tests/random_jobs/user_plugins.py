@@ -17,10 +17,15 @@ def has_plugin(topology):
     return any(node["use"] in TIMED or "x-python" in node for node in topology["operators"].values())
 
 
-def is_repeatable(report):
-    """By a report of `check`. A plugin that declares no input gets a note, but its timer callback gives it a sorter anyway."""
-    only_undeclared = report["notes"] and all("leat_declare_input" in note for note in report["notes"])
-    return report["repeatable"] or bool(only_undeclared and not report["warnings"])
+def with_declared_inputs(job):
+    """The same job, in which each plugin declares its input as the host would take it anyway.
+
+    The note that a plugin declares no input takes the place of other notes, so only this job shows whether it is repeatable.
+    """
+    operators = {name: node | {"params": node["params"] | {"input": "any"}}
+                 if node["use"] in TIMED and node["params"].get("input", "absent") == "absent" else node
+                 for name, node in job["topology"]["operators"].items()}
+    return job | {"topology": job["topology"] | {"operators": operators}}
 
 
 def python_file(name, node, topology):

@@ -78,7 +78,7 @@ class Judge:
 
     def try_job(self, job, seed):
         """Every job meets disturbances. One that `check` calls repeatable must give the same results in the other ways too."""
-        with Trial(job) as trial:
+        with Trial(user_plugins.with_declared_inputs(job)) as trial:
             try:
                 report = trial.check()
                 # What a quiet partition keeps back reaches a sorter too late for its place.
@@ -96,7 +96,7 @@ class Judge:
         is_passed = has_plugin and any(re.search("while its input is (quiet|idle)", text) for text in warnings + report["notes"])
         chosen = [ways.draw_way(job, seed, in_one_run=is_quiet or is_passed or bool(warnings))]
         one, other = (1, 4) if seed % 2 else (4, 1)
-        if user_plugins.is_repeatable(report):
+        if report["repeatable"]:
             self.events["repeatable jobs"] += 1
             chosen += [ways.TEST, ways.TRY, ways.backlog(one), ways.live(other, seed)]
         elif has_plugin:
