@@ -4,6 +4,7 @@
  * are late or which windows close, so judge_windows.c stays the oracle of all.
  */
 #include "record/extensions/partials.h"
+#include "record/extensions/timer_roles.h"
 #include "scenario.h"
 
 #include <string.h>
@@ -35,6 +36,13 @@ static leat_status declare_table(leat_context *context, void **self)
     (void)self;
     leat_declare_time(context, LEAT_TIME_LOOKUP, TABLE);
     return LEAT_OK;
+}
+
+/* Declares itself as `join_table` does. A table would not move the timers of a user's plugin. */
+static leat_status declare_waiting(leat_context *context, void **self)
+{
+    leat_declare_timer_roles(context, (struct leat_timer_roles){0});
+    return declare_table(context, self);
 }
 
 static leat_status declare_assigning(leat_context *context, void **self)
@@ -103,7 +111,7 @@ const leat_operator *front_operator(enum front front, bool combines)
 #define FRONT LEAT_OPERATOR_SIZES, .name = "front", .version = "1", .summary = "before the windows"
     static const leat_operator fronts[FRONT_KINDS] = {
         [FRONT_TABLE] = {FRONT, .inputs = inputs, .init = declare_table, .process = pass},
-        [FRONT_WAIT] = {FRONT, .inputs = inputs, .init = declare_table, .process = pass,
+        [FRONT_WAIT] = {FRONT, .inputs = inputs, .init = declare_waiting, .process = pass,
                         .timer = no_timer},
         [FRONT_DIAMOND] = {FRONT, .outputs = outputs, .process = branch},
         [FRONT_TOMBSTONES] = {FRONT, .process = pass},
