@@ -24,6 +24,7 @@
 #include "task/shared.h"
 #include "task/store_format.h"
 #include "task/time/order.h"
+#include "task/time/sorting.h"
 #include "task/time/ticks.h"
 #include "task/time/timer.h"
 #include "task/work.h"
@@ -582,6 +583,9 @@ static leat_status host_timer_set(leat_context *context, leat_time_kind kind, ui
         return LEAT_ERR_FATAL;
     }
     warn_of_early_timer(context, kind, time_ms);
+    if (instance_of(context)->sorter != NULL) {
+        task_sorter_note_timer(instance_of(context), kind);
+    }
     return to_leat_status(timer_set(instance_of(context), kind, id, time_ms, key));
 }
 

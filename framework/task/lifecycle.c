@@ -182,16 +182,23 @@ void task_detach_store(struct task *task)
     }
 }
 
-/* Finds whether the instance has a record that waits to be sorted, a stored key or a timer. */
-static enum status find_state(struct instance *instance, bool *found, struct error *error)
+enum status task_has_keys(const struct instance *instance, bool *found, struct error *error)
 {
     const struct task *task = instance->task;
-    *found = task_view_sorter(instance).count > 0;
+    *found = false;
     for (uint32_t s = 0; s < instance->plugin->store_count && !*found; s++) {
         uint64_t keys = 0;
         TRY(store_count(task->tables[instance->stores[s].table].table, &keys, error));
         *found = keys > 0;
     }
+    return STATUS_OK;
+}
+
+/* Finds whether the instance has a record that waits to be sorted, a stored key or a timer. */
+static enum status find_state(struct instance *instance, bool *found, struct error *error)
+{
+    *found = task_view_sorter(instance).count > 0;
+    TRY(*found ? STATUS_OK : task_has_keys(instance, found, error));
     TRY(*found ? STATUS_OK : timer_find_any(instance, LEAT_STREAM_TIME, found, error));
     return *found ? STATUS_OK : timer_find_any(instance, LEAT_WALL_TIME, found, error);
 }

@@ -338,6 +338,8 @@ enum status task_store_failed(struct task *task, const struct error *error);
 /** Calls init of a closed instance. It stays closed if that fails: see task_open_instances. */
 enum status instance_open(struct instance *instance, struct error *error);
 void instance_close(struct instance *instance);
+/** Sets `*found` to whether a store of the instance has a key. */
+enum status task_has_keys(const struct instance *instance, bool *found, struct error *error);
 /** Closes and opens the instances that wrote in a work item that was undone. A failure aborts the
  *  transaction. */
 void task_reinit_writers(struct task *task);

@@ -345,8 +345,9 @@ bool graph_has_one_path(const struct graph *graph, uint32_t node, const int32_t 
 bool graph_sorter_passes(const struct graph *graph, uint32_t node, const int32_t *partitions);
 /** Whether a sorter gets the results of the node, or what is made of them. */
 bool graph_leads_to_sorter(const struct graph *graph, uint32_t node);
-/** Whether a node downstream has a periodic timer of event time. */
-bool graph_leads_to_schedule(const struct graph *graph, uint32_t node);
+/** The largest extra grace among the nodes downstream that have a periodic timer of event time, or
+ *  -1 if there is no such node. */
+int64_t graph_schedule_wait(const struct graph *graph, uint32_t node);
 /** Whether the node or one downstream of it has a timer callback. */
 bool graph_leads_to_timers(const struct graph *graph, uint32_t node);
 /** Whether a repartition is read first, up to all that its writers had to read at the start. Its

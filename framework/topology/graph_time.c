@@ -458,14 +458,15 @@ static void mark_repartitions(struct graph *graph)
     }
 }
 
-bool graph_leads_to_schedule(const struct graph *graph, uint32_t node)
+int64_t graph_schedule_wait(const struct graph *graph, uint32_t node)
 {
-    bool leads = false;
-    for (uint32_t to = 0; to < graph->node_count && !leads; to++) {
-        leads =
-            graph->nodes[to].time_use.schedules && graph_reaches(graph, node, to, GRAPH_IN_TIME);
+    int64_t wait_ms = -1;
+    for (uint32_t to = 0; to < graph->node_count; to++) {
+        if (graph->nodes[to].time_use.schedules && graph_reaches(graph, node, to, GRAPH_IN_TIME)) {
+            wait_ms = larger(wait_ms, graph->nodes[to].waiting.extra_grace_ms);
+        }
     }
-    return leads;
+    return wait_ms;
 }
 
 bool graph_leads_to_timers(const struct graph *graph, uint32_t node)

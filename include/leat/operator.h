@@ -381,7 +381,7 @@ static inline leat_status leat_store_open(leat_context *ctx, const char *name, l
 /** A periodic timer with a null key; interval_ms > 0. One of wall time counts from init, and skips
  *  missed ticks. One of stream time counts from the first record, survives restarts, and keeps the
  *  order of leat_timer_set. It skips missed ticks if the node reads one topic of a source, and
- *  otherwise only in a gap of more than 1,000 intervals. */
+ *  otherwise only in a very long gap (docs/extend/writing-operators.md). */
 static inline leat_status leat_schedule(leat_context *ctx, leat_time_kind kind, int64_t interval_ms,
                                         uint32_t id)
 {
@@ -675,7 +675,8 @@ static inline void leat_report_late(leat_context *ctx, uint32_t output, int64_t 
  *  the input takes records in any order; with it, the host sorts them by time where that is needed.
  *  It takes records up to `grace_ms` behind its stream time: INT64_MAX means of any age, and -1
  *  that the operator has no such setting. If the job itself delays records, the node's timers wait
- *  for that delay, less a finite `grace_ms`. They always wait for the duration in `order`. */
+ *  for that delay, less a finite `grace_ms` of an input that needs no order. They always wait for
+ *  the duration in `order`. */
 static inline void leat_declare_input(leat_context *ctx, uint32_t input, uint32_t flags,
                                       int64_t grace_ms)
 {

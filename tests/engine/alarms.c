@@ -33,7 +33,8 @@ static leat_status alarms_init(leat_context *ctx, void **self)
         leat_declare_time(ctx, LEAT_TIME_LOOKUP, TABLE);
     }
     if (leat_param_int(ctx, "every") > 0) {
-        (void)leat_schedule(ctx, LEAT_STREAM_TIME, leat_param_int(ctx, "every"), 0);
+        (void)leat_schedule(ctx, leat_param_bool(ctx, "wall") ? LEAT_WALL_TIME : LEAT_STREAM_TIME,
+                            leat_param_int(ctx, "every"), 0);
     }
     struct alarms *alarms = calloc(1, sizeof *alarms);
     if (alarms == NULL) {
@@ -109,6 +110,7 @@ static const leat_param params[] = {
     {"releases", LEAT_PARAM_BOOL, "false", "it declares LEAT_TIME_RELEASES"},
     {"lookup", LEAT_PARAM_BOOL, "false", "it declares LEAT_TIME_LOOKUP"},
     {"every", LEAT_PARAM_INT, "0", "a schedule flushes all keys at this interval"},
+    {"wall", LEAT_PARAM_BOOL, "false", "the schedule goes by the wall clock"},
     {"timeout", LEAT_PARAM_INT, "0", "a timer flushes a key so long after its last record"},
     {"keeps", LEAT_PARAM_BOOL, "false", "a flush keeps the count"},
     {"steps", LEAT_PARAM_INT, "0", "that timer first sets itself so often; -1 is for ever"},

@@ -4,6 +4,7 @@
 import collections
 import json
 import random
+import subprocess
 import unittest
 
 import harness
@@ -101,9 +102,9 @@ class Order(Case):
         window = {"use": "aggregate", "from": "in", "by": "k",
                   "params": {"window": "tumbling", "size": "10m", "grace": "2h", "columns": ["count(*) AS n"]}}
         closed = {(key, at - at % (10 * MINUTE) + 10 * MINUTE - 1) for key, at in self.EVENTS}
-        for by in {"in": "key"}, None:
-            with self.subTest(by=by), harness.Job() as self.job:
-                self.define({**USUAL, "timeout": HOUR + 5}, window, by=by)
+        for by, grace in ({"in": "key"}, ANY_AGE), (None, ANY_AGE), ({"in": "key"}, 90 * MINUTE):
+            with self.subTest(by=by, grace=grace), harness.Job() as self.job:
+                self.define({**USUAL, "grace": grace, "timeout": HOUR + 5}, window, by=by)
                 self.job.check("--strict")
                 self.run_in_parts(self.EVENTS, parts=2)
                 self.assertEqual(self.results(), timeouts(closed, HOUR + 5))
@@ -206,6 +207,24 @@ class Schedules(Case):
         self.run_in_parts(events, partitions=2)
         self.assertEqual(self.results(), periods(events, 10))
 
+    def test_a_key_with_state_gets_each_tick_of_a_gap(self):
+        self.define({**USUAL, "every": 10, "keeps": True})
+        self.run_in_parts([("a", START), ("b", START + 30_000)], partitions=1)
+        ticks = [("a", 1, START + at) for at in range(10, 30_020, 10)]
+        self.assertEqual(self.results(), [*ticks, ("b", 1, START + 30_010)])
+
+    def test_a_record_far_behind_moves_no_period(self):
+        events = [("a", START), ("a", START + MINUTE), ("old", START - 17 * MINUTE), ("a", START + HOUR)]
+        self.define({**USUAL, "every": HOUR}, where={"in": "k <> 'old'"})
+        self.run_in_parts(events, partitions=1)
+        self.assertEqual(self.results(), [("a", 1, START + 2 * HOUR), ("a", 2, START + HOUR)])
+
+    def test_without_by_no_period_is_skipped_whose_records_wait_in_the_sorter(self):
+        events = [("a", START + hours * HOUR) for hours in (0, 1, 2, 3, 10)]
+        self.define({**USUAL, "every": HOUR}, by=None, order="5h")
+        self.run_in_parts(events, partitions=1)
+        self.assertEqual([count for _, count, _ in self.results()], [1] * 5)
+
     def test_without_by_a_restart_moves_no_tick(self):
         events = draw_events(60, 10 * MINUTE)
         self.define({**USUAL, "every": HOUR}, by=None)
@@ -265,6 +284,31 @@ class Limits(Case):
 
 
 class IdleInput(Case):
+    def test_the_clock_does_not_wait_for_a_timer_of_a_partition_that_ended_long_ago(self):
+        self.job.write({
+            "application": "t", "idle_advance": "100ms", "sinks": {"out": {"topic": "out", "from": "w"}},
+            "sources": {"in": {"topic": "in", "timestamp": "at", "timestamp_unit": "ms"}},
+            "operators": {"n": {"use": ALARMS, "from": {"in": "in"}, "params": {"timeout": 2 * HOUR}},
+                          "w": {"use": "aggregate", "from": ["n", "in"], "by": "key", "select": "n",
+                                "params": {"window": "tumbling", "size": "100ms", "columns": ["count(*) AS n"]}}}})
+        self.job.create_topics(partitions=2)
+        self.send([("a", START), ("old", START - 24 * HOUR)], 2)
+        self.job.start("run", stderr=subprocess.DEVNULL)
+        harness.wait_until(lambda: len(self.results()) == 2, self.results)
+        self.assertEqual([result[:2] for result in self.results()], [("a", 1), ("old", 1)])
+
+    def test_a_plugin_that_goes_by_the_wall_clock_waits_for_no_partition(self):
+        self.define({"every": 50, "wall": True})
+        self.job.write({**json.loads((self.job.folder / self.job.file).read_text()),
+                        "sources": {"in": {"topic": "in", "timestamp": "at", "timestamp_unit": "ms", "idle": "1h"}}})
+        self.job.create_topics(partitions=2)
+        self.send([("a", START), ("behind", START - HOUR)], 2)
+        log = self.job.folder / "log"
+        with log.open("w") as file:
+            self.job.start("run", stderr=file)
+        harness.wait_until(lambda: len(self.results()) == 2, log.read_text)
+        self.assertNotIn("level=warn", log.read_text())
+
     def test_a_result_that_waits_only_for_input_names_idle_advance(self):
         self.define({**USUAL, "timeout": 100})
         self.job.create_topics(partitions=2)

@@ -284,7 +284,7 @@ static bool is_input_upstream(const struct graph *graph, uint32_t topic, uint32_
            graph_reaches(graph, graph->topics[topic].node, node, GRAPH_ANYWHERE);
 }
 
-int64_t fetch_hold(const struct fetch *fetch, uint32_t node)
+int64_t fetch_hold(const struct fetch *fetch, uint32_t node, int64_t after_ms)
 {
     const struct graph *graph = fetch->graph;
     bool needed = graph_needs_holds(graph, &graph->nodes[node]);
@@ -292,7 +292,8 @@ int64_t fetch_hold(const struct fetch *fetch, uint32_t node)
     for (uint32_t t = 0; needed && t < graph->topic_count; t++) {
         for (int32_t p = 0; is_input_upstream(graph, t, node) && p < fetch_partitions(fetch, t);
              p++) {
-            hold_ms = smaller(hold_ms, hold_in(fetch, t, p, node));
+            int64_t own_ms = hold_in(fetch, t, p, node);
+            hold_ms = own_ms > after_ms ? smaller(hold_ms, own_ms) : hold_ms;
         }
     }
     return hold_ms;
@@ -394,7 +395,7 @@ static int64_t hold_upstream(const void *opaque, const struct graph_follow *foll
     return task->partition >= fetch_partitions(fetch, topic)
                ? INT64_MAX
                : smaller(hold_in(fetch, topic, task->partition, task->join),
-                         fetch_hold(fetch, fetch->graph->topics[topic].node));
+                         fetch_hold(fetch, fetch->graph->topics[topic].node, NO_TIME));
 }
 
 /* Returns the time that a table's clock counts as once all inputs are idle, or NO_TIME. */

@@ -97,8 +97,8 @@ void fetch_evaluate(struct fetch *fetch);
 /** Nodes form no cycle, so this ends also where a task reads what it writes. */
 const struct fetched_node *fetch_time(struct fetch *fetch, uint32_t node);
 /** Returns the earliest hold (task/time/holds.h) in the tasks upstream of a repartition, or
- *  INT64_MAX. */
-int64_t fetch_hold(const struct fetch *fetch, uint32_t node);
+ *  INT64_MAX. A task whose hold is not after `after_ms` is left out. */
+int64_t fetch_hold(const struct fetch *fetch, uint32_t node, int64_t after_ms);
 /** Returns whether all those tasks publish their holds for `idle_advance`. */
 bool fetch_knows_holds(const struct fetch *fetch, uint32_t node);
 /** Returns the earliest timestamp that the sources upstream of a repartition have had, or

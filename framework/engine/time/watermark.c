@@ -150,7 +150,7 @@ struct watermark *watermark_create(const struct watermarks *all, struct task *ta
         const struct graph_topic *topic = &all->graph->topics[sub->inputs[i]];
         watermark->inputs[i].timed = topic->timed;
         watermark->inputs[i].repartition = topic->role == TOPIC_REPARTITION;
-        watermark->inputs[i].scheduled = graph_leads_to_schedule(all->graph, topic->node);
+        watermark->inputs[i].scheduled = graph_schedule_wait(all->graph, topic->node) >= 0;
         watermark->inputs[i].record_time = NO_TIME;
         watermark->inputs[i].idle_end = -1;
     }
@@ -1017,6 +1017,25 @@ static enum table_wait table_wait_of(const struct assigned_task *assigned)
     return most;
 }
 
+/* Returns the time that all readers of a repartition have passed, given its watermark. The clock
+   does not wait for a hold before that, since a partition may have ended long ago. */
+static int64_t passed_time(const struct input *input, int64_t watermark)
+{
+    const struct task *task = input->assigned->task;
+    int64_t least = INT64_MAX;
+    if (task->program->config->idle_advance_ms == 0) {
+        return NO_TIME;
+    }
+    for (size_t i = 0; i < task->instance_count; i++) {
+        uint32_t node = task->instances[i].node;
+        if (task->instances[i].graph_node->timed &&
+            graph_reaches(task->program->graph, input->node, node, GRAPH_IN_TIME)) {
+            least = smaller(least, node_times_watermark(task->times, node));
+        }
+    }
+    return least == INT64_MAX ? watermark : larger(least, watermark);
+}
+
 static void take_found(struct fetch *fetch, const struct input *input)
 {
     struct input_watch *watch = watch_of(input);
@@ -1026,7 +1045,8 @@ static void take_found(struct fetch *fetch, const struct input *input)
         const struct fetched_node *found = fetch_time(fetch, input->node);
         int64_t end = fetch->partitions[fetch_place(fetch, input->index, input->partition)].end;
         bool idle = found->idle && !watch->asked.busy_since;
-        int64_t hold_ms = idle ? fetch_hold(fetch, input->node) : NO_TIME;
+        int64_t hold_ms =
+            idle ? fetch_hold(fetch, input->node, passed_time(input, found->time)) : NO_TIME;
         note_pending(input, (struct pending){end, found->time, idle, hold_ms});
         watch->knows_holds = idle && fetch_knows_holds(fetch, input->node);
         watch->quiet_us = found->quiet_us;

@@ -28,8 +28,9 @@
 struct time_input {
     bool present; /* The task has a partition of this input. */
     bool idle;
-    bool published; /* The input is a timed repartition, whose clock follows its writers. */
-    bool unlimited; /* Assigned timestamps may run ahead of its clock. */
+    bool published;      /* The input is a timed repartition, whose clock follows its writers. */
+    bool unlimited;      /* Assigned timestamps may run ahead of its clock. */
+    int64_t disorder_ms; /* A record that is further behind is never its earliest. */
     int64_t quiet_since_ms;
     int64_t hold_ms; /* See node_times_set_hold. */
 };
@@ -79,6 +80,8 @@ struct node_times *node_times_create(const struct graph *graph, uint32_t sub_top
     for (uint32_t i = 0; i < sub->input_count; i++) {
         times->inputs[i].idle = true;
         times->inputs[i].hold_ms = INT64_MAX;
+        times->inputs[i].disorder_ms =
+            graph_schedule_wait(graph, graph->topics[sub->inputs[i]].node);
         times->inputs[i].published = graph->topics[sub->inputs[i]].timed;
     }
     for (uint32_t i = 0; i < sub->clock_count; i++) {
@@ -116,6 +119,17 @@ void node_times_copy(struct node_times *to, const struct node_times *from)
 
 /* ---- Inputs ---- */
 
+/* Lowers the earliest timestamp of a clock. Only records that a sorter puts in order count, since
+   it would depend on timing whether any other comes before the first tick. */
+static void note_timestamp(struct node_times *times, uint32_t clock, int64_t time)
+{
+    const struct time_clock *own = &times->clocks[clock];
+    if (time < own->earliest && time >= 0 &&
+        own->time - time <= times->inputs[times->sub->clocks[clock].input].disorder_ms) {
+        node_times_lower_earliest(times, clock, time);
+    }
+}
+
 /* Raises the input's clock to the time of its next record. The clock of a timed repartition stays,
    since it follows the watermarks of the tasks that write it. */
 bool node_times_take_record(struct node_times *times, uint32_t input, struct record_time time)
@@ -129,7 +143,7 @@ bool node_times_take_record(struct node_times *times, uint32_t input, struct rec
         return false;
     }
     if (time.counts) {
-        node_times_lower_earliest(times, input, time.ms);
+        note_timestamp(times, input, time.ms);
     }
     if (!time.counts || time.ms <= *latest) {
         times->taken.ms = *latest;
@@ -339,13 +353,12 @@ int64_t node_times_idle_since(const struct node_times *times, uint32_t node)
 }
 
 /* Returns the hold that one idle input sets for the clock of a node. That of a table counts only
-   for a join with `wait`, and only until the join has passed it, because the times of a table may
-   be years behind those of the records. */
+   for a join with `wait`. No hold counts that the node has passed, since it may be years ago. */
 static int64_t hold_of_input(const struct node_times *times, const struct graph_follow *follow,
                              int64_t watermark)
 {
     int64_t hold_ms = input_of(times, follow->clock)->hold_ms;
-    bool counts = !is_table_clock(follow) || (follow->table && hold_ms > watermark);
+    bool counts = (follow->table || !follow->holds) && hold_ms > watermark;
     return counts ? hold_ms : INT64_MAX;
 }
 
@@ -562,8 +575,8 @@ void node_times_end_assign(struct node_times *times, bool succeeded)
 {
     for (uint32_t i = times->sub->input_count; i < times->sub->clock_count; i++) {
         struct time_clock *clock = &times->clocks[i];
+        note_timestamp(times, i, succeeded ? clock->assigning : NO_TIME);
         clock->time = succeeded ? larger(clock->time, clock->assigning) : clock->time;
-        node_times_lower_earliest(times, i, succeeded ? clock->assigning : NO_TIME);
         clock->assigning = NO_TIME;
     }
 }

@@ -24,6 +24,8 @@
 #include "task/time/timer_chains.h"
 #include "task/work.h"
 
+#include <inttypes.h>
+
 /* ---- Timers that may lag ---- */
 
 enum { REMOVAL_LIMIT = 1024, REMOVALS_PER_WRITE = 3 };
@@ -85,6 +87,22 @@ static int64_t present_time(const struct instance *instance, leat_time_kind kind
                                node_times_watermark(instance->task->times, instance->node));
 }
 
+/* Limits the operator's event time to that of its next record that is still within the task. */
+static int64_t time_before_record(struct instance *instance, int64_t now_ms)
+{
+    int64_t due_ms =
+        smaller(task_next_release(instance), task_hold_upstream(instance->task, instance->node));
+    return smaller(now_ms, instance_time(instance, due_ms) - 1);
+}
+
+/* Returns the time up to which ticks skip missed intervals. They skip none that has a record. */
+static int64_t skipping_time(struct instance *instance, leat_time_kind kind, int64_t now_ms)
+{
+    return kind == LEAT_STREAM_TIME && ticks_would_skip(instance->ticks, now_ms)
+               ? time_before_record(instance, now_ms)
+               : now_ms;
+}
+
 /* Makes `one` the first due work, if it is due and earlier than `first`. */
 static inline void consider(struct due *first, leat_time_kind kind, int64_t now_ms, struct due one)
 {
@@ -141,7 +159,8 @@ static enum status search_instances(struct task *task, leat_time_kind kind, int6
                  (struct due){DUE_TIMER, instance, .time_ms = timer_bound(instance, kind)});
         if (instance->ticks != NULL) {
             struct due one = {.what = DUE_TICK, .instance = instance};
-            one.tick = ticks_next(instance, kind, now_ms, &one.time_ms);
+            one.tick =
+                ticks_next(instance, kind, skipping_time(instance, kind, now_ms), &one.time_ms);
             consider(due, kind, now_ms, one);
         }
     }
@@ -244,13 +263,29 @@ bool task_is_unfinished(struct task *task)
     return task->continuation_count > 0 || find_immediate(task, &due);
 }
 
+/* Returns when the first tick is due among the operators that are not open yet, or INT64_MAX. */
+static int64_t first_stored_tick(const struct task *task)
+{
+    int64_t first_ms = INT64_MAX;
+    for (size_t i = 0; i < task->instance_count; i++) {
+        const struct instance *instance = &task->instances[i];
+        int64_t due_ms = instance->phase == INSTANCE_CLOSED
+                             ? timer_due_time(instance, ticks_first(instance))
+                             : INT64_MAX;
+        if (due_ms <= node_times_watermark(task->times, instance->node)) {
+            first_ms = smaller(first_ms, instance_run_time(instance, due_ms));
+        }
+    }
+    return first_ms;
+}
+
 void task_note_fired(struct task *task)
 {
     struct due due;
     struct error error;
     if (!task_is_unfinished(task) &&
         find_due(task, LEAT_STREAM_TIME, 0, &due, &error) == STATUS_OK) {
-        node_times_fire_until(task->times, due.time_ms);
+        node_times_fire_until(task->times, smaller(due.time_ms, first_stored_tick(task)));
     }
 }
 
@@ -328,20 +363,32 @@ static enum status call_timer(const struct due *due, const leat_timer *timer,
 }
 
 /* Moves a tick on to its next time. It skips a long gap before the node's next record, or a jump of
-   years would take as many calls as it has intervals. */
+   years would take as many calls as it has intervals. An operator with state may have results for
+   each of them, so its gap must be far longer, and it warns. */
 static void pass_tick(struct instance *instance, struct tick *tick)
 {
+    enum { LONGEST_GAP = 1000, LONGEST_GAP_WITH_STATE = 1000000 };
     tick_pass(tick);
     int64_t until_ms = present_time(instance, LEAT_STREAM_TIME, 0);
-    if (!tick_has_long_gap(tick, until_ms)) {
+    if (tick_count_until(tick, until_ms) <= LONGEST_GAP) {
         return;
     }
-    int64_t record_ms =
-        smaller(task_next_release(instance), task_hold_upstream(instance->task, instance->node));
-    until_ms = smaller(until_ms, instance_time(instance, record_ms) - 1);
-    if (tick_has_long_gap(tick, until_ms)) {
-        tick_skip_gap(tick, until_ms);
+    until_ms = time_before_record(instance, until_ms);
+    int64_t count = tick_count_until(tick, until_ms);
+    bool has_state = true;
+    struct error ignored; /* The next call on the store reports the same failure. */
+    if (count <= LONGEST_GAP || task_has_keys(instance, &has_state, &ignored) != STATUS_OK ||
+        (has_state && count <= LONGEST_GAP_WITH_STATE)) {
+        return;
     }
+    if (has_state) {
+        warnings_once(instance->task->program->warnings, instance->graph_node->name,
+                      "skipped_ticks",
+                      "its schedule has skipped %" PRId64 " ticks for which task %s had no record; "
+                      "if results are missing, choose a longer interval, or check the timestamps",
+                      count - 1, instance->task->name);
+    }
+    tick_skip_gap(tick, until_ms);
 }
 
 /* Calls the operator for a tick, and moves the tick on to its next time if the call succeeds. */
@@ -349,12 +396,12 @@ static enum status run_tick(const struct due *due, leat_time_kind kind,
                             const struct failed_timer *failed_timers, struct error *error)
 {
     struct task *task = due->instance->task;
-    const leat_timer timer =
-        tick_begin(due->tick, present_time(due->instance, kind, task->wall_ms));
+    int64_t now_ms = present_time(due->instance, kind, task->wall_ms);
+    const leat_timer timer = tick_begin(due->tick, skipping_time(due->instance, kind, now_ms));
     task->work->timer = timer_tick_identity(due->instance, &timer);
     task->work->tick = due->tick;
     if (kind == LEAT_STREAM_TIME && task_tick_is_past_end(due->instance, due->tick)) {
-        tick_skip_gap(due->tick, present_time(due->instance, kind, task->wall_ms));
+        tick_skip_gap(due->tick, now_ms);
         tick_pass(due->tick);
         return task_finish_work(task, error);
     }

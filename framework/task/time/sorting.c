@@ -21,6 +21,8 @@
 #include "task/time/disorder.h"
 #include "task/time/order.h"
 #include "task/time/sort_queue.h"
+#include "task/time/ticks.h"
+#include "task/time/timer.h"
 #include "task/work.h"
 
 #include <inttypes.h>
@@ -35,9 +37,12 @@ enum { GROWTH_LIMIT = 16 << 20 };
 
 struct sorter {
     struct sort_queue *queue;
-    int64_t order_ms;          /* It also repairs this much disorder within a partition. */
-    bool passes;               /* Records come in order anyway, so none waits. */
-    bool draining;             /* All records are due, until none is left. */
+    int64_t order_ms; /* It also repairs this much disorder within a partition. */
+    bool passes;      /* Records come in order anyway, so none waits. */
+    bool
+        is_optional; /* It serves only timers of event time, and the operator has set none so far. */
+    bool is_off;     /* The operator uses the wall clock, so no record waits while `is_optional`. */
+    bool draining;   /* All records are due, until none is left. */
     struct disorder *disorder; /* NULL until it is needed. */
     uint32_t waiting_slot, disorder_slot;
     int64_t reported; /* This count was last reported to the metric sort_waiting. */
@@ -88,6 +93,32 @@ static void open_sorting(struct task *task)
     }
 }
 
+/* Returns whether the node has its sorter only because its operator, which declares no use of time,
+   might set a timer of event time. */
+static bool may_need_no_sorter(struct instance *instance)
+{
+    const struct graph_node *node = instance->graph_node;
+    struct error ignored; /* The search for due timers reports the same failure. */
+    bool has_timer = true;
+    return node->waiting.only_for_timers && !node->time_use.releases && !node->time_use.expires &&
+           !ticks_have(instance->ticks, LEAT_STREAM_TIME) &&
+           !graph_leads_to_sorter(instance->task->program->graph, instance->node) &&
+           timer_find_any(instance, LEAT_STREAM_TIME, &has_timer, &ignored) == STATUS_OK &&
+           !has_timer;
+}
+
+void task_sorter_note_timer(struct instance *instance, leat_time_kind kind)
+{
+    struct sorter *sorter = instance->sorter;
+    sorter->is_optional &= kind == LEAT_WALL_TIME;
+    sorter->is_off = sorter->is_optional;
+}
+
+static bool passes_all(const struct sorter *sorter)
+{
+    return sorter->passes || sorter->is_off;
+}
+
 static void open_sorter(struct instance *instance)
 {
     struct task *task = instance->task;
@@ -102,6 +133,8 @@ static void open_sorter(struct instance *instance)
                    !graph_follows_repartition(task->program->graph, instance->node);
     sorter->passes = !node->waiting.sorter || in_turn ||
                      graph_sorter_passes(task->program->graph, instance->node, task->partitions);
+    sorter->is_optional = may_need_no_sorter(instance);
+    sorter->is_off = sorter->is_optional && ticks_have(instance->ticks, LEAT_WALL_TIME);
     sorter->waiting_slot = meters_name(task->meters, node->owner, METER_SORT_WAITING);
     sorter->disorder_slot = meters_name(task->meters, node->owner, "out_of_order");
     open_sorting(task);
@@ -301,12 +334,12 @@ static bool lets_records_pass(struct instance *instance)
         sort_key_source(order_key(instance->task->order), &source) && source.partition > 0) {
         sorter->passes = false; /* The source has grown since the run began. */
     }
-    return sorter->passes;
+    return passes_all(sorter);
 }
 
 bool task_sorter_takes(const struct instance *instance, const struct graph_edge *edge)
 {
-    return instance->sorter != NULL && !instance->sorter->passes &&
+    return instance->sorter != NULL && !passes_all(instance->sorter) &&
            instance_sorts_input(instance, edge);
 }
 
@@ -402,7 +435,7 @@ bool task_release_is_due(struct instance *instance, bool upstream_may_send)
 {
     const struct sorter *sorter = instance->sorter;
     struct node_times *times = instance->task->times;
-    if (sorter->passes || sorter->draining ||
+    if (passes_all(sorter) || sorter->draining ||
         task_next_release(instance) <= node_times_watermark(times, instance->node)) {
         return true;
     }
@@ -524,7 +557,7 @@ static int64_t due_until(const struct instance *instance)
     const struct sorter *sorter = instance->sorter;
     const struct task *task = instance->task;
     bool all =
-        sorter->passes || sorter->draining ||
+        passes_all(sorter) || sorter->draining ||
         ((sorter->order_ms == 0 || task->closing) && node_times_idle(task->times, instance->node) &&
          !node_times_is_limited(task->times, instance->node));
     return all ? INT64_MAX - 1

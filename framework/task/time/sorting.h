@@ -50,6 +50,9 @@ uint32_t task_released_number(const struct task *task);
 
 void task_close_sorters(struct task *task);
 enum status task_save_sorters(struct task *task, struct error *error);
+/** Notes a timer that an operator with a sorter sets. A plugin that declares no use of time has its
+ *  sorter turned off by a timer of the wall clock, until it sets one of event time. */
+void task_sorter_note_timer(struct instance *instance, leat_time_kind kind);
 /** Returns whether the records of this edge usually wait in a sorter. */
 bool task_sorter_takes(const struct instance *instance, const struct graph_edge *edge);
 /** Returns whether the first record in the sorter is due or about to be. If so, `*arrival` gets the

@@ -13,7 +13,6 @@
 #define NOT_STARTED INT64_MAX
 
 enum { STORED_SIZE = 21, FLAG_FIXED = 1, FLAG_AWAITED = 2 };
-enum { LONGEST_GAP = 1000 }; /* So many intervals without a record still get a tick each. */
 
 struct tick {
     leat_time_kind kind;
@@ -33,6 +32,13 @@ struct ticks {
 static int64_t one_interval_after(const struct tick *tick, int64_t time_ms)
 {
     return time_ms + smaller(tick->interval_ms, NOT_STARTED - time_ms);
+}
+
+/* Returns the newest time of the tick that is due, or else its next time. */
+static int64_t newest_time(const struct tick *tick, int64_t now_ms)
+{
+    return tick->next_ms > now_ms ? tick->next_ms
+                                  : now_ms - (now_ms - tick->next_ms) % tick->interval_ms;
 }
 
 /* Returns whether only the records of one source partition advance the node's watermark. */
@@ -106,6 +112,15 @@ static void load_tick(struct tick *tick, struct bytes entry)
     }
 }
 
+/* The stored time is behind if an older release has run the task meanwhile, and fired its ticks. */
+static void pass_fired(struct tick *tick, int64_t fired_ms)
+{
+    if (tick->fixed && tick->next_ms <= fired_ms) {
+        tick->next_ms = one_interval_after(tick, newest_time(tick, fired_ms));
+        tick->changed = true;
+    }
+}
+
 enum status ticks_load(struct instance *instance, struct error *error)
 {
     struct bytes entry;
@@ -115,9 +130,12 @@ enum status ticks_load(struct instance *instance, struct error *error)
     if (read_entry(instance, &entry, error) != STATUS_OK) {
         return task_store_failed(instance->task, error);
     }
+    int64_t fired_ms =
+        instance_time(instance, node_times_fired(instance->task->times, instance->node));
     for (size_t i = 0; i < instance->ticks->count; i++) {
         if (instance->ticks->items[i].kind == LEAT_STREAM_TIME) {
             load_tick(&instance->ticks->items[i], entry);
+            pass_fired(&instance->ticks->items[i], fired_ms);
         }
     }
     return STATUS_OK;
@@ -232,16 +250,18 @@ static void start_tick(const struct instance *instance, struct tick *tick)
     }
 }
 
-/* Returns the newest time of the tick that is due, or else its next time. */
-static int64_t newest_time(const struct tick *tick, int64_t now_ms)
-{
-    return tick->next_ms > now_ms ? tick->next_ms
-                                  : now_ms - (now_ms - tick->next_ms) % tick->interval_ms;
-}
-
 static int64_t firing_time(const struct tick *tick, int64_t now_ms)
 {
     return tick->skips ? newest_time(tick, now_ms) : tick->next_ms;
+}
+
+bool ticks_would_skip(const struct ticks *ticks, int64_t now_ms)
+{
+    bool skips = false;
+    for (const struct tick *tick = ticks->items; tick < ticks->items + ticks->count; tick++) {
+        skips |= tick->kind == LEAT_STREAM_TIME && firing_time(tick, now_ms) > tick->next_ms;
+    }
+    return skips;
 }
 
 /* Finds the next tick. Ticks of event time are ordered by the time with which they will fire.
@@ -273,7 +293,6 @@ struct tick *ticks_next(struct instance *instance, leat_time_kind kind, int64_t 
 
 leat_timer tick_begin(struct tick *tick, int64_t now_ms)
 {
-    ensure(tick->next_ms <= now_ms);
     tick->next_ms = firing_time(tick, now_ms);
     return (leat_timer){.kind = tick->kind, .id = tick->id, .time_ms = tick->next_ms};
 }
@@ -285,10 +304,11 @@ void tick_pass(struct tick *tick)
     tick->awaited = false;
 }
 
-bool tick_has_long_gap(const struct tick *tick, int64_t until_ms)
+int64_t tick_count_until(const struct tick *tick, int64_t until_ms)
 {
-    return !tick->skips && until_ms > tick->next_ms &&
-           (until_ms - tick->next_ms) / tick->interval_ms >= LONGEST_GAP;
+    return tick->skips || until_ms < tick->next_ms
+               ? 0
+               : (until_ms - tick->next_ms) / tick->interval_ms + 1;
 }
 
 void tick_skip_gap(struct tick *tick, int64_t until_ms)

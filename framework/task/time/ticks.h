@@ -38,16 +38,18 @@ bool tick_has_begun(const struct tick *tick, int64_t end_ms);
 /** Returns the time of the first tick of event time for which that is true, or INT64_MAX. */
 int64_t ticks_first_begun(const struct ticks *ticks, int64_t end_ms);
 
-/** Returns the tick of this kind that fires next, or NULL, and sets `*time_ms` to its time. The
- *  tick is due if that time is not after `now_ms`, which is on the clock of that kind. */
+/** Returns whether a tick of event time would skip an interval at this time. */
+bool ticks_would_skip(const struct ticks *ticks, int64_t now_ms);
+/** Returns the tick of this kind that fires next, or NULL, and sets `*time_ms` to its time. A tick
+ *  that skips intervals does so up to `now_ms`, which is on the clock of that kind. */
 struct tick *ticks_next(struct instance *instance, leat_time_kind kind, int64_t now_ms,
                         int64_t *time_ms);
 /** Returns the argument for the callback of a due tick. The tick stays due until tick_pass. */
 leat_timer tick_begin(struct tick *tick, int64_t now_ms);
 /** Advances the tick by one interval, after it has fired or been skipped. */
 void tick_pass(struct tick *tick);
-/** Returns whether a tick of event time would fire very many times up to `until_ms`. */
-bool tick_has_long_gap(const struct tick *tick, int64_t until_ms);
+/** Returns how often the tick would fire up to `until_ms`, or 0 if it skips intervals anyway. */
+int64_t tick_count_until(const struct tick *tick, int64_t until_ms);
 /** Skips all times of the tick up to `until_ms` but the newest. */
 void tick_skip_gap(struct tick *tick, int64_t until_ms);
 

@@ -515,8 +515,9 @@ void timer_drop(struct task *task)
     task_forget_timers(task);
 }
 
-/* Builds a tick's identity without its time, since that may differ after an abort. */
+/* Leaves out the time of a tick of the wall clock, which counts anew after an abort. */
 struct bytes timer_tick_identity(struct instance *instance, const leat_timer *tick)
 {
-    return timer_key(instance, tick->kind | TIMER_TICK, tick->id, 0, (leat_bytes){0});
+    return timer_key(instance, tick->kind | TIMER_TICK, tick->id,
+                     tick->kind == LEAT_STREAM_TIME ? tick->time_ms : 0, (leat_bytes){0});
 }

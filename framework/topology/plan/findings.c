@@ -95,7 +95,7 @@ static void warn_of_delay(struct planning *planning, uint32_t index, uint32_t in
     bool needs_order = planning->nodes[index].ordered_for != GRAPH_NONE;
     bool minds =
         graph_orders_timers(node)
-            ? !flow->at_close && (grace_ms < 0 || grace_ms == INT64_MAX)
+            ? !flow->at_close && !flow_takes_late(planning, index, input)
             : grace_ms < 0 && (graph_has_event_timers(node) || (needs_order && !flow->at_close));
     if (!minds || flow->delay_ms <= node->waiting.order_ms ||
         planning_given(planning, index)->order.kind != CONFIG_ORDER_ABSENT) {

@@ -213,6 +213,13 @@ static void choose_sorter_of_rows(struct planning *planning, uint32_t index)
     part->disorder.watched = part->waiting.sorter;
 }
 
+bool flow_takes_late(const struct planning *planning, uint32_t node, uint32_t input)
+{
+    const struct declared_input *declared = &planning_declared(planning, node)->inputs[input];
+    return declared->grace_ms >= 0 && declared->grace_ms != INT64_MAX &&
+           planning->nodes[node].ordered_for != node;
+}
+
 static void choose_extra_grace(struct planning *planning, uint32_t index)
 {
     const struct flow_node *node = &planning->nodes[index];
@@ -226,10 +233,11 @@ static void choose_extra_grace(struct planning *planning, uint32_t index)
         int64_t sorting = flow_is_sorted(planning, index, i) ? waiting->order_ms : 0;
         bool by_feed = grace >= 0 && flow->delay_ms > sorting;
         int64_t extra = (by_feed ? flow->delay_ms : sorting) - (grace < 0 ? 0 : grace);
-        /* A plugin's timers wait for all of its sorter. Only a stated grace shortens a delay. */
+        /* A plugin's timers wait for all of its sorter. Its grace shortens a delay only if it
+           takes records in any order. */
         if (graph_orders_timers(&planning->graph->nodes[index]) &&
             flow_is_sorted(planning, index, i)) {
-            int64_t delay = flow->delay_ms - (grace < 0 || grace == INT64_MAX ? 0 : grace);
+            int64_t delay = flow->delay_ms - (flow_takes_late(planning, index, i) ? grace : 0);
             by_feed = delay > sorting;
             extra = by_feed ? delay : sorting;
             waiting->delay_ms = larger(waiting->delay_ms, smaller(extra, flow->delay_ms));

@@ -88,6 +88,8 @@ bool flow_is_sorted(const struct planning *planning, uint32_t node, uint32_t inp
 /** The LEAT_PORT_ flags of a port; 0 for a node that is no operator. */
 uint32_t flow_input_flags(const struct planning *planning, uint32_t node, uint32_t input);
 uint32_t flow_output_flags(const struct planning *planning, uint32_t node, uint32_t output);
+/** Whether an operator has a finite grace for the input, and does not need it in order. */
+bool flow_takes_late(const struct planning *planning, uint32_t node, uint32_t input);
 /** Whether updates of one row may come from several partitions. */
 bool flow_scatters_rows(const struct flow *flow);
 

@@ -214,7 +214,7 @@ static bool may_overtake(const struct planning *planning, uint32_t index, uint32
         (flow_sides(planning, index, follower) & FLOW_TO_TABLE) != 0) {
         return true;
     }
-    return flow_sorts_for_order(&node->waiting) &&
+    return node->waiting.sorter && !node->waiting.only_for_table &&
            ((way & REPARTITIONED) != 0 || (way != 0 && !graph_has_event_timers(node)));
 }
 
@@ -231,11 +231,15 @@ static void note_other_sources(struct planning *planning, uint32_t index,
              follower++) {
             if (of_sources[s][follower] != 0 &&
                 may_overtake(planning, index, follower, ways[follower])) {
-                findings_add(
+                size_t count = planning->plan->finding_count;
+                struct plan_finding *note = findings_add(
                     planning, PLAN_NOTE, index, "quiet_source",
                     "its timers wait while its input is quiet, so records of source \"%s\" can "
                     "reach \"%s\" before earlier results; set \"idle_advance\" to limit that wait",
                     findings_name(planning, s), findings_name(planning, follower));
+                note->passes_strict =
+                    (note->passes_strict || planning->plan->finding_count > count) &&
+                    graph->nodes[follower].waiting.only_for_timers;
             }
         }
     }
