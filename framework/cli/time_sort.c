@@ -99,7 +99,8 @@ enum status time_sort_end(struct time_sort *sort, const char *component, const c
         value_print_duration(sort->disorder_ms, disorder);
         log_info(component,
                  "%s: sorted by time, since %" PRIu64 " of %" PRIu64 " records were out of order "
-                 "by up to %s; a live run on that order would need \"grace\": \"%s\"",
+                 "by up to %s; a live run on that order would need \"grace\": \"%s\" on windows "
+                 "and joins, and the same \"order\" on other nodes that depend on time",
                  name, sort->moved, sort->count, disorder, disorder);
     }
     return external_sort_spill(sort->records, error);

@@ -118,6 +118,12 @@ class Order(Case):
         self.assertIn("LEAT_TIME_RELEASES", self.job.run("--close-windows"))
         self.assertEqual(self.results(), expected)
 
+    def test_a_plugin_that_declares_no_input_is_warned_of_disorder(self):
+        for params in {"timeout": HOUR}, {"every": HOUR}:
+            with self.subTest(params=params), harness.Job() as self.job:
+                self.define({**params, "releases": True})
+                self.assertRegex(self.run_in_parts(self.EVENTS[::-1]), 'out of order.*set "order"')
+
     def test_order_fires_no_undeclared_timer_after_the_end_of_the_input(self):
         self.define({"timeout": 12}, order="5ms")
         self.run_in_parts([("c", START - 1), ("a", START), ("b", START + 11)], partitions=1)
@@ -280,7 +286,7 @@ class Limits(Case):
 
     def test_a_periodic_timer_stops_the_closing_run(self):
         self.define({**USUAL, "timeout": HOUR, "step": HOUR, "steps": -1}, by={"in": "k"})
-        self.assertIn("have set themselves again 2000000 times", self.tried([("a", START)], code=1).stderr)
+        self.assertIn("have set themselves again 3000000 times", self.tried([("a", START)], code=1).stderr)
 
 
 class IdleInput(Case):

@@ -59,6 +59,8 @@ struct disorder *disorder_create(const struct graph *graph, uint32_t node,
     disorder->node = &graph->nodes[node];
     disorder->warnings = warnings;
     disorder->passed_ms = passed_ms;
+    /* The order of equal times does not matter to timers. */
+    disorder->warned_equal = graph->nodes[node].waiting.only_for_timers;
     disorder->id_field = feeds_ordered_node(graph, node) ? NULL : id_field;
     return disorder;
 }

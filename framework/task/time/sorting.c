@@ -39,10 +39,9 @@ struct sorter {
     struct sort_queue *queue;
     int64_t order_ms; /* It also repairs this much disorder within a partition. */
     bool passes;      /* Records come in order anyway, so none waits. */
-    bool
-        is_optional; /* It serves only timers of event time, and the operator has set none so far. */
-    bool is_off;     /* The operator uses the wall clock, so no record waits while `is_optional`. */
-    bool draining;   /* All records are due, until none is left. */
+    bool is_optional; /* It serves only timers of event time, and none was set so far. */
+    bool is_off;   /* The operator uses the wall clock, so no record waits while `is_optional`. */
+    bool draining; /* All records are due, until none is left. */
     struct disorder *disorder; /* NULL until it is needed. */
     uint32_t waiting_slot, disorder_slot;
     int64_t reported; /* This count was last reported to the metric sort_waiting. */
@@ -304,7 +303,7 @@ static void watch_order(struct instance *instance, const leat_record *record,
 {
     struct task *task = instance->task;
     struct sorter *sorter = instance->sorter;
-    if (!instance->graph_node->disorder.watched) {
+    if (!instance->graph_node->disorder.watched || sorter->is_optional) {
         return;
     }
     if (sorter->disorder == NULL) {

@@ -13,7 +13,8 @@ enum {
     REPEATS_WARNING = 100000,
     REPEATS_LIMIT = 1000000, /* This applies only to a timer that changes nothing. */
     ROUNDS_WARNING = 1000,
-    ROUNDS_LIMIT = 2000000
+    ROUNDS_LIMIT = 10000, /* The run stops when both of these limits are reached. */
+    FIRED_LIMIT = 3000000
 };
 
 /* What the callback of one timer has set. */
@@ -34,6 +35,7 @@ struct timer_chains {
     /* These follow the timers that fire after the end of the input. */
     int64_t surplus;      /* The node has so many more timers than it had at the fewest. */
     int64_t rounds;       /* A chain has gone so many steps since then. */
+    int64_t fired;        /* So many timers have fired since then. */
     int64_t round_end_ms; /* A timer from this time on counts as the next step. */
 };
 
@@ -123,8 +125,9 @@ static bool begins_round(struct timer_chains *chains, const struct firing *firin
 {
     chains->surplus += firing->set_count - 1;
     if (chains->surplus < 0) {
-        chains->surplus = chains->rounds = 0;
+        chains->surplus = chains->rounds = chains->fired = 0;
     }
+    chains->fired += 1;
     if (firing->next_ms == INT64_MAX || firing->timer->time_ms < chains->round_end_ms) {
         return false;
     }
@@ -135,8 +138,8 @@ static bool begins_round(struct timer_chains *chains, const struct firing *firin
 
 static void watch_closing(struct instance *instance, const struct firing *firing)
 {
-    static const char fix[] = "let the timer set itself again only while its key has state, or "
-                              "has had a record since it last fired";
+    static const char fix[] =
+        "let the timer set itself again only if its key has had a record since it last fired";
     struct task *task = instance->task;
     if (!node_times_idle(task->times, instance->node) ||
         firing->timer->time_ms <= node_times_of_inputs(task->times, instance->node) ||
@@ -150,12 +153,12 @@ static void watch_closing(struct instance *instance, const struct firing *firing
                       "last %s. Closing fires all timers, so a periodic one writes results for the "
                       "future and keeps the run from ending; %s",
                       ROUNDS_WARNING, last, fix);
-    } else if (instance->chains->rounds >= ROUNDS_LIMIT) {
+    } else if (instance->chains->rounds >= ROUNDS_LIMIT && instance->chains->fired >= FIRED_LIMIT) {
         AUTO_FREE char *last = describe_timer(firing->timer);
         (void)task_fail(task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
                         "its timers have set themselves again %d times after the end of the input, "
-                        "last %s; %s",
-                        ROUNDS_LIMIT, last, fix);
+                        "last %s. If the chain does end, run again to go on; otherwise %s",
+                        FIRED_LIMIT, last, fix);
     }
 }
 

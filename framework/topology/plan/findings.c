@@ -53,9 +53,11 @@ static void pass_on_declared(struct planning *planning, uint32_t index)
     if ((node->has_store || node->has_timers) && !declared->has_input) {
         findings_add(planning, PLAN_NOTE, index, "undeclared",
                      "operator \"%s\" has %s, and does not say whether it needs its records in "
-                     "order; let it call leat_declare_input. If it does need that, \"order\": "
-                     "\"time\" on the node sorts them",
-                     declared->descriptor->name, node->has_store ? "a store" : "timers");
+                     "order; let it call leat_declare_input%s",
+                     declared->descriptor->name, node->has_store ? "a store" : "timers",
+                     node->waiting.sorter
+                         ? ""
+                         : ". If it does need that, \"order\": \"time\" on the node sorts them");
     }
     const char *use = planning_given(planning, index)->use;
     if (plan_is_part_plugin(use) && !planning_given(planning, index)->routes) {

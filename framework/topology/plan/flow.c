@@ -177,13 +177,18 @@ static struct graph_disorder choose_disorder(const struct planning *planning, ui
     const struct flow_node *node = &planning->nodes[index];
     const struct graph_waiting *waiting = &planning->graph->nodes[index].waiting;
     const struct declared *declared = planning_declared(planning, index);
-    if (waiting->only_for_table || waiting->only_for_timers ||
+    /* A plugin that has not asked for order minds it all the same, unless it says that it takes
+       records in any order. A schedule always does. */
+    bool for_timers =
+        waiting->only_for_timers && (!declared->has_input || declared->time_use.schedules);
+    if (waiting->only_for_table || (waiting->only_for_timers && !for_timers) ||
         (declared->parts & LEAT_PARTS_ROWS) != 0) {
         return (struct graph_disorder){0};
     }
     bool updates = node->sorted.table_by != GRAPH_NONE;
     bool by_field = node->sorted.timestamped && node->sorted.delay_ms == 0 && !updates &&
-                    node->ordered_for == index && node->sorted.arrival_by == GRAPH_NONE &&
+                    (node->ordered_for == index || for_timers) &&
+                    node->sorted.arrival_by == GRAPH_NONE &&
                     planning_given(planning, index)->order.kind != CONFIG_ORDER_ARRIVAL;
     struct graph_disorder disorder = {.watched = waiting->sorter || by_field,
                                       .in_partition = waiting->order_ms > 0 || by_field,
@@ -194,7 +199,7 @@ static struct graph_disorder choose_disorder(const struct planning *planning, ui
     /* A node that is sorted for the sake of a later one has its own `grace` for disorder, which
        the extra grace raises to the delay of its input. */
     int64_t grace = declared->input_count > 0 ? declared->inputs[0].grace_ms : -1;
-    if (node->ordered_for != index && grace >= 0 && grace != INT64_MAX) {
+    if (node->ordered_for != index && !for_timers && grace >= 0 && grace != INT64_MAX) {
         disorder.tolerated_ms = grace > node->sorted.delay_ms ? grace : node->sorted.delay_ms;
     }
     return disorder;

@@ -159,6 +159,7 @@ struct graph_table_wait flow_table_wait(const struct planning *planning, uint32_
                 history && graph_releases(node) && graph->config->idle_advance_ms == 0;
         }
         if (history && (sides & FLOW_TO_STREAM) != 0) {
+            fires |= graph_orders_timers(node) && !node->time_use.expires;
             wait.waits |= fires || is_read_first(graph, i);
             from_timers |= fires && !at_close;
         }
