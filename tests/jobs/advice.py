@@ -48,6 +48,8 @@ CASES = [
             "n", params=SESSION | {"window_key": True}),
     Case("undeclared", "call leat_declare_input", {"n": node(SCRIPT, {"left": "a"})}, {"n": keyed("a")}),
     setting("idle_timers", "keeps its timers back", {"n": node(ALARMS, {"in": "a"}, {"flags": 0})}, "n", by={"in": "key"}),
+    Case("passed_timers", "past their results",
+         {"n": node(ALARMS, {"in": "a"}, {"flags": 0}, by={"in": "key"}), "w": window(["n", "b"], by="x")}, {"top": IDLE}),
     setting("schedule", "its schedule counts", {"n": node(ALARMS, {"in": "a"}, {"flags": 0, "every": 1000})}, "n", by={"in": "key"}),
     setting("delay", 'later records; write "order": "11m"',
             {"j": LEFT_JOIN, "n": node(ALARMS, {"in": "j"}, {"flags": 2, "grace": 2**63 - 1})}, "n", order="11m"),

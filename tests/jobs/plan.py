@@ -386,7 +386,7 @@ class Plugins(PlanCase):
 
     def test_a_period_is_a_duration_or_months(self):
         for period, value in ("2s", 2000), (5, 5), ("3mo", -3), ("2y", -24):
-            self.define(p=node(DECLARING, "a", {"input_flags": 0, "period": period}))
+            self.define(p=node(DECLARING, "a", {"input_flags": 0, "period": period}, by="key"))
             self.expect([f"period is {value}$"])
         self.assertEqual(self.described()["p"]["params"]["period"], "24mo")
         for period in "1M", -3, "-3mo", "999999999999999999y":

@@ -183,26 +183,6 @@ static void note_schedule(struct planning *planning, uint32_t index, uint8_t *co
         ->passes_strict = true;
 }
 
-/* Notes a plugin that reads a source, and has not said whether its timers give results. */
-static void note_undeclared_timers(struct planning *planning, uint32_t index,
-                                   uint8_t *const *of_sources)
-{
-    const struct graph_node *node = &planning->graph->nodes[index];
-    if (!graph_orders_timers(node) || !graph_has_result_timers(node) ||
-        holds_results(planning, index) || !planning_declared(planning, index)->has_input ||
-        planning_given(planning, index)->per_partition ||
-        !reads_source(planning, index, of_sources)) {
-        return;
-    }
-    AUTO(buffer_finish) struct buffer fix = {0};
-    append_fix(planning, index, &fix);
-    findings_add(planning, PLAN_NOTE, index, "idle_timers",
-                 "an idle partition keeps its timers back while other partitions go on; set %s. If "
-                 "they give no results, let the operator say so with leat_declare_time",
-                 buffer_text(&fix))
-        ->passes_strict = true;
-}
-
 /* Whether `follower` goes on without the results that the node keeps back. Within a task, a node
    with timers moves the time of those upstream along, and a sorter does not. */
 static bool may_overtake(const struct planning *planning, uint32_t index, uint32_t follower,
@@ -244,6 +224,56 @@ static void note_other_sources(struct planning *planning, uint32_t index,
         }
     }
     free(ways);
+}
+
+/* Returns a node downstream that a second source takes past the node's results, or GRAPH_NONE. */
+static uint32_t find_overtaken(const struct planning *planning, uint32_t index,
+                               uint8_t *const *of_sources)
+{
+    const struct graph *graph = planning->graph;
+    AUTO_FREE uint8_t *ways = find_ways(planning, index, GRAPH_NONE);
+    for (uint32_t s = 0; s < graph->config->source_count && graph->config->idle_advance_ms == 0;
+         s++) {
+        for (uint32_t i = 0; of_sources[s][index] == 0 && i < graph->node_count; i++) {
+            bool drops = (ways[i] & REPARTITIONED) != 0 && minds_late_records(planning, i);
+            if (of_sources[s][i] != 0 && (drops || may_overtake(planning, index, i, ways[i]))) {
+                return i;
+            }
+        }
+    }
+    return GRAPH_NONE;
+}
+
+/* Notes the same two cases for a plugin that has not said whether its timers give results. One that
+   declares no input has a note already. */
+static void note_undeclared_timers(struct planning *planning, uint32_t index,
+                                   uint8_t *const *of_sources)
+{
+    static const char otherwise[] =
+        "If they give no results, let the operator say so with leat_declare_time";
+    const struct graph_node *node = &planning->graph->nodes[index];
+    if (!graph_orders_timers(node) || !graph_has_result_timers(node) ||
+        holds_results(planning, index) || !planning_declared(planning, index)->has_input ||
+        planning_given(planning, index)->per_partition) {
+        return;
+    }
+    if (reads_source(planning, index, of_sources)) {
+        AUTO(buffer_finish) struct buffer fix = {0};
+        append_fix(planning, index, &fix);
+        findings_add(
+            planning, PLAN_NOTE, index, "idle_timers",
+            "an idle partition keeps its timers back while other partitions go on; set %s. %s",
+            buffer_text(&fix), otherwise)
+            ->passes_strict = true;
+    }
+    uint32_t overtaken = find_overtaken(planning, index, of_sources);
+    if (overtaken != GRAPH_NONE) {
+        findings_add(planning, PLAN_NOTE, index, "passed_timers",
+                     "its timers wait while its input is idle, so another source can take \"%s\" "
+                     "past their results; set \"idle_advance\" to limit that wait. %s",
+                     findings_name(planning, overtaken), otherwise)
+            ->passes_strict = true;
+    }
 }
 
 /* Notes where records can pass those that wait for an idle table. Only the nodes in the task of the
