@@ -12,7 +12,7 @@ enum { RECORDS, TABLE };
 
 struct alarms {
     leat_store *store;
-    int64_t timeout_ms, step_ms, steps;
+    int64_t timeout_ms, step_ms, steps, fatal_ms;
     bool keeps;
 };
 
@@ -43,6 +43,7 @@ static leat_status alarms_init(leat_context *ctx, void **self)
     *alarms = (struct alarms){.timeout_ms = leat_param_int(ctx, "timeout"),
                               .step_ms = leat_param_int(ctx, "step"),
                               .steps = leat_param_int(ctx, "steps"),
+                              .fatal_ms = leat_param_int(ctx, "fatal"),
                               .keeps = leat_param_bool(ctx, "keeps")};
     *self = alarms;
     return leat_store_open(ctx, "state", &alarms->store);
@@ -90,6 +91,9 @@ static leat_status alarms_timer(void *self, leat_context *ctx, const leat_timer 
 {
     const struct alarms *alarms = self;
     struct state state;
+    if (timer->time_ms == alarms->fatal_ms) {
+        return leat_fail(ctx, LEAT_ERR_FATAL, "this timer is fatal");
+    }
     if (timer->key.data == NULL) {
         return flush_all(alarms, ctx);
     }
@@ -113,6 +117,7 @@ static const leat_param params[] = {
     {"wall", LEAT_PARAM_BOOL, "false", "the schedule goes by the wall clock"},
     {"timeout", LEAT_PARAM_INT, "0", "a timer flushes a key so long after its last record"},
     {"keeps", LEAT_PARAM_BOOL, "false", "a flush keeps the count"},
+    {"fatal", LEAT_PARAM_INT, "0", "the timer or tick of this time stops the run"},
     {"steps", LEAT_PARAM_INT, "0", "that timer first sets itself so often; -1 is for ever"},
     {"step", LEAT_PARAM_INT, "0", "each time so much later"},
     {0},

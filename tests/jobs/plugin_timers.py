@@ -219,6 +219,16 @@ class Schedules(Case):
         ticks = [("a", 1, START + at) for at in range(10, 30_020, 10)]
         self.assertEqual(self.results(), [*ticks, ("b", 1, START + 30_010)])
 
+    def test_a_run_that_stops_among_due_ticks_loses_none(self):
+        params, top = {**USUAL, "every": 10, "keeps": True}, {"commit": {"records": 1}}
+        self.define({**params, "fatal": START + 50}, top=top)
+        self.job.create_topics()
+        self.send([("a", START), ("b", START + 95)])
+        self.assertIn("this timer is fatal", self.job.run(code=1))
+        self.define(params, top=top)
+        self.job.run("--close-windows")
+        self.assertEqual(self.results(), [*(("a", 1, START + at) for at in range(10, 110, 10)), ("b", 1, START + 100)])
+
     def test_a_record_far_behind_moves_no_period(self):
         events = [("a", START), ("a", START + MINUTE), ("old", START - 17 * MINUTE), ("a", START + HOUR)]
         self.define({**USUAL, "every": HOUR}, where={"in": "k <> 'old'"})

@@ -114,6 +114,7 @@ static void set_up(struct job *job, uint64_t seed, const char *directory, bool v
         .verbose = verbose};
     options.instance_count = 1 + (uint32_t)random_below(&random, 2);
     options.workers = 1 + (int)random_below(&random, WORKERS_LIMIT);
+    options.workers = job->test.workers > 0 ? job->test.workers : options.workers;
     int partition_count = job->test.partition_count > 0 ? job->test.partition_count
                                                         : 1 + (int)random_below(&random, 4);
     options.dynamic = random_below(&random, 2) == 0;

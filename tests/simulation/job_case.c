@@ -20,12 +20,12 @@ void job_case_init(struct job_case *job, uint64_t number)
     json_error_t error;
     const char *about = NULL;
     int key_count = DEFAULT_KEY_COUNT;
-    job->partition_count = 0;
+    job->partition_count = job->workers = 0;
     job->file = json_load_file(path, JSON_REJECT_DUPLICATES, &error);
     if (job->file == NULL ||
-        json_unpack_ex(job->file, &error, JSON_STRICT, "{s:s, s?i, s?i, s:o, s:o}", "about", &about,
-                       "keys", &key_count, "partitions", &job->partition_count, "topology",
-                       &job->topology, "runs", &job->runs) != 0) {
+        json_unpack_ex(job->file, &error, JSON_STRICT, "{s:s, s?i, s?i, s?i, s:o, s:o}", "about",
+                       &about, "keys", &key_count, "partitions", &job->partition_count, "workers",
+                       &job->workers, "topology", &job->topology, "runs", &job->runs) != 0) {
         (void)fprintf(stderr, "%s: %s\n", path, error.text);
         abort();
     }

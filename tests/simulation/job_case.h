@@ -16,6 +16,7 @@ struct job_case {
     json_t *topology, *runs;
     size_t key_count;
     int partition_count; /* It is 0 if the case holds for any number. */
+    int workers;         /* Each instance has so many. It is 0 if the seed decides. */
 };
 
 /** Reads the case at `number` in order of name, modulo the number of cases. */
