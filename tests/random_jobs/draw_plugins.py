@@ -62,7 +62,7 @@ def in_time(drawing, node, flow):
     # Like sql_keyed, python_keyed needs a duration in `order` for any delay.
     flow = ordered(drawing, node, flow, has_timers="x-python" in node)
     grace_ms = node["params"].get("grace_ms", -1)
-    if node.get("order", "time") == "time" and 0 < grace_ms < INT64_MAX and flow.delay_ms:
+    if "order" not in node and node["params"].get("input") == "any" and 0 < grace_ms < INT64_MAX and flow.delay_ms:
         node["x-lag"] = min(grace_ms, flow.delay_ms)
     return replace(flow, fields=FIELDS)
 
