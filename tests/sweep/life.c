@@ -22,7 +22,8 @@ static char *topology_text(const struct life *life)
                         "\"sinks\": {\"out\": {\"topic\": \"out\", \"from\": \"tally\"}, "
                         "\"late\": {\"topic\": \"late\", \"from\": \"tally.late\"}}",
         [SHAPE_REGROUP] = "\"repartitions\": {\"by_key\": {\"from\": \"in\"}}, "
-                          "\"operators\": {\"tally\": {\"use\": \"tally\", \"from\": \"by_key\"}}, "
+                          "\"operators\": {\"tally\": {\"use\": \"tally\", \"from\": \"by_key\", "
+                          "\"order\": \"arrival\"}}, "
                           "\"sinks\": {\"out\": {\"topic\": \"out\", \"from\": \"tally\"}}",
         [SHAPE_COPY] = "\"sinks\": {\"out\": {\"topic\": \"out\", \"from\": \"in\"}}"};
     return memory_format(
