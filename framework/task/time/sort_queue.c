@@ -192,14 +192,31 @@ static bool is_head(const uint8_t *item, size_t left)
     return left > AT_ORIGIN && item[AT_ORIGIN_SIZE] <= SORT_ORIGIN_LIMIT && head_size(item) <= left;
 }
 
+size_t sort_item_size(struct bytes items)
+{
+    const uint8_t *item = items.data;
+    size_t size = is_head(item, items.size) ? get_u32(item) : 0;
+    return size == 0 || size < head_size(item) + FIELDS_SIZE || size > items.size ? 0 : size;
+}
+
+uint32_t sort_item_topic(const uint8_t *item)
+{
+    return get_u32(item + head_size(item) + AT_TOPIC);
+}
+
+void sort_item_set_topic(uint8_t *item, uint32_t topic_hash)
+{
+    put_u32(item + head_size(item) + AT_TOPIC, topic_hash);
+}
+
 /* Returns whether a value is a sequence of whole items. LMDB keeps no checksums, so the sizes in a
    block are not trusted. */
 static bool is_block(struct bytes value)
 {
     const uint8_t *item = value.data;
     for (size_t left = value.size; left > 0;) {
-        size_t size = is_head(item, left) ? get_u32(item) : 0;
-        if (size == 0 || size < head_size(item) + FIELDS_SIZE || size > left) {
+        size_t size = sort_item_size((struct bytes){item, left});
+        if (size == 0) {
             return false;
         }
         item += size;

@@ -47,6 +47,11 @@ void sort_queue_destroy(struct sort_queue *queue);
 struct bytes sort_item_encode(const struct sort_item *item, struct arena *arena);
 /** Fills `item` with pointers into `encoded`. Returns false if the item is damaged. */
 bool sort_item_decode(struct bytes encoded, struct arena *arena, struct sort_item *item);
+/** Returns the size of the item that `items` begins with, or 0 if that is damaged. */
+size_t sort_item_size(struct bytes items);
+/** These read and change the hash of the topic in an encoded item that is not damaged. */
+uint32_t sort_item_topic(const uint8_t *item);
+void sort_item_set_topic(uint8_t *item, uint32_t topic_hash);
 /** Returns whether an item with this key would come before the last released one. */
 bool sort_queue_has_passed(const struct sort_queue *queue, const struct sort_key *key);
 /** Adds a copy of an encoded item. sort_queue_has_passed must be false for the item's key. */
