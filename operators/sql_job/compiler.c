@@ -6,6 +6,7 @@
  */
 #include "record/sql_lexer.h"
 #include "statements.h"
+#include "window_joins.h"
 
 #include <string.h>
 
@@ -112,8 +113,8 @@ static void check_function_names(struct tree *tree, const struct leat_user_funct
     for (size_t i = 0; i < functions->count; i++) {
         const char *name = functions->rows[i].name;
         if (leat_sql_is_one_of(name, strlen(name),
-                               "coalesce div epoch_ms extract greatest json json_build_object "
-                               "json_valid substr trunc try_cast")) {
+                               "all_digits coalesce div epoch_ms extract greatest json "
+                               "json_build_object json_valid substr trunc try_cast")) {
             refuse(
                 tree, at,
                 "this plugin has a function %s, and the compiler needs the shipped one; rename it",
@@ -156,6 +157,13 @@ static void create_one(struct tree *tree, void *argument)
     statements_create(&compiler->job, compiler->current);
 }
 
+static void share_time(struct tree *tree, void *argument)
+{
+    struct compiler *compiler = argument;
+    (void)tree;
+    window_joins_share_time(&compiler->job);
+}
+
 static void set_one(struct tree *tree, void *argument)
 {
     struct compiler *compiler = argument;
@@ -183,7 +191,7 @@ static void compile_all(struct compiler *compiler)
         }
     }
     /* A node that a SET names may be missing because of an earlier error. */
-    bool has_all_nodes = !compiler->has_failed;
+    bool has_all_nodes = !compiler->has_failed && run_step(compiler, share_time, begin);
     for (int i = 0; has_all_nodes && i < job->definitions.count; i++) {
         compiler->current = &job->definitions.items[i];
         if (option_of(compiler->current) != NULL) {

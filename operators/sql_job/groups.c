@@ -4,6 +4,7 @@
  * so on in the order of their calls, so that an alias is no part of the state.
  */
 #include "select.h"
+#include "table_keys.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -209,6 +210,9 @@ static const char *print_call(const struct grouping *grouping, const struct node
     check_call(grouping, call, count);
     const char *argument = count == 0 ? NULL : print_result(input, call->children[0]);
     *type = count == 0 ? type_of_kind(TYPE_NULL) : infer_type(input, call->children[0]);
+    if (argument != NULL && node_calls(call, "count list set earliest latest")) {
+        argument = exact_sql(grouping->job, argument, *type);
+    }
     bool needs_number =
         (*type)->kind == TYPE_BOOLEAN && !node_calls(call, "count list set earliest latest");
     struct text sql = {0};
@@ -363,7 +367,7 @@ static void add_node(struct grouping *grouping)
 {
     struct job *job = grouping->job;
     struct relation *relation = &grouping->selection->relation;
-    joins_respell_key(job, relation, grouping->selection->surroundings->prefix,
+    table_key_respell(job, relation, grouping->selection->surroundings->prefix,
                       grouping->selection->select->at);
     struct entry *node = selection_add_node(grouping->selection, "groups", "aggregate");
     relation_feed(job, relation, node, NULL);
@@ -379,6 +383,7 @@ static void add_node(struct grouping *grouping)
     }
     if (grouping->bound != NULL) {
         set_window(grouping, node);
+        *list_add(job->tree, job->timed_nodes) = (struct timed_node){node, relation->disorder_ms};
         add_bounds(grouping);
         *relation = (struct relation){node->key,
                                       .delay_ms = larger(relation->delay_ms, relation->disorder_ms),

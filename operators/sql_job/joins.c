@@ -378,6 +378,9 @@ void join_streams(struct join *join)
     entry_set_duration(tree, params, "grace", grace_ms);
     set_lateness(join, grace_ms);
     join->result.late_node = node->key;
+    if (join->least_ms == 0 && join->most_ms == 0 && !moved) {
+        *list_add(tree, join->job->timed_nodes) = (struct timed_node){node, .is_join = true};
+    }
     if (moved) {
         restore_time(join);
     }

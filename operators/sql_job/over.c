@@ -82,7 +82,8 @@ static const char *print_lag(const struct scope *scope, const struct node *call,
     }
     for (int i = 0; i < count; i++) {
         text_format(tree, &sql, i == 1 ? "%s%s" : "%s(%s)", i == 0 ? "lag(" : ", ",
-                    print_result(scope, call->children[i]));
+                    exact_sql(scope->job, print_result(scope, call->children[i]),
+                              infer_type(scope, call->children[i])));
     }
     *type = infer_type(scope, call->children[0]);
     const struct type *common =

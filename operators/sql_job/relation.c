@@ -12,11 +12,11 @@ enum { NODE_LIMIT = 1000 };
 
 /* ---- Nodes ---- */
 
-const struct definition *job_find(struct job *job, const char *name, const char *at)
+struct definition *job_find(struct job *job, const char *name, const char *at)
 {
     const char *fix = "define it with CREATE SOURCE or CREATE VIEW";
     for (int i = 0; i < job->definitions.count; i++) {
-        const struct definition *definition = &job->definitions.items[i];
+        struct definition *definition = &job->definitions.items[i];
         const struct job_statement *statement = definition->statement;
         if (statement->name == NULL || statement->kind == STATEMENT_SINK ||
             strcasecmp(statement->name, name) != 0) {
@@ -181,6 +181,11 @@ const char *column_sql(struct job *job, const struct column *column)
     return tree_format(job->tree, "%s%s%s", column->before, column->path, column->after);
 }
 
+const char *exact_sql(struct job *job, const char *sql, const struct type *type)
+{
+    return type->kind == TYPE_DOUBLE ? tree_format(job->tree, "all_digits(%s)", sql) : sql;
+}
+
 const char *result_sql(struct job *job, const char *sql, const char *name)
 {
     struct tree *tree = job->tree;
@@ -202,7 +207,9 @@ static const char *canonical_sql(struct job *job, const struct key_field *field)
     size_t size = strlen(sql), cast_size = strlen(cast);
     bool is_column = strpbrk(sql, " (") == NULL && size >= cast_size &&
                      strcmp(sql + size - cast_size, cast) == 0;
-    return is_column || cast_size == 0 ? sql : tree_format(job->tree, "(%s)%s", sql, cast);
+    return exact_sql(
+        job, is_column || cast_size == 0 ? sql : tree_format(job->tree, "(%s)%s", sql, cast),
+        field->type);
 }
 
 bool key_has_field(struct key_fields fields, const char *name)

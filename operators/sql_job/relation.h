@@ -65,6 +65,15 @@ struct definition {
     const struct job_statement *statement;
     bool is_compiled, has_failed;
     struct relation relation;
+    const char *output; /* Sinks and operators read this node. It is NULL until one does. */
+};
+
+/** A window of GROUP BY, or a join of equal times. */
+struct timed_node {
+    struct entry *node;
+    int64_t disorder_ms; /* This is that of a window's input. */
+    bool is_join;
+    bool is_visited; /* window_joins.c has come to it from a join downstream. */
 };
 
 struct job {
@@ -73,6 +82,7 @@ struct job {
     LIST(struct definition) definitions;
     const char *view;       /* This is the view that is being compiled, or NULL. */
     struct names generated; /* These are the operators that the compiler has made. */
+    LIST(struct timed_node) timed_nodes;
     const struct leat_user_functions *functions;
     bool follows_error; /* The refusal comes from an earlier one, so it is not reported. */
 };
@@ -83,7 +93,7 @@ static inline int64_t larger(int64_t one, int64_t other)
 }
 
 /** Finds a compiled source, view or operator, or refuses the name. */
-const struct definition *job_find(struct job *job, const char *name, const char *at);
+struct definition *job_find(struct job *job, const char *name, const char *at);
 /** Adds a node to a section of the file, such as "sinks". */
 struct entry *job_add_entry(struct job *job, const char *section, const char *name, const char *at);
 /** Returns the name, or one like it, that no node or statement has. */
@@ -112,6 +122,8 @@ struct column column_of_field(struct job *job, const char *root, const char *nam
 const char *column_sql(struct job *job, const struct column *column);
 /** Returns one step of a path, with its dot. */
 const char *path_step(struct job *job, const char *name);
+/** Returns SQL for writing a value. A DOUBLE keeps its last digits, which tell keys apart. */
+const char *exact_sql(struct job *job, const char *sql, const struct type *type);
 /** Returns `sql AS name` for a result of an `sql` node. */
 const char *result_sql(struct job *job, const char *sql, const char *name);
 

@@ -177,11 +177,11 @@ static void project(struct selection *selection, const char *name)
         const char *value = result->expression == NULL ? column_sql(job, source)
                                                        : print_result(&scope, result->expression);
         check_name(selection, i);
-        text_format(job->tree, &sql, "%s%s", i == 0 ? "" : ", ",
-                    result_sql(job, value, result->name));
         struct column column =
             column_of_field(job, "value", result->name,
                             source != NULL ? source->type : infer_type(&scope, result->expression));
+        text_format(job->tree, &sql, "%s%s", i == 0 ? "" : ", ",
+                    result_sql(job, exact_sql(job, value, column.type), result->name));
         column.meaning = source != NULL
                              ? source->meaning
                              : (struct meaning){is_later_time(&scope, result->expression)};

@@ -80,12 +80,6 @@ void from_compile(struct selection *selection);
 /** Joins the relation with the next table, whose rows `right` has. */
 void joins_compile(struct selection *selection, const struct table *table, struct relation right);
 
-/* table_joins.c */
-
-/** Gives the rows of a declared table the key that key_sql makes, so that each row has one spelling
- *  of it. The name of the node begins with `name`. Any other relation stays as it is. */
-void joins_respell_key(struct job *job, struct relation *table, const char *name, const char *at);
-
 /* groups.c */
 
 /** Adds the node `aggregate` if the SELECT has groups or aggregates. */

@@ -3,6 +3,7 @@
 
 #include "record/sql_lexer.h"
 #include "select.h"
+#include "table_keys.h"
 
 #include <string.h>
 #include <strings.h>
@@ -209,12 +210,16 @@ static struct relation create_source(struct job *job, const struct job_statement
  * node. */
 static const char *output_of(struct job *job, const char *name, const char *port, const char *at)
 {
-    const struct definition *definition = job_find(job, name, at);
+    struct definition *definition = job_find(job, name, at);
     const struct relation *relation = &definition->relation;
-    if (port == NULL) {
-        return definition->statement->name;
-    }
     bool is_view = definition->statement->kind == STATEMENT_VIEW;
+    if (port == NULL && definition->output == NULL) {
+        definition->output =
+            is_view ? table_key_rename(job, *relation, at) : definition->statement->name;
+    }
+    if (port == NULL) {
+        return definition->output;
+    }
     if (is_view && strncmp(port, "late", strlen("late")) == 0 && relation->late_node != NULL) {
         return tree_format(job->tree, "%s.%s", relation->late_node, port);
     }
@@ -270,11 +275,12 @@ static const char *add_key(struct job *job, const struct job_statement *statemen
         scope.columns.items[i].table = table;
     }
     const char *key = print_result(&scope, statement->partition);
-    bool is_boolean = infer_type(&scope, statement->partition)->kind == TYPE_BOOLEAN;
+    const struct type *type = infer_type(&scope, statement->partition);
     (void)relation_select(
         job, &relation, job_free_name(job, tree_format(job->tree, "%s__key", statement->name)),
-        tree_format(job->tree, "(%s)%s AS key, record.value", key, is_boolean ? "::text" : ""), "",
-        at);
+        tree_format(job->tree, "(%s)%s AS key, record.value", exact_sql(job, key, type),
+                    type->kind == TYPE_BOOLEAN ? "::text" : ""),
+        "", at);
     return relation.from;
 }
 

@@ -1,55 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Joins a stream or a table with a table, on the whole key of that table. */
 #include "join.h"
-#include "record/extensions/parts.h"
-#include "sql_base/expressions.h"
-
-#include <string.h>
+#include "table_keys.h"
 
 enum { IDLE_HISTORY_MS = 24 * 60 * 60 * 1000 };
-
-/* Returns how a record's key gives a part of the table's key, which is all that a tombstone has.
- * The key of a source with one part may be an object or the bare value. */
-static struct key_field read_key_part(struct job *job, const struct relation *table, int index,
-                                      const char *name)
-{
-    const struct key_part *part = &table->key.items[index];
-    struct column field = column_of_field(job, "key", part->name, part->type);
-    if (!table->has_own_key && table->key.count == 1) {
-        field.before = "(CASE WHEN substr(record.key, 1, 1) = '{' AND json_valid(record.key) THEN ";
-        field.after = tree_format(job->tree, EXPRESSION_OR_BARE_KEY "%s", part->type->cast);
-    }
-    return (struct key_field){name, column_sql(job, &field), part->type};
-}
-
-/* Returns the `by` that spells the table's key as key_sql does. */
-static const char *respell_key(struct job *job, struct key_fields fields)
-{
-    return tree_format(job->tree, LEAT_SAME_KEY " %s", key_sql(job, fields));
-}
-
-static const char *own_key(struct job *job, const struct relation *table)
-{
-    struct key_fields fields = {0};
-    for (int i = 0; i < table->key.count; i++) {
-        *list_add(job->tree, fields) = read_key_part(job, table, i, table->key.items[i].name);
-    }
-    return table->has_own_key ? "key" : respell_key(job, fields);
-}
-
-void joins_respell_key(struct job *job, struct relation *table, const char *name, const char *at)
-{
-    if (table->has_own_key || table->key.count == 0) {
-        return;
-    }
-    const char *key = own_key(job, table), *filter = table->filter;
-    table->filter = NULL;
-    struct entry *node = relation_select(
-        job, table, job_free_name(job, tree_format(job->tree, "%s__keys", name)), "*", "", at);
-    (void)entry_set_text(job->tree, node, "by", key);
-    table->filter = filter;
-    table->has_own_key = true;
-}
 
 /* Returns the equality for each part of the right key. Others become conditions on the results. */
 static const struct equality **match_key(struct join *join)
@@ -117,7 +71,7 @@ static void look_up(struct join *join, const struct equality *const *parts)
                (int)as_of->text.size, (const char *)as_of->text.data);
     }
     struct entry *node = join_add_node(join, "join_table");
-    set_keys(job, node, foreign_key(join, parts), own_key(job, &join->right));
+    set_keys(job, node, foreign_key(join, parts), table_key_sql(job, &join->right));
     struct entry *params = entry_member(job->tree, node, "params");
     int64_t left_ms = join->left.disorder_ms, right_ms = join->right.disorder_ms;
     if (has_history) {
@@ -172,15 +126,15 @@ static void join_by_key(struct join *join, const int *partners)
     struct key_fields fields = {0};
     for (int i = 0; i < join->left.key.count; i++) {
         struct key_field field =
-            read_key_part(job, &join->right, partners[i] - 1, join->left.key.items[i].name);
+            table_key_part(job, &join->right, partners[i] - 1, join->left.key.items[i].name);
         *list_add(job->tree, fields) = field;
         if (join->right.has_own_key || join->right.key.count > 1) {
             relation_add_filter(job, &join->right,
                                 tree_format(job->tree, "%s IS NOT NULL", field.sql));
         }
     }
-    set_keys(job, join_add_node(join, "join_tables"), own_key(job, &join->left),
-             respell_key(job, fields));
+    set_keys(job, join_add_node(join, "join_tables"), table_key_sql(job, &join->left),
+             table_key_of_parts(job, fields));
     join->result.has_own_key = true;
 }
 
@@ -196,14 +150,14 @@ static void join_by_foreign_key(struct join *join, const struct equality *const 
     const char *alias = join->table->alias != NULL ? join->table->alias : join->table->name;
     const char *stem = tree_format(job->tree, "%s_join_%s", join->selection->surroundings->prefix,
                                    text_in_lower_case(job->tree, alias == NULL ? "" : alias));
-    joins_respell_key(job, &join->right, stem, at);
+    table_key_respell(job, &join->right, stem, at);
     struct entry *copies = job_add_entry(
         job, "repartitions", job_free_name(job, tree_format(job->tree, "%s__all", stem)), at);
     (void)entry_set_text(job->tree, copies, "from", join->right.from);
     (void)entry_set_text(job->tree, copies, "partition", "all");
     join->right.from = copies->key;
     struct entry *node = join_add_node(join, "join_tables");
-    set_keys(job, node, join->left.key.count > 0 ? own_key(job, &join->left) : "key", NULL);
+    set_keys(job, node, join->left.key.count > 0 ? table_key_sql(job, &join->left) : "key", NULL);
     (void)entry_set_text(job->tree, entry_member(job->tree, node, "params"), "key", "leat_partner");
     join->result.has_own_key = true;
 }
@@ -230,5 +184,13 @@ void join_with_table(struct join *join)
             column->meaning = (struct meaning){0};
         }
         column->meaning.is_time &= !join->left.is_table;
+    }
+    /* In an inner join, a right column that equals a part of the left key shows that part too. */
+    for (int i = 0; join->table->join == JOIN_INNER && i < join->right.key.count; i++) {
+        ptrdiff_t index = parts[i]->right_column - join->right.columns.items;
+        if (parts[i]->left_column != NULL) {
+            join->result.columns.items[join->left.columns.count + index].meaning.key_part =
+                parts[i]->left_column->meaning.key_part;
+        }
     }
 }

@@ -225,6 +225,28 @@ class Queries(harness.TestCase):
             CREATE SINK out FROM v;""", {"s": [(None, {"n": n, "t": at(n)}) for n in range(10)]})
         self.assertEqual(sorted(rows), [(0, None), *((n, n - 1) for n in range(1, 10))])
 
+    def test_a_join_of_windows_loses_no_row_of_a_source_that_pauses(self):
+        self.job.write_file("job.sql", "".join(f"""
+            CREATE SOURCE {name} (t TIMESTAMP, WATERMARK FOR t AS t - INTERVAL '{disorder}' MINUTE);
+            CREATE VIEW of_{name} AS SELECT window_start, count(*) AS {name} FROM TUMBLE({name}, t, INTERVAL '10' MINUTE)
+                GROUP BY window_start;""" for name, disorder in (("a", 0), ("b", 2), ("c", 0))) + """
+            CREATE VIEW v AS SELECT a, b, c FROM of_b LEFT JOIN of_a USING (window_start) JOIN of_c USING (window_start);
+            CREATE SINK out FROM v;
+            CREATE VIEW alone AS SELECT count(*) AS n FROM TUMBLE(a, t, INTERVAL '10' MINUTE) GROUP BY window_start;
+            CREATE SINK other FROM alone;""")
+        for partitions, topic in enumerate(("a", "b", "c", "out"), 1):
+            self.job.call("topics", "create", topic, "--partitions", str(partitions))
+        self.job.create_topics("other")
+        log = ""
+        for minutes in {"a": [1], "b": [2, 11], "c": [3]}, {"a": [4], "b": [31], "c": [5, 6]}, {"a": [32], "c": [33]}:
+            for topic, times in minutes.items():
+                self.job.produce(topic, [{"key": "k", "value": {"t": at(minute)}} for minute in times])
+            log += self.job.run(*["--close-windows"] * ("b" not in minutes))
+        self.assertEqual(sorted(record["value"] for record in self.job.consume("out")),
+                         ['{"a":1,"b":1,"c":1}', '{"a":2,"b":1,"c":3}'])
+        self.assertEqual([record["value"] for record in self.job.consume("other")], ['{"n":2}', '{"n":1}'])
+        self.assertNotRegex(log, "level=warn(?!.* still open)")
+
     def test_a_held_record_finds_its_version_by_a_bare_number(self):
         rows = self.run_in_rounds("""
             CREATE SOURCE s (id INT, t TIMESTAMP, WATERMARK FOR t AS t - INTERVAL '1' MINUTE);

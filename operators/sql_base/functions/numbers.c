@@ -6,6 +6,8 @@
 #include "sql_base/values/decimals.h"
 
 #include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
 
 static bool call_abs(struct sql_call *call)
 {
@@ -22,6 +24,25 @@ static bool call_sign(struct sql_call *call)
 {
     double x = sql_double(call->arguments);
     return sql_return(call, sql_integer((x > 0) - (x < 0)));
+}
+
+/* A double that 15 digits give back stays one, so that it has its usual text. */
+static bool call_all_digits(struct sql_call *call)
+{
+    enum { USUAL_DIGITS = 15, MOST_DIGITS = 17 };
+    const struct sql_value *x = call->arguments;
+    struct sql_decimal decimal;
+    if (x->kind != KIND_REAL || isinf(x->real) || sql_decimal_of(x->real, &decimal)) {
+        return sql_return(call, *x);
+    }
+    char text[32];
+    int digits = USUAL_DIGITS - 1, size;
+    do {
+        size = snprintf(text, sizeof text, "%.*g", ++digits, x->real);
+    } while (digits < MOST_DIGITS && strtod(text, NULL) != x->real);
+    return digits == USUAL_DIGITS
+               ? sql_return(call, *x)
+               : sql_copy(call->context, KIND_JSON, (leat_bytes){text, (size_t)size}, call->result);
 }
 
 static bool call_round(struct sql_call *call)
@@ -210,6 +231,9 @@ const struct sql_function sql_number_functions[] = {
      "trunc(-3.7)", "-3.0"},
     {"trunc truncate", "ni", KINDS_NUMBER, 0, call_trunc, "trunc(x, places)",
      "Cuts off the digits after so many places.", "trunc(4.359, 2)", "4.35"},
+    {"all_digits", "n", KINDS_NUMBER | KINDS_JSON, 0, call_all_digits, "all_digits(x)",
+     "Gives a double as JSON with up to 17 digits, which tell it from every other double.",
+     "all_digits(1 / 3.0)", "0.3333333333333333"},
     {"mod", "nn", KINDS_REAL, FUNCTION_LENIENT, call_mod, "mod(x, y)",
      "Gives the remainder with its fraction, and with the sign of x.", "mod(5.3, 2)", "1.3"},
     {"div", "nn", KINDS_NUMBER, 0, call_div, "div(x, y)", "Divides and drops the fraction.",
