@@ -34,7 +34,9 @@ enum {
     ANSWER_POLL_US = 2000,
     FAR_AHEAD_MS = 900000, /* The alert LeatTimeAhead has the same limit. */
     PENDING_LIMIT = 32,
-    OWN_ENTRIES_SIZE = 2500 /* of the metadata, if the other nodes are summarized */
+    GROUP_OFFSETS_PER_MS = 10, /* All workers together ask for so many offsets, */
+    COUNTED_WORKERS = 10,      /* unless there are more workers than these. */
+    OWN_ENTRIES_SIZE = 2500    /* of the metadata, if the other nodes are summarized */
 };
 
 /* In `first_end` of a repartition, until a fetch has found it. */
@@ -1114,27 +1116,42 @@ static bool is_quiet(const struct watermarks *all)
     return quiet;
 }
 
-/* Adds the topics that the tasks need, and returns the shortest pause after this fetch in ms. Every
-   worker asks for all partitions above its own, so many workers each ask more seldom. */
-static int64_t add_topics(const struct watermarks *all, struct fetch *fetch)
+/* Returns the shortest pause after a fetch. Every worker asks for all partitions upstream of its
+   own, so many workers each ask more seldom. Their number is estimated from this worker's share of
+   the repartitions. It is capped, or the pause would be quadratic in the size of the job. */
+static int64_t least_pause_ms(const struct watermarks *all, const struct fetch *fetch)
 {
     int64_t own = 0;
     int64_t partitions = 0;
-    bool limited = false;
     FOR_EACH_TASK (assigned, all->assignment) {
-        limited |=
-            assigned->state == TASK_RUNNING && sort_limits_ask(assigned->watermark->limits, fetch);
         FOR_EACH_INPUT (input, assigned) {
-            if (needs_fetch(input)) {
-                fetch_add_topic(fetch, input->index);
-                fetch_add_above(fetch, input->node);
+            if (watch_of(input)->repartition && fetch->topics[input->index].asked) {
                 partitions = larger(partitions, fetch_partitions(fetch, input->index));
                 own += 1;
             }
         }
     }
-    if (own == 0 && !limited) {
-        return 0;
+    int64_t workers = smaller(larger(partitions / larger(own, 1), 1), COUNTED_WORKERS);
+    return own == 0 ? 0 : (int64_t)fetch->count * workers / GROUP_OFFSETS_PER_MS;
+}
+
+/* Adds the topics that the tasks need. */
+static void add_topics(const struct watermarks *all, struct fetch *fetch)
+{
+    bool needed = false;
+    FOR_EACH_TASK (assigned, all->assignment) {
+        needed |=
+            assigned->state == TASK_RUNNING && sort_limits_ask(assigned->watermark->limits, fetch);
+        FOR_EACH_INPUT (input, assigned) {
+            if (needs_fetch(input)) {
+                fetch_add_topic(fetch, input->index);
+                fetch_add_above(fetch, input->node);
+                needed = true;
+            }
+        }
+    }
+    if (!needed) {
+        return;
     }
     FOR_EACH_TASK (assigned, all->assignment) {
         for (size_t i = 0; i < assigned->task->instance_count; i++) {
@@ -1148,7 +1165,6 @@ static int64_t add_topics(const struct watermarks *all, struct fetch *fetch)
             }
         }
     }
-    return (int64_t)fetch->count * partitions / larger(own, 1) / 10;
 }
 
 static void send_request(struct watermarks *all)
@@ -1162,7 +1178,10 @@ static void send_request(struct watermarks *all)
             ask_for_input(all, &assigned->inputs[i]);
         }
     }
-    all->least_pause_ms = is_quiet(all) ? 0 : add_topics(all, &all->request->fetch);
+    if (!is_quiet(all)) {
+        add_topics(all, &all->request->fetch);
+    }
+    all->least_pause_ms = least_pause_ms(all, &all->request->fetch);
     time_request_send(all->request);
 }
 
