@@ -49,6 +49,12 @@ static int64_t lag_of(const struct position *position)
     return position->lag < 0 ? -1 : position->lag + position->blocked;
 }
 
+/* Whether the lag is of a repartition, where one offset can hold many records. */
+static bool counts_packs(const struct position *position)
+{
+    return position->topic->role == TOPIC_REPARTITION && position->lag > 0;
+}
+
 /* How old the first unread record is; -1 = there is none. */
 static int64_t age_of(const struct position *position, int64_t now_ms)
 {
@@ -83,6 +89,27 @@ static void fill_row(struct row *row, const struct config *config, const struct 
     }
 }
 
+static void print_notes(const struct positions *positions)
+{
+    const struct graph_topic *noted = NULL;
+    for (size_t i = 0; i < positions->count; i++) {
+        const struct position *position = &positions->items[i];
+        if (position->blocked > 0) {
+            (void)fprintf(stderr,
+                          "an open transaction holds back topic %s partition %" PRId32
+                          " from offset %" PRId64 "\n",
+                          position->topic->name, position->partition, position->end);
+        }
+        if (counts_packs(position) && position->topic != noted) {
+            noted = position->topic;
+            (void)fprintf(stderr,
+                          "the LAG of %s counts packs, each of which can hold thousands of "
+                          "records\n",
+                          position->node);
+        }
+    }
+}
+
 static void print_table(const struct positions *positions, int64_t now_ms)
 {
     struct row *rows = memory_allocate((positions->count + 1) * sizeof *rows);
@@ -106,15 +133,8 @@ static void print_table(const struct positions *positions, int64_t now_ms)
         (void)printf("%s\n", rows[r].cells[COLUMNS - 1]);
     }
     free(rows);
-    for (size_t i = 0; i < positions->count; i++) {
-        const struct position *position = &positions->items[i];
-        if (position->blocked > 0) {
-            (void)fprintf(stderr,
-                          "an open transaction holds back topic %s partition %" PRId32
-                          " from offset %" PRId64 "\n",
-                          position->topic->name, position->partition, position->end);
-        }
-    }
+    (void)fflush(stdout);
+    print_notes(positions);
 }
 
 static json_t *number_json(int64_t number)
@@ -128,14 +148,15 @@ static void print_json(const struct positions *positions, int64_t now_ms)
         const struct position *position = &positions->items[i];
         bool there = position->partition >= 0;
         command_print_json(json_pack(
-            "{s:s, s:o, s:o, s:o, s:o, s:o, s:s?, s:s, s:o*, s:o*}", "node", position->node,
+            "{s:s, s:o, s:o, s:o, s:o, s:o, s:s?, s:s, s:o*, s:o*, s:o*}", "node", position->node,
             "partition", number_json(position->partition), "committed",
             number_json(position->committed), "end",
             number_json(there ? position->end + position->blocked : -1), "lag",
             number_json(lag_of(position)), "oldest_ms", number_json(age_of(position, now_ms)),
             "instance", position->instance, "topic", position->topic->name, "done",
             position->done > 0 ? json_integer(position->done) : NULL, "blocked",
-            position->blocked > 0 ? json_integer(position->blocked) : NULL));
+            position->blocked > 0 ? json_integer(position->blocked) : NULL, "packs",
+            counts_packs(position) ? json_true() : NULL));
     }
 }
 

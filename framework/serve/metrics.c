@@ -259,7 +259,9 @@ static void print_lag(struct page *page)
     const struct graph *graph = page->view->program->graph;
     family(page, "leat_registry_waiting", "gauge", "Partitions that wait for the schema registry.");
     integer(page, NULL, NULL, page->view->registry_waiting);
-    family(page, "leat_lag_records", "gauge", "Records for the tasks here that are not committed.");
+    family(
+        page, "leat_lag_records", "gauge",
+        "Records for the tasks here that are not committed; in a repartition, packs of records.");
     for (uint32_t n = 0; n < graph->node_count; n++) {
         if (page->view->nodes[n].reads) {
             integer(page, "node", graph->nodes[n].name, page->view->nodes[n].lag);

@@ -164,7 +164,8 @@ static void put_nodes(struct buffer *out, const struct view *view)
         }
         put_event_time(out, view, graph->order[i]);
         if (node->reads) {
-            buffer_format(out, ",\"lag\":%" PRId64 ",\"lag_ms\":%" PRId64, node->lag, node->lag_ms);
+            buffer_format(out, ",\"lag\":%" PRId64 ",\"lag_packs\":%" PRId64 ",\"lag_ms\":%" PRId64,
+                          node->lag, node->lag_packs, node->lag_ms);
         }
         buffer_append_text(out, "}");
     }
@@ -196,9 +197,9 @@ static void put_tasks(struct buffer *out, const struct view *view)
         buffer_format(out,
                       ",\"partition\":%" PRId32 ",\"worker\":%" PRIu32
                       ",\"state\":\"%s\",\"records_in\":%" PRId64 ",\"lag\":%" PRId64
-                      ",\"lag_ms\":%" PRId64,
+                      ",\"lag_packs\":%" PRId64 ",\"lag_ms\":%" PRId64,
                       task->partition, task->worker, states[task->state], task->records, task->lag,
-                      task->lag_ms);
+                      task->lag_packs, task->lag_ms);
         if (task->size < 0) {
             buffer_append_text(out, ",\"state_size\":null");
         } else {

@@ -98,7 +98,7 @@ static void say_restoring(struct view *view, size_t tasks)
 static void say_latency(struct view *view)
 {
     char text[VIEW_NUMBER_SIZE];
-    bool all_read = view->lag == 0 && !view->lag_unknown;
+    bool all_read = view->lag == 0 && !view->lag_unknown && !view->in_transit;
     say(view, "%s", all_read ? ". All is read" : "");
     if (view->rest_ms < REST_MS && !isnan(view->p50_ms)) {
         bool beyond = view->p50_ms >= (double)histogram_bounds_ms[HISTOGRAM_BUCKETS - 2];
@@ -108,6 +108,21 @@ static void say_latency(struct view *view)
         say(view, "; no record for %s", view_time(text, (double)view->rest_ms));
     }
     say(view, ".");
+}
+
+static void say_lag(struct view *view)
+{
+    char text[VIEW_NUMBER_SIZE];
+    int64_t records = view->lag - view->lag_packs;
+    say(view, ",");
+    if (records > 0) {
+        say(view, " %s %s", view_count(text, (double)records), records == 1 ? "record" : "records");
+    }
+    if (view->lag_packs > 0) {
+        say(view, "%s %s %s of records", records > 0 ? " and" : "",
+            view_count(text, (double)view->lag_packs), view->lag_packs == 1 ? "pack" : "packs");
+    }
+    say(view, " behind");
 }
 
 static void say_running(struct view *view)
@@ -126,8 +141,7 @@ static void say_running(struct view *view)
         say(view, ", but an open transaction holds back topic %s partition %" PRId32 ".",
             view->blocked->topic, view->blocked->partition);
     } else if (view->lag > 0 && view->lag_ms >= BEHIND_MS) {
-        say(view, ", %s %s behind", view_count(text, (double)view->lag),
-            view->lag == 1 ? "record" : "records");
+        say_lag(view);
         if (view->lag_pace >= 0 &&
             view->lag_ms >= LATE_MS) { /* records that stay where they are grow older */
             say(view, ", and falling further behind.");

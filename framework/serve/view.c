@@ -86,9 +86,14 @@ static void take_lag(struct view *view, const struct partition_metrics *row)
     int64_t since_ms = larger(gauge_get(&row->time_ms), gauge_get(&row->caught_up_ms));
     int64_t lag_ms = lag == 0 ? 0 : view->wall_ms - (since_ms < 0 ? row->created_ms : since_ms);
     struct view_node *node = &view->nodes[view->program->graph->nodes[row->node].owner];
+    int64_t packs =
+        view->program->graph->nodes[row->node].kind == GRAPH_REPARTITION && row->task != NULL ? lag
+                                                                                              : 0;
     node->lag += lag;
+    node->lag_packs += packs;
     node->lag_ms = larger(node->lag_ms, lag_ms);
     view->lag += lag;
+    view->lag_packs += packs;
     view->lag_unknown = view->lag_unknown || (row->task != NULL && gauge_get(&row->end) < 0);
     view->lag_ms = larger(view->lag_ms, lag_ms);
     view->blocked = gauge_get(&row->blocked) > 0 ? row : view->blocked;
@@ -97,6 +102,7 @@ static void take_lag(struct view *view, const struct partition_metrics *row)
     for (struct view_task *task = view->tasks; task < view->tasks + view->task_count; task++) {
         if (task->row == row->task) {
             task->lag += lag;
+            task->lag_packs += packs;
             task->lag_ms = larger(task->lag_ms, lag_ms);
         }
     }
@@ -243,6 +249,7 @@ void view_take(struct view *view, struct watch *watch)
     view->away_ms = watch->away_since_us == 0 ? 0 : (now_us - watch->away_since_us) / 1000;
     view->unassigned = watch->unassigned;
     view->lag_unknown = view->lag_unknown || !watch->group_known;
+    view->in_transit = !watch_is_drained(watch, &view->totals);
     view->rest_ms = (now_us - watch->record_us) / 1000;
     bool had_time = watch->first_record_us != 0 &&
                     now_us - watch->first_record_us >= NO_OUTPUT_AFTER_MS * INT64_C(1000);

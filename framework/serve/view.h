@@ -23,6 +23,7 @@ struct view_node {
     int64_t spent_us;
     bool reads; /* a topic */
     int64_t lag, lag_ms;
+    int64_t lag_packs; /* The part of `lag` that lies in repartitions. */
     /* Of a sink that a sink plugin writes: */
     uint32_t threads;   /* 0: it is none */
     int64_t stopped_ms; /* its database has taken nothing for so long; 0 = it does */
@@ -34,7 +35,7 @@ struct view_task {
     uint32_t sub_topology, worker;
     int32_t partition;
     enum task_phase state;
-    int64_t records, lag, lag_ms, time_lag_ms;
+    int64_t records, lag, lag_packs, lag_ms, time_lag_ms;
     int64_t size; /* of its store; -1 = it has none */
     int64_t restored, restore_total;
 };
@@ -63,6 +64,7 @@ struct view {
     int64_t away_ms; /* the broker has not answered for so long; 0 = it does */
     const char *unassigned; /* The group has given this input topic to nobody; or NULL. */
     bool lag_unknown;       /* The end or the reader of some input is not known yet. */
+    bool in_transit;        /* A repartition may have unread records that `lag` does not show. */
     int64_t rest_ms;        /* no record came for so long */
 
     struct node_report report;
@@ -82,6 +84,7 @@ struct view {
     size_t point_count;
 
     int64_t lag, lag_ms;   /* of all inputs; of the one that is worst */
+    int64_t lag_packs;     /* The part of `lag` that lies in repartitions. */
     double lag_pace;       /* records a second by which it grows; NAN = not known yet */
     double restore_pace;   /* records a second; NAN = not known yet */
     double p50_ms, p99_ms; /* a record's timestamp to the commit; NAN = not known */

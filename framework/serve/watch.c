@@ -21,9 +21,11 @@ void watch_init(struct watch *watch, const struct program *program, struct metri
                             .sampled_us = now_us,
                             .point_us = now_us,
                             .record_us = now_us,
+                            .drained_at = -1,
                             .spent_count = program->graph->node_count +
                                            (size_t)metrics_worker_count(metrics) * ACTIVITIES};
     watch->spent_us = memory_allocate(watch->spent_count * sizeof *watch->spent_us);
+    watch->partition_counts = memory_allocate(program->graph->topic_count * sizeof(int32_t));
     for (size_t i = 0; i < WATCH_MOMENTS; i++) {
         watch->moments[i].spent_us = memory_allocate(watch->spent_count * sizeof(int64_t));
     }
@@ -36,6 +38,7 @@ void watch_finish(struct watch *watch)
         free(watch->moments[i].spent_us);
     }
     free(watch->spent_us);
+    free(watch->partition_counts);
     ensure(pthread_mutex_destroy(&watch->lock) == 0);
 }
 
@@ -239,6 +242,91 @@ static void ask_group(struct watch *watch, struct broker *broker)
     ensure(pthread_mutex_unlock(&watch->lock) == 0);
 }
 
+/* ---- Whether the repartitions are read ---- */
+
+static int64_t records_moved(const struct metrics_totals *totals)
+{
+    return totals->records_in + totals->records_out;
+}
+
+static bool is_repartition(const struct graph_topic *topic)
+{
+    return topic->role == TOPIC_REPARTITION && graph_is_input(topic);
+}
+
+/* The ends include open transactions, and are asked for last. So they show each record that was
+   written before the answer, and was not committed as read before the question. */
+static bool is_read_to_end(struct watch *watch, struct broker *broker, uint32_t index)
+{
+    const char *group = watch->program->config->application;
+    const char *topic = watch->program->graph->topics[index].name;
+    struct broker_topic found = {.partition_count = watch->partition_counts[index]};
+    struct error error;
+    if (found.partition_count == 0 &&
+        broker_topic_get(broker, topic, &found, &error) != STATUS_OK) {
+        return false;
+    }
+    watch->partition_counts[index] = found.partition_count;
+    size_t count = (size_t)found.partition_count;
+    AUTO_FREE struct broker_partition *partitions = memory_allocate(count * sizeof *partitions);
+    AUTO_FREE struct broker_offset *offsets = memory_allocate(count * sizeof *offsets);
+    AUTO_FREE int64_t *ends = memory_allocate(count * sizeof *ends);
+    for (int32_t p = 0; p < found.partition_count; p++) {
+        partitions[p] = (struct broker_partition){topic, p};
+        offsets[p] = (struct broker_offset){topic, p, BROKER_NO_OFFSET, ""};
+    }
+    bool read =
+        broker_committed_unstable(broker, group, offsets, count, ASK_MS, &error) == STATUS_OK &&
+        broker_log_ends(broker, partitions, count, ends, &error) == STATUS_OK;
+    for (size_t i = 0; read && i < count; i++) {
+        read = larger(offsets[i].offset, 0) >= ends[i];
+    }
+    return read;
+}
+
+/* The lag here leaves out the tasks of other instances, and what was written since ask_ends. So the
+   broker is asked about all repartitions while this process is idle: at each step until they are
+   read, and then when it is `due`. */
+static void ask_repartitions(struct watch *watch, struct broker *broker, bool due)
+{
+    const struct graph *graph = watch->program->graph;
+    struct metrics_totals totals = metrics_totals(watch->metrics);
+    int64_t moved = records_moved(&totals);
+    bool idle = moved == watch->moved_then;
+    watch->moved_then = moved;
+    if (!idle || (!due && moved == watch->drained_at)) {
+        return;
+    }
+    bool read = true;
+    for (uint32_t t = 0; t < graph->topic_count && read; t++) {
+        read = !is_repartition(&graph->topics[t]) || is_read_to_end(watch, broker, t);
+    }
+    ensure(pthread_mutex_lock(&watch->lock) == 0);
+    watch->drained_at = read ? moved : -1;
+    ensure(pthread_mutex_unlock(&watch->lock) == 0);
+}
+
+static bool runs_a_node(const struct watch *watch)
+{
+    for (uint32_t w = 0; w < metrics_worker_count(watch->metrics); w++) {
+        if (recorder_status(metrics_recorder(watch->metrics, w)).busy < BUSY_IDLE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool watch_is_drained(const struct watch *watch, const struct metrics_totals *now)
+{
+    const struct graph *graph = watch->program->graph;
+    for (uint32_t t = 0; t < graph->topic_count; t++) {
+        if (is_repartition(&graph->topics[t])) {
+            return watch->drained_at == records_moved(now) && !runs_a_node(watch);
+        }
+    }
+    return true;
+}
+
 /* ---- History ---- */
 
 double watch_quantile(const struct histogram_sum *now, const struct histogram_sum *then,
@@ -318,9 +406,12 @@ void watch_step(struct watch *watch, struct broker *broker)
     if (broker != NULL) {
         ask_ends(watch, broker, due);
     }
-    if (broker != NULL && (due || !watch->group_known) && watch->away_since_us == 0 &&
+    if (broker != NULL && watch->away_since_us == 0 &&
         metrics_process(watch->metrics).phase == PROCESS_RUNNING) {
-        ask_group(watch, broker);
+        if (due || !watch->group_known) {
+            ask_group(watch, broker);
+        }
+        ask_repartitions(watch, broker, due);
     }
     struct metrics_totals totals = metrics_totals(watch->metrics);
     now_us = clock_monotonic_us(clock_system());

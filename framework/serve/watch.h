@@ -62,6 +62,11 @@ struct watch {
     bool group_known;       /* The last look at the group has shown whether there is one. */
     int64_t away_since_us;  /* the broker has not answered since; 0 = it does */
     int64_t away_commits;   /* how many there were then */
+
+    /* These two count the records that the process had read and written. */
+    int64_t moved_then;        /* at the last step */
+    int64_t drained_at;        /* when all repartitions were last found read; -1: they were not */
+    int32_t *partition_counts; /* of the repartitions, by topic; 0: not known yet */
 };
 
 void watch_init(struct watch *watch, const struct program *program, struct metrics *metrics);
@@ -71,6 +76,10 @@ void watch_finish(struct watch *watch);
 void watch_sample(struct watch *watch);
 /** Once a second. `broker` is asked when it is time; NULL = there is none yet. */
 void watch_step(struct watch *watch, struct broker *broker);
+
+/** With the lock held: whether all repartitions were found read to their ends, by whichever
+ * instance, and this process has moved no record since. True for a job without one. */
+bool watch_is_drained(const struct watch *watch, const struct metrics_totals *now);
 
 /** Where `spent_us` has an activity of a worker. */
 static inline size_t watch_spent(const struct watch *watch, uint32_t worker, enum activity activity)

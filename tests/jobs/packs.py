@@ -7,6 +7,7 @@ LEAT_TEST_KAFKA=HOST:PORT runs the tests on that Kafka. LEAT_OLD_BUILD adds a ro
 import base64
 import collections
 import json
+import re
 import unittest
 import uuid
 
@@ -151,6 +152,38 @@ class Backlog(Job):
         self.define({"use": str(OPERATORS / "pure.so"), "params": {"do": "pass"}})
         self.job.run("--set", "instance=a")
         self.assertEqual(self.numbers(self.output), list(range(1000)))
+
+
+class Lag(Job):
+    """An offset of a repartition holds many records, and whatever shows its lag says so."""
+
+    def test_the_command_says_that_it_counts_packs(self):
+        self.load(numbered(3000), sql(FAILING))
+        self.job.run(code=1)
+        self.assertEqual(self.job.call("lag").stderr, "the LAG of r counts packs, each of which can hold thousands of records\n")
+        self.assertEqual({row["node"]: row.get("packs") for row in harness.objects(self.job.call("lag", "--json").stdout)},
+                         {"in": None, "r": True})
+        self.job.run("--set", "operators.step.on_error=skip")
+        self.assertEqual(self.job.call("lag").stderr, "")
+
+    def test_not_all_is_read_while_a_repartition_has_records(self):
+        self.load([], {"use": str(OPERATORS / "pure.so"), "params": {"do": "sleep 20; pass"}})
+        instance = Instance(self.job, "a", "--stats-interval", "100ms")
+        instance.wait(lambda status: "All is read" in status["summary"])
+        self.job.produce(self.input, numbered(20000))
+
+        def node(status, name):
+            return next(node for node in status["nodes"] if node["name"] == name)
+
+        def shows_packs(status):
+            if node(status, "in")["records_out"] > 0:
+                self.assertNotIn("All is read", status["summary"])
+            return re.search(r"\d+ packs of records behind", status["summary"])
+        instance.wait(shows_packs)
+        status = instance.status()
+        self.assertEqual(node(status, "in")["lag_packs"], 0)
+        self.assertEqual(node(status, "r")["lag_packs"], node(status, "r")["lag"])
+        self.assertRegex(instance.log(), r" lag=\d+ lag_packs=\d+")
 
 
 @unittest.skipIf(OLD_BUILD == harness.BUILD or not KAFKA, "it needs Kafka and the program of a release")
