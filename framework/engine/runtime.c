@@ -6,6 +6,7 @@
 #include "engine/change/shape_wait.h"
 #include "engine/open_stores.h"
 #include "engine/past_sources.h"
+#include "engine/recovery/cleanup.h"
 #include "engine/recovery/follower.h"
 #include "engine/recovery/standby.h"
 #include "metrics/no_output.h"
@@ -30,7 +31,7 @@ enum { RUNTIME_OUTPUT_MS = 1000, RUNTIME_STOP_MS = 60000, RUNTIME_STOP_NOW_MS = 
 
 /* A thread. */
 struct thread {
-    enum status (*run)(const struct worker_options *, struct error *); /* a worker or follower */
+    enum status (*run)(const struct worker_options *, struct error *); /* of the engine */
     struct worker_options worker;
     const struct companion *companion; /* in place of `run` */
     const atomic_bool *fed;
@@ -136,25 +137,35 @@ static bool add_lag(struct broker *broker, const char *group, const char *topic,
     return true;
 }
 
-/* Over all topics that tasks or outlets read; -1 = the broker does not say. */
-static long long find_lag(struct broker *broker, const struct graph *graph,
-                          const struct topic_facts *facts)
+/* The offsets that are not committed yet. */
+struct lag {
+    bool known;
+    long long all;   /* of all topics that tasks or sink writers read */
+    long long packs; /* The part that lies in repartitions, where an offset holds many records. */
+};
+
+static struct lag find_lag(struct broker *broker, const struct graph *graph,
+                           const struct topic_facts *facts)
 {
-    long long lag = 0;
-    bool known = true;
-    for (uint32_t t = 0; t < graph->topic_count && known; t++) {
-        known = !graph_is_input(&graph->topics[t]) ||
-                add_lag(broker, graph->config->application, graph->topics[t].name,
-                        facts[t].partition_count, &lag);
+    struct lag lag = {.known = true};
+    for (uint32_t t = 0; t < graph->topic_count && lag.known; t++) {
+        const struct graph_topic *topic = &graph->topics[t];
+        lag.known =
+            !graph_is_input(topic) ||
+            add_lag(broker, graph->config->application, topic->name, facts[t].partition_count,
+                    topic->role == TOPIC_REPARTITION ? &lag.packs : &lag.all);
     }
+    lag.all += lag.packs;
     for (uint32_t i = 0; i < graph->outlet_count; i++) {
         const struct graph_outlet *outlet = &graph->outlets[i];
         const char *group = graph->config->sinks[graph->nodes[outlet->node].config_index].group;
-        for (uint32_t t = outlet->topic; t < outlet->topic + outlet->topic_count && known; t++) {
-            known = add_lag(broker, group, graph->topics[t].name, facts[t].partition_count, &lag);
+        for (uint32_t t = outlet->topic; t < outlet->topic + outlet->topic_count && lag.known;
+             t++) {
+            lag.known =
+                add_lag(broker, group, graph->topics[t].name, facts[t].partition_count, &lag.all);
         }
     }
-    return known ? lag : -1;
+    return lag;
 }
 
 static void print_count(void *line, const char *node, const char *name, int64_t sum)
@@ -163,12 +174,15 @@ static void print_count(void *line, const char *node, const char *name, int64_t 
 }
 
 static void print_statistics(const struct metrics *metrics, const struct node_report *report,
-                             long long lag)
+                             struct lag lag)
 {
     struct metrics_totals sums = metrics_totals(metrics);
     AUTO(buffer_finish) struct buffer rest = {0};
-    if (lag >= 0) {
-        buffer_format(&rest, " lag=%lld", lag);
+    if (lag.known) {
+        buffer_format(&rest, " lag=%lld", lag.all);
+    }
+    if (lag.known && lag.packs > 0) {
+        buffer_format(&rest, " lag_packs=%lld", lag.packs);
     }
     metrics_each_count(metrics, false, print_count, &rest);
     log_info("statistics",
@@ -182,7 +196,7 @@ static void print_running_statistics(const struct metrics *metrics,
                                      const struct worker_options *worker)
 {
     const struct graph *graph = worker->program->graph;
-    long long lag = find_lag(worker->broker, graph, worker->topics);
+    struct lag lag = find_lag(worker->broker, graph, worker->topics);
     AUTO(node_report_finish) struct node_report report = {0};
     node_report_take(&report, metrics, graph, COUNTED_NOW);
     print_statistics(metrics, &report, lag);
@@ -387,7 +401,7 @@ static void report_end(struct watch *watch, bool complete)
         explain_no_output(&watch->no_output, &report);
     }
     node_report_log(&report);
-    print_statistics(metrics, &report, -1);
+    print_statistics(metrics, &report, (struct lag){0});
 }
 
 static enum status run_threads(struct watch *watch, const struct prepared_topics *topics,
@@ -398,7 +412,8 @@ static enum status run_threads(struct watch *watch, const struct prepared_topics
     size_t workers = metrics_worker_count(options->metrics);
     const struct companion sampler = {open_stores_run, options->stores};
     size_t followers = program->config->state.standby && !options->until_end ? workers : 0;
-    size_t engines = workers + followers;
+    bool cleans = followers == 0 && !options->until_end && cleanup_is_needed(program->graph);
+    size_t engines = workers + followers + cleans;
     size_t count = engines + options->companion_count + (options->stores != NULL);
     ensure(count > 0 && (followers == 0 || options->stores != NULL));
     AUTO_FREE struct thread *threads = memory_allocate(count * sizeof *threads);
@@ -431,6 +446,10 @@ static enum status run_threads(struct watch *watch, const struct prepared_topics
     };
     plan_threads(threads, workers, worker, options->metrics, false);
     plan_threads(threads + workers, followers, worker, options->metrics, true);
+    if (cleans) {
+        threads[engines - 1].run = cleanup_run;
+        threads[engines - 1].worker = worker;
+    }
     for (size_t i = 0; i < count; i++) {
         threads[i].stop = &stop;
         threads[i].fed = &fed;

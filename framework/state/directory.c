@@ -186,12 +186,9 @@ static enum status take_lock(struct directory *directory, pid_t *holder, struct 
     }
 }
 
-enum status directory_lock(const char *path, struct directory **directory, pid_t *holder,
-                           struct error *error)
+static enum status make_and_lock(const char *path, struct directory **directory, pid_t *holder,
+                                 struct error *error)
 {
-    if (holder != NULL) {
-        *holder = 0;
-    }
     enum status status = directory_make(path, error);
     if (status != STATUS_OK) {
         return status;
@@ -215,6 +212,17 @@ enum status directory_lock(const char *path, struct directory **directory, pid_t
     }
     *directory = made;
     return STATUS_OK;
+}
+
+/* directory_remove may take the folder away between two steps. The second attempt makes it anew. */
+enum status directory_lock(const char *path, struct directory **directory, pid_t *holder,
+                           struct error *error)
+{
+    if (holder != NULL) {
+        *holder = 0;
+    }
+    enum status status = make_and_lock(path, directory, holder, error);
+    return status == STATUS_FATAL ? make_and_lock(path, directory, holder, error) : status;
 }
 
 void directory_unlock(struct directory *directory)

@@ -54,6 +54,8 @@ enum status directory_take_back(struct directory *directory, struct error *error
 /** Deletes the store's files, which are worth nothing; the boot marker stays. Close the store
  * before. */
 enum status directory_empty(struct directory *directory, struct error *error);
+/** Deletes the folder with its files and its lock. Close the store before, and unlock after. */
+enum status directory_remove(struct directory *directory, struct error *error);
 /** Deletes all that was moved aside, the kept store too; a failure is the caller's to log. */
 enum status directory_delete_aside(struct directory *directory, struct error *error);
 

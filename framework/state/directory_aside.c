@@ -6,6 +6,7 @@
  * marker that says not to trust it.
  */
 #include "base/bytes.h"
+#include "base/try.h"
 #include "state/directory_files.h"
 
 #include <dirent.h>
@@ -189,6 +190,18 @@ enum status directory_empty(struct directory *directory, struct error *error)
     int code = empty_folder(directory, DIRECTORY_MARKER);
     return code == 0 ? STATUS_OK
                      : directory_failed(error, code, "deleting the files of", directory->path);
+}
+
+/* Once the lock file is gone, another thread may make a new one. The folder then stays. */
+enum status directory_remove(struct directory *directory, struct error *error)
+{
+    TRY(directory_empty(directory, error));
+    TRY(directory_clear_boot(directory, error));
+    if (unlinkat(directory->folder, DIRECTORY_LOCK, 0) != 0 ||
+        (rmdir(directory->path) != 0 && errno != ENOTEMPTY)) {
+        return directory_failed(error, errno, "deleting", directory->path);
+    }
+    return STATUS_OK;
 }
 
 enum status directory_take_back(struct directory *directory, struct error *error)

@@ -249,6 +249,7 @@ struct config {
         bool fast;
         int64_t flush_interval_ms;
         bool flush_interval_given;
+        int64_t cleanup_delay_ms;
         bool standby; /* "all" */
     } state;
     const char **operator_directories;

@@ -186,6 +186,14 @@ static const struct config_key state_keys[] = {
      MEMBER(struct config, state.standby),
      .summary = "all: this instance keeps a copy of every task that it does not run, so tasks move "
                 "without a restore. Its disk then holds all state of the job"},
+    {.name = "cleanup_delay",
+     .type = KEY_DURATION,
+     .default_text = "1h",
+     .minimum = 100,
+     .maximum = INT64_C(3650) * 24 * HOUR_MS,
+     MEMBER(struct config, state.cleanup_delay_ms),
+     .summary = "how long an instance keeps the store of a task that has moved to another one. A "
+                "store that may be the only copy of its state is never removed"},
     {0}};
 
 static const struct config_key http_tls_keys[] = {
