@@ -50,7 +50,7 @@ class Cost(unittest.TestCase):
         bids = read_bids()
         (short, few), (long, many) = (count_instructions(topology, bids * times) for times in (1, 3))
         each = (long - short) // (2 * len(bids))
-        print(f"{select or query}: {each} instructions a record")
+        print(f"{select or query:.100}: {each} instructions a record")
         self.assertGreater(few, 0)
         self.assertEqual(many, 3 * few)
         self.assertLessEqual(each, bound)
@@ -63,6 +63,12 @@ class Cost(unittest.TestCase):
 
     def test_a_constant_list(self):
         self.expect_at_most(11_000, "q2", IN_LIST)
+
+    def test_long_lists_are_looked_up(self):
+        numbers = ", ".join(str(-n) for n in range(1, 2000))
+        texts = ", ".join(f"'channel {n}'" for n in range(2000))
+        select = IN_LIST.replace("('Google'", f"({texts}, 'Google'")
+        self.expect_at_most(12_000, "q2", f"{select} AND Bid.price NOT IN ({numbers})")
 
 
 if __name__ == "__main__":

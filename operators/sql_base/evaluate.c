@@ -6,6 +6,7 @@
 #include "functions/arithmetic.h"
 #include "functions/compare.h"
 #include "functions/table.h"
+#include "list_index.h"
 #include "lost_kinds.h"
 #include "values/sqlite_values.h"
 #include "values/times.h"
@@ -423,7 +424,15 @@ static bool evaluate_match(struct node *node, struct database *database, struct 
     if (node->count > 1 && !compute(node->children[0], database)) {
         return false;
     }
-    for (int i = 1; i < node->count; i++) {
+    struct list_search search;
+    const struct sql_value *tested = &node->children[0]->value;
+    bool looks_up =
+        node->index != NULL && list_index_search(node->index, &database->context, tested, &search);
+    if (looks_up && tested->kind == KIND_NULL) {
+        value->kind = KIND_NULL;
+    }
+    for (int i = looks_up ? list_index_next(&search) : 1; i < node->count;
+         i = looks_up ? list_index_next(&search) : i + 1) {
         int outcome = compare_with(node, database, node->children[i]);
         if (outcome == FAILED || outcome == OUTCOME_EQUAL) {
             value->kind = KIND_INTEGER;

@@ -5,6 +5,7 @@
 #include "constants.h"
 #include "sql_base/evaluate.h"
 #include "sql_base/functions/table.h"
+#include "sql_base/list_index.h"
 
 #include <string.h>
 
@@ -151,6 +152,9 @@ static void place(struct statement *statement, struct node *node, struct positio
     evaluate_prepare(statement->tree, node);
     if (!node->in_sqlite && node->type != NODE_CARRY) {
         constants_fold(statement->tree, statement->database, node);
+    }
+    if (!node->in_sqlite && (node->type == NODE_IN || node->type == NODE_MATCH)) {
+        list_index_build(statement->tree, &statement->database->context, node);
     }
 }
 

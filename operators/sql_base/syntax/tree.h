@@ -189,6 +189,7 @@ struct node {
     unsigned taken_kinds; /* These need no conversion there. */
     unsigned compare_options; /* These are for the comparison of its first sibling with it. */
     struct sql_value *arguments;
+    const struct list_index *index; /* This belongs to list_index.h. It may be NULL. */
     bool (*evaluate)(struct node *, struct database *, struct sql_value *);
 
     /* These belong to checks.h. */
