@@ -49,6 +49,7 @@ REFUSED(void, declare_output, , uint32_t output, uint32_t flags, int64_t delay_m
 REFUSED(void, declare_note, , const char *text)
 REFUSED(void, declare_state, , uint32_t signature, const uint32_t *older, uint32_t older_count)
 REFUSED(void, declare_reader, , leat_status (*read)(void *, leat_context *, leat_bytes, leat_bytes))
+REFUSED(void, declare_split, , leat_find_key_fn *find_key)
 REFUSED(void, declare_flags, , uint32_t flags)
 REFUSED(void *, shared, NULL, void *(*make)(leat_context *), void (*end)(void *))
 REFUSED(leat_status, prepare, LEAT_ERR_FATAL, leat_prepare_fn *prepare, size_t most)
@@ -78,6 +79,7 @@ void operator_calls_refuse(leat_host *host)
     host->declare_note = refuse_declare_note;
     host->declare_state = refuse_declare_state;
     host->declare_reader = refuse_declare_reader;
+    host->declare_split = refuse_declare_split;
     host->declare_flags = refuse_declare_flags;
     host->shared = refuse_shared;
     host->prepare = refuse_prepare;

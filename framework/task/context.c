@@ -26,6 +26,7 @@
 #include "task/look_ahead.h"
 #include "task/record_limits.h"
 #include "task/shared.h"
+#include "task/split/key_finder.h"
 #include "task/store_format.h"
 #include "task/time/order.h"
 #include "task/time/sorting.h"
@@ -725,6 +726,9 @@ static const void *host_extension(leat_context *context, const char *id)
     if (strcmp(id, LEAT_USER_FUNCTIONS) == 0) {
         return &instance_of(context)->task->program->functions;
     }
+    if (strcmp(id, LEAT_SPLIT) == 0) {
+        return &key_finder_extension;
+    }
     if (strcmp(id, LEAT_SIGHTINGS) == 0) {
         return &sightings;
     }
@@ -890,4 +894,5 @@ const leat_host context_host = {
     .fail_checked = host_fail_checked,
     .keyed = host_keyed,
     .note_field = guards_note_field,
+    .declare_split = declare_split,
 };

@@ -41,23 +41,32 @@ static uint32_t hash_of_name(const char *name)
 }
 
 /* Returns which kind of part a node is, or UINT8_MAX if it is not an operator of the task. */
-static uint32_t part_of(const struct task *task, uint32_t node)
+static uint8_t part_of(const struct graph *graph, uint32_t sub_topology, uint32_t index)
 {
-    return task->by_node[node] == NULL ? UINT8_MAX : (uint32_t)task->by_node[node]->config->part;
+    const struct graph_node *node = &graph->nodes[index];
+    return node->kind == GRAPH_OPERATOR && node->sub_topology == sub_topology
+               ? (uint8_t)graph->config->operators[node->config_index].part
+               : UINT8_MAX;
 }
 
-/* Returns a hash that identifies a node across edits of the topology file. Parts share their node's
-   name, so the hash also covers the kind of part and its index among parts of that kind. */
-static uint32_t hash_of_node(const struct task *task, uint32_t node)
+/* Parts share their node's name, so the hash also covers the kind of part and its index among parts
+   of that kind. */
+uint32_t continuation_node_hash(const struct graph *graph, uint32_t sub_topology, uint32_t node)
 {
-    const struct graph_node *nodes = task->program->graph->nodes;
-    uint8_t part[2] = {(uint8_t)part_of(task, node), 0};
+    const struct graph_node *nodes = graph->nodes;
+    uint8_t part[2] = {part_of(graph, sub_topology, node), 0};
     for (uint32_t other = 0; other < node; other++) {
-        if (strcmp(nodes[other].name, nodes[node].name) == 0 && part_of(task, other) == part[0]) {
+        if (strcmp(nodes[other].name, nodes[node].name) == 0 &&
+            part_of(graph, sub_topology, other) == part[0]) {
             part[1] += 1;
         }
     }
     return hash_crc32c(hash_of_name(nodes[node].name), part, sizeof part);
+}
+
+static uint32_t hash_of_node(const struct task *task, uint32_t node)
+{
+    return continuation_node_hash(task->program->graph, task->sub_index, node);
 }
 
 /* ---- Storing ---- */
@@ -212,22 +221,32 @@ static void find_topic(const struct task *task, struct sort_item *item)
     }
 }
 
+bool continuation_decode(struct bytes value, struct stored_continuation *stored)
+{
+    struct bytes_reader rest = {value.data, value.size};
+    stored->node_hash = bytes_read_u32(&rest);
+    stored->position.size = bytes_read_u32(&rest);
+    stored->position.data = bytes_read(&rest, stored->position.size);
+    stored->item.size = rest.left;
+    stored->item.data = bytes_read(&rest, stored->item.size);
+    return !rest.bad;
+}
+
 /* Decodes a stored continuation into the running work item. Returns false if it is damaged. */
 static bool take_entry(struct task *task, struct bytes key, struct bytes value)
 {
     struct continuation *taken = arena_take(&task->arena, sizeof *taken);
-    struct bytes_reader rest = {arena_copy(&task->arena, value.data, value.size), value.size};
-    uint32_t node_hash = bytes_read_u32(&rest);
-    *taken = (struct continuation){.position.size = bytes_read_u32(&rest)};
-    taken->position.data = bytes_read(&rest, taken->position.size);
-    struct bytes item = {.size = rest.left};
-    item.data = bytes_read(&rest, item.size);
-    if (rest.bad || key.size != KEY_SIZE || !sort_item_decode(item, &task->arena, &taken->item)) {
+    const struct bytes copy = {arena_copy(&task->arena, value.data, value.size), value.size};
+    struct stored_continuation stored;
+    bool whole = continuation_decode(copy, &stored);
+    *taken = (struct continuation){.position = stored.position};
+    if (!whole || key.size != KEY_SIZE ||
+        !sort_item_decode(stored.item, &task->arena, &taken->item)) {
         return false;
     }
     memcpy(taken->key, key.data, KEY_SIZE);
     taken->level = (uint32_t)strtoul(taken->key + strlen(CONTINUATION_PREFIX), NULL, 16);
-    taken->port = find_port(task, node_hash, taken->item.record.input);
+    taken->port = find_port(task, stored.node_hash, taken->item.record.input);
     find_topic(task, &taken->item);
 
     /* The identity lets a retry recognise a continuation that has failed. Later continuations reuse

@@ -33,6 +33,18 @@
  *  record. */
 extern const struct leat_continuations continuations_extension;
 
+/** Holds the parts of a stored continuation, as views of its value. */
+struct stored_continuation {
+    uint32_t node_hash;
+    leat_bytes position; /* It is empty for a postponed delivery. */
+    struct bytes item;   /* The record is encoded as in time/sort_queue.h. */
+};
+
+/** Returns false if the value is damaged. */
+bool continuation_decode(struct bytes value, struct stored_continuation *stored);
+/** Returns the hash that identifies the node of a continuation across edits of the job. */
+uint32_t continuation_node_hash(const struct graph *graph, uint32_t sub_topology, uint32_t node);
+
 /** Sets task->continuation_count from the task's store. Only a store error makes this fail. */
 enum status continuations_load(struct task *task, struct error *error);
 /** Stores a continuation that will deliver `record` over `edge`. An error fails the running work

@@ -24,7 +24,7 @@
 #include <string.h>
 
 enum {
-    INPUT_FLAGS = LEAT_PORT_TABLE | LEAT_PORT_NEEDS_ORDER | LEAT_PORT_ADDS_UP,
+    INPUT_FLAGS = LEAT_PORT_TABLE | LEAT_PORT_NEEDS_ORDER | LEAT_PORT_ADDS_UP | LEAT_PORT_ANY_KEY,
     OUTPUT_FLAGS = LEAT_PORT_TABLE | LEAT_PORT_KEEPS_KEY | LEAT_PORT_AT_CLOSE,
     NODE_FLAGS = LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE | LEAT_NODE_PURE | NODE_READS_POSITION |
                  NODE_SENDS_REQUESTS
@@ -218,6 +218,16 @@ void declare_reader(leat_context *context,
     context->instance->read = read;
     if (declared != NULL) {
         declared->readable = read != NULL;
+    }
+}
+
+void declare_split(leat_context *context, leat_find_key_fn *find_key)
+{
+    struct declared *declared = declared_of(context, "leat_declare_split");
+    (void)instance_may_call(context->instance, "leat_declare_split", "no declaration");
+    context->instance->find_key = find_key;
+    if (declared != NULL) {
+        declared->tells_keys = true;
     }
 }
 

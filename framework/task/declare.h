@@ -18,6 +18,7 @@ void declare_flags(leat_context *context, uint32_t flags);
 void declare_note(leat_context *context, const char *text);
 void declare_reader(leat_context *context,
                     leat_status (*read)(void *, leat_context *, leat_bytes, leat_bytes));
+void declare_split(leat_context *context, leat_find_key_fn *find_key);
 void declare_state(leat_context *context, uint32_t signature, const uint32_t *older,
                    uint32_t older_count);
 /** Declares that the operator is keyed (leat/keyed.h), and the signature of its state. */

@@ -95,7 +95,7 @@ struct leat_cursor {
 enum instance_phase {
     INSTANCE_CLOSED,
     INSTANCE_INIT,
-    INSTANCE_READING, /* in the callback of leat_declare_reader */
+    INSTANCE_READING, /* in the callback of leat_declare_reader or leat_declare_split */
     INSTANCE_IDLE,
     INSTANCE_CALLBACK,
     INSTANCE_PREPARING, /* in the function of leat_prepare */
@@ -134,6 +134,7 @@ struct instance {
     void *self;
     struct keyed *keyed; /* This is set while a keyed operator is open. keyed/keyed.c writes it. */
     leat_status (*read)(void *, leat_context *, leat_bytes, leat_bytes); /* as declared, or NULL */
+    leat_find_key_fn *find_key; /* as declared, or NULL. declare.c writes it. */
     /* The operator's `process`. In a test, a function of loans.c stands in front of it. */
     leat_status (*process)(void *, leat_context *, const leat_record *);
     leat_resume *resume;   /* as declared, or NULL. continuation.c writes it. */
@@ -227,6 +228,8 @@ struct task {
     /* In a task that answers a state query (reader.h), this receives the forwarded records. */
     leat_status (*take_row)(void *self, uint32_t output, const leat_record *row);
     void *take_row_self;
+
+    struct key_finder *key_finder; /* Only a task of split/key_finder.c has it. */
 
     struct combiner *combiner; /* may be NULL */
 

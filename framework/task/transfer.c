@@ -1,30 +1,33 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Finds out whose entry it is. The files in split/ decide where the entry goes. */
 #include "task/transfer.h"
 
-#include "base/hash.h"
 #include "base/try.h"
-#include "task/continuation.h"
-#include "task/time/sort_queue.h"
+#include "task/split/waiting.h"
+#include "task/time/timer.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #define FIRST_PREFIX "=first/"
+#define KEYS_PREFIX "=keys/"
+
+enum { OFFSET_SIZE = 8, GENERATION_SIZE = 8 };
 
 struct transfer {
-    struct transfer_options options;
-    struct buffer rewritten;
+    struct heirs heirs;
+    struct waiting *waiting;
+    char *table;   /* This is the name of the last store of an operator, or NULL. */
+    uint32_t node; /* This node has that store. */
 };
 
 enum status transfer_check_split(const struct program *program, uint32_t sub_topology,
                                  struct error *error)
 {
-    const struct graph_sub_topology *sub = &program->graph->sub_topologies[sub_topology];
-    return !sub->stateful ? STATUS_OK
-                          : error_set(error, STATUS_BAD_CONFIG, ERROR_MISMATCH,
-                                      "the state of \"%s\" cannot be split; keep its partitions, "
-                                      "or reset",
-                                      sub->name);
+    struct placements *placements = placements_create(program->graph, sub_topology);
+    enum status status = placements_check(placements, error);
+    placements_destroy(placements);
+    return status;
 }
 
 enum status transfer_create(const struct transfer_options *options, struct transfer **transfer,
@@ -35,92 +38,159 @@ enum status transfer_create(const struct transfer_options *options, struct trans
         TRY(transfer_check_split(options->program, options->sub_topology, error));
     }
     *transfer = memory_allocate(sizeof **transfer);
-    (*transfer)->options = *options;
+    heirs_init(&(*transfer)->heirs, options);
+    (*transfer)->waiting = waiting_create(&(*transfer)->heirs);
     return STATUS_OK;
 }
 
 void transfer_destroy(struct transfer *transfer)
 {
     if (transfer != NULL) {
-        buffer_finish(&transfer->rewritten);
+        waiting_destroy(transfer->waiting);
+        heirs_finish(&transfer->heirs);
+        free(transfer->table);
         free(transfer);
     }
 }
 
-static uint32_t hash_of_topic(const char *topic)
+/* ---- The table of formats ---- */
+
+static bool has_prefix(struct bytes key, const char *prefix)
 {
-    return hash_crc32c(0, topic, strlen(topic));
+    return key.size >= strlen(prefix) && memcmp(key.data, prefix, strlen(prefix)) == 0;
 }
 
-/* Rewrites the topics of the items that `value` has from byte `at` on. */
-static enum status rename_items(struct transfer *transfer, struct bytes *value, size_t at,
-                                struct error *error)
+/* The entry has the offset up to which a table is read first. A repartition was read to its end
+   before the export, and begins anew. */
+static enum status add_first_end(const struct heirs *heirs, struct heirs_entry entry,
+                                 struct error *error)
 {
-    const struct transfer_options *options = &transfer->options;
-    struct buffer *items = &transfer->rewritten;
-    buffer_append(items, value->data, value->size);
-    do {
-        size_t size = at < items->size
-                          ? sort_item_size((struct bytes){items->data + at, items->size - at})
-                          : 0;
-        if (size == 0) {
-            return error_set(error, STATUS_BAD_CONFIG, ERROR_CORRUPT,
-                             "an entry of .order is damaged");
-        }
-        uint32_t hash = sort_item_topic(items->data + at);
-        for (size_t i = 0; i < options->rename_count; i++) {
-            if (hash == hash_of_topic(options->renames[i].exported)) {
-                sort_item_set_topic(items->data + at, hash_of_topic(options->renames[i].imported));
-            }
-        }
-        at += size;
-    } while (at < items->size);
-    *value = (struct bytes){items->data, items->size};
-    return STATUS_OK;
-}
-
-static enum status rename_in_order(struct transfer *transfer, struct bytes key, struct bytes *value,
-                                   struct error *error)
-{
-    const uint8_t *name = key.data;
-    const uint8_t *end = memchr(name, 0, key.size);
-    if (name[0] == (uint8_t)CONTINUATION_PREFIX[0]) {
-        size_t position_size = value->size < 8 ? 0 : get_u32((const uint8_t *)value->data + 4);
-        return rename_items(transfer, value, 8 + position_size, error);
-    }
-    bool is_block = name[0] > 1 && end != NULL && end < name + key.size - 1;
-    return is_block ? rename_items(transfer, value, 0, error) : STATUS_OK;
-}
-
-static void rename_in_formats(struct transfer *transfer, struct bytes *key)
-{
-    for (size_t i = 0; i < transfer->options.rename_count; i++) {
-        const struct transfer_rename *rename = &transfer->options.renames[i];
-        AUTO_FREE char *exported = memory_format(FIRST_PREFIX "%s", rename->exported);
-        if (bytes_equal(*key, bytes_of(exported))) {
-            buffer_format(&transfer->rewritten, FIRST_PREFIX "%s", rename->imported);
-            *key = (struct bytes){transfer->rewritten.data, transfer->rewritten.size};
-            return;
+    static const uint8_t zero[OFFSET_SIZE];
+    AUTO_FREE char *exported =
+        memory_format("%.*s", (int)entry.key.size, (const char *)entry.key.data);
+    const char *topic = exported + strlen(FIRST_PREFIX);
+    for (size_t i = 0; i < heirs->options.rename_count; i++) {
+        if (strcmp(heirs->options.renames[i].exported, topic) == 0) {
+            topic = heirs->options.renames[i].imported;
+            break;
         }
     }
+    uint32_t input = graph_find_input(heirs->graph, topic);
+    if (input != GRAPH_NONE && heirs->graph->topics[input].role == TOPIC_REPARTITION) {
+        entry.value = (struct bytes){zero, sizeof zero};
+    }
+    AUTO_FREE char *key = memory_format(FIRST_PREFIX "%s", topic);
+    entry.key = bytes_of(key);
+    return heirs_put(heirs, ALL_HEIRS, entry, error);
+}
+
+/* The mark of the key guard (engine/key_watch.h) gets another generation, which differs for each
+   count of partitions. Instances may still have samples of keys that are now in another task, and
+   ignore those of another generation. */
+static enum status add_guard_mark(const struct heirs *heirs, struct heirs_entry entry,
+                                  struct error *error)
+{
+    AUTO_FREE uint8_t *mark = memory_copy(entry.value.data, entry.value.size);
+    put_u64(mark, get_u64(mark) * UINT16_MAX + (uint64_t)heirs->options.imported_count);
+    entry.value.data = mark;
+    return heirs_put(heirs, ALL_HEIRS, entry, error);
+}
+
+static enum status add_format(const struct heirs *heirs, struct heirs_entry entry,
+                              struct error *error)
+{
+    if (has_prefix(entry.key, FIRST_PREFIX)) {
+        return add_first_end(heirs, entry, error);
+    }
+    if (heirs->count > 1 && has_prefix(entry.key, KEYS_PREFIX) &&
+        entry.value.size >= GENERATION_SIZE) {
+        return add_guard_mark(heirs, entry, error);
+    }
+    return heirs_put(heirs, ALL_HEIRS, entry, error);
+}
+
+/* ---- What operators have stored ---- */
+
+static bool has_store(const struct plugin *plugin, const char *store)
+{
+    for (uint32_t i = 0; i < plugin->store_count; i++) {
+        if (strcmp(plugin->stores[i].name, store) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Finds the node of this name that has the store, or with NULL the one that has timers. The parts
+   of a node share its name. */
+static uint32_t find_node(const struct heirs *heirs, const char *name, const char *store)
+{
+    const struct graph_sub_topology *sub =
+        &heirs->graph->sub_topologies[heirs->options.sub_topology];
+    for (uint32_t i = 0; i < sub->node_count; i++) {
+        const struct graph_node *node = &heirs->graph->nodes[sub->nodes[i]];
+        if (node->kind == GRAPH_OPERATOR && strcmp(node->name, name) == 0 &&
+            (store == NULL
+                 ? node->has_timers
+                 : has_store(heirs->options.program->plugins[node->config_index], store))) {
+            return sub->nodes[i];
+        }
+    }
+    return GRAPH_NONE;
+}
+
+static enum status add_timer(struct heirs *heirs, struct heirs_entry entry, struct error *error)
+{
+    leat_timer timer;
+    const char *name = timer_decode(entry.key, &timer);
+    uint32_t node = find_node(heirs, name, NULL);
+    leat_stored stored = {.timer = &timer, .key = timer.key, .input = LEAT_ANY_INPUT};
+    return node == GRAPH_NONE ? heirs_refuse_unused(name, error)
+                              : heirs_put_by_operator(heirs, node, &stored, entry, error);
+}
+
+static enum status add_stored(struct transfer *transfer, struct heirs_entry entry,
+                              struct error *error)
+{
+    const char *slash = strchr(entry.table, '/');
+    if (slash == NULL) {
+        return heirs_refuse_unused(entry.table, error);
+    }
+    if (transfer->table == NULL || strcmp(transfer->table, entry.table) != 0) {
+        AUTO_FREE char *name = memory_format("%.*s", (int)(slash - entry.table), entry.table);
+        transfer->node = find_node(&transfer->heirs, name, slash + 1);
+        if (transfer->node == GRAPH_NONE) {
+            return heirs_refuse_unused(name, error);
+        }
+        free(transfer->table);
+        transfer->table = memory_text(entry.table);
+    }
+    leat_stored stored = {.store = slash + 1,
+                          .key = {entry.key.data, entry.key.size},
+                          .value = {entry.value.data, entry.value.size},
+                          .input = LEAT_ANY_INPUT};
+    return heirs_put_by_operator(&transfer->heirs, transfer->node, &stored, entry, error);
 }
 
 enum status transfer_add(struct transfer *transfer, const char *table, struct bytes key,
                          struct bytes value, struct error *error)
 {
-    const struct transfer_options *options = &transfer->options;
-    transfer->rewritten.size = 0;
-    if (strcmp(table, ".order") == 0 && key.size > 0) {
-        TRY(rename_in_order(transfer, key, &value, error));
-    } else if (strcmp(table, ".formats") == 0) {
-        rename_in_formats(transfer, &key);
+    const struct heirs_entry entry = {table, key, value};
+    if (strcmp(table, WAITING_TABLE) == 0) {
+        return waiting_add(transfer->waiting, key, value, error);
     }
-    return options->put(options->self, options->partition, table, key, value, error);
+    TRY(waiting_flush(transfer->waiting, error));
+    if (strcmp(table, ".formats") == 0) {
+        return add_format(&transfer->heirs, entry, error);
+    }
+    if (transfer->heirs.count == 1) {
+        return heirs_put(&transfer->heirs, ALL_HEIRS, entry, error);
+    }
+    return strcmp(table, ".timers") == 0 ? add_timer(&transfer->heirs, entry, error)
+                                         : add_stored(transfer, entry, error);
 }
 
 enum status transfer_flush(struct transfer *transfer, struct error *error)
 {
-    (void)transfer;
-    (void)error;
-    return STATUS_OK;
+    return waiting_flush(transfer->waiting, error);
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Driver: what stands behind leat/testing.h. driver.c makes and unmakes it, driver_run.c hands in
- * records and moves the clock, driver_look.c answers what came of it, driver_prove.c runs it again.
+ * records and moves the clock, driver_look.c answers what came of it, driver_prove.c runs it again,
+ * and driver_split.c does so with state that is split on the way.
  *
  * Invariants
  *  - Between two calls nothing is open: every work item was committed or undone. Only of a twin the
@@ -37,6 +38,14 @@ struct driver_call {
     leat_status answer;
 };
 
+/** A twin that stands for one of `count` tasks of a sub-topology. That task processes only the
+ *  keys of its partition, but sees the time of all records. What it writes to a repartition is not
+ *  read. */
+struct driver_share {
+    uint32_t sub_topology;
+    int32_t partition, count; /* A count of 0 means that the driver processes all records. */
+};
+
 struct leat_driver {
     struct config *config;
     struct program *program;
@@ -60,6 +69,7 @@ struct leat_driver {
     bool has_put;      /* leat_driver_put was called, which cannot be repeated */
     bool twin;         /* config and program are another driver's, but for program->shared */
     bool buffers_last; /* A twin flushes its write buffers at driver_commit only. */
+    struct driver_share share;
     struct error error;
     struct error
         skipped; /* why on_error has last skipped a record or timer; its reader clears it */
@@ -78,6 +88,17 @@ leat_record *driver_date_ahead(const leat_driver *driver, uint32_t topic, leat_r
 leat_driver *driver_twin(const leat_driver *driver);
 /** Commits what a twin has done since the last time, in all its tasks. */
 enum status driver_commit(leat_driver *twin);
+/** Makes a call of another driver again, and returns the answer. */
+leat_status driver_repeat(leat_driver *twin, const struct driver_call *call);
+/** Appends a record as the messages of leat_driver_prove show it. */
+void driver_print_record(struct buffer *text, const leat_record *record);
+/** Fills `error` with a difference, and finishes the texts, of which an empty one is "nothing".
+ *  Returns false, as the answer of those who compare. */
+bool driver_tell_difference(struct error *error, const char *place, struct buffer *expected,
+                            struct buffer *found);
+/** Repeats the calls, and splits the state of each sub-topology that tells its keys on the way.
+ *  Returns false, and fills `error`, if that changes the results. */
+bool driver_try_split(const leat_driver *driver, uint64_t seed, struct error *error);
 /** A wrong name in a test: one line to stderr, then the end. Removes the stores of `driver` (may be
  * NULL). */
 _Noreturn void driver_misused(const leat_driver *driver, const char *what, const char *name);

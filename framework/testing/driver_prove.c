@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { TRANSACTION_CALLS = 8, TEXT_SHOWN = 150 };
+enum { TRANSACTION_CALLS = 8, TEXT_SHOWN = 150, SEEDS_THAT_SPLIT = 8 };
 
 /* ---- Telling ---- */
 
@@ -25,7 +25,7 @@ static void print_bytes(struct buffer *text, leat_bytes bytes)
     buffer_append_text(text, "\"");
 }
 
-static void print_record(struct buffer *text, const leat_record *record)
+void driver_print_record(struct buffer *text, const leat_record *record)
 {
     buffer_format(text, "%s ", record->topic);
     print_bytes(text, record->key);
@@ -38,10 +38,9 @@ static void print_record(struct buffer *text, const leat_record *record)
     }
 }
 
-/* Fills `error` and finishes the texts, of which an empty one is "nothing". Long ones are shown
- * where they part. False, as the answer of those who compare. */
-static bool tell(struct error *error, const char *place, struct buffer *expected,
-                 struct buffer *found)
+/* Long texts are shown from where they differ. */
+bool driver_tell_difference(struct error *error, const char *place, struct buffer *expected,
+                            struct buffer *found)
 {
     const char *left = expected->size == 0 ? "nothing" : buffer_text(expected);
     const char *right = found->size == 0 ? "nothing" : buffer_text(found);
@@ -90,12 +89,12 @@ static bool same_outputs(const leat_driver *expected, const leat_driver *found, 
         char place[40];
         (void)snprintf(place, sizeof place, "output %zu", i + 1);
         if (left != NULL) {
-            print_record(&texts[0], left);
+            driver_print_record(&texts[0], left);
         }
         if (right != NULL) {
-            print_record(&texts[1], right);
+            driver_print_record(&texts[1], right);
         }
-        return tell(error, place, &texts[0], &texts[1]);
+        return driver_tell_difference(error, place, &texts[0], &texts[1]);
     }
     return true;
 }
@@ -146,7 +145,8 @@ static bool tell_entries(struct task *task, uint32_t table, const struct entry *
     if (order >= 0) {
         print_entry(&texts[1], task, table, right);
     }
-    return tell(error, table == TIMER_TABLE ? "timers" : place, &texts[0], &texts[1]);
+    return driver_tell_difference(error, table == TIMER_TABLE ? "timers" : place, &texts[0],
+                                  &texts[1]);
 }
 
 static bool same_table(struct task *expected, const struct task *found, uint32_t table,
@@ -228,15 +228,14 @@ static bool go_back(struct disturbed *disturbed)
     return leat_driver_restart(twin) == LEAT_OK;
 }
 
-static bool repeat(leat_driver *twin, const struct driver_call *call)
+leat_status driver_repeat(leat_driver *twin, const struct driver_call *call)
 {
     const leat_record *record = &call->record;
     twin->undated = call->undated;
-    leat_status answer = call->kind == CALL_SEND ? leat_driver_send(twin, record->topic, record)
-                         : call->kind == CALL_ADVANCE   ? leat_driver_advance(twin, call->ms)
-                         : call->kind == CALL_WATERMARK ? leat_driver_watermark(twin, call->ms)
-                                                        : driver_close_windows(twin);
-    return answer == call->answer;
+    return call->kind == CALL_SEND        ? leat_driver_send(twin, record->topic, record)
+           : call->kind == CALL_ADVANCE   ? leat_driver_advance(twin, call->ms)
+           : call->kind == CALL_WATERMARK ? leat_driver_watermark(twin, call->ms)
+                                          : driver_close_windows(twin);
 }
 
 /* Prepares the records of the next calls together, as far as they go to one topic. */
@@ -285,7 +284,7 @@ static bool run_transaction(const leat_driver *driver, struct disturbed *disturb
     disturbed->last = end;
     for (size_t i = disturbed->done; good && i < end; i++) {
         good = look_ahead(disturbed->twin, &driver->calls[i], end - i) &&
-               repeat(disturbed->twin, &driver->calls[i]);
+               driver_repeat(disturbed->twin, &driver->calls[i]) == driver->calls[i].answer;
     }
     if (good && fate == 0) {
         return go_back(disturbed);
@@ -312,7 +311,7 @@ static bool run_disturbed(const leat_driver *driver, uint64_t seed, leat_driver 
         size_t before = disturbed->done;
         same = run_transaction(driver, disturbed, &random);
         for (size_t i = before; calm != NULL && same && i < disturbed->done; i++) {
-            (void)repeat(calm, &driver->calls[i]);
+            (void)driver_repeat(calm, &driver->calls[i]);
             if (!calm->buffers_last || i + 1 == disturbed->done) {
                 (void)driver_commit(calm); /* Only then do its stores have the deferred values. */
             }
@@ -405,6 +404,9 @@ bool leat_driver_prove(leat_driver *driver, uint64_t first, uint64_t last)
             return false;
         }
         if (has_buffers(driver) && !try_seed(driver, seed, BUFFERED, &driver->error)) {
+            return false;
+        }
+        if (seed - first < SEEDS_THAT_SPLIT && !driver_try_split(driver, seed, &driver->error)) {
             return false;
         }
     }

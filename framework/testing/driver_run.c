@@ -234,6 +234,21 @@ static void free_copy(const leat_bytes *copy)
     loans_free(*copy);
 }
 
+/* Returns whether a record of this input is for the driver's share of the keys. */
+static bool is_in_share(const leat_driver *driver, const struct graph_topic *topic, leat_bytes key)
+{
+    const struct driver_share *share = &driver->share;
+    if (share->count == 0) {
+        return true;
+    }
+    if (topic->sub_topology != share->sub_topology) {
+        return driver->program->graph->nodes[topic->node].sub_topology != share->sub_topology;
+    }
+    int32_t partition =
+        key.data == NULL ? 0 : leat_key_partition(topic->partitioner, key, share->count);
+    return partition == share->partition || topic->partition == CONFIG_PARTITION_ALL;
+}
+
 /* `time_ms` and `sort_key` are what a timed repartition has carried. */
 static enum status run_record(leat_driver *driver, uint32_t index, const leat_record *given,
                               int64_t time_ms, struct bytes sort_key)
@@ -259,7 +274,7 @@ static enum status run_record(leat_driver *driver, uint32_t index, const leat_re
                        sort_key);
     }
     enum status first = run_timers(driver, task);
-    if (!driver->open || !may_go_on(first)) {
+    if (!driver->open || !may_go_on(first) || !is_in_share(driver, topic, record.key)) {
         return first;
     }
     enum status status = STATUS_OK;

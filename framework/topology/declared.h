@@ -31,10 +31,11 @@ struct declared {
     uint32_t param_count, input_count, output_count;
     struct declared_input *inputs;
     struct declared_output *outputs;
-    bool has_input; /* It has called leat_declare_input. */
-    bool prepares;  /* It has called leat_prepare, for more than one record at a time. */
-    bool readable;  /* It has called leat_declare_reader. */
-    uint32_t flags; /* LEAT_NODE_ flags. */
+    bool has_input;  /* It has called leat_declare_input. */
+    bool prepares;   /* It has called leat_prepare, for more than one record at a time. */
+    bool readable;   /* It has called leat_declare_reader. */
+    bool tells_keys; /* It has called leat_declare_split. */
+    uint32_t flags;  /* LEAT_NODE_ flags. */
     struct graph_time_use time_use;
     struct graph_signature signature;
     uint32_t parts;   /* LEAT_PARTS_ flags. */

@@ -114,6 +114,7 @@ struct graph_edge {
     uint32_t node;
     uint32_t input;
     bool lookup;  /* that input is a lookup table */
+    bool any_key; /* That input has LEAT_PORT_ANY_KEY. The plan writes it. */
     bool counts;  /* its records matter to the reader's time */
     bool awaited; /* it is a lookup table that the reader's sorter waits for */
 };
@@ -125,6 +126,7 @@ struct graph_output {
     bool assigns;     /* the nodes after it follow the timestamps that it forwards */
     bool inner;       /* it links two parts of a node, so the node's metrics do not count it */
     bool to_table;    /* Its rows keep their key up to a table input. The plan writes it. */
+    bool keeps_key;   /* It has LEAT_PORT_KEEPS_KEY. The plan writes it. */
     int64_t delay_ms; /* as the operator has declared it with leat_declare_output */
 };
 
@@ -207,7 +209,8 @@ struct graph_node {
     enum graph_table_time table_time;
     struct graph_signature signature;
     const char *passes_rows_to; /* The node whose table needs this one's tombstones, or NULL. */
-    bool readable;              /* It has a reader. The plan writes this too, and the next. */
+    bool readable;              /* It has a reader. The plan writes this too, and the next two. */
+    bool tells_keys;            /* It has called leat_declare_split. */
     const struct config_repartition *keys_by; /* The `by` that places its stored keys, or NULL. */
 };
 

@@ -151,7 +151,8 @@ enum {
     LEAT_PORT_NEEDS_ORDER = 2, /**< input: results depend on the order of a key's records */
     LEAT_PORT_ADDS_UP = 4,     /**< input: every record counts, so an update would count again */
     LEAT_PORT_KEEPS_KEY = 8,   /**< output: results have the key of the input record */
-    LEAT_PORT_AT_CLOSE = 16    /**< output: only timers write to it */
+    LEAT_PORT_AT_CLOSE = 16,   /**< output: only timers write to it */
+    LEAT_PORT_ANY_KEY = 32     /**< input: records of other keys read what it has stored */
 };
 
 /** What an operator says of its node: see leat_declare_flags. */
@@ -173,6 +174,18 @@ typedef struct leat_answer {
 } leat_answer;
 typedef leat_status leat_prepare_fn(void *self, leat_context *, const leat_record *records,
                                     leat_answer *answers, size_t count);
+
+/** An entry of a store, or a durable timer, whose record key the host asks for: see
+ *  leat_declare_split. It grows at the tail only. */
+typedef struct leat_stored {
+    const char *store;       /**< the name of its store; NULL for a timer */
+    const leat_timer *timer; /**< NULL for an entry */
+    leat_bytes key, value;   /**< of a timer: its key, and null */
+    leat_bytes record_key;   /**< the answer; preset to `key` */
+    uint32_t input;          /**< the answer: where that record came in; preset to LEAT_ANY_INPUT */
+} leat_stored;
+#define LEAT_ANY_INPUT UINT32_MAX
+typedef leat_status leat_find_key_fn(void *self, leat_context *, leat_stored *);
 
 struct leat_keyed_host; /* See leat/keyed.h. */
 
@@ -247,6 +260,7 @@ typedef struct leat_host {
     const struct leat_keyed_host *(*keyed)(leat_context *);
     /** leat/json.h reports each use of a field, so that one which no record has gets a warning. */
     void (*note_field)(leat_context *, const char *name, bool found);
+    void (*declare_split)(leat_context *, leat_find_key_fn *find_key);
 } leat_host;
 
 /** The public beginning of every leat_context, leat_store and leat_cursor. */
@@ -694,12 +708,12 @@ static inline void leat_report_late(leat_context *ctx, uint32_t output, int64_t 
 /* From these the host plans the job (docs/reference/jobs.md). A port that is not declared has no
  * flags, the grace_ms -1 and the delay_ms 0. */
 
-/** `flags` are LEAT_PORT_TABLE, LEAT_PORT_NEEDS_ORDER and LEAT_PORT_ADDS_UP. Without the second,
- *  the input takes records in any order; with it, the host sorts them by time where that is needed.
- *  It takes records up to `grace_ms` behind its stream time: INT64_MAX means of any age, and -1
- *  that the operator has no such setting. If the job itself delays records, the node's timers wait
- *  for that delay, less a finite `grace_ms` of an input that needs no order. They always wait for
- *  the duration in `order`. */
+/** `flags` are LEAT_PORT_TABLE, LEAT_PORT_NEEDS_ORDER, LEAT_PORT_ADDS_UP and LEAT_PORT_ANY_KEY.
+ *  Without the second, the input takes records in any order; with it, the host sorts them by time
+ *  where that is needed. It takes records up to `grace_ms` behind its stream time: INT64_MAX means
+ *  of any age, and -1 that the operator has no such setting. If the job itself delays records, the
+ *  node's timers wait for that delay, less a finite `grace_ms` of an input that needs no order.
+ *  They always wait for the duration in `order`. */
 static inline void leat_declare_input(leat_context *ctx, uint32_t input, uint32_t flags,
                                       int64_t grace_ms)
 {
@@ -768,6 +782,25 @@ static inline void leat_declare_reader(leat_context *ctx,
     LEAT_HOST(ctx)->declare_reader(ctx, read);
 }
 
+/* ---- More partitions ------------------------------------------------------------------------- */
+
+/** In init, and by the parameters alone. It lets `topology import` split the node's state among
+ *  more tasks. The host calls `find_key` for each entry of the stores and each durable timer:
+ *  - LEAT_OK: it belongs to the records with the key `record_key`, and goes to their task. Null is
+ *    the key of records without one. `input` matters only if some of the inputs are broadcast.
+ *  - LEAT_NOT_FOUND: it has no such key, and every task gets a copy. A copy must give no result by
+ *    itself, and must be removed when the original would have been.
+ *  - The status of leat_fail: the import is refused with that text.
+ *
+ *  NULL says that the key of each entry and timer is the record key. `find_key` runs on an instance
+ *  that processes nothing and sees empty stores. It may use leat_scratch. A wrong answer gives
+ *  wrong results, so test it with leat_driver_prove. An input with LEAT_PORT_ANY_KEY, such as a
+ *  table that is looked up by a field, must be broadcast for a split. */
+static inline void leat_declare_split(leat_context *ctx, leat_find_key_fn *find_key)
+{
+    LEAT_HOST(ctx)->declare_split(ctx, find_key);
+}
+
 /* ---- The guard on keys ----------------------------------------------------------------------- */
 
 /* A key that turns up in two tasks of one node has two partial states. For an operator with a store
@@ -806,6 +839,6 @@ static inline void leat_report_key(leat_context *ctx, leat_bytes key, leat_key_u
  *        An instance is closed and initialised after a failed record or timer for which it wrote
  *        to a store, unless it declares LEAT_NODE_NO_CACHE.
  *   0.5  leat/keyed.h and leat/function.h. A callback that returns LEAT_OK after leat_fail, or
- *        after a write that was refused, gives a warning.
+ *        after a write that was refused, gives a warning. leat_declare_split, LEAT_PORT_ANY_KEY.
  */
 #endif

@@ -96,7 +96,8 @@ inline leat_status report_exception(leat_context *ctx) noexcept
 #endif
 
 /** Returns the status that `body` returns, or that of its exception. The macros do this for the
- *  callbacks of the descriptor. Use it in those of leat_prepare and leat_declare_reader. */
+ *  callbacks of the descriptor. Use it in those of leat_prepare, leat_declare_reader and
+ *  leat_declare_split. */
 template <typename Body> leat_status guard([[maybe_unused]] leat_context *ctx, Body body) noexcept
 {
 #ifdef __cpp_exceptions

@@ -12,6 +12,7 @@
 #include "reader.h"
 #include "record/extensions/parts.h"
 #include "record/extensions/store_format.h"
+#include "record_keys.h"
 #include "tables.h"
 #include "ttl.h"
 #include "windows/pane_timers.h"
@@ -100,6 +101,12 @@ static leat_status aggregate_read(void *self, leat_context *ctx, leat_bytes from
                : reader_forward(&aggregate->windows, &aggregate->expiry, ctx, from, to);
 }
 
+static leat_status aggregate_find_key(void *self, leat_context *ctx, leat_stored *stored)
+{
+    const struct aggregate *aggregate = self;
+    return record_keys_find(&aggregate->windows, ctx, stored);
+}
+
 static leat_resume aggregate_resume;
 
 static leat_status open_steps(leat_context *ctx, struct aggregate *aggregate)
@@ -121,6 +128,7 @@ static leat_status aggregate_init(leat_context *ctx, void **self)
     /* A key lives for up to an eighth longer, since its time is rounded up. */
     leat_declare_keys(ctx, ttl > TIME_LIMIT_MS ? 0 : ttl + ttl / 8);
     leat_declare_reader(ctx, aggregate_read);
+    leat_declare_split(ctx, aggregate_find_key);
     struct aggregate *aggregate = calloc(1, sizeof *aggregate);
     if (aggregate == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");

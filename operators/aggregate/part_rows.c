@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The first half of an aggregate over a table (tables.h). The plan puts it in place. */
+#include "base/stored.h"
 #include "tables.h"
 
 #include <stdlib.h>
@@ -25,6 +26,7 @@ static leat_status rows_init(leat_context *ctx, void **self)
     }
     rows->grouped = leat_param_count(ctx, "by") > 0;
     leat_declare_keys(ctx, 0);
+    leat_declare_split(ctx, stored_find_plain_key);
     leat_declare_input(ctx, 0, LEAT_PORT_TABLE, INT64_MAX);
     leat_declare_output(ctx, 0, rows->grouped ? 0 : LEAT_PORT_KEEPS_KEY, 0);
     leat_status status = windows_open_rows(ctx, &rows->windows);

@@ -338,6 +338,12 @@ leat_status expiry_timer(const struct expiry *expiry, leat_context *ctx, const l
                                            : adopt(expiry, ctx, timer, start_ms);
 }
 
+bool expiry_is_for_all_keys(const leat_stored *stored)
+{
+    return stored->timer != NULL ? stored->timer->id == EXPIRY_TIMER_ADOPT
+                                 : stored_is_in(stored, "settings");
+}
+
 /* ---- Reading ---- */
 
 leat_status expiry_read(const struct expiry *expiry, leat_context *ctx, leat_bytes from,

@@ -68,6 +68,9 @@ static inline bool expiry_owns(const leat_timer *timer)
 {
     return timer->id == EXPIRY_TIMER_CHECK || timer->id == EXPIRY_TIMER_ADOPT;
 }
+/** For leat_declare_split: whether it is the start or the timer that goes through all keys. The
+ *  other entries and timers of expiry have a key of the store `keys`. */
+bool expiry_is_for_all_keys(const leat_stored *stored);
 /** With or without a ttl. If `*expires`, the caller removes the timer's key. */
 leat_status expiry_timer(const struct expiry *expiry, leat_context *ctx, const leat_timer *timer,
                          bool *expires);

@@ -128,6 +128,16 @@ leat_status joined_held(leat_context *ctx, leat_bytes place, leat_bytes stored, 
                      "a store holds what is not a record; was it written by another operator?");
 }
 
+leat_status joined_find_key(leat_context *ctx, leat_stored *stored, leat_bytes place)
+{
+    leat_bytes rest = place;
+    if (stored_key_take(ctx, &rest, &stored->record_key) && rest.size > TIME_SIZE + NUMBER_SIZE) {
+        stored->record_key = (leat_bytes){0};
+        return LEAT_OK;
+    }
+    return stored_find_escaped_key(ctx, stored, place);
+}
+
 /* ---- The result ---- */
 
 static inline leat_bytes pair(leat_context *ctx, leat_bytes left, leat_bytes right)

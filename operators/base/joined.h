@@ -37,6 +37,8 @@ leat_status joined_place(leat_context *ctx, leat_store *store, const leat_record
 /** The record that is held at K T N as R. It lives as long as both views. */
 leat_status joined_held(leat_context *ctx, leat_bytes place, leat_bytes stored,
                         leat_record *record);
+/** Answers leat_declare_split with the key of the record at `place`, which may be null. */
+leat_status joined_find_key(leat_context *ctx, leat_stored *stored, leat_bytes place);
 
 /** The record's value as a side of a result: a marked row if it lacks a column. */
 static inline leat_bytes joined_side(leat_context *ctx, const leat_record *record)

@@ -98,6 +98,24 @@ bool stored_take_number(leat_bytes *stored, uint32_t *number)
     return there;
 }
 
+leat_status stored_find_escaped_key(leat_context *ctx, leat_stored *stored, leat_bytes place)
+{
+    return stored_key_take(ctx, &place, &stored->record_key)
+               ? LEAT_OK
+               : leat_fail(ctx, LEAT_ERR_FATAL,
+                           "a stored key ends too early; was it written by another operator?");
+}
+
+leat_status stored_find_plain_key(void *self, leat_context *ctx, leat_stored *stored)
+{
+    (void)self;
+    (void)ctx;
+    if (stored->timer == NULL) {
+        stored->record_key = stored_record_key(stored->key);
+    }
+    return LEAT_OK;
+}
+
 /* ---- Records ---- */
 
 leat_bytes stored_record(leat_context *ctx, const leat_record *record, size_t before)

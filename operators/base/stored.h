@@ -98,6 +98,23 @@ bool stored_key_take(leat_context *ctx, leat_bytes *stored, leat_bytes *key);
 bool stored_take_time(leat_bytes *stored, int64_t *time_ms);
 bool stored_take_number(leat_bytes *stored, uint32_t *number);
 
+/** Returns what follows the first `size` bytes; that is empty if there are no more. */
+static inline leat_bytes stored_after(leat_bytes stored, size_t size)
+{
+    return stored.size < size ? (leat_bytes){"", 0}
+                              : (leat_bytes){(const char *)stored.data + size, stored.size - size};
+}
+/** Whether this is an entry of the store `name`, and not a timer. */
+static inline bool stored_is_in(const leat_stored *stored, const char *name)
+{
+    return stored->store != NULL && strcmp(stored->store, name) == 0;
+}
+/** Answers leat_declare_split with the K at the begin of `place`. */
+leat_status stored_find_escaped_key(leat_context *ctx, leat_stored *stored, leat_bytes place);
+/** The callback of leat_declare_split for an operator whose stores have the keys of stored_key_of,
+ *  and whose timers have the record's key. */
+leat_find_key_fn stored_find_plain_key;
+
 /** R of a record, with room for `before` bytes in front of it; in scratch memory. The value is not
  *  null. */
 leat_bytes stored_record(leat_context *ctx, const leat_record *record, size_t before);

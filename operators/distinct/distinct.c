@@ -72,6 +72,20 @@ static leat_status pass(struct distinct *distinct, leat_context *ctx, const leat
     return leat_put(distinct->settings, ttl_key, (leat_bytes){value, sizeof value});
 }
 
+/* An id of `field` does not tell the key of its record, so every task gets it. A timer is that of a
+   whole bucket. */
+static leat_status distinct_find_key(void *self, leat_context *ctx, leat_stored *stored)
+{
+    const struct distinct *distinct = self;
+    (void)ctx;
+    if (distinct->field.name[0] != 0 || stored->timer != NULL || stored_is_in(stored, "settings")) {
+        return LEAT_NOT_FOUND;
+    }
+    stored->record_key = stored_is_in(stored, "seen") ? stored_record_key(stored->key)
+                                                      : stored_after(stored->key, TIME_SIZE);
+    return LEAT_OK;
+}
+
 static leat_status distinct_init(leat_context *ctx, void **self)
 {
     leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE);
@@ -92,6 +106,7 @@ static leat_status distinct_init(leat_context *ctx, void **self)
     distinct->field = (leat_json_field){.name = field};
     distinct->ttl = leat_param_int(ctx, "ttl");
     leat_declare_keys(ctx, distinct->ttl);
+    leat_declare_split(ctx, distinct_find_key);
     leat_declare_state(ctx, 1, NULL, 0); /* Another `field` may well hold the same ids. */
     leat_status status = leat_store_open(ctx, "seen", &distinct->seen);
     if (status == LEAT_OK) {

@@ -3,6 +3,7 @@
 
 #include "base/stored.h"
 #include "base/try.h"
+#include "record/extensions/split.h"
 #include "record/extensions/store_format.h"
 
 #include <stdlib.h>
@@ -10,6 +11,7 @@
 
 enum { BLOCK_SIZE = 32 * 1024, LEAST_BUFFER = 1024 };
 enum { NUMBER_SIZE = 8, ITEM_HEAD_SIZE = 8 + 1 + 2 + 2 };
+enum { AT_JOINED = 8, JOINED_ELSEWHERE = 2 /* in place of 0 or 1 */ };
 _Static_assert(BLOCK_SIZE <= 1 << INDEX_OFFSET_BITS, "the index takes every offset");
 
 /* No escaped key begins with 00 02, so blocks and single records can share a store. They must,
@@ -50,6 +52,7 @@ leat_status blocks_take_item(leat_context *ctx, leat_bytes *rest, struct block_i
     const char *at = rest->data;
     *item = (struct block_item){.time = (int64_t)time,
                                 .joined = joined != 0,
+                                .elsewhere = joined == JOINED_ELSEWHERE,
                                 .key = {at, key_size},
                                 .stored = {at + key_size, size}};
     *rest = (leat_bytes){at + key_size + size, rest->size - key_size - size};
@@ -237,7 +240,7 @@ bool blocks_accept(const struct blocks *blocks, const struct block_item *item)
 static void write_item(unsigned char *at, const struct block_item *item)
 {
     stored_put(at, (uint64_t)item->time, 8);
-    at[8] = item->joined;
+    at[AT_JOINED] = item->joined;
     stored_put(at + 9, item->key.size, 2);
     stored_put(at + 11, item->stored.size, 2);
     memcpy(at + ITEM_HEAD_SIZE, item->key.data, item->key.size);
@@ -385,7 +388,7 @@ static leat_status search_slice(const struct blocks *blocks, leat_context *ctx,
     while (index_next(&blocks->index, hash, &cursor, &place)) {
         struct block_item item = {0};
         TRY(read_place(blocks, ctx, search, place, &item));
-        if (compare_items(&item, &first) >= 0 && item.time <= range->latest &&
+        if (!item.elsewhere && compare_items(&item, &first) >= 0 && item.time <= range->latest &&
             item.time / blocks->options.width == slice && item.key.size == range->key.size &&
             (item.key.size == 0 || memcmp(item.key.data, range->key.data, item.key.size) == 0)) {
             keep_item(ctx, search, &item);
@@ -428,4 +431,23 @@ leat_status blocks_remove(struct blocks *blocks, uint64_t number)
     struct block_key key;
     index_remove_block(&blocks->index, number);
     return leat_remove(blocks->options.store, make_key(&key, prefix, number));
+}
+
+/* ---- More partitions ---- */
+
+bool blocks_is_block(leat_bytes key)
+{
+    return key.size >= prefix.size && memcmp(key.data, prefix.data, prefix.size) == 0;
+}
+
+leat_status blocks_mark_copies(leat_context *ctx, leat_bytes block)
+{
+    const struct leat_split *split = leat_extension(ctx, LEAT_SPLIT);
+    while (block.size > 0) {
+        const unsigned char *head = block.data;
+        struct block_item item = {0};
+        TRY(blocks_take_item(ctx, &block, &item));
+        split->mark_elsewhere(ctx, item.key, head + AT_JOINED, JOINED_ELSEWHERE);
+    }
+    return LEAT_OK;
 }

@@ -51,7 +51,8 @@ struct blocks {
 struct block_item {
     struct index_place place;
     int64_t time;
-    bool joined; /* It had a partner when it came. */
+    bool joined;    /* It had a partner when it came. */
+    bool elsewhere; /* Another task has its key since the state was split, so it gives no result. */
     leat_bytes key;
     leat_bytes stored; /* R of base/stored.h */
 };
@@ -99,5 +100,12 @@ leat_status blocks_get(struct blocks *blocks, leat_context *ctx, uint64_t number
 leat_status blocks_take_item(leat_context *ctx, leat_bytes *rest, struct block_item *item);
 /** Removes a closed block, and leaves its timer. */
 leat_status blocks_remove(struct blocks *blocks, uint64_t number);
+
+/** Whether a key of the store is that of a block. */
+bool blocks_is_block(leat_bytes key);
+/** In the callback of leat_declare_split. Every task gets a copy of the block, so that the places
+ *  of its records stay valid. This marks each record as `elsewhere` in all tasks but that of its
+ *  key. */
+leat_status blocks_mark_copies(leat_context *ctx, leat_bytes block);
 
 #endif

@@ -20,6 +20,7 @@
 #include "record/extensions/continuations.h"
 #include "record/extensions/notes.h"
 #include "record/extensions/record_limits.h"
+#include "record/extensions/split.h"
 #include "record/extensions/store_format.h"
 #include "record/extensions/timer_roles.h"
 #include "record/extensions/write_buffer.h"
@@ -153,6 +154,42 @@ static void declare_time(leat_context *ctx, bool inner)
     leat_declare_timer_roles(ctx, (struct leat_timer_roles){.may_lag = inner});
 }
 
+/* ---- More partitions ---- */
+
+static leat_status find_timer_key(leat_context *ctx, leat_stored *stored)
+{
+    const unsigned char *head = stored->key.data;
+    if (stored->key.size == 0 || *head >= BLOCK_FLAG) {
+        return LEAT_NOT_FOUND;
+    }
+    stored->input = *head % SLICE_FLAG;
+    return stored_find_escaped_key(ctx, stored, stored_after(stored->key, 1));
+}
+
+static leat_status streams_find_key(void *self, leat_context *ctx, leat_stored *stored)
+{
+    const struct join_streams *join = self;
+    if (stored->timer != NULL) {
+        return find_timer_key(ctx, stored);
+    }
+    if (stored_is_in(stored, SPLIT_SUSPENDED)) {
+        return LEAT_OK;
+    }
+    stored->input = stored_is_in(stored, "left") ? JOINED_LEFT : JOINED_RIGHT;
+    if (!blocks_is_block(stored->key)) {
+        return stored_find_escaped_key(ctx, stored, stored->key);
+    }
+    if (join->sides[stored->input].reported) {
+        return leat_fail(ctx, LEAT_ERR_FATAL,
+                         "`type` has changed, and records of the former type still wait; import "
+                         "with the former type, and change it afterwards");
+    }
+    TRY(blocks_mark_copies(ctx, stored->value));
+    return LEAT_NOT_FOUND;
+}
+
+/* ---- Opening ---- */
+
 static leat_resume streams_resume;
 
 /* A join in SQL without a bound gets an interval of a hundred years. */
@@ -191,6 +228,7 @@ static leat_status streams_init(leat_context *ctx, void **self)
     join->grace = joined_duration(ctx, "grace");
     join->opened_at = leat_stream_time(ctx) < 0 ? 0 : leat_stream_time(ctx);
     leat_declare_keys(ctx, 0);
+    leat_declare_split(ctx, streams_find_key);
     leat_declare_state(ctx, 1, NULL, 0); /* It stores records as they came. */
     join->sides[JOINED_LEFT] =
         (struct side){.back = before, .ahead = after, .reported = strcmp(type, "inner") != 0};
@@ -340,7 +378,7 @@ static leat_status unpack_block(struct join_streams *join, leat_context *ctx, ui
         status = blocks_take_item(ctx, &rest, &item);
         status = status == LEAT_OK ? record_of(ctx, &item, &record) : status;
         record.input = input;
-        if (status == LEAT_OK && deadline(join, &record) > changed_at) {
+        if (status == LEAT_OK && !item.elsewhere && deadline(join, &record) > changed_at) {
             status = hold_single(join, ctx, &record, item.joined, item.stored);
         }
     }

@@ -52,7 +52,8 @@ static leat_status open_versions(struct join_table *join, leat_context *ctx)
 static void declare_ports(const struct join_table *join, leat_context *ctx)
 {
     leat_declare_input(ctx, JOINED_LEFT, 0, join->history > 0 ? join->history : INT64_MAX);
-    leat_declare_input(ctx, JOINED_RIGHT, LEAT_PORT_TABLE, INT64_MAX);
+    uint32_t any_key = join->key[0] != 0 ? LEAT_PORT_ANY_KEY : 0;
+    leat_declare_input(ctx, JOINED_RIGHT, LEAT_PORT_TABLE | any_key, INT64_MAX);
     leat_declare_output(ctx, OUT, LEAT_PORT_KEEPS_KEY, join->wait);
     leat_declare_output(ctx, LATE, LEAT_PORT_KEEPS_KEY, 0);
     if (leat_param_int(ctx, "ttl") > 0) {
@@ -103,6 +104,23 @@ static leat_status table_read(void *self, leat_context *ctx, leat_bytes from, le
     return expiry_read(&join->expiry, ctx, from, to);
 }
 
+static leat_status table_find_key(void *self, leat_context *ctx, leat_stored *stored)
+{
+    const leat_timer *timer = stored->timer;
+    (void)self;
+    if (expiry_is_for_all_keys(stored)) {
+        return LEAT_NOT_FOUND;
+    }
+    bool waits = timer != NULL ? timer->id == WAIT_TIMER : stored_is_in(stored, "waiting");
+    bool is_version =
+        timer != NULL ? timer->id == VERSIONS_TIMER : stored_is_in(stored, "versions");
+    stored->input = waits ? JOINED_LEFT : JOINED_RIGHT;
+    if (waits) {
+        return joined_find_key(ctx, stored, stored->key);
+    }
+    return is_version ? stored_find_escaped_key(ctx, stored, stored->key) : LEAT_OK;
+}
+
 static void table_close(void *self)
 {
     struct join_table *join = self;
@@ -131,6 +149,7 @@ static leat_status table_init(leat_context *ctx, void **self)
     join->history = joined_duration(ctx, "history");
     join->inner = strcmp(leat_param_string(ctx, "type"), "inner") == 0;
     leat_declare_keys(ctx, 0);
+    leat_declare_split(ctx, table_find_key);
     leat_declare_state(ctx, join->history > 0 ? SIGNATURE_VERSIONS : SIGNATURE_ROWS,
                        &(uint32_t){SIGNATURE_ROWS}, join->history > 0 ? 1 : 0);
     leat_name_state_parameters(ctx, "history");

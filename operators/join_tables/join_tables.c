@@ -27,6 +27,24 @@ struct join_tables {
     struct matching matching;
 };
 
+/* The timer MORE goes on in by_key, of which each task has its own part. */
+static leat_status tables_find_key(void *self, leat_context *ctx, leat_stored *stored)
+{
+    (void)self;
+    if (stored->timer != NULL && stored->timer->id == TIMER_MORE) {
+        return LEAT_NOT_FOUND;
+    }
+    stored->input = stored_is_in(stored, "right") ? JOINED_RIGHT : JOINED_LEFT;
+    if (stored->timer == NULL && !stored_is_in(stored, "by_key")) {
+        stored->record_key = stored_record_key(stored->key);
+        return LEAT_OK;
+    }
+    leat_bytes foreign;
+    stored->record_key = stored_after(stored->key, stored->timer != NULL ? HEAD_SIZE : 0);
+    /* Any other timer is one of an operator that the node had before, and has no effect. */
+    return stored_key_take(ctx, &stored->record_key, &foreign) ? LEAT_OK : LEAT_NOT_FOUND;
+}
+
 static leat_status tables_init(leat_context *ctx, void **self)
 {
     joined_declare_fields(ctx);
@@ -34,9 +52,11 @@ static leat_status tables_init(leat_context *ctx, void **self)
     leat_declare_time(ctx, LEAT_TIME_UNUSED, 0);
     leat_declare_timer_roles(ctx, (struct leat_timer_roles){0});
     leat_declare_input(ctx, JOINED_LEFT, LEAT_PORT_TABLE, INT64_MAX);
-    leat_declare_input(ctx, JOINED_RIGHT, LEAT_PORT_TABLE, INT64_MAX);
-    leat_declare_output(ctx, 0, LEAT_PORT_TABLE | LEAT_PORT_KEEPS_KEY, 0);
     const char *type = leat_param_string(ctx, "type"), *key = leat_param_string(ctx, "key");
+    uint32_t any_key = key[0] != 0 ? LEAT_PORT_ANY_KEY : 0;
+    leat_declare_input(ctx, JOINED_RIGHT, LEAT_PORT_TABLE | any_key, INT64_MAX);
+    leat_declare_output(ctx, 0, LEAT_PORT_TABLE | LEAT_PORT_KEEPS_KEY, 0);
+    leat_declare_split(ctx, tables_find_key);
     bool outer = strcmp(type, "outer") == 0;
     if (outer && key[0] != 0) {
         return leat_fail(ctx, LEAT_ERR_FATAL,

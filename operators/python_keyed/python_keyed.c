@@ -213,6 +213,7 @@ static leat_status keyed_init(leat_context *ctx, void **self)
     leat_declare_input(ctx, 0, LEAT_PORT_NEEDS_ORDER, -1);
     leat_declare_keys(ctx, 0);
     leat_declare_reader(ctx, keyed_read);
+    leat_declare_split(ctx, stored_find_plain_key);
     leat_declare_state(ctx, 1, NULL, 0); /* Only the user knows what a state means. */
     *self = keyed;
     return LEAT_OK;

@@ -85,6 +85,7 @@ static leat_status keyed_init(leat_context *ctx, void **self)
     }
     leat_declare_keys(ctx, 0);
     leat_declare_reader(ctx, keyed_read);
+    leat_declare_split(ctx, stored_find_plain_key);
     leat_declare_state(ctx, 1, NULL, 0); /* Only the user knows what a state's text means. */
     leat_status status = database_open(&keyed->database, ctx, true);
     if (status == LEAT_OK) {

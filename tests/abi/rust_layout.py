@@ -17,7 +17,8 @@ def read(*paths):
 HEADER = re.sub(r"/\*.*?\*/", "", read("include/leat/operator.h", "include/leat/keyed.h"), flags=re.S)
 RUST = read("examples/rust_operator/src/leat.rs", "examples/rust_operator/src/leat_keyed.rs")
 
-STRUCTS = {"bytes": "Bytes", "header": "Header", "record": "Record", "timer": "Timer", "answer": "Answer", "host": "Host",
+STRUCTS = {"bytes": "Bytes", "header": "Header", "record": "Record", "timer": "Timer", "answer": "Answer", "stored": "Stored",
+           "host": "Host",
            "param": "Param", "port": "Port", "store_spec": "StoreSpec", "operator": "Description",
            "keyed_operator": "KeyedDescription", "keyed_host": "KeyedHost", "entry": "Entry"}
 TYPES = {"void": "c_void", "char": "c_char", "bool": "bool", "double": "f64", "size_t": "usize", "int32_t": "i32",
@@ -31,7 +32,7 @@ RENAMED = {"type": "kind", "self": "instance", "default_value": "default"}
 def rust_type(declaration):
     """Of a parameter or member in C, with or without its name. A callback has a type of its name."""
     if callback := re.search(r"\(\*(\w+)\)|leat_(\w+)_fn", declaration):
-        return (callback[1] or callback[2]).capitalize()
+        return (callback[1] or callback[2]).title().replace("_", "")
     const, base, stars = re.match(r"\s*(const )?(\w+)(?: leat_\w+)?\s*(\**)", declaration).groups()
     return ("*const " if const else "*mut ") * len(stars) + TYPES[base]
 

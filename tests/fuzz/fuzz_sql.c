@@ -76,6 +76,12 @@ static const void *host_extension(leat_context *ctx, const char *id)
     return NULL;
 }
 
+static void host_split(leat_context *ctx, leat_find_key_fn *find_key)
+{
+    (void)ctx;
+    (void)find_key;
+}
+
 static void host_reader(leat_context *ctx,
                         leat_status (*read)(void *, leat_context *, leat_bytes, leat_bytes))
 {
@@ -110,6 +116,7 @@ static const leat_host host = {.declare_flags = host_flags,
                                .expect = host_expect,
                                .expect_text = host_warn,
                                .declare_reader = host_reader,
+                               .declare_split = host_split,
                                .declare_note = host_note};
 static leat_host_object object = {&host};
 static leat_context *const context = (leat_context *)(void *)&object;

@@ -34,6 +34,7 @@ static leat_status every_init(leat_context *ctx, void **self)
     leat_declare_state(ctx, 1, NULL, 0);
     leat_declare_note(ctx, "it reads the clock");
     leat_declare_reader(ctx, every_read);
+    leat_declare_split(ctx, NULL);
     leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE | LEAT_NODE_PURE);
     if (leat_shared(ctx, every_make, NULL) == NULL || leat_prepare(ctx, every_prepare, 9) < 0) {
         leat_reject(ctx, "%s has no model", leat_node(ctx));

@@ -44,6 +44,7 @@ pub const PORT_NEEDS_ORDER: u32 = 2;
 pub const PORT_ADDS_UP: u32 = 4;
 pub const PORT_KEEPS_KEY: u32 = 8;
 pub const PORT_AT_CLOSE: u32 = 16;
+pub const PORT_ANY_KEY: u32 = 32;
 
 pub const NODE_SHORT_VIEWS: u32 = 1;
 pub const NODE_NO_CACHE: u32 = 2;
@@ -159,6 +160,17 @@ pub struct Answer {
     pub bytes: Bytes,
 }
 
+#[repr(C)]
+pub struct Stored {
+    pub store: *const c_char,
+    pub timer: *const Timer,
+    pub key: Bytes,
+    pub value: Bytes,
+    pub record_key: Bytes,
+    pub input: u32,
+}
+
+pub type FindKey = Option<extern "C" fn(*mut c_void, *mut Context, *mut Stored) -> Status>;
 pub type Prepare = extern "C" fn(*mut c_void, *mut Context, *const Record, *mut Answer, usize) -> Status;
 pub type Read = extern "C" fn(*mut c_void, *mut Context, Bytes, Bytes) -> Status;
 pub type Make = extern "C" fn(*mut Context) -> *mut c_void;
@@ -220,6 +232,7 @@ pub struct Host {
     pub fail_checked: unsafe extern "C" fn(*mut Context, Status, *const c_char) -> Status,
     pub keyed: unsafe extern "C" fn(*mut Context) -> *const c_void,
     pub note_field: unsafe extern "C" fn(*mut Context, *const c_char, bool),
+    pub declare_split: unsafe extern "C" fn(*mut Context, FindKey),
 }
 
 #[repr(C)]
@@ -285,6 +298,11 @@ impl Context {
 
     pub fn declare_flags(&mut self, flags: u32) {
         unsafe { (self.host.declare_flags)(self, flags) }
+    }
+
+    /// `None` says that the key of each entry and timer is the record key.
+    pub fn declare_split(&mut self, find_key: FindKey) {
+        unsafe { (self.host.declare_split)(self, find_key) }
     }
 
     pub fn declare_time(&mut self, time_use: i32, port: u32) {

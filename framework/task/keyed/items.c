@@ -36,6 +36,14 @@ static struct bytes make_key(enum key_buffer which, struct key_state *key, uint6
     return (struct bytes){data, size};
 }
 
+leat_bytes items_record_key(leat_bytes stored)
+{
+    struct bytes_reader rest = {stored.data, stored.size};
+    leat_bytes key = {.size = bytes_read_u32(&rest)};
+    key.data = bytes_read(&rest, key.size);
+    return rest.bad ? (leat_bytes){0} : key;
+}
+
 static struct bytes name_key(enum key_buffer which, struct key_state *key, uint32_t collection,
                              leat_bytes name)
 {

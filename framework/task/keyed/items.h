@@ -28,4 +28,7 @@ void items_clear(struct key_state *key);
 /** Removes a part of the garbage, and clears `has_garbage` if that was all. */
 void items_remove_garbage(struct key_state *key);
 
+/** Returns the record's key within the store key of an item, or null if that is damaged. */
+leat_bytes items_record_key(leat_bytes stored);
+
 #endif

@@ -53,6 +53,12 @@ bool key_has_failed(const struct key_state *key)
     return key->instance->task->work->failed;
 }
 
+leat_bytes key_state_record_key(leat_bytes stored)
+{
+    const uint8_t *data = stored.data;
+    return data[0] == HEAD_MARK ? (leat_bytes){data + 1, stored.size - 1} : (leat_bytes){0};
+}
+
 void key_timer_encode(const struct key_timer *timer, uint8_t bytes[KEY_TIMER_SIZE])
 {
     put_u32(bytes, timer->id);

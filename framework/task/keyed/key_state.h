@@ -95,4 +95,7 @@ bool key_has_failed(const struct key_state *key);
 bool key_seek(struct key_state *key, uint32_t store, struct bytes from, struct bytes to,
               uint32_t flags, size_t skipped, leat_bytes *name, leat_bytes *value);
 
+/** Returns the record's key within the store key of a head, or null if that is damaged. */
+leat_bytes key_state_record_key(leat_bytes stored);
+
 #endif

@@ -295,6 +295,23 @@ static leat_status keyed_read(void *self, leat_context *context, leat_bytes from
     return returned;
 }
 
+/* ---- More partitions ---- */
+
+/* A timer without a key is one that another kind of operator has left, and has no effect. */
+static leat_status keyed_find_key(void *self, leat_context *context, leat_stored *stored)
+{
+    (void)self;
+    if (stored->timer != NULL) {
+        return stored->key.data == NULL ? LEAT_NOT_FOUND : LEAT_OK;
+    }
+    bool is_head = strcmp(stored->store, context->instance->plugin->stores[HEAD_STORE].name) == 0;
+    stored->record_key =
+        is_head ? key_state_record_key(stored->key) : items_record_key(stored->key);
+    return stored->record_key.data != NULL
+               ? LEAT_OK
+               : leat_fail(context, LEAT_ERR_FATAL, "a key in %s is damaged", stored->store);
+}
+
 /* ---- Opening and closing ---- */
 
 /* Fails if the node has a store with data that an operator of leat/operator.h has left. The check
@@ -338,6 +355,7 @@ static void declare_all(leat_context *context, const struct plugin *plugin)
     }
     leat_declare_keys(context, 0);
     leat_declare_reader(context, keyed_read);
+    leat_declare_split(context, keyed_find_key);
     declare_keyed(context);
 }
 

@@ -335,6 +335,11 @@ bool sort_queue_has_passed(const struct sort_queue *queue, const struct sort_key
     return queue->has_last && sort_key_compare(sort_key_view(key), key_of(queue->last)) < 0;
 }
 
+bool sort_queue_has_released(const struct sort_queue *queue, const uint8_t *item)
+{
+    return queue->has_last && compare_items(item, queue->last) <= 0;
+}
+
 /* Appends an item to the newest run, or begins a new run if it would be out of order there. */
 void sort_queue_add(struct sort_queue *queue, struct bytes encoded)
 {
@@ -522,16 +527,21 @@ bool sort_queue_load(struct sort_queue *queue, struct bytes key, struct bytes va
     return true;
 }
 
+void sort_block_key(const char *name, const uint8_t *block, struct buffer *key)
+{
+    buffer_append(key, name, strlen(name) + 1);
+    buffer_append(key, block + AT_TIME, AT_INPUT - AT_TIME);
+    buffer_append(key, block + AT_ORIGIN, block[AT_ORIGIN_SIZE]);
+    buffer_append(key, block + AT_ARRIVAL, AT_RECORD_TIME - AT_ARRIVAL);
+}
+
 /* Writes `block` to the store under a key made of its first item, adds it to the heap, and empties
    the buffer. */
 static enum status write_block(struct sort_queue *queue, struct buffer *block,
                                struct sort_writer writer, struct error *error)
 {
     AUTO(buffer_finish) struct buffer key = {0};
-    buffer_append(&key, queue->name, strlen(queue->name) + 1);
-    buffer_append(&key, block->data + AT_TIME, AT_INPUT - AT_TIME);
-    buffer_append(&key, block->data + AT_ORIGIN, block->data[AT_ORIGIN_SIZE]);
-    buffer_append(&key, block->data + AT_ARRIVAL, AT_RECORD_TIME - AT_ARRIVAL);
+    sort_block_key(queue->name, block->data, &key);
     const struct bytes name = {key.data, key.size};
     const struct bytes value = {block->data, block->size};
     add_block(queue, name, value);
@@ -583,10 +593,16 @@ enum status sort_queue_save(struct sort_queue *queue, struct sort_writer writer,
         forget_released_block(queue);
     }
     TRY(write_blocks(queue, writer, error));
+    return sort_queue_write_counters(queue, queue->count, writer, error);
+}
+
+enum status sort_queue_write_counters(const struct sort_queue *queue, int64_t count,
+                                      struct sort_writer writer, struct error *error)
+{
     uint8_t state[STATE_SIZE + HEAD_LIMIT];
     size_t last_size = queue->has_last ? head_size(queue->last) : 0;
     put_u64(state, queue->arrivals);
-    put_u64(state + 8, (uint64_t)queue->count);
+    put_u64(state + 8, (uint64_t)count);
     put_u64(state + 16, (uint64_t)queue->newest_ms);
     memcpy(state + STATE_SIZE, queue->last, last_size);
     return writer.write(writer.opaque, (struct bytes){queue->name, strlen(queue->name) + 1},

@@ -96,4 +96,14 @@ struct sort_writer {
 enum status sort_queue_save(struct sort_queue *queue, struct sort_writer writer,
                             struct error *error);
 
+/* ---- For a split of the stored entries (task/split/waiting.h) ---- */
+
+/** Returns whether an encoded item of a stored block no longer waits. */
+bool sort_queue_has_released(const struct sort_queue *queue, const uint8_t *item);
+/** Appends the key under which the queue `name` stores a block. */
+void sort_block_key(const char *name, const uint8_t *block, struct buffer *key);
+/** Writes the queue's entry of counters, with `count` as the number of items that wait. */
+enum status sort_queue_write_counters(const struct sort_queue *queue, int64_t count,
+                                      struct sort_writer writer, struct error *error);
+
 #endif

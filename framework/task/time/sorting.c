@@ -68,12 +68,10 @@ static int64_t add_capped(int64_t time_ms, int64_t ms)
 
 /* ---- Opening and closing ---- */
 
-/* Allocates the name that begins a sorter's store keys. A part gets a suffix, because it has the
-   name of its node, which may have a sorter too. */
-static char *sorter_name(const struct instance *instance)
+/* A part gets a suffix, because it has the name of its node, which may have a sorter too. */
+char *sorter_name(const struct config_operator *node)
 {
-    return memory_format("%s%s", instance->graph_node->name,
-                         instance->config->owner != NULL ? "/rows" : "");
+    return memory_format("%s%s", node->name, node->owner != NULL ? "/rows" : "");
 }
 
 /* Creates task->order and task->sorting, which all sorters of a task share, unless they exist. */
@@ -122,7 +120,7 @@ static void open_sorter(struct instance *instance)
 {
     struct task *task = instance->task;
     const struct graph_node *node = instance->graph_node;
-    AUTO_FREE char *name = sorter_name(instance);
+    AUTO_FREE char *name = sorter_name(instance->config);
     struct sorter *sorter = instance->sorter = memory_allocate(sizeof *sorter);
     sorter->queue = sort_queue_create(name);
     sorter->order_ms = node->waiting.order_ms;
@@ -151,7 +149,7 @@ static struct instance *find_owner(struct task *task, const char *name)
 {
     for (size_t i = 0; i < task->instance_count; i++) {
         struct instance *instance = &task->instances[i];
-        AUTO_FREE char *own = sorter_name(instance);
+        AUTO_FREE char *own = sorter_name(instance->config);
         bool keeps = instance->config->owner == NULL || instance->graph_node->has_store;
         if (keeps && strcmp(own, name) == 0) {
             return instance;

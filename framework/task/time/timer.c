@@ -122,7 +122,7 @@ static struct bytes timer_key(struct instance *instance, leat_time_kind kind, ui
     return (struct bytes){data, size};
 }
 
-struct instance *timer_parse(struct task *task, struct bytes stored, leat_timer *timer)
+const char *timer_decode(struct bytes stored, leat_timer *timer)
 {
     const uint8_t *data = stored.data;
     ensure(stored.size > TIMER_HEAD_SIZE);
@@ -134,6 +134,12 @@ struct instance *timer_parse(struct task *task, struct bytes stored, leat_timer 
     timer->id = get_u32(end + 1);
     size_t used = (size_t)(end - data) + 6;
     timer->key = end[5] == 0 ? (leat_bytes){0} : (leat_bytes){data + used, stored.size - used};
+    return node;
+}
+
+struct instance *timer_parse(struct task *task, struct bytes stored, leat_timer *timer)
+{
+    const char *node = timer_decode(stored, timer);
     /* Nodes that Leat adds for clauses such as `where` share the name, but have no timers. */
     for (size_t i = 0; i < task->instance_count; i++) {
         struct instance *instance = &task->instances[i];

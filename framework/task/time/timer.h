@@ -23,8 +23,10 @@
 
 #include "task/task.h"
 
-/** Decodes the identity `stored` into `timer`, whose key then points into `stored`. Returns the
- *  instance that owns the timer, or NULL. */
+/** Decodes the identity `stored` into `timer`, and returns the name of its node. That name and the
+ *  timer's key point into `stored`. */
+const char *timer_decode(struct bytes stored, leat_timer *timer);
+/** Does the same, but returns the instance that owns the timer, or NULL. */
 struct instance *timer_parse(struct task *task, struct bytes stored, leat_timer *timer);
 /** Counts each node's pending timers and open windows in `counts`, a zeroed array indexed by graph
  *  node. It counts at most `*budget` timers, and subtracts their number from `*budget`. */

@@ -94,6 +94,23 @@ static void keep_signature(struct graph_node *node, const struct graph_signature
             : memory_copy(declared->older, declared->older_count * sizeof *declared->older);
 }
 
+/* Keeps what a split of the state needs to know of the node's keys (task/split/placement.h). */
+static void keep_key_use(const struct planning *planning, uint32_t index)
+{
+    struct graph_node *node = &planning->graph->nodes[index];
+    node->tells_keys =
+        node->kind == GRAPH_OPERATOR && planning_declared(planning, index)->tells_keys;
+    for (uint32_t o = 0; o < node->output_count; o++) {
+        struct graph_output *output = &node->outputs[o];
+        output->keeps_key = (flow_output_flags(planning, index, o) & LEAT_PORT_KEEPS_KEY) != 0;
+        for (uint32_t e = 0; e < output->edge_count; e++) {
+            struct graph_edge *edge = &output->edges[e];
+            edge->any_key =
+                (flow_input_flags(planning, edge->node, edge->input) & LEAT_PORT_ANY_KEY) != 0;
+        }
+    }
+}
+
 static enum plan_rows rows_of(const struct planning *planning, const struct flow *flow)
 {
     uint32_t table = flow->table_by;
@@ -123,6 +140,7 @@ enum status plan_make(struct graph *graph, const struct declared *declared, stru
             graph->nodes[i].flags = planning_declared(&planning, i)->flags;
             keep_signature(&graph->nodes[i], &planning_declared(&planning, i)->signature);
         }
+        keep_key_use(&planning, i);
     }
     flow_derive(&planning);
     enum status status = STATUS_OK;

@@ -333,7 +333,8 @@ static leat_status open_merge(const struct windows *windows, leat_context *ctx, 
                            end);
 }
 
-/* After a restart, an undo or a record, the merge stands on another key or on none. */
+/* After a restart, an undo or a record, the merge stands on another key or on none. After a split,
+   another task may have the timer's key. The next key of this task then gets a step of its own. */
 static leat_status step(const struct windows *windows, leat_context *ctx, const leat_timer *timer,
                         int64_t end, leat_bytes key)
 {
@@ -342,7 +343,7 @@ static leat_status step(const struct windows *windows, leat_context *ctx, const 
     bool stands =
         merge->key.data != NULL && closing->end == end && pane_compare(merge->key, key) == 0;
     leat_status status = stands ? LEAT_OK : open_merge(windows, ctx, end, key);
-    if (status == LEAT_OK && merge->key.data != NULL) {
+    if (status == LEAT_OK && merge->key.data != NULL && pane_compare(merge->key, key) == 0) {
         status = close_key(windows, ctx, timer->id == PANE_TIMER_STEP);
         status = status == LEAT_OK ? pane_merge_next(merge, ctx) : status;
     }
@@ -384,6 +385,11 @@ static leat_status sweep(const struct windows *windows, leat_context *ctx)
     closing_forget(windows->closing);
     TRY(old_panes_sweep(windows, ctx, &windows->closing->has_old));
     return set_sweep(windows, ctx);
+}
+
+bool closing_is_bounds(leat_bytes key)
+{
+    return key.size == bounds_key.size;
 }
 
 bool closing_owns(const leat_timer *timer)

@@ -19,5 +19,7 @@ leat_status closing_add_pane(const struct windows *windows, leat_context *ctx, i
 leat_status closing_find_last(const struct windows *windows, leat_context *ctx, int64_t *end);
 /** Whether the timer is one of these windows alone. The ids 0 and 1 are also those of others. */
 bool closing_owns(const leat_timer *timer);
+/** Whether a key of the store `windows` is that of the bounds, which are for all record keys. */
+bool closing_is_bounds(leat_bytes key);
 
 #endif

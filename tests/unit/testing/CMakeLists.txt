@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 leat_add_test(driver_batches LINK leat_testing)
+leat_add_test(driver_split LINK leat_testing)
 leat_add_test(testing LINK leat_testing)
 add_dependencies(test_testing split aggregate extract engine_script)
 leat_add_test(outlet_prove LINK test_support leat_testing)
