@@ -11,7 +11,8 @@ import harness
 PIECE = 8
 TIMES = ["2024-05-01", "2024/5/1", " 2024-05-01", "2024-05-01T00:00:00", "2024-05-01T02:00:00", "2024-05-01T02:00:00+02:00",
          "2024-05-01T00:00:00Z", "2024-05-01T00:00:00.000000001Z", "2024-05-02 10:00"]
-WORDS = ["a", "b", "", " ", "NA", "true", "FALSE", "NaN", "é", "-", "10:00", "10:00:00", "1.4.2024", "0000-00-00", "1714521600000"]
+WORDS = ["a", "b", "", " ", "NA", "true", "FALSE", "NaN", "é", "-", "10:00", "10:00:00", "1.4.2024", "0000-00-00",
+         "1714521600000"]
 NUMBERS = ["0", "-0.0", "1", "1.0", "1.5", "-7", "7", "1e3", "1000", "1e999", "1714521600000", "9007199254740992.0",
            "9007199254740993", "9223372036854775807", "-9223372036854775808", "9223372036854775808", "18446744073709551617",
            "18446744073709551618"]
@@ -49,7 +50,7 @@ class LongLists(harness.TestCase):
         nodes = {}
         for number, mix in enumerate(MIXES):
             items = draw.choices([item for kind in mix for item in ITEMS[kind]], k=3 * PIECE)
-            for name, select in zip((f"whole{number}", f"pieces{number}"), selects(operand, items)):
+            for name, select in zip((f"whole{number}", f"pieces{number}"), selects(operand, items), strict=True):
                 nodes[name] = {"use": "sql", "from": "in",
                                "params": {"select": select.replace("SELECT n,", f"SELECT '{name}' AS node, n,")}}
         with harness.Job({"application": "t", "sources": {"in": {"topic": "in"}}, "operators": nodes,
