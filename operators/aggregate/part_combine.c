@@ -6,7 +6,9 @@
  * A record that is bad or late goes whole, so that the node treats it as if this part were not
  * there.
  */
-#include "aggregate/windows/windows.h"
+#include "aggregate/leaders.h"
+#include "aggregate/windows/pane_times.h"
+#include "record/extensions/write_buffer.h"
 
 #include <stdlib.h>
 
@@ -19,12 +21,14 @@ enum {
 struct combine {
     struct windows windows; /* It has no columns for a running count. */
     enum partials_kind kind;
+    struct leaders *leaders; /* It may be NULL. */
 };
 
 static void combine_close(void *self)
 {
     struct combine *combine = self;
     windows_close(&combine->windows);
+    free(combine->leaders);
     free(combine);
 }
 
@@ -49,6 +53,37 @@ static enum partials_kind choose_kind(const struct windows *windows, leat_contex
     return windows->kind == WINDOW_NONE || windows->update ? PARTIALS_SINGLE : PARTIALS_COMBINABLE;
 }
 
+/* The item of a record that fails in any node of the task is not sent. */
+static void settle_leaders(void *self, bool succeeded)
+{
+    struct combine *combine = self;
+    if (!succeeded) {
+        leaders_clear(combine->leaders);
+    }
+}
+
+/* The leaders stay after a commit. An abort closes the instance, and so drops them. */
+static leat_status keep_leaders(void *self, leat_context *ctx)
+{
+    (void)self, (void)ctx;
+    return LEAT_OK;
+}
+
+/* A session has no panes, so the task cannot tell which records compete there. */
+static void open_leaders(struct combine *combine, leat_context *ctx)
+{
+    static const struct leat_write_buffer buffer = {settle_leaders, keep_leaders};
+    const struct leat_write_buffers *buffers = leat_extension(ctx, LEAT_WRITE_BUFFER);
+    if (buffers == NULL || combine->kind != PARTIALS_COMBINABLE ||
+        combine->windows.kind == WINDOW_SESSION) {
+        return;
+    }
+    combine->leaders = leaders_create(&combine->windows.columns);
+    if (combine->leaders != NULL) {
+        buffers->declare(ctx, &buffer);
+    }
+}
+
 static leat_status combine_init(leat_context *ctx, void **self)
 {
     leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE);
@@ -63,6 +98,7 @@ static leat_status combine_init(leat_context *ctx, void **self)
         return status;
     }
     combine->kind = choose_kind(&combine->windows, ctx);
+    open_leaders(combine, ctx);
     *self = combine;
     return LEAT_OK;
 }
@@ -112,6 +148,10 @@ static leat_bytes reduce(struct combine *combine, leat_context *ctx, const leat_
     }
     if (has_text_for_number(columns, totals)) {
         return (leat_bytes){0};
+    }
+    if (combine->leaders != NULL) {
+        leaders_enter(combine->leaders, record->key, pane_start(windows, record->timestamp_ms),
+                      totals);
     }
     leat_bytes partials =
         arrivals_write(ctx, combine->kind, windows->hash, columns, record->timestamp_ms, totals);

@@ -39,6 +39,8 @@ JOBS = {
     "hopping": ("one", {**HOPPING, "offset": "1h", "columns": MERGEABLE}),
     "session": ("one", {**SESSION, "columns": MERGEABLE, "window_key": True}),
     "sums": ("one", {**TUMBLING, "columns": FEW}),
+    "ranks": ("one", {**TUMBLING, "columns": ["rank(qty, 2, id) AS most", "count(*) AS n"], "list_limit": 3}),
+    "rows_many": ("many", {**HOPPING, "columns": ["row_number(price, 2, id) AS dearest", "top(0 - qty, 1) AS least"]}),
     "tight": ("one", {**HOPPING, "grace": "0ms", "columns": FEW[:1]}),  # Only its late counts are compared.
     "tumbling_many": ("many", {**TUMBLING, "columns": ANY_ORDER}),
     "session_mixed": ("mixed", {**SESSION, "columns": FEW[:2]}),
@@ -177,6 +179,40 @@ class Equal(unittest.TestCase):
                              commit={"records": (7, 100, 100000)[seed // 2 % 3]})
 
 
+class Beaten(ApplicationCase):
+    """A record that does not count must beat no other, and a beaten one must still count as late."""
+
+    def create_ranking(self, partitions=1, **operators):
+        best = {"use": "aggregate", "from": "in", "by": "key", "params": {**TUMBLING, "columns": ["rank(price, 1) AS best"]}}
+        self.create(partitions=partitions, application="t", on_error="skip", operators={"best": best, **operators},
+                    sinks={"out": {"topic": "out", "from": "best"},
+                           **{f"{name}_out": {"topic": "other", "from": name} for name in operators}})
+        self.app.create_topic("other", 1)
+
+    def bid(self, *prices, time=START, partition=0):
+        self.send(*({"key": "k", "value": json.dumps({"price": price}), "timestamp_ms": time, "partition": partition}
+                    for price in prices))
+
+    def best(self):
+        return [json.loads(result["value"])["best"] for result in self.results()]
+
+    def test_a_record_that_fails_in_another_node(self):
+        picky = {"use": "sql", "from": "in", "params": {"select": "SELECT iif(price = 9, json('{'), 0) AS x FROM record"}}
+        self.create_ranking(picky=picky)
+        self.bid(1, 9, 5, 3)
+        self.assertIn("skipped=1", self.drain("--close-windows"))
+        self.assertEqual(self.best(), [5])
+
+    def test_records_that_are_late_after_the_repartition(self):
+        self.create_ranking(partitions=2)
+        self.bid(4)
+        self.bid(2, time=START + 24 * HOUR)
+        self.drain()
+        self.bid(9, 8, 7, partition=1)
+        self.assertRegex(self.drain(), "node=best in=3 out=0 late=3 ")
+        self.assertEqual(self.best(), [4])
+
+
 class Backlog(ApplicationCase):
     """A bad record stops the run, and what came after it stays in the repartition."""
     BAD = {"key": "k", "value": '{"price":"dear","note":"kept"}', "timestamp_ms": START,
@@ -211,6 +247,19 @@ class Backlog(ApplicationCase):
         self.assertEqual(letters.keys(), {self.BAD["value"].encode(), values[2]})
         self.assertIn(self.BAD["headers"][0], letters[self.BAD["value"].encode()])
         self.assertIn("internal format", str(letters[values[2]]))
+
+    def test_beaten_items_go_without_their_values(self):
+        prices = (5, 9, 4, 5, 7, 5, 7, 6)
+        bids = [{"key": "k", "value": json.dumps({"price": price, "id": f"bid {n}"}), "timestamp_ms": START + 1}
+                for n, price in enumerate(prices)]
+        others = [{"key": "k", "value": '{"price":1,"id":"bid 8"}', "timestamp_ms": START + 6 * HOUR},
+                  {"key": "j", "value": '{"price":1,"id":"bid 9"}', "timestamp_ms": START + 6 * HOUR}]
+        values = self.stop_with_backlog(0, *bids, *others, columns=["sum(price) AS total", "rank(price, 2, id) AS best"])
+        self.assertEqual(b"".join(re.findall(rb'"bid (\d)"', b"".join(values))), b"0134689")
+        self.go_on(on_error="skip")
+        rows = [json.loads(result["value"]) for result in self.results()]
+        self.assertEqual([(row["best"], row["rank"], row["total"]) for row in rows],
+                         [("bid 1", 1, 48), ("bid 4", 2, 48), ("bid 6", 2, 48), ("bid 9", 1, 1), ("bid 8", 1, 1)])
 
     def test_other_columns_stop_the_run_and_other_emit_does_not(self):
         self.stop_with_backlog(2)

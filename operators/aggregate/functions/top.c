@@ -92,7 +92,10 @@ leat_status top_add(const struct call *call, const struct total *later)
 {
     const struct column *column = call->column;
     struct total *total = call->total;
-    if (total->text.size == 0 && later->text.size > 0 && (column->function->traits & TIES) == 0) {
+    if (later->text.size == 0) {
+        return LEAT_OK;
+    }
+    if (total->text.size == 0 && (column->function->traits & TIES) == 0) {
         total_append(call->ctx, total, later->text); /* Only ties can exceed a lowered limit. */
         return LEAT_OK;
     }
