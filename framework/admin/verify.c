@@ -471,6 +471,7 @@ static enum status fetch_offsets(struct verify_task *task, uint64_t wanted, stru
             struct offset_metadata *metadata = &task->inputs[i].metadata;
             task->inputs[i].committed = offsets[i].offset;
             metadata_read(metadata, offsets[i].metadata, application);
+            TRY(metadata->importing ? metadata_refuse_import(error) : STATUS_OK);
             task->reset = task->reset || metadata->reset;
             again = again || (metadata->sequence > 0 && (uint64_t)metadata->sequence < wanted);
         }

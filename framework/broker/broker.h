@@ -357,6 +357,13 @@ static inline bool broker_log_may_change(struct broker *broker, const char *topi
 {
     return broker->ops->log_may_change != NULL && broker->ops->log_may_change(broker, topic);
 }
+/** `hash` becomes 0 for a cluster without an id, such as the embedded broker. */
+static inline enum status broker_identity(struct broker *broker, uint32_t *hash,
+                                          struct error *error)
+{
+    *hash = 0;
+    return broker->ops->identity == NULL ? STATUS_OK : broker->ops->identity(broker, hash, error);
+}
 /** Gives up soon. A topic that is created anew gets another id. */
 static inline struct log_identity broker_log_identity(struct broker *broker, const char *topic)
 {

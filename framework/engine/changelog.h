@@ -82,6 +82,13 @@ const struct marker_offset *marker_find(const struct commit_marker *marker, cons
                                         int32_t partition);
 /** The watermark of a node; INT64_MIN: none, as for a NULL marker. */
 int64_t marker_watermark(const struct commit_marker *marker, uint32_t name_hash);
+/** An incarnation is a UUID of version 4, or of version 8 if an import has written the changelog.
+ *  The byte at this index has the version in its high bits. */
+enum { INCARNATION_VERSION_BYTE = 6, INCARNATION_IMPORTED = 0x80 };
+static inline bool marker_is_imported(const struct commit_marker *marker)
+{
+    return (marker->incarnation[INCARNATION_VERSION_BYTE] & 0xf0) == INCARNATION_IMPORTED;
+}
 /** Whether the state was being replaced when the marker was written. False for NULL. */
 static inline bool marker_is_partial(const struct commit_marker *marker)
 {

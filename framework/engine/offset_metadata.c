@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum { HASH_DIGITS = 8 };
+
 _Static_assert(METADATA_NO_SEQUENCE == -1 && METADATA_NO_TIME == -1, "each is written as \"-\"");
 
 static void write_number(char text[BROKER_METADATA_SIZE], int64_t number)
@@ -34,6 +36,19 @@ void metadata_write_reset(char text[BROKER_METADATA_SIZE], struct job_shape shap
     ensure(shape.version > 0);
     memcpy(text, METADATA_RESET, sizeof METADATA_RESET);
     (void)metadata_add(text, METADATA_SHAPE, shape.hash, shape.version);
+}
+
+void metadata_write_import(char text[BROKER_METADATA_SIZE], const char *id, struct job_shape shape)
+{
+    (void)snprintf(text, BROKER_METADATA_SIZE, METADATA_IMPORT " %s", *id == 0 ? "-" : id);
+    (void)metadata_add(text, METADATA_SHAPE, shape.hash, shape.version);
+}
+
+enum status metadata_refuse_import(struct error *error)
+{
+    return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
+                     "an import was interrupted; run it again, or wait if it is still running. To "
+                     "give up the state instead, run topology reset");
 }
 
 /* Reads " 12" or " -" and moves on after it. False: it is neither. */
@@ -75,19 +90,37 @@ int64_t metadata_find(const char *text, enum metadata_entry entry, uint32_t hash
     return number < 0 ? METADATA_NO_TIME : number;
 }
 
+/* Whether an entry of any kind follows this blank. */
+static bool is_entry(const char *blank)
+{
+    return blank[1] != 0 && strspn(blank + 2, "0123456789abcdef") == HASH_DIGITS &&
+           blank[2 + HASH_DIGITS] == '=';
+}
+
 bool metadata_next(const char **text, enum metadata_entry entry, uint32_t *hash, int64_t *number)
 {
-    enum { DIGITS = 8 };
     for (const char *at = strchr(*text, ' '); at != NULL; at = strchr(at + 1, ' ')) {
-        if (at[1] == (char)entry && strspn(at + 2, "0123456789abcdef") == DIGITS &&
-            at[2 + DIGITS] == '=') {
+        if (at[1] == (char)entry && is_entry(at)) {
             *hash = (uint32_t)strtoul(at + 2, NULL, 16);
-            *number = strtoll(at + 3 + DIGITS, NULL, 10);
+            *number = strtoll(at + 3 + HASH_DIGITS, NULL, 10);
             *text = at + 1;
             return true;
         }
     }
     return false;
+}
+
+bool metadata_copy_entries(char text[BROKER_METADATA_SIZE], const char *from, const char *left_out)
+{
+    bool fits = true;
+    for (const char *at = strchr(from, ' '); at != NULL && fits; at = strchr(at + 1, ' ')) {
+        if (is_entry(at) && strchr(left_out, at[1]) == NULL) {
+            fits = metadata_add(text, (enum metadata_entry)at[1],
+                                (uint32_t)strtoul(at + 2, NULL, 16),
+                                strtoll(at + 3 + HASH_DIGITS, NULL, 10));
+        }
+    }
+    return fits;
 }
 
 static void read_shape(struct offset_metadata *metadata, const char *entries)
@@ -101,6 +134,17 @@ static void read_shape(struct offset_metadata *metadata, const char *entries)
     }
     metadata->has_task = metadata_next(&at, METADATA_TASK, &metadata->task_hash, &whole);
     metadata->has_all_nodes = whole == 1;
+}
+
+/* Reads what follows METADATA_IMPORT and its blank. */
+static void read_import(struct offset_metadata *metadata, const char *rest)
+{
+    size_t size = strcspn(rest, " ");
+    metadata->importing = true;
+    if (*rest != '-' && size < sizeof metadata->id) {
+        memcpy(metadata->id, rest, size);
+    }
+    read_shape(metadata, rest);
 }
 
 void metadata_read(struct offset_metadata *metadata, const char *text, const char *application)
@@ -124,12 +168,15 @@ void metadata_read(struct offset_metadata *metadata, const char *text, const cha
         metadata->stateless = text[size] != '\0' && metadata->sequence == METADATA_NO_SEQUENCE;
         int64_t done = metadata_find(at, METADATA_DONE, 0, 0);
         metadata->done = done < 0 || done > UINT32_MAX ? UINT32_MAX : (uint32_t)done;
+        metadata->chosen = metadata_find(at, METADATA_CHOSEN, 0, 0) == 1;
         read_shape(metadata, at);
     } else {
         *metadata = unknown;
         if (size == strlen(METADATA_RESET) && strncmp(text, METADATA_RESET, size) == 0) {
             read_shape(metadata, text + size);
             metadata->reset = text[size] == '\0' || metadata->shape.version > 0;
+        } else if (strncmp(text, METADATA_IMPORT " ", sizeof METADATA_IMPORT) == 0) {
+            read_import(metadata, text + sizeof METADATA_IMPORT);
         }
     }
 }

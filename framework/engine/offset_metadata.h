@@ -30,6 +30,9 @@
  * `topology reset` writes METADATA_RESET and an entry 'f' instead. The empty state belongs to such
  * an offset, whatever the changelog holds. The mark stays on a topic that is no longer read, so its
  * shape tells which offsets were committed since. An older release wrote no entry.
+ *
+ * While `topology import` replaces the state, all offsets have METADATA_IMPORT, the transactional
+ * id that they named before or "-", and an entry 'f'. No state belongs to such an offset.
  */
 #ifndef LEAT_ENGINE_OFFSET_METADATA_H
 #define LEAT_ENGINE_OFFSET_METADATA_H
@@ -37,6 +40,7 @@
 #include "broker/broker.h"
 
 #define METADATA_RESET "=reset"
+#define METADATA_IMPORT "=import"
 
 enum {
     METADATA_NO_SEQUENCE = -1, /* a task without state, or an older version */
@@ -47,6 +51,7 @@ enum {
 
 enum metadata_entry {
     METADATA_DONE = 'k',    /* So many records of the pack at the offset are done. Its hash is 0. */
+    METADATA_CHOSEN = 'n', /* 1: an import has chosen the offset of a new input. Its hash is 0. */
     METADATA_SHAPE = 'f',   /* Its hash is the shape, and its number the version. */
     METADATA_TASK = 't',    /* Its hash is of the sub-topology's name. 0: some 'h' did not fit. */
     METADATA_STATE = 'h',   /* Twice the node's signature, plus 1 if it has state. */
@@ -73,6 +78,8 @@ struct job_shape {
 struct offset_metadata {
     bool known;                     /* false: nothing is committed, or not by this application */
     bool reset;                     /* METADATA_RESET; then it is not known */
+    bool importing; /* METADATA_IMPORT; then it is not known, but `id` may be set */
+    bool chosen; /* METADATA_CHOSEN */
     int64_t sequence;               /* or METADATA_NO_SEQUENCE */
     int64_t published, record_time; /* or METADATA_NO_TIME */
     bool stateless;                 /* The sequence is "-". The first release wrote none at all. */
@@ -86,6 +93,10 @@ struct offset_metadata {
 void metadata_write(char text[BROKER_METADATA_SIZE], const char *id, int64_t sequence,
                     int64_t published, int64_t record_time);
 void metadata_write_reset(char text[BROKER_METADATA_SIZE], struct job_shape shape);
+/** `id` is empty if the offset has named none. */
+void metadata_write_import(char text[BROKER_METADATA_SIZE], const char *id, struct job_shape shape);
+/** Returns the error with which a command refuses an offset that is `importing`. */
+enum status metadata_refuse_import(struct error *error);
 /** Appends an entry. False: it does not fit. */
 bool metadata_add(char text[BROKER_METADATA_SIZE], enum metadata_entry entry, uint32_t hash,
                   int64_t number);
@@ -94,6 +105,9 @@ int64_t metadata_find(const char *text, enum metadata_entry entry, uint32_t hash
                       int64_t otherwise);
 /** Finds the next entry of a kind, and moves `*text` past it. False: there is none. */
 bool metadata_next(const char **text, enum metadata_entry entry, uint32_t *hash, int64_t *number);
+/** Appends the entries of `from`, but for those whose letter is in `left_out`. False: they do not
+ *  all fit. */
+bool metadata_copy_entries(char text[BROKER_METADATA_SIZE], const char *from, const char *left_out);
 void metadata_read(struct offset_metadata *metadata, const char *text, const char *application);
 /** The name of the instance that committed; the metadata is known. */
 void metadata_instance(const struct offset_metadata *metadata, char name[BROKER_METADATA_SIZE]);

@@ -33,8 +33,8 @@ enum status partitioners_check(const struct graph *graph, const struct graph_top
         return STATUS_OK;
     }
     int64_t start = 0;
-    int64_t end = 0;
-    TRY(broker_log_range(broker, topic->name, offset->partition, &start, &end, error));
+    int64_t end = offset->offset;
+    TRY(broker == NULL ? STATUS_OK : broker_log_range(broker, topic->name, offset->partition, &start, &end, error));
     if (end == 0) {
         return STATUS_OK;
     }

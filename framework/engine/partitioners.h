@@ -14,7 +14,8 @@
 /** Appends the field to the metadata of an offset of `topic`. */
 void partitioners_note(const struct graph_topic *topic, char metadata[BROKER_METADATA_SIZE]);
 /** Compares `topic` with an offset that this application has committed. STATUS_FATAL: records were
- * written with another partitioner, and there is state after them. */
+ * written with another partitioner, and there is state after them. `broker` is NULL for an exported
+ * offset, which is at the end of its log. */
 enum status partitioners_check(const struct graph *graph, const struct graph_topic *topic,
                                const struct broker_offset *offset, struct broker *broker,
                                struct error *error);

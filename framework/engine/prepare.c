@@ -50,6 +50,7 @@ struct survey {
     const struct graph_node **regrouped; /* It gets the node that groupings_check refuses. */
     struct error *missing; /* If set, it gets the error of a missing topic that no task reads. */
     bool *deleted;         /* If set, it marks the topics that the survey takes as deleted. */
+    const int32_t *counts; /* If set, a count above 0 replaces the default of a new topic. */
 };
 
 /* ---- Partition counts ---- */
@@ -94,6 +95,9 @@ uint32_t prepare_largest_input(const struct topic_facts *items,
 static int32_t default_partitions(const struct survey *survey, const struct graph_topic *topic)
 {
     ensure(topic->role == TOPIC_REPARTITION || topic->role == TOPIC_OUTLET);
+    if (survey->counts != NULL && survey->counts[topic - survey->graph->topics] > 0) {
+        return survey->counts[topic - survey->graph->topics];
+    }
     uint32_t largest = prepare_largest_input(survey->topics->items,
                                              &survey->graph->sub_topologies[topic->sub_topology]);
     int32_t count = topic->partition == CONFIG_PARTITION_ALL
@@ -400,8 +404,7 @@ static void assume_deletion(const struct survey *survey, uint32_t index, int32_t
                             int32_t needed)
 {
     const struct graph_topic *topic = &survey->graph->topics[index];
-    bool is_deletable = topic->role == TOPIC_REPARTITION || topic->role == TOPIC_CHANGELOG;
-    if (!is_deletable || needed == 0 || found == needed) {
+    if (!graph_holds_state(topic) || needed == 0 || found == needed) {
         return;
     }
     const struct graph_sub_topology *part = &survey->graph->sub_topologies[topic->sub_topology];
@@ -608,6 +611,7 @@ static enum status read_offsets(const struct survey *survey, bool *foreign, stru
         uint32_t topic = graph_find_input(survey->graph, offsets[i].topic);
         struct offset_metadata metadata;
         metadata_read(&metadata, offsets[i].metadata, application);
+        TRY(metadata.importing ? metadata_refuse_import(error) : STATUS_OK);
         topics->items[topic].committed = true;
         topics->begun = topics->begun || metadata.known || metadata.reset;
         *foreign = *foreign || !(metadata.known || metadata.reset);
@@ -809,10 +813,61 @@ enum status prepare_check_reset(const struct program *program, struct broker *br
     return check_topics(&survey, error);
 }
 
+enum status prepare_check_import(const struct program *program, struct broker *broker,
+                                 const int32_t *counts, struct prepared_topics *topics,
+                                 struct error *missing, struct error *error)
+{
+    const struct graph *graph = program->graph;
+    AUTO_FREE bool *deleted = memory_allocate(graph->topic_count * sizeof *deleted);
+    for (uint32_t t = 0; t < graph->topic_count; t++) {
+        deleted[t] = graph_holds_state(&graph->topics[t]);
+    }
+    const struct survey survey = {program, graph, broker, topics, .missing = missing,
+                                  .deleted = deleted, .counts = counts};
+    prepare_finish(topics);
+    return check_topics_as_they_are(&survey, error);
+}
+
+enum status prepare_import(const struct program *program, struct broker *broker,
+                           const int32_t *counts, struct prepared_topics *topics,
+                           struct error *error)
+{
+    const struct survey survey = {program, program->graph, broker, topics, .counts = counts};
+    for (uint32_t t = 0; t < survey.graph->topic_count; t++) {
+        if (roles[survey.graph->topics[t].role].user == NULL) {
+            TRY(create_topic(&survey, t, error));
+        }
+    }
+    return STATUS_OK;
+}
+
+/* Replaces the error if an import was interrupted, since that may have left topics of any kind. */
+static enum status blame_import(const struct survey *survey, struct error *error)
+{
+    const char *application = survey->program->config->application;
+    const struct broker_group_offset *offsets = NULL;
+    size_t count = 0;
+    struct error ignored;
+    AUTO(arena_finish) struct arena arena = {0};
+    arena_init(&arena, 0);
+    if (error->code != ERROR_MISMATCH ||
+        broker_group_offsets(survey->broker, application, &arena, &offsets, &count, &ignored) !=
+            STATUS_OK) {
+        return error->status;
+    }
+    for (size_t i = 0; i < count; i++) {
+        struct offset_metadata metadata;
+        metadata_read(&metadata, offsets[i].metadata, application);
+        TRY(metadata.importing ? metadata_refuse_import(error) : STATUS_OK);
+    }
+    return error->status;
+}
+
 static enum status check_all(const struct survey *survey, enum continue_from from,
                              struct error *error)
 {
-    TRY(check_topics(survey, error));
+    enum status status = check_topics(survey, error);
+    TRY(status == STATUS_FATAL ? blame_import(survey, error) : status);
     TRY(read_group(survey, error));
     return from == CONTINUE_NOTHING ? check_resets(survey, error) : STATUS_OK;
 }

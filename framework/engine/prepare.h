@@ -37,6 +37,16 @@ enum status prepare_check_reset(const struct program *program, struct broker *br
  *  mark. */
 enum status prepare_reset(const struct program *program, struct broker *broker,
                           struct error *error);
+/** As prepare_check_reset, but as if the repartitions and changelogs were deleted. `topics` gets
+ *  their new partition counts. `counts` is indexed like it, and has 0 or the count of a repartition
+ *  for which the file gives none. */
+enum status prepare_check_import(const struct program *program, struct broker *broker,
+                                 const int32_t *counts, struct prepared_topics *topics,
+                                 struct error *missing, struct error *error);
+/** After prepare_check_import and the deletion: creates the internal topics that are missing. */
+enum status prepare_import(const struct program *program, struct broker *broker,
+                           const int32_t *counts, struct prepared_topics *topics,
+                           struct error *error);
 void prepare_finish(struct prepared_topics *topics);
 
 /** The first input of a sub-topology that has the most partitions, and so one for each task. */

@@ -261,6 +261,11 @@ enum status graph_build(const struct config *config, const struct graph_operator
 void graph_destroy(struct graph *graph);
 /** Whether tasks read the records of the topic, and commit offsets of it. */
 bool graph_is_input(const struct graph_topic *topic);
+/** Whether the topic is a repartition or a changelog. An import creates these anew. */
+static inline bool graph_holds_state(const struct graph_topic *topic)
+{
+    return topic->role == TOPIC_REPARTITION || topic->role == TOPIC_CHANGELOG;
+}
 /** Whether a stateful sub-topology reads, through repartitions, what this one writes. */
 bool graph_feeds_state(const struct graph *graph, uint32_t sub_topology);
 /** Whether `topic` is a repartition of `by`, and its node reads `other` on an input without `by`.

@@ -16,6 +16,11 @@ static enum status joined_topic_list(struct broker *broker, char ***names, size_
     return broker_topic_list(home_of(broker), names, count, error);
 }
 
+static enum status joined_identity(struct broker *broker, uint32_t *hash, struct error *error)
+{
+    return broker_identity(home_of(broker), hash, error);
+}
+
 static enum status joined_topic_create(struct broker *broker, const char *name, int32_t partitions,
                                        int32_t replication,
                                        const struct broker_property *properties, size_t count,
@@ -258,6 +263,7 @@ static const struct broker_ops joined_ops = {
     .topic_get = joined_topic_get,
     .log_range = joined_log_range,
     .offset_at = joined_offset_at,
+    .identity = joined_identity,
     .log_identity = joined_log_identity,
     .log_may_change = joined_log_may_change,
     .log_starts = joined_log_starts,

@@ -81,18 +81,10 @@ static bool has_new_input(const struct check *check)
     return some && !all;
 }
 
-/* Fetches the group's offsets, finds the current shape among them, and compares the file's shape
-   with it. */
-static enum status read_offsets(struct check *check, struct error *error)
+/* Finds the current shape among the offsets, and compares the file's shape with it. */
+static void take_offsets(struct check *check, const struct broker_group_offset *offsets,
+                         size_t count, const char *application)
 {
-    const char *application = check->graph->config->application;
-    const struct broker_group_offset *offsets = NULL;
-    size_t count = 0;
-    arena_init(&check->arena, 0);
-    if (check->graph->sub_topology_count > 0) { /* Otherwise no worker joins the group. */
-        TRY(broker_group_offsets(check->broker, application, &check->arena, &offsets, &count,
-                                 error));
-    }
     check->offsets = arena_take(&check->arena, count * sizeof *check->offsets);
     check->count = count;
     for (size_t i = 0; i < count; i++) {
@@ -108,6 +100,20 @@ static enum status read_offsets(struct check *check, struct error *error)
     bool is_current = current.version > 0 && current.hash == shape_hash(check->graph);
     check->compatibility->version = current.version + !is_current;
     check->compatibility->same_shape = current.version > 0 ? is_current : !has_new_input(check);
+}
+
+/* Fetches the group's offsets, and takes them. */
+static enum status read_offsets(struct check *check, struct error *error)
+{
+    const char *application = check->graph->config->application;
+    const struct broker_group_offset *offsets = NULL;
+    size_t count = 0;
+    arena_init(&check->arena, 0);
+    if (check->graph->sub_topology_count > 0) { /* Otherwise no worker joins the group. */
+        TRY(broker_group_offsets(check->broker, application, &check->arena, &offsets, &count,
+                                 error));
+    }
+    take_offsets(check, offsets, count, application);
     return STATUS_OK;
 }
 
@@ -535,6 +541,33 @@ static void check_tables(const struct check *check)
 
 /* Gives each stateful node its verdict. A verdict begins as new or unknown, and each committed node
    entry can only make it more severe. */
+static enum status check_nodes(struct check *check, const struct topic_facts *topics,
+                               struct error *error)
+{
+    const struct graph *graph = check->graph;
+    for (uint32_t n = 0; n < graph->node_count; n++) {
+        if (shape_is_stateful(&graph->nodes[n])) {
+            struct node_change *change =
+                find_change(check->compatibility, graph->nodes[n].name_hash);
+            change->node = graph->nodes[n].name;
+            change->verdict = check->incomplete ? VERDICT_UNKNOWN : VERDICT_NEW;
+        }
+    }
+    FOR_EACH_COMMITTED (committed, check) {
+        const char *text = committed->valid ? committed->offset->metadata : "";
+        for (struct node_entry entry; shape_next_entry(&text, &entry);) {
+            TRY(entry.has_state || committed->unread ? check_state(check, committed, entry, error)
+                                                     : STATUS_OK);
+        }
+        if (committed->valid && topics != NULL) {
+            check_inputs(check, committed, topics);
+        }
+    }
+    check_tables(check);
+    check->compatibility->made = true;
+    return STATUS_OK;
+}
+
 enum status compatibility_check(struct compatibility *compatibility, const struct graph *graph,
                                 struct broker *broker, const struct topic_facts *topics,
                                 enum continue_from from, struct error *error)
@@ -544,26 +577,24 @@ enum status compatibility_check(struct compatibility *compatibility, const struc
     TRY(read_offsets(&check, error));
     mark_valid_offsets(&check);
     TRY(find_unread(&check, error));
-    for (uint32_t n = 0; n < graph->node_count; n++) {
-        if (shape_is_stateful(&graph->nodes[n])) {
-            struct node_change *change = find_change(compatibility, graph->nodes[n].name_hash);
-            change->node = graph->nodes[n].name;
-            change->verdict = check.incomplete ? VERDICT_UNKNOWN : VERDICT_NEW;
-        }
+    return check_nodes(&check, topics, error);
+}
+
+enum status compatibility_check_export(struct compatibility *compatibility,
+                                       const struct graph *graph, const struct exported_group *group,
+                                       struct error *error)
+{
+    AUTO(check_finish) struct check check = {compatibility, graph, .listed = true};
+    compatibility_finish(compatibility);
+    arena_init(&check.arena, 0);
+    check.topics = (char **)memory_allocate((group->state_count + 1) * sizeof *check.topics);
+    for (; check.topic_count < group->state_count; check.topic_count++) {
+        check.topics[check.topic_count] = memory_format(
+            "%s-%s-changelog", graph->config->application, group->states[check.topic_count]);
     }
-    FOR_EACH_COMMITTED (committed, &check) {
-        const char *text = committed->valid ? committed->offset->metadata : "";
-        for (struct node_entry entry; shape_next_entry(&text, &entry);) {
-            TRY(entry.has_state || committed->unread ? check_state(&check, committed, entry, error)
-                                                     : STATUS_OK);
-        }
-        if (committed->valid) {
-            check_inputs(&check, committed, topics);
-        }
-    }
-    check_tables(&check);
-    compatibility->made = true;
-    return STATUS_OK;
+    take_offsets(&check, group->offsets, group->count, group->application);
+    mark_valid_offsets(&check);
+    return check_nodes(&check, NULL, error);
 }
 
 void compatibility_finish(struct compatibility *compatibility)

@@ -46,6 +46,20 @@ struct compatibility {
 enum status compatibility_check(struct compatibility *compatibility, const struct graph *graph,
                                 struct broker *broker, const struct topic_facts *topics,
                                 enum continue_from from, struct error *error);
+
+/** The offsets of an export. Their topics have the names that the importing file gives them. */
+struct exported_group {
+    const char *application; /* It has committed the offsets. */
+    const struct broker_group_offset *offsets;
+    size_t count;
+    const char *const *states; /* These are the names of its stateful sub-topologies. */
+    size_t state_count;
+};
+
+/** Checks the file against the state of an export, in place of the job's own. */
+enum status compatibility_check_export(struct compatibility *compatibility,
+                                       const struct graph *graph, const struct exported_group *group,
+                                       struct error *error);
 void compatibility_finish(struct compatibility *compatibility);
 /** Reads the offsets again, and sets only `same_shape` and `version`. */
 enum status compatibility_compare_shape(struct compatibility *compatibility,

@@ -141,9 +141,7 @@ static bool has_changed(const struct graph *graph, uint32_t index,
                                 index)) {
             continue;
         }
-        const char *text = offsets[i].metadata;
-        int64_t removed = metadata_find(text, METADATA_REMOVED, node->name_hash, 0);
-        if (metadata_find(text, METADATA_GROUPING, node->name_hash, removed) == node->grouping) {
+        if (groupings_find(offsets[i].metadata, node) == node->grouping) {
             agrees = true;
         } else {
             differs = true;
@@ -318,6 +316,12 @@ static enum status check_node(const struct graph *graph, const struct graph_node
     free(topics);
     consumer_close(reader);
     return status;
+}
+
+int64_t groupings_find(const char *metadata, const struct graph_node *node)
+{
+    int64_t removed = metadata_find(metadata, METADATA_REMOVED, node->name_hash, 0);
+    return metadata_find(metadata, METADATA_GROUPING, node->name_hash, removed);
 }
 
 enum status groupings_check(const struct graph *graph, const struct broker_offset *offsets,

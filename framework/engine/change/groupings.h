@@ -39,6 +39,9 @@ void groupings_read_removed(struct removed_groupings *removed, const struct grap
 void groupings_write_removed(const struct removed_groupings *removed,
                              char metadata[BROKER_METADATA_SIZE]);
 
+/** Returns the grouping that the metadata of a source's offset have for the node, or 0. */
+int64_t groupings_find(const char *metadata, const struct graph_node *node);
+
 /** Compares the file's groupings with the group's offsets of all inputs. Fails with
  *  STATUS_FATAL/ERROR_MISMATCH, and sets `*refused`, if a node's grouping has changed and a
  *  changelog has state of that node. */

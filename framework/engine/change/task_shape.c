@@ -69,6 +69,40 @@ static enum status check_inputs(const struct assigned_task *assigned, struct err
     return STATUS_OK;
 }
 
+/* Fails if an import has given a repartition another partition count since this process started. It
+   would send records to tasks that lack their state. */
+static enum status check_partition_counts(const struct environment *env, struct error *error)
+{
+    for (uint32_t t = 0; t < env->graph->topic_count; t++) {
+        const struct graph_topic *topic = &env->graph->topics[t];
+        struct broker_topic found = {0};
+        if (topic->role != TOPIC_REPARTITION) {
+            continue;
+        }
+        enum status status = broker_topic_get(env->broker, topic->name, &found, error);
+        TRY(status == STATUS_NOT_FOUND ? STATUS_OK : status);
+        if (found.partition_count != env->options.topics[t].partition_count) {
+            return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
+                             "topic %s has got another partition count since this instance "
+                             "started. Nothing was processed. Start it again",
+                             topic->name);
+        }
+    }
+    return STATUS_OK;
+}
+
+/* Fails if an import is under way. One that has ended shows in a higher version of the shape. */
+static enum status check_import(const struct assigned_task *assigned, struct error *error)
+{
+    const struct job_shape own = assigned->shape->shape;
+    bool is_later = false;
+    FOR_EACH_INPUT (input, assigned) {
+        TRY(input->metadata.importing ? metadata_refuse_import(error) : STATUS_OK);
+        is_later |= input->metadata.shape.hash == own.hash && input->metadata.shape.version > own.version;
+    }
+    return is_later ? check_partition_counts(assigned->shape->env, error) : STATUS_OK;
+}
+
 /* Fails if an offset names a later shape than the task's. The group may have changed its shape and
    changed it back while this process was paused, so the task first adopts the highest version
    committed for its own shape. Otherwise the task would commit a lower version, and a stale offset
@@ -139,7 +173,7 @@ enum status task_shape_read(struct assigned_task *assigned, const struct broker_
                             struct error *error)
 {
     read_entries(assigned, offsets);
-    if (check_inputs(assigned, error) == STATUS_OK && check_shape(assigned, error) == STATUS_OK &&
+    if (check_import(assigned, error) == STATUS_OK && check_inputs(assigned, error) == STATUS_OK && check_shape(assigned, error) == STATUS_OK &&
         check_signatures(assigned, error) == STATUS_OK) {
         return STATUS_OK;
     }

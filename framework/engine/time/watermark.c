@@ -909,7 +909,8 @@ enum status watermark_claim_first(struct assigned_task *assigned, struct error *
             continue;
         }
         AUTO_FREE char *key = memory_format("=first/%s", input->topic);
-        bool added = input->committed == BROKER_NO_OFFSET; /* The file has got this table. */
+        /* The file has got this table, or an import has moved it to another topic. */
+        bool added = input->committed == BROKER_NO_OFFSET || input->metadata.chosen;
         TRY(added || is_new(assigned) ? note_first_end(input, bytes_of(key), error)
                                       : load_first_end(input, bytes_of(key), error));
     }
