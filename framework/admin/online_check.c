@@ -7,7 +7,7 @@
 #include "outlet/outlet.h"
 #include "registry/registry.h"
 
-static struct outlet_options options_of(const struct program *program, size_t index)
+struct outlet_options online_check_sink_options(const struct program *program, size_t index)
 {
     const struct config_sink *sink = &program->config->sinks[index];
     return (struct outlet_options){
@@ -28,7 +28,7 @@ enum status online_check_parameters(const struct program *program, struct error 
 {
     const struct config *config = program->config;
     for (size_t i = 0; i < config->sink_count; i++) {
-        const struct outlet_options options = options_of(program, i);
+        const struct outlet_options options = online_check_sink_options(program, i);
         struct error why;
         bool appends = false;
         if (options.parameters != NULL && outlet_check(&options, &appends, &why) != STATUS_OK) {
@@ -51,7 +51,7 @@ static enum status check_sink(const struct program *program, size_t index, json_
                               struct error *error)
 {
     const struct config_sink *sink = &program->config->sinks[index];
-    struct outlet_options options = options_of(program, index);
+    struct outlet_options options = online_check_sink_options(program, index);
     options.unchecked = note_unchecked;
     options.opaque = unchecked;
     struct outlet *outlet = NULL;

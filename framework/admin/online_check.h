@@ -5,7 +5,10 @@
 
 #include "admin/advice.h"
 #include "engine/change/compatibility.h"
+#include "outlet/outlet.h"
 
+/** The options with which a command opens the plugin of `config->sinks[index]`. */
+struct outlet_options online_check_sink_options(const struct program *program, size_t index);
 /** The part that needs no connection: each sink's plugin checks its parameters. Mistakes go to
  * those of the configuration, if it collects them. */
 enum status online_check_parameters(const struct program *program, struct error *error);

@@ -49,7 +49,7 @@ struct verify_store {
     struct store *store;
     struct sorted_load *load; /* the newest change of each key, with its offset */
     struct buffer change;     /* scratch space for an entry of `load` */
-    struct position position;
+    struct store_position position;
     struct commit_marker marker; /* the last one that the store has applied */
     uint64_t keys, timers;       /* that agree with the changelog */
     uint64_t newer;              /* keys that have changed after the store's position */

@@ -16,9 +16,9 @@ add_executable(topology
     try.c try/arguments.c try/job.c try/last.c try/origins.c try/print.c try/results.c try/sample.c try/sample_topics.c
     try/save.c try/table.c try/workspace.c
     resume/child.c resume/file_position.c resume/rotated_name.c resume/succession.c
-    resume/from_command.c resume/from_files.c resume/loader.c resume/position_topic.c resume/resume.c
+    resume/from_command.c resume/from_files.c resume/loader.c resume/resume.c
     produce.c produce_input.c produce_target.c reset.c run.c schema.c schema_plugins.c state.c state_save.c state_tasks.c test.c topic_format.c topic_lists.c topics.c verify.c
-    version.c)
+    admin_progress.c export.c import.c version.c when.c)
 target_link_libraries(topology PRIVATE leat_flags leat_admin leat_input leat_registry leat_testing leat_json leat_serve leat_outlet leat_engine leat_plugin leat_broker leat_state
     leat_topology leat_base Jansson::Jansson)
 set_source_files_properties(new.c PROPERTIES COMPILE_DEFINITIONS LEAT_DATADIR="${CMAKE_INSTALL_DATADIR}")

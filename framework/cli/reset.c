@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Command reset: reads where the sources are to begin, and prints what admin/reset.h does. */
 #include "admin/reset.h"
-#include "base/clock.h"
 #include "cli/cli.h"
-#include "leat/json.h"
+#include "cli/when.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -29,51 +28,6 @@ struct report {
     json_t *json;
     bool lacks_input; /* Records from the target on may no longer be in a source. */
 };
-
-/* ---- What is asked for ---- */
-
-/* A number counts as a time only where neither a duration nor another unit is likely: as
-   milliseconds of the years 1973 to 2286. */
-static bool read_time(const char *when, int64_t *time_ms)
-{
-    /* Scripts may rely on this form, whose numbers need no leading zeros. */
-    static const leat_time_options unpadded = {.format = "%Y-%m-%dT%H:%M:%S%z"};
-    leat_bytes text = {when, strlen(when)};
-    leat_time_result result = leat_time_parse(text, &(leat_time_options){0}, time_ms);
-    if (result == LEAT_TIME_INVALID) {
-        result = leat_time_parse(text, &unpadded, time_ms);
-    }
-    if (result == LEAT_TIME_NUMBER) {
-        return *time_ms >= INT64_C(100000000000) && *time_ms < INT64_C(10000000000000);
-    }
-    return result == LEAT_TIME_DATE && *time_ms >= 0;
-}
-
-static int read_when(const struct command_line *line, struct reset_target *to)
-{
-    const char *when = command_option(line, "to");
-    int64_t ago_ms = 0;
-    if (when == NULL) {
-        return command_usage(line, "--to is needed: beginning, end, a time or a duration");
-    }
-    to->beginning = strcmp(when, "beginning") == 0;
-    to->end = strcmp(when, "end") == 0;
-    if (to->beginning || to->end || read_time(when, &to->time_ms)) {
-        return EXIT_DONE;
-    }
-    if (!value_parse_duration(when, &ago_ms) || strspn(when, "0123456789") == strlen(when)) {
-        return command_usage(
-            line,
-            "--to expects beginning, end, a time with its zone like 2026-12-17T06:00:00Z or "
-            "2026-12-17T07:00+01:00, ms since 1970, or a duration like 2h or 7d, found \"%s\"",
-            when);
-    }
-    int64_t now_ms = clock_wall_ms(clock_system());
-    to->time_ms = ago_ms < now_ms ? now_ms - ago_ms : 0;
-    return EXIT_DONE;
-}
-
-/* ---- Telling ---- */
 
 /* "528.7M" or "1.7 GiB": exact up to 9,999. */
 static const char *figure(char text[FIGURE_SIZE], int64_t number, int64_t step,
@@ -357,7 +311,7 @@ static int run_reset(const struct command_line *line)
     struct reset_target to = {0};
     struct command_job job;
     struct error error;
-    int code = read_when(line, &to);
+    int code = when_read(line, "to", &to);
     if (code != EXIT_DONE) {
         return code;
     }

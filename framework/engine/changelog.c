@@ -208,7 +208,7 @@ int64_t marker_watermark(const struct commit_marker *marker, uint32_t name_hash)
 
 /* ---- Position ---- */
 
-void position_encode(struct buffer *buffer, const struct position *position)
+void position_encode(struct buffer *buffer, const struct store_position *position)
 {
     ensure((position->marker.data == NULL) == (position->marker.size == 0));
     ensure(position->next >= 0);
@@ -218,7 +218,8 @@ void position_encode(struct buffer *buffer, const struct position *position)
     buffer_append(buffer, position->marker.data, position->marker.size);
 }
 
-enum status position_decode(struct bytes value, struct position *position, struct error *error)
+enum status position_decode(struct bytes value, struct store_position *position,
+                            struct error *error)
 {
     ensure(value.data != NULL && position != NULL);
     struct bytes_reader reader = {value.data, value.size, false};

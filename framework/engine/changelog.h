@@ -97,7 +97,7 @@ static inline bool marker_is_partial(const struct commit_marker *marker)
 
 /* ---- Position: what a store keeps in its metadata as "position" ---- */
 
-struct position {
+struct store_position {
     int64_t next;        /* offset of the last marker applied + 1; 0 = nothing applied */
     int64_t head_ms;     /* wall clock when the store was last known to be at the head */
     struct bytes marker; /* value of that marker; null = none yet */
@@ -106,8 +106,9 @@ struct position {
 /** Is set in the metadata of a store that was restored without the data of a removed node. */
 #define STORE_INCOMPLETE "incomplete"
 
-void position_encode(struct buffer *buffer, const struct position *position);
+void position_encode(struct buffer *buffer, const struct store_position *position);
 /** `position->marker` is a view into `value`. */
-enum status position_decode(struct bytes value, struct position *position, struct error *error);
+enum status position_decode(struct bytes value, struct store_position *position,
+                            struct error *error);
 
 #endif

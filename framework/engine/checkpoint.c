@@ -106,8 +106,9 @@ static int64_t least_watermark(const struct task *task)
 
 /* ---- In the store: "position" is offset and marker; "sequence" is 0 unless complete ---- */
 
-enum status checkpoint_read(struct store *store, struct arena *arena, struct position *position,
-                            struct commit_marker *marker, struct error *error)
+enum status checkpoint_read(struct store *store, struct arena *arena,
+                            struct store_position *position, struct commit_marker *marker,
+                            struct error *error)
 {
     struct bytes value;
     TRY(store_meta_get(store, "position", &value, error));
@@ -136,7 +137,7 @@ enum status checkpoint_load(struct checkpoint *checkpoint, struct error *error)
     checkpoint_load_watermarks(task, NULL);
     task_forget_timers(task);
 
-    struct position position;
+    struct store_position position;
     struct commit_marker marker;
     enum status status = checkpoint_read(task->store, &task->arena, &position, &marker, error);
     if (status != STATUS_OK) {
@@ -163,9 +164,9 @@ enum status checkpoint_save(struct checkpoint *checkpoint, enum store_content co
 {
     struct task *task = checkpoint->task;
     TRY(task_begin_writing(task, error));
-    const struct position reached = {checkpoint->offset, head_ms, view(&checkpoint->marker)};
+    const struct store_position reached = {checkpoint->offset, head_ms, view(&checkpoint->marker)};
     AUTO(buffer_finish) struct buffer value = {0};
-    position_encode(&value, content == CONTENT_HALF_BUILT ? &(struct position){0} : &reached);
+    position_encode(&value, content == CONTENT_HALF_BUILT ? &(struct store_position){0} : &reached);
     TRY(store_meta_put(task->store, "position", view(&value), error));
     uint8_t sequence[8];
     put_u64(sequence, content == CONTENT_COMPLETE ? checkpoint->sequence : 0);

@@ -32,8 +32,9 @@ void checkpoint_destroy(struct checkpoint *checkpoint);
 
 /** Reads the checkpoint of any store. `marker` and the texts in it are valid unless
  * `position->marker` is null. STATUS_NOT_FOUND: the store has no checkpoint. */
-enum status checkpoint_read(struct store *store, struct arena *arena, struct position *position,
-                            struct commit_marker *marker, struct error *error);
+enum status checkpoint_read(struct store *store, struct arena *arena,
+                            struct store_position *position, struct commit_marker *marker,
+                            struct error *error);
 /** STATUS_NOT_FOUND unless a store with this marker has CONTENT_COMPLETE. */
 enum status checkpoint_check_complete(struct store *store, const struct commit_marker *marker,
                                       struct error *error);

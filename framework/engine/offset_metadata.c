@@ -115,9 +115,9 @@ bool metadata_copy_entries(char text[BROKER_METADATA_SIZE], const char *from, co
     bool fits = true;
     for (const char *at = strchr(from, ' '); at != NULL && fits; at = strchr(at + 1, ' ')) {
         if (is_entry(at) && strchr(left_out, at[1]) == NULL) {
-            fits = metadata_add(text, (enum metadata_entry)at[1],
-                                (uint32_t)strtoul(at + 2, NULL, 16),
-                                strtoll(at + 3 + HASH_DIGITS, NULL, 10));
+            fits =
+                metadata_add(text, (enum metadata_entry)at[1], (uint32_t)strtoul(at + 2, NULL, 16),
+                             strtoll(at + 3 + HASH_DIGITS, NULL, 10));
         }
     }
     return fits;

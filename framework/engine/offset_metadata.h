@@ -51,7 +51,7 @@ enum {
 
 enum metadata_entry {
     METADATA_DONE = 'k',    /* So many records of the pack at the offset are done. Its hash is 0. */
-    METADATA_CHOSEN = 'n', /* 1: an import has chosen the offset of a new input. Its hash is 0. */
+    METADATA_CHOSEN = 'n',  /* 1: an import has chosen the offset of a new input. Its hash is 0. */
     METADATA_SHAPE = 'f',   /* Its hash is the shape, and its number the version. */
     METADATA_TASK = 't',    /* Its hash is of the sub-topology's name. 0: some 'h' did not fit. */
     METADATA_STATE = 'h',   /* Twice the node's signature, plus 1 if it has state. */
@@ -78,8 +78,8 @@ struct job_shape {
 struct offset_metadata {
     bool known;                     /* false: nothing is committed, or not by this application */
     bool reset;                     /* METADATA_RESET; then it is not known */
-    bool importing; /* METADATA_IMPORT; then it is not known, but `id` may be set */
-    bool chosen; /* METADATA_CHOSEN */
+    bool importing;                 /* METADATA_IMPORT; then it is not known, but `id` may be set */
+    bool chosen;                    /* METADATA_CHOSEN */
     int64_t sequence;               /* or METADATA_NO_SEQUENCE */
     int64_t published, record_time; /* or METADATA_NO_TIME */
     bool stateless;                 /* The sequence is "-". The first release wrote none at all. */

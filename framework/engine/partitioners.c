@@ -34,7 +34,9 @@ enum status partitioners_check(const struct graph *graph, const struct graph_top
     }
     int64_t start = 0;
     int64_t end = offset->offset;
-    TRY(broker == NULL ? STATUS_OK : broker_log_range(broker, topic->name, offset->partition, &start, &end, error));
+    TRY(broker == NULL
+            ? STATUS_OK
+            : broker_log_range(broker, topic->name, offset->partition, &start, &end, error));
     if (end == 0) {
         return STATUS_OK;
     }

@@ -822,8 +822,8 @@ enum status prepare_check_import(const struct program *program, struct broker *b
     for (uint32_t t = 0; t < graph->topic_count; t++) {
         deleted[t] = graph_holds_state(&graph->topics[t]);
     }
-    const struct survey survey = {program, graph, broker, topics, .missing = missing,
-                                  .deleted = deleted, .counts = counts};
+    const struct survey survey = {
+        program, graph, broker, topics, .missing = missing, .deleted = deleted, .counts = counts};
     prepare_finish(topics);
     return check_topics_as_they_are(&survey, error);
 }

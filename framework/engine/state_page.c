@@ -130,7 +130,7 @@ static enum status read_checkpoint(struct store *store, const struct graph_node 
 {
     AUTO(arena_finish) struct arena arena = {0};
     arena_init(&arena, 0);
-    struct position position;
+    struct store_position position;
     struct commit_marker marker;
     enum status status = checkpoint_read(store, &arena, &position, &marker, error);
     *sequence = 0;

@@ -261,6 +261,11 @@ enum status graph_build(const struct config *config, const struct graph_operator
 void graph_destroy(struct graph *graph);
 /** Whether tasks read the records of the topic, and commit offsets of it. */
 bool graph_is_input(const struct graph_topic *topic);
+static inline const struct config_sink *graph_sink_config(const struct graph *graph,
+                                                          const struct graph_outlet *outlet)
+{
+    return &graph->config->sinks[graph->nodes[outlet->node].config_index];
+}
 /** Whether the topic is a repartition or a changelog. An import creates these anew. */
 static inline bool graph_holds_state(const struct graph_topic *topic)
 {

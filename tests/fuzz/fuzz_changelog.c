@@ -113,7 +113,7 @@ static void made_stamp(struct fuzz_input *input, struct arena *arena)
 
 static void any_position(struct bytes bytes)
 {
-    struct position position;
+    struct store_position position;
     struct error error = {0};
     enum status status = position_decode(bytes, &position, &error);
     if (status != STATUS_OK) {

@@ -144,7 +144,7 @@ struct store_check {
     const char *directory;
     const struct fold *fold;
     struct sim_rows newer; /* keys with a record at or behind the position */
-    struct position position;
+    struct store_position position;
     bool half_built; /* its position says so: nobody reads it, it is built anew */
     size_t keys;
 };
@@ -286,7 +286,7 @@ static void read_copy(void *context, struct bytes key, struct bytes value)
 {
     struct copy_reader *reader = context;
     struct error error;
-    struct position position;
+    struct store_position position;
     struct commit_marker stamp;
     if (bytes_equal(key, bytes_of("sequence")) && value.size == 8) {
         reader->sequence = get_u64(value.data);

@@ -62,7 +62,7 @@ static bool note_marker(void *context, const struct broker_record *record)
 
 static void find_checkpoint(void *context, struct bytes key, struct bytes value)
 {
-    struct position position;
+    struct store_position position;
     struct error error;
     if (bytes_equal(key, bytes_of("position")) &&
         position_decode(value, &position, &error) == STATUS_OK) {

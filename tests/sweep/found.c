@@ -215,7 +215,7 @@ static void find_table(struct finding *finding, struct store *store, const char 
 static void compare_position(struct finding *finding, struct store *store, int partition)
 {
     struct bytes value;
-    struct position position = {0};
+    struct store_position position = {0};
     struct commit_marker stamp = {0};
     struct error error;
     uint64_t last = finding->fold.stamps[partition].sequence;

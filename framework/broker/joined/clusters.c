@@ -16,10 +16,7 @@ enum status joined_add_cluster(struct broker *broker, const char *name, struct b
     joined->clusters =
         memory_resize(joined->clusters, joined->cluster_count * sizeof *joined->clusters);
     joined->clusters[index] = (struct joined_cluster){keep_text(joined, name), cluster};
-    if (cluster->ops->identity == NULL) {
-        return STATUS_OK;
-    }
-    enum status status = cluster->ops->identity(cluster, &joined->clusters[index].identity, error);
+    enum status status = broker_identity(cluster, &joined->clusters[index].identity, error);
     return joined_name_error(joined, index, status, error);
 }
 

@@ -11,15 +11,14 @@
  */
 #include "cli/resume/loader.h"
 
+#include "admin/position_topic.h"
 #include "base/random.h"
-#include "cli/resume/position_topic.h"
 #include "cli/spool/spooled_record.h"
 
 #include <inttypes.h>
 
 enum { SUCCESSOR_MS = 3000, POLL_MS = 20, ABORT_MS = 1000 };
 
-#define OWNER_KEY "owner"
 #define NO_ORIGIN UINT64_MAX
 
 /* In the buffer of held records, it precedes the bytes of each. */
@@ -55,7 +54,7 @@ struct loader *loader_create(struct produce_target *target, const char *name)
     *loader = (struct loader){
         .target = target,
         .name = name,
-        .topic_name = memory_format("%s-%s-positions", application, name),
+        .topic_name = memory_format("%s-%s" POSITION_TOPIC_SUFFIX, application, name),
         .transactional_id = memory_format("%s/produce/%s", application, name),
         .process_id = memory_format("%016" PRIx64, random_system_seed()),
         .positions = json_object(),
@@ -263,7 +262,7 @@ enum status loader_check_successor(struct loader *loader, struct error *error)
         }
         struct bytes value = event.record.value;
         bool foreign =
-            bytes_equal(event.record.key, bytes_of(OWNER_KEY)) && value.data != NULL &&
+            bytes_equal(event.record.key, bytes_of(POSITION_OWNER_KEY)) && value.data != NULL &&
             memmem(value.data, value.size, loader->process_id, strlen(loader->process_id)) == NULL;
         consumer_release(loader->watch, &event.record);
         if (foreign) {
@@ -309,21 +308,22 @@ static enum status start(struct loader *loader, struct error *error)
     struct produce_target *target = loader->target;
     int32_t partitions = 0;
     produce_target_close(target);
-    TRY(position_topic_prepare(target, loader->topic_name, error));
+    TRY(position_topic_prepare(target->config, target->broker, loader->topic_name, error));
     TRY(produce_target_open(target, loader->transactional_id, error));
     TRY(producer_topic(target->producer, loader->topic_name, &loader->topic, &partitions, error));
 
-    TRY(position_topic_read(target, loader->topic_name, loader->positions, error));
+    TRY(position_topic_read(target->broker, loader->topic_name, target->patience_ms,
+                            loader->positions, error));
     settle(loader);
 
-    loader_mark(loader, OWNER_KEY, json_pack("{ss}", "process", loader->process_id));
+    loader_mark(loader, POSITION_OWNER_KEY, json_pack("{ss}", "process", loader->process_id));
     TRY(loader_commit(loader, error));
     consumer_close(loader->watch);
     loader->watch = NULL;
     int64_t offset = producer_last_offset(target->producer, loader->topic, 0);
     /* Kafka may not tell the offset of a record that was sent twice. */
     return offset < 0 ? STATUS_OK
-                      : position_topic_open(target, loader->topic_name, offset, true,
+                      : position_topic_open(target->broker, loader->topic_name, offset, true,
                                             &loader->watch, error);
 }
 

@@ -581,8 +581,8 @@ enum status compatibility_check(struct compatibility *compatibility, const struc
 }
 
 enum status compatibility_check_export(struct compatibility *compatibility,
-                                       const struct graph *graph, const struct exported_group *group,
-                                       struct error *error)
+                                       const struct graph *graph,
+                                       const struct exported_group *group, struct error *error)
 {
     AUTO(check_finish) struct check check = {compatibility, graph, .listed = true};
     compatibility_finish(compatibility);

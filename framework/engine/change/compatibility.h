@@ -58,8 +58,8 @@ struct exported_group {
 
 /** Checks the file against the state of an export, in place of the job's own. */
 enum status compatibility_check_export(struct compatibility *compatibility,
-                                       const struct graph *graph, const struct exported_group *group,
-                                       struct error *error);
+                                       const struct graph *graph,
+                                       const struct exported_group *group, struct error *error);
 void compatibility_finish(struct compatibility *compatibility);
 /** Reads the offsets again, and sets only `same_shape` and `version`. */
 enum status compatibility_compare_shape(struct compatibility *compatibility,

@@ -98,7 +98,8 @@ static enum status check_import(const struct assigned_task *assigned, struct err
     bool is_later = false;
     FOR_EACH_INPUT (input, assigned) {
         TRY(input->metadata.importing ? metadata_refuse_import(error) : STATUS_OK);
-        is_later |= input->metadata.shape.hash == own.hash && input->metadata.shape.version > own.version;
+        is_later |=
+            input->metadata.shape.hash == own.hash && input->metadata.shape.version > own.version;
     }
     return is_later ? check_partition_counts(assigned->shape->env, error) : STATUS_OK;
 }
@@ -173,7 +174,8 @@ enum status task_shape_read(struct assigned_task *assigned, const struct broker_
                             struct error *error)
 {
     read_entries(assigned, offsets);
-    if (check_import(assigned, error) == STATUS_OK && check_inputs(assigned, error) == STATUS_OK && check_shape(assigned, error) == STATUS_OK &&
+    if (check_import(assigned, error) == STATUS_OK && check_inputs(assigned, error) == STATUS_OK &&
+        check_shape(assigned, error) == STATUS_OK &&
         check_signatures(assigned, error) == STATUS_OK) {
         return STATUS_OK;
     }

@@ -140,7 +140,7 @@ static enum status compare_store(const struct candidate *task, const struct othe
                                  const char **doubt, struct error *error)
 {
     struct store *store = NULL;
-    struct position position = {0};
+    struct store_position position = {0};
     struct commit_marker marker;
     AUTO(arena_finish) struct arena arena;
     arena_init(&arena, 0);

@@ -51,7 +51,7 @@ static enum status open_kept(const struct environment *env, struct replacement *
                              const char *path, struct error *error)
 {
     const struct store_options options = {.read_only = true};
-    struct position position;
+    struct store_position position;
     TRY(env->options.store_open(path, &options, &replacement->kept, error));
     TRY(checkpoint_read(replacement->kept, &replacement->arena, &position, &replacement->marker,
                         error));

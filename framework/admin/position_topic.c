@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/resume/position_topic.h"
+#include "admin/position_topic.h"
 
+#include "base/clock.h"
 #include "topology/patterns.h"
 
 #include <inttypes.h>
 
 enum { POLL_MS = 100 };
 
-static enum status create(const struct produce_target *target, const char *topic,
+static enum status create(const struct config *config, struct broker *broker, const char *topic,
                           bool small_segments, struct error *error)
 {
-    const struct config *config = target->config;
     const struct config_properties *own = &config->internal_topics.properties;
     AUTO_FREE struct broker_property *all = memory_allocate((own->count + 2) * sizeof *all);
     size_t count = 0;
@@ -26,14 +26,13 @@ static enum status create(const struct produce_target *target, const char *topic
         all[count++] = (struct broker_property){"segment.bytes", "16777216", false};
     }
     enum status status = broker_topic_create(
-        target->broker, topic, 1, config->internal_topics.replication_factor, all, count, error);
+        broker, topic, 1, config->internal_topics.replication_factor, all, count, error);
     return status != STATUS_OK && error->code == ERROR_TOPIC_EXISTS ? STATUS_OK : status;
 }
 
-enum status position_topic_prepare(const struct produce_target *target, const char *topic,
-                                   struct error *error)
+enum status position_topic_prepare(const struct config *config, struct broker *broker,
+                                   const char *topic, struct error *error)
 {
-    const struct config *config = target->config;
     for (size_t i = 0; i < config->source_count; i++) {
         if (patterns_source_reads(config, &config->sources[i], topic)) {
             return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
@@ -43,11 +42,11 @@ enum status position_topic_prepare(const struct produce_target *target, const ch
         }
     }
     struct broker_topic found;
-    enum status status = broker_topic_get(target->broker, topic, &found, error);
+    enum status status = broker_topic_get(broker, topic, &found, error);
     if (status == STATUS_NOT_FOUND) {
         /* A managed cluster may refuse the size of the segments. */
-        status = create(target, topic, true, error);
-        return status == STATUS_OK ? status : create(target, topic, false, error);
+        status = create(config, broker, topic, true, error);
+        return status == STATUS_OK ? status : create(config, broker, topic, false, error);
     }
     if (status == STATUS_OK && found.deleted) {
         return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
@@ -57,13 +56,12 @@ enum status position_topic_prepare(const struct produce_target *target, const ch
     return status;
 }
 
-enum status position_topic_open(const struct produce_target *target, const char *topic,
-                                int64_t offset, bool uncommitted, struct consumer **consumer,
-                                struct error *error)
+enum status position_topic_open(struct broker *broker, const char *topic, int64_t offset,
+                                bool uncommitted, struct consumer **consumer, struct error *error)
 {
     const struct consumer_options options = {.uncommitted = uncommitted};
     const struct consumer_assignment assignment = {.topic = topic, .offset = offset};
-    TRY(consumer_open(target->broker, &options, consumer, error));
+    TRY(consumer_open(broker, &options, consumer, error));
     return consumer_assign(*consumer, &assignment, 1, error);
 }
 
@@ -111,19 +109,19 @@ static enum status read_until(struct consumer *consumer, int64_t end, int64_t pa
                      "its end was not reached within broker.connect_timeout");
 }
 
-enum status position_topic_read(const struct produce_target *target, const char *topic,
+enum status position_topic_read(struct broker *broker, const char *topic, int64_t patience_ms,
                                 json_t *positions, struct error *error)
 {
     int64_t start = 0;
     int64_t end = 0;
-    TRY(broker_log_range(target->broker, topic, 0, &start, &end, error));
+    TRY(broker_log_range(broker, topic, 0, &start, &end, error));
     if (start == end) {
         return STATUS_OK;
     }
     struct consumer *consumer = NULL;
-    enum status status = position_topic_open(target, topic, start, false, &consumer, error);
+    enum status status = position_topic_open(broker, topic, start, false, &consumer, error);
     if (status == STATUS_OK) {
-        status = read_until(consumer, end, target->patience_ms, positions, error);
+        status = read_until(consumer, end, patience_ms, positions, error);
     }
     consumer_close(consumer);
     return status == STATUS_OK ? status : error_prefix(error, "topic %s", topic);

@@ -1,0 +1,221 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/export/export.h"
+
+#include "admin/empty_group.h"
+#include "admin/export/offsets.h"
+#include "admin/export/resume_positions.h"
+#include "admin/export/task_state.h"
+#include "base/hash.h"
+#include "engine/stand_ins.h"
+#include "state/directory_files.h"
+#include "topology/patterns.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+const struct exported_input *export_find_input(const struct manifest *manifest, const char *topic)
+{
+    for (size_t i = 0; i < manifest->input_count; i++) {
+        const struct exported_input *input = &manifest->inputs[i];
+        if (input->sink == NULL && strcmp(input->topic, topic) == 0) {
+            return input;
+        }
+    }
+    return NULL;
+}
+
+bool export_is_output(const struct config *config, const char *topic)
+{
+    bool found = config->dead_letter != NULL && strcmp(config->dead_letter, topic) == 0;
+    for (size_t i = 0; i < config->sink_count && !found; i++) {
+        found = patterns_sink_writes(config, &config->sinks[i], topic);
+    }
+    return found;
+}
+
+/* Statements and tables are left out, so that a sink with a corrected statement is still known as
+   the same output. */
+uint32_t export_hash_destination(const struct config_sink *sink)
+{
+    static const char *const places[] = {"connection", "file", "folder", "url"};
+    uint32_t hash = hash_crc32c(0, sink->use, strlen(sink->use));
+    for (size_t p = 0; p < sizeof places / sizeof *places; p++) {
+        for (size_t i = 0; i < sink->param_count; i++) {
+            const struct value *value = &sink->params[i].value;
+            if (value->kind == VALUE_STRING && strcmp(sink->params[i].name, places[p]) == 0) {
+                hash = hash_crc32c(hash, value->text, strlen(value->text) + 1);
+            }
+        }
+    }
+    return hash;
+}
+
+/* ---- The directory ---- */
+
+/* Sets `*exists` to whether the directory is there already. */
+static enum status check_directory(const char *path, bool *exists, struct error *error)
+{
+    DIR *directory = opendir(path);
+    *exists = directory != NULL;
+    if (directory == NULL && errno != ENOTDIR) {
+        return errno == ENOENT ? STATUS_OK : directory_failed(error, errno, "opening", path);
+    }
+    bool is_empty = directory != NULL;
+    for (const struct dirent *entry; is_empty && (entry = readdir(directory)) != NULL;) {
+        is_empty = strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0;
+    }
+    if (directory != NULL) {
+        (void)closedir(directory);
+    }
+    return is_empty ? STATUS_OK
+                    : error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+                                "%s is %s; an export needs a new or empty directory", path,
+                                *exists ? "not empty" : "not a directory");
+}
+
+static void remove_file(const struct export *export, const char *name)
+{
+    if (name != NULL) {
+        AUTO_FREE char *path = memory_format("%s/%s", export->directory, name);
+        (void)unlink(path);
+    }
+}
+
+static void remove_files(const struct export *export)
+{
+    const struct manifest *manifest = &export->manifest;
+    remove_file(export, MANIFEST_NAME);
+    for (size_t i = 0; i < manifest->state_count; i++) {
+        for (int32_t p = 0; p < manifest->states[i].task_count; p++) {
+            remove_file(export, manifest->states[i].tasks[p].file.name);
+        }
+    }
+    for (size_t i = 0; i < manifest->positions_count; i++) {
+        remove_file(export, manifest->positions[i].file.name);
+    }
+}
+
+/* ---- The parts ---- */
+
+/* No transaction of a worker can commit after this, so the offsets are stable. */
+static enum status fence_workers(const struct admin *admin, struct error *error)
+{
+    const struct broker_group_offset *offsets = NULL;
+    size_t count = 0;
+    AUTO(arena_finish) struct arena arena = {0};
+    arena_init(&arena, 0);
+    TRY_PATIENTLY(admin, broker_group_offsets(admin->broker, admin->program->config->application,
+                                              &arena, &offsets, &count, error));
+    return admin_fence_workers(admin, offsets, count, error);
+}
+
+static enum status export_outputs(struct export *export, struct error *error)
+{
+    const struct admin *admin = &export->admin;
+    const struct graph *graph = admin->program->graph;
+    struct manifest *manifest = &export->manifest;
+    AUTO_FREE char **topics = NULL;
+    size_t count = 0;
+    TRY_PATIENTLY(admin, broker_topic_list(admin->broker, &topics, &count, error));
+    manifest->outputs =
+        manifest_allocate(manifest, count + graph->outlet_count, sizeof *manifest->outputs);
+    for (size_t i = 0; i < count; i++) {
+        if (export_is_output(graph->config, topics[i])) {
+            manifest->outputs[manifest->output_count++].topic = manifest_keep(manifest, topics[i]);
+        }
+        free(topics[i]);
+    }
+    for (uint32_t i = 0; i < graph->outlet_count; i++) {
+        const struct graph_outlet *outlet = &graph->outlets[i];
+        const struct config_sink *sink = graph_sink_config(graph, outlet);
+        manifest->outputs[manifest->output_count++] =
+            (struct exported_output){sink->name, outlet->source == GRAPH_NONE ? sink->topic : NULL,
+                                     .destination = export_hash_destination(sink)};
+    }
+    for (size_t i = 0; i < manifest->output_count; i++) {
+        struct exported_output *output = &manifest->outputs[i];
+        TRY(output->topic == NULL ? STATUS_OK
+                                  : admin_sum_ends(admin, output->topic, &output->end_sum, error));
+    }
+    return STATUS_OK;
+}
+
+static enum status export_state(struct export *export, uint32_t index, struct error *error)
+{
+    const struct graph *graph = export->admin.program->graph;
+    const struct graph_sub_topology *sub = &graph->sub_topologies[index];
+    struct manifest *manifest = &export->manifest;
+    int32_t count =
+        export_find_input(manifest, graph->topics[sub->inputs[0]].name)->partition_count;
+    for (uint32_t i = 1; i < sub->input_count; i++) {
+        const struct exported_input *input =
+            export_find_input(manifest, graph->topics[sub->inputs[i]].name);
+        if (input->partition_count != count) {
+            return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
+                             "sub-topology \"%s\" keeps state, but its topics differ in their "
+                             "partition counts; run with --until-end first, which says what to do",
+                             sub->name);
+        }
+    }
+    struct exported_state *state = &manifest->states[manifest->state_count++];
+    *state = (struct exported_state){
+        .name = sub->name,
+        .task_count = count,
+        .tasks = manifest_allocate(manifest, (size_t)count, sizeof *state->tasks)};
+    for (int32_t p = 0; p < count; p++) {
+        TRY(task_state_export(export, index, state, p, error));
+    }
+    return STATUS_OK;
+}
+
+static enum status write_files(struct export *export, struct error *error)
+{
+    const struct graph *graph = export->admin.program->graph;
+    struct manifest *manifest = &export->manifest;
+    manifest->states =
+        manifest_allocate(manifest, graph->sub_topology_count, sizeof *manifest->states);
+    for (uint32_t s = 0; s < graph->sub_topology_count; s++) {
+        TRY(graph->sub_topologies[s].stateful ? export_state(export, s, error) : STATUS_OK);
+    }
+    TRY(resume_positions_export(export, error));
+    TRY(export_offsets_check_again(export, error));
+    return manifest_write(manifest, export->directory, error);
+}
+
+enum status export_run(struct export *export, struct error *error)
+{
+    const struct admin *admin = &export->admin;
+    struct manifest *manifest = &export->manifest;
+    AUTO(instance_locks_finish) struct instance_locks locks = {0};
+    bool existed = false;
+    manifest_init(manifest);
+    manifest->application = admin->program->config->application;
+    TRY(check_directory(export->directory, &existed, error));
+    TRY(empty_groups_await(admin, &locks, error));
+    TRY(fence_workers(admin, error));
+    TRY_PATIENTLY(admin, stand_ins_check_offsets(admin->program->graph, admin->broker, error));
+    TRY(admin_identify_broker(admin, &manifest->broker, error));
+    TRY(consumer_open(admin->broker, &(struct consumer_options){0}, &export->reader, error));
+    manifest->time_ms = clock_wall_ms(admin->clock);
+    TRY(export_offsets_read(export, error));
+    TRY(export_offsets_check_unread(export, error));
+    TRY(export_outputs(export, error));
+    TRY(directory_make(export->directory, error));
+    if (write_files(export, error) == STATUS_OK) {
+        return STATUS_OK;
+    }
+    remove_files(export);
+    if (!existed) {
+        (void)rmdir(export->directory);
+    }
+    return error->status;
+}
+
+void export_finish(struct export *export)
+{
+    consumer_close(export->reader);
+    manifest_finish(&export->manifest);
+}

@@ -1,0 +1,313 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Commits the offsets of an import: first the marks (X2), and last the imported offsets (X5). These
+ * look as if a worker APPLICATION/import had committed them with this file. Their times and node
+ * entries are those of the export.
+ */
+#include "admin/import/parts.h"
+
+#include "admin/export/export.h"
+#include "engine/change/groupings.h"
+#include "engine/partitioners.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* The entries that describe the file, the task's state or the log, and not event time. */
+static const char untimed_entries[] = {
+    METADATA_DONE,  METADATA_CHOSEN,   METADATA_SHAPE,   METADATA_TASK,
+    METADATA_STATE, METADATA_GROUPING, METADATA_REMOVED, 0};
+
+struct offset_list {
+    struct broker_offset *items;
+    size_t count;
+};
+
+static void offset_list_finish(struct offset_list *list)
+{
+    free(list->items);
+}
+
+static struct broker_offset *add_offset(struct offset_list *list, const char *topic,
+                                        int32_t partition, int64_t offset)
+{
+    bool is_full = (list->count & (list->count - 1)) == 0;
+    if (is_full) {
+        list->items = memory_resize(list->items, (2 * list->count + 1) * sizeof *list->items);
+    }
+    list->items[list->count] = (struct broker_offset){topic, partition, offset, ""};
+    return &list->items[list->count++];
+}
+
+static enum status commit(const struct import *import, const struct offset_list *list,
+                          struct error *error)
+{
+    const struct admin *admin = &import->admin;
+    if (list->count > 0) {
+        TRY_PATIENTLY(admin, broker_set_offsets(admin->broker, admin->program->config->application,
+                                                list->items, list->count, error));
+    }
+    return STATUS_OK;
+}
+
+/* The version is above all that a process can know from before the import, so that such a process
+   notices the import (task_shape.c). */
+static struct job_shape next_shape(const struct import *import)
+{
+    const struct manifest *manifest = &import->manifest;
+    struct offset_metadata metadata;
+    int64_t version = 1;
+    for (size_t i = 0; i < import->present_count; i++) {
+        metadata_read(&metadata, import->present[i].metadata,
+                      import->admin.program->config->application);
+        version = larger(version, metadata.shape.version + 1);
+    }
+    for (size_t i = 0; i < manifest->input_count; i++) {
+        metadata_read(&metadata, manifest->inputs[i].offsets[0].metadata, manifest->application);
+        version = larger(version, metadata.shape.version);
+    }
+    return (struct job_shape){shape_hash(import->admin.program->graph), version + 1};
+}
+
+/* ---- The marks ---- */
+
+static bool is_present(const struct import *import, const char *topic, int32_t partition)
+{
+    for (size_t i = 0; i < import->present_count; i++) {
+        if (import->present[i].partition == partition &&
+            strcmp(import->present[i].topic, topic) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void add_marks(const struct import *import, enum topic_role role, struct offset_list *list)
+{
+    const struct graph *graph = import->admin.program->graph;
+    const struct job_shape shape = next_shape(import);
+    for (uint32_t t = 0; t < graph->topic_count; t++) {
+        const struct graph_topic *topic = &graph->topics[t];
+        for (int32_t p = 0; topic->role == role && p < import_count(import, t); p++) {
+            if (role == TOPIC_REPARTITION || !is_present(import, topic->name, p)) {
+                metadata_write_import(
+                    add_offset(list, topic->name, p, import_offset(import, t, p))->metadata, "",
+                    shape);
+            }
+        }
+    }
+}
+
+/* Returns the partition count of a present offset's topic. Kafka may still list the offsets of a
+   topic that was deleted a moment ago. */
+static enum status count_partitions(const struct import *import, size_t index, int32_t *count,
+                                    struct error *error)
+{
+    const char *topic = import->present[index].topic;
+    bool is_known = index > 0 && strcmp(import->present[index - 1].topic, topic) == 0;
+    return is_known ? STATUS_OK : admin_count_partitions(&import->admin, topic, count, error);
+}
+
+/* A mark keeps the offset, the transactional id and the name of the task's changelog, which a second
+   try needs as the first one does. */
+enum status offsets_mark(struct import *import, struct error *error)
+{
+    AUTO(offset_list_finish) struct offset_list list = {0};
+    const struct job_shape shape = next_shape(import);
+    int32_t count = 0;
+    for (size_t i = 0; i < import->present_count; i++) {
+        const struct broker_group_offset *present = &import->present[i];
+        struct offset_metadata old;
+        TRY(count_partitions(import, i, &count, error));
+        if (present->partition >= count) {
+            continue;
+        }
+        char *mark =
+            add_offset(&list, present->topic, present->partition, present->offset)->metadata;
+        metadata_read(&old, present->metadata, import->admin.program->config->application);
+        metadata_write_import(mark, old.id, shape);
+        if (old.has_task) {
+            (void)metadata_add(mark, METADATA_TASK, old.task_hash, 0);
+        }
+    }
+    add_marks(import, TOPIC_SOURCE, &list);
+    return commit(import, &list, error);
+}
+
+enum status offsets_mark_repartitions(struct import *import, struct error *error)
+{
+    AUTO(offset_list_finish) struct offset_list list = {0};
+    add_marks(import, TOPIC_REPARTITION, &list);
+    return commit(import, &list, error);
+}
+
+/* ---- The imported offsets ---- */
+
+/* Returns the exported offset whose times a partition goes on with, or NULL. */
+static const struct exported_offset *find_predecessor(const struct import_input *input,
+                                                      int32_t partition)
+{
+    const struct exported_input *exported = input->exported;
+    if (exported == NULL || input->is_moved ||
+        (!exported->is_internal && partition >= exported->partition_count)) {
+        return NULL;
+    }
+    const struct exported_offset *offset =
+        &exported->offsets[partition % exported->partition_count];
+    return offset->offset == BROKER_NO_OFFSET ? NULL : offset;
+}
+
+/* Returns the exported metadata that describe the state of a task, or NULL. Releases before 0.3.0
+   wrote none. */
+static const char *find_node_entries(const struct manifest *manifest,
+                                     const struct exported_state *state, int32_t partition,
+                                     bool *has_all_nodes)
+{
+    int32_t parent = partition % state->task_count;
+    for (size_t i = 0; i < manifest->input_count; i++) {
+        const struct exported_input *input = &manifest->inputs[i];
+        const char *text = parent < input->partition_count ? input->offsets[parent].metadata : "";
+        struct offset_metadata metadata;
+        metadata_read(&metadata, text, manifest->application);
+        if (metadata.has_task && metadata.task_hash == shape_name_hash(state->name)) {
+            *has_all_nodes = metadata.has_all_nodes;
+            return text;
+        }
+    }
+    return NULL;
+}
+
+/* Appends as many of the exported node entries as fit, as task_shape_write does. */
+static void add_node_entries(const struct import *import, const struct exported_state *state,
+                             int32_t partition, char metadata[BROKER_METADATA_SIZE])
+{
+    bool whole = false;
+    const char *text = find_node_entries(&import->manifest, state, partition, &whole);
+    if (text == NULL || !metadata_add(metadata, METADATA_TASK, shape_name_hash(state->name), 1)) {
+        return;
+    }
+    char *digit = metadata + strlen(metadata) - 1;
+    for (struct node_entry entry; shape_next_entry(&text, &entry);) {
+        whole = shape_add_entry(metadata, entry) && whole;
+    }
+    *digit = whole ? '1' : '0';
+}
+
+/* Writes the fields and the entries on event time and groupings. False: they do not fit. */
+static bool write_times(const struct import *import, uint32_t index, int64_t sequence,
+                        struct broker_offset *offset)
+{
+    const struct graph *graph = import->admin.program->graph;
+    const struct import_input *input = &import->inputs[index];
+    const struct exported_offset *predecessor = find_predecessor(input, offset->partition);
+    const char *text = predecessor == NULL ? "" : predecessor->metadata;
+    AUTO_FREE char *id = memory_format("%s" IMPORT_ID_SUFFIX, graph->config->application);
+    struct offset_metadata old;
+    struct removed_groupings removed;
+    metadata_read(&old, text, import->manifest.application);
+    metadata_write(offset->metadata, id, sequence, old.published, old.record_time);
+    bool fits = metadata_copy_entries(offset->metadata, text, untimed_entries) &&
+                groupings_write(graph, &graph->topics[index], offset->metadata);
+    if (graph->topics[index].role == TOPIC_SOURCE && (predecessor == NULL || old.chosen)) {
+        fits = fits && metadata_add(offset->metadata, METADATA_CHOSEN, 0, 1);
+    }
+    groupings_read_removed(&removed, graph,
+                           input->exported == NULL ? "" : input->exported->offsets[0].metadata);
+    groupings_write_removed(&removed, offset->metadata);
+    return fits;
+}
+
+/* A task whose state is not imported gets no sequence. It begins empty at these offsets, as one does
+   that a changed file has given its first stateful node. */
+static enum status add_input(const struct import *import, uint32_t index, struct job_shape shape,
+                             struct offset_list *list, struct error *error)
+{
+    const struct graph *graph = import->admin.program->graph;
+    const struct graph_topic *topic = &graph->topics[index];
+    const struct exported_state *state =
+        import_state_of(import, &graph->sub_topologies[topic->sub_topology]);
+    const int64_t *sequences =
+        import->sequences == NULL ? NULL : import->sequences[topic->sub_topology];
+    for (int32_t p = 0; p < import_count(import, index); p++) {
+        struct broker_offset *offset =
+            add_offset(list, topic->name, p, import_offset(import, index, p));
+        int64_t sequence = state == NULL       ? METADATA_NO_SEQUENCE
+                           : sequences == NULL ? INT64_MAX
+                                               : sequences[p];
+        if (!write_times(import, index, sequence, offset) ||
+            !metadata_add(offset->metadata, METADATA_SHAPE, shape.hash, shape.version)) {
+            return error_set(
+                error, STATUS_BAD_CONFIG, ERROR_LIMIT,
+                "the metadata of an offset of topic %s would exceed %d bytes; give the "
+                "application a shorter name",
+                topic->name, BROKER_METADATA_SIZE - 1);
+        }
+        if (state != NULL) {
+            add_node_entries(import, state, p, offset->metadata);
+        }
+        partitioners_note(topic, offset->metadata);
+        if (topic->role == TOPIC_SOURCE &&
+            broker_log_may_change(import->admin.broker, topic->name)) {
+            log_note_write(&import->inputs[index].notes[p], offset);
+        }
+    }
+    return STATUS_OK;
+}
+
+static enum status add_inputs(const struct import *import, struct offset_list *list,
+                              struct error *error)
+{
+    const struct graph *graph = import->admin.program->graph;
+    const struct job_shape shape = next_shape(import);
+    for (uint32_t t = 0; t < graph->topic_count; t++) {
+        TRY(graph_is_input(&graph->topics[t]) ? add_input(import, t, shape, list, error)
+                                              : STATUS_OK);
+    }
+    return STATUS_OK;
+}
+
+/* The offsets of a topic that the file does not read cannot be deleted, and must lose their mark. If
+   the topic returns, it is read on from the export, or else from its start. */
+static enum status add_former_inputs(const struct import *import, struct offset_list *list,
+                                     struct error *error)
+{
+    const struct admin *admin = &import->admin;
+    AUTO_FREE char *id = memory_format("%s" IMPORT_ID_SUFFIX, admin->program->config->application);
+    int32_t count = 0;
+    for (size_t i = 0; i < import->present_count; i++) {
+        const struct broker_group_offset *present = &import->present[i];
+        int32_t partition = present->partition;
+        int64_t start = 0;
+        int64_t end = 0;
+        TRY(count_partitions(import, i, &count, error));
+        if (graph_find_input(admin->program->graph, present->topic) != GRAPH_NONE ||
+            partition >= count) {
+            continue;
+        }
+        TRY_PATIENTLY(
+            admin, broker_log_range(admin->broker, present->topic, partition, &start, &end, error));
+        const struct exported_input *exported =
+            import->same_broker ? export_find_input(&import->manifest, present->topic) : NULL;
+        if (exported != NULL && partition < exported->partition_count) {
+            start = larger(start, exported->offsets[partition].offset);
+        }
+        char *metadata = add_offset(list, present->topic, partition, start)->metadata;
+        metadata_write(metadata, id, METADATA_NO_SEQUENCE, METADATA_NO_TIME, METADATA_NO_TIME);
+        (void)metadata_add(metadata, METADATA_CHOSEN, 0, 1);
+    }
+    return STATUS_OK;
+}
+
+enum status offsets_check(struct import *import, struct error *error)
+{
+    AUTO(offset_list_finish) struct offset_list list = {0};
+    return add_inputs(import, &list, error);
+}
+
+enum status offsets_commit(struct import *import, struct error *error)
+{
+    AUTO(offset_list_finish) struct offset_list list = {0};
+    TRY(add_inputs(import, &list, error));
+    TRY(add_former_inputs(import, &list, error));
+    return commit(import, &list, error);
+}

@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The functions that the files of an import call in each other. import.h lists the files. */
+#ifndef LEAT_ADMIN_IMPORT_PARTS_H
+#define LEAT_ADMIN_IMPORT_PARTS_H
+
+#include "admin/import/import.h"
+
+/** The transactional id of an import is the application's name and this. */
+#define IMPORT_ID_SUFFIX "/import"
+
+/* ---- job_change.c ---- */
+
+/** Finds the exported input of each topic, and checks the file as a change of the exported job. */
+enum status job_change_check(struct import *import, struct error *error);
+/** Chooses the partition counts, and makes the checks of the next run that depend on topics. */
+enum status job_change_plan_topics(struct import *import, struct error *error);
+/** Returns the exported input that a topic of a source continues, or NULL. `sink` is the database
+ *  sink that reads it, or NULL for the tasks. */
+const struct exported_input *job_change_match_source(const struct import *import,
+                                                     const struct graph_topic *topic,
+                                                     const char *sink);
+
+/* ---- sources.c ---- */
+
+enum status sources_plan(struct import *import, struct error *error);
+/** Compares a topic with the exported offsets, and fills `notes` for its log. `why` stays empty if
+ *  it can be read on from them, and else gets a predicate about the topic. */
+enum status sources_compare(const struct import *import, const char *topic,
+                            const struct exported_input *exported, struct log_note *notes,
+                            struct buffer *why, struct error *error);
+
+/* ---- sinks.c ---- */
+
+enum status sinks_plan(struct import *import, struct error *error);
+/** Gives the sinks their positions. It can be repeated. */
+enum status sinks_move(const struct import *import, struct error *error);
+
+/* ---- rewind.c ---- */
+
+/** Sets `repeated_count` of each source by the present offsets. */
+void rewind_count(struct import *import);
+
+/* ---- offsets.c ---- */
+
+/** X2: marks the present offsets, and those of the sources. */
+enum status offsets_mark(struct import *import, struct error *error);
+/** Marks the offsets of the repartitions that were created anew. */
+enum status offsets_mark_repartitions(struct import *import, struct error *error);
+/** Fails if the metadata of an imported offset would be too long. */
+enum status offsets_check(struct import *import, struct error *error);
+/** X5: commits the imported offsets. */
+enum status offsets_commit(struct import *import, struct error *error);
+
+/* ---- changelogs.c ---- */
+
+/** Splits the state of each sub-topology that gets more partitions, and drops the result. */
+enum status changelogs_try_split(struct import *import, struct error *error);
+/** X4: writes the state to the new changelogs. */
+enum status changelogs_write(struct import *import, struct producer *producer, struct error *error);
+
+#endif

@@ -1,0 +1,169 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Refuses an import after which an output would get results that it may have already. Outputs cannot
+ * be taken back, so the user must accept that with --rewind.
+ */
+#include "admin/import/parts.h"
+
+#include "admin/export/export.h"
+#include "base/text.h"
+
+#include <string.h>
+
+#define ADD_REWIND "add --rewind to accept that"
+
+void rewind_count(struct import *import)
+{
+    const struct graph *graph = import->admin.program->graph;
+    for (uint32_t t = 0; t < graph->topic_count; t++) {
+        import->inputs[t].repeated_count = 0;
+    }
+    for (size_t i = 0; i < import->present_count; i++) {
+        const struct broker_group_offset *present = &import->present[i];
+        uint32_t topic = graph_find_input(graph, present->topic);
+        if (topic != GRAPH_NONE && graph->topics[topic].role == TOPIC_SOURCE &&
+            present->partition < import_count(import, topic)) {
+            import->inputs[topic].repeated_count +=
+                larger(present->offset - import_offset(import, topic, present->partition), 0);
+        }
+    }
+}
+
+static enum status check_records(const struct import *import, struct error *error)
+{
+    int64_t count = 0;
+    for (uint32_t t = 0; t < import->admin.program->graph->topic_count; t++) {
+        count += import->inputs[t].repeated_count;
+    }
+    if (count == 0) {
+        return STATUS_OK;
+    }
+    AUTO(buffer_finish) struct buffer text = {0};
+    text_print_count(&text, count);
+    return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
+                     "the results of %s record%s would be written again; " ADD_REWIND,
+                     buffer_text(&text), count == 1 ? "" : "s");
+}
+
+/* Who has set the present offsets. */
+struct authors {
+    bool import, worker;
+    size_t exported_count; /* So many are as in the export. */
+};
+
+static struct authors find_authors(const struct import *import)
+{
+    struct authors authors = {0};
+    for (size_t i = 0; i < import->present_count; i++) {
+        const struct broker_group_offset *present = &import->present[i];
+        const struct exported_input *exported =
+            export_find_input(&import->manifest, present->topic);
+        struct offset_metadata metadata;
+        metadata_read(&metadata, present->metadata, import->admin.program->config->application);
+        bool is_imported = metadata.importing || (metadata.known && strcmp(strchr(metadata.id, '/'),
+                                                                           IMPORT_ID_SUFFIX) == 0);
+        authors.import |= is_imported;
+        authors.worker |= metadata.known && !is_imported;
+        authors.exported_count +=
+            exported != NULL && present->partition < exported->partition_count &&
+            strcmp(exported->offsets[present->partition].metadata, present->metadata) == 0;
+    }
+    return authors;
+}
+
+static size_t count_exported_offsets(const struct manifest *manifest)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < manifest->input_count; i++) {
+        for (int32_t p = 0; p < manifest->inputs[i].partition_count; p++) {
+            count += manifest->inputs[i].sink == NULL && manifest->inputs[i].offsets[p].offset >= 0;
+        }
+    }
+    return count;
+}
+
+/* Timers and --close-windows give results without moving an offset, and a reset or an expiry hides
+   how far the offsets had come. Then only the outputs show that the job has gone on. */
+static enum status check_own_outputs(const struct import *import, struct authors authors,
+                                     struct error *error)
+{
+    const struct manifest *manifest = &import->manifest;
+    if ((authors.import && !authors.worker) ||
+        authors.exported_count == count_exported_offsets(manifest)) {
+        return STATUS_OK;
+    }
+    for (size_t i = 0; i < manifest->output_count; i++) {
+        const struct exported_output *output = &manifest->outputs[i];
+        int64_t end_sum = 0;
+        TRY(output->topic == NULL ? STATUS_OK
+                                  : admin_sum_ends(&import->admin, output->topic, &end_sum, error));
+        if (end_sum > output->end_sum) {
+            return error_set(
+                error, STATUS_FATAL, ERROR_MISMATCH,
+                "%s %s has got results since the export, which would be written again; " ADD_REWIND,
+                output->sink == NULL ? "topic" : "sink",
+                output->sink == NULL ? output->topic : output->sink);
+        }
+    }
+    return STATUS_OK;
+}
+
+static enum status refuse_shared(const char *kind, const char *name, struct error *error)
+{
+    return error_set(
+        error, STATUS_FATAL, ERROR_MISMATCH,
+        "%s %s is an output of the exported job too, so results that it has "
+        "got since the export would be written again; choose another output, or " ADD_REWIND,
+        kind, name);
+}
+
+static enum status check_shared_topics(const struct import *import, struct error *error)
+{
+    for (size_t i = 0; i < import->manifest.output_count && import->same_broker; i++) {
+        const struct exported_output *output = &import->manifest.outputs[i];
+        if (output->sink == NULL &&
+            export_is_output(import->admin.program->config, output->topic)) {
+            return refuse_shared("topic", output->topic, error);
+        }
+    }
+    return STATUS_OK;
+}
+
+/* The exported job may have gone on where this import cannot see it. */
+static enum status check_shared_sinks(const struct import *import, bool same_job,
+                                      struct error *error)
+{
+    const struct graph *graph = import->admin.program->graph;
+    for (uint32_t i = 0; i < graph->outlet_count; i++) {
+        const struct import_sink *sink = &import->sinks[i];
+        bool may_repeat = sink->fate == SINK_NEW_TOPIC || sink->fate == SINK_TAKES_POSITION ||
+                          (!same_job && sink->fate != SINK_KEEPS_POSITION);
+        if (sink->is_shared && may_repeat) {
+            return refuse_shared("the destination of sink",
+                                 graph->nodes[graph->outlets[i].node].name, error);
+        }
+    }
+    return STATUS_OK;
+}
+
+enum status import_check_rewind(struct import *import, struct error *error)
+{
+    if (import->options.rewind) {
+        return STATUS_OK;
+    }
+    const struct authors authors = find_authors(import);
+    bool same_job = import->same_application && import->same_broker;
+    TRY(check_records(import, error));
+    TRY(check_shared_sinks(import, same_job, error));
+    if (same_job) {
+        return check_own_outputs(import, authors, error);
+    }
+    TRY(check_shared_topics(import, error));
+    return authors.worker
+               ? error_set(
+                     error, STATUS_FATAL, ERROR_MISMATCH,
+                     "%s has run on this broker, and the export is not of that job, so its own "
+                     "state would be lost; choose another \"application\", or " ADD_REWIND,
+                     import->admin.program->config->application)
+               : STATUS_OK;
+}
