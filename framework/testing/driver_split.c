@@ -211,6 +211,7 @@ static bool same_results(const struct split *split, struct error *error)
     for (int32_t heir = 0; heir < split->heir_count; heir++) {
         add_results(&found, split->heirs[heir], 0);
     }
+    ensure(expected.texts != NULL && found.texts != NULL);
     qsort((void *)expected.texts, expected.count, sizeof(char *), compare_texts);
     qsort((void *)found.texts, found.count, sizeof(char *), compare_texts);
     for (size_t i = 0; i < expected.count || i < found.count; i++) {
