@@ -19,8 +19,8 @@ struct instance_locks {
 
 void instance_locks_finish(struct instance_locks *locks);
 
-/** What is to be done once the group is empty. `run` may be NULL. It is repeated after STATUS_RETRY,
- *  and if the broker says that the group has members again. */
+/** What is to be done once the group is empty. `run` may be NULL. It is repeated after
+ *  STATUS_RETRY, and if the broker says that the group has members again. */
 struct empty_group_action {
     enum status (*run)(void *self, struct error *error);
     void *self;

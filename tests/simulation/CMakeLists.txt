@@ -26,7 +26,7 @@ if(TARGET leat_engine AND TARGET leat_topology AND TARGET leat_plugin AND TARGET
     add_executable(simulate simulate.c history_writer.c rollout.c scenario.c scenario_setup.c scenario_life.c epilogue.c epilogue_reset.c sim_lmdb.c sim_registry.c sim_remote.c marks.c oracle.c judge.c judge_state.c
         judge_lookup.c judge_order.c judge_wall.c judge_windows.c chain.c chain_blocks.c chain_front.c chain_lookup.c chain_order.c
         chain_prepare.c chain_wall.c chain_windows.c scenario_windows.c scenario_intents.c scenario_outlets.c scenario_standby.c judge_outlets.c
-        job.c job_case.c job_world.c drawn_job.c drawn_plan.c drawn_judge.c changed_log.c workers.c)
+        job.c job_case.c job_world.c drawn_job.c drawn_plan.c drawn_judge.c changed_log.c moved_job.c workers.c)
     add_library(drawn_plugin MODULE drawn_plugin.c)
     target_link_libraries(drawn_plugin PRIVATE leat::json leat_flags)
     set_target_properties(drawn_plugin PROPERTIES PREFIX "" SUFFIX ".so" C_VISIBILITY_PRESET hidden
@@ -37,7 +37,7 @@ if(TARGET leat_engine AND TARGET leat_topology AND TARGET leat_plugin AND TARGET
     add_dependencies(simulate aggregate join_table join_tables sql sql_keyed part_clause part_combine part_rows drawn_plugin)
     target_link_libraries(simulate PRIVATE leat_flags leat_simulation)
     if(TARGET leat_broker)
-        target_link_libraries(simulate PRIVATE leat_outlet leat_engine)
+        target_link_libraries(simulate PRIVATE leat_admin leat_outlet leat_engine)
     else()
         target_link_libraries(simulate PRIVATE $<TARGET_FILE:leat_engine> leat_outlet leat_task leat_topology leat_plugin
             leat_state leat_base)

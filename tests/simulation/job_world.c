@@ -32,6 +32,16 @@ static bool pause_start(void *self, int64_t ms)
     return true;
 }
 
+/* An instance that ran before an import may find its mark, or topics that have changed. */
+static bool is_about_import(const struct error *error)
+{
+    return error->code == ERROR_NO_TOPIC ||
+           strstr(error->text, "an import was interrupted") != NULL ||
+           strstr(error->text, "another partition count") != NULL ||
+           strstr(error->text, "If an import") != NULL ||
+           strstr(error->text, "are needed: \"partitions\"") != NULL;
+}
+
 /* Does what `topology run` does, and returns whether the process has to start again. */
 static bool run_process(struct instance *instance)
 {
@@ -62,6 +72,10 @@ static bool run_process(struct instance *instance)
         status = workers_run(instance, options, &prepared, &error);
     }
     prepare_finish(&prepared);
+    if (status != STATUS_OK && job->ends_at_import && is_about_import(&error)) {
+        sim_note(world->sim, "%s refuses to run: %s", instance->name, error.text);
+        return false;
+    }
     if (status != STATUS_OK && status != STATUS_RETRY && error.code != ERROR_FENCED) {
         AUTO_FREE char *reason =
             memory_format("instance %s stopped: %s", instance->name, error.text);
@@ -112,14 +126,19 @@ void job_world_await_end(struct job_world *job)
 
 /* ---- The world ---- */
 
+static int transaction_ms(const struct job_world_options *options)
+{
+    return options->transaction_timeout_ms > 0 ? options->transaction_timeout_ms : TRANSACTION_MS;
+}
+
 static void load_program(struct job_world *job, const struct instance *instance,
                          const struct job_world_options *options)
 {
     struct job_process *process = &job->processes[instance->index];
     json_t *broker =
         json_pack("{s:s, s:s, s:i, s:i, s:s}", "kind", "local", "directory", "none",
-                  "session_timeout", SCENARIO_SESSION_MS, "transaction_timeout", TRANSACTION_MS,
-                  "membership", options->dynamic ? "dynamic" : "static");
+                  "session_timeout", SCENARIO_SESSION_MS, "transaction_timeout",
+                  transaction_ms(options), "membership", options->dynamic ? "dynamic" : "static");
     json_auto_t *file =
         json_pack("{s:s, s:s, s:i, s:o, s:{s:s}, s:[s, s]}", "application", "app", "instance",
                   instance->name, "workers", options->workers, "broker", broker, "state",
@@ -134,6 +153,15 @@ static void load_program(struct job_world *job, const struct instance *instance,
         (void)fprintf(stderr, "%s\n", error.text);
         abort();
     }
+}
+
+void job_world_reload(struct job_world *job, uint32_t index,
+                      const struct job_world_options *options)
+{
+    ensure(job->world->instances[index].fiber_count == 0);
+    program_destroy(job->processes[index].program);
+    config_destroy(job->processes[index].config);
+    load_program(job, &job->world->instances[index], options);
 }
 
 static void take_log(void *opaque, const char *line)
@@ -154,7 +182,7 @@ void job_world_init(struct job_world *job, const struct job_world_options *optio
         .faults = {.slow = 50, .broken = 50, .late_ms = 2000, .marker_ms = 300, .scan_ms = 500},
         .instance_faults = options->faults,
         .settings = {.session_timeout_ms = SCENARIO_SESSION_MS,
-                     .transaction_timeout_ms = TRANSACTION_MS,
+                     .transaction_timeout_ms = transaction_ms(options),
                      .callback_timeout_ms = SCENARIO_CALLBACK_MS},
         .directory = options->directory,
         .body = run_process,

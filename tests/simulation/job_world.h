@@ -22,7 +22,9 @@ struct job_world {
     struct job_process processes[WORLD_INSTANCE_LIMIT];
     bool until_end, close_windows; /* An instance that starts gets these options. */
     bool stopping;                 /* An instance that ends does not start again. */
-    void *owner;                   /* The conditions of job_world_wait may use this. */
+    /* An instance may refuse to run because of an import, and does not start again then. */
+    bool ends_at_import;
+    void *owner; /* The conditions of job_world_wait may use this. */
     struct verdict verdict;
 };
 
@@ -33,13 +35,17 @@ struct job_world_options {
     const char *directory; /* It must outlive the world. */
     uint32_t instance_count;
     int workers;
-    bool dynamic; /* The group's membership is dynamic. */
+    bool dynamic;               /* The group's membership is dynamic. */
+    int transaction_timeout_ms; /* 0 stands for 5 s. */
     struct world_faults faults;
     bool verbose;
 };
 
 /** Loads the job for each instance, and starts none. `job` must be zeroed, and must not move. */
 void job_world_init(struct job_world *job, const struct job_world_options *options);
+/** Gives an instance that does not run the topology of `options`. */
+void job_world_reload(struct job_world *job, uint32_t index,
+                      const struct job_world_options *options);
 /** Adds to the verdict of the seed's scenario, and replaces that verdict if the job has failed. */
 void job_world_finish(struct job_world *job, struct verdict *verdict);
 

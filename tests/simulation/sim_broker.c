@@ -305,6 +305,11 @@ static enum status delete_topic(struct broker *broker, const char *name, struct 
     }
     for (size_t i = 0; i < cluster->topic_count; i++) {
         if (strcmp(cluster->topics[i]->name, name) == 0) {
+            /* The scenarios that delete a source decide themselves about its offsets. */
+            for (size_t g = 0; g < cluster->group_count && strstr(name, "-repartition") != NULL;
+                 g++) {
+                sim_group_forget_topic(cluster->groups[g], name);
+            }
             sim_topic_free(cluster->topics[i]);
             cluster->topics[i] = cluster->topics[--cluster->topic_count];
             return STATUS_OK;

@@ -106,6 +106,8 @@ void sim_read_committed(struct sim_cluster *cluster, const char *topic, int32_t 
 /** The committed offset, pending ones left aside; BROKER_NO_OFFSET if none. */
 int64_t sim_group_offset(struct sim_cluster *cluster, const char *group, const char *topic,
                          int32_t partition);
+/** Whether an open transaction has sent an offset of the group. */
+bool sim_group_has_pending(struct sim_cluster *cluster, const char *group);
 /** What was committed with it. */
 const char *sim_group_metadata(struct sim_cluster *cluster, const char *group, const char *topic,
                                int32_t partition);

@@ -199,6 +199,8 @@ void sim_group_put_pending(struct sim_group *group, struct sim_transaction *owne
                            const struct broker_offset *offset);
 /** Commits an offset at once. What was pending before does not change it any more. */
 void sim_group_override(struct sim_group *group, const struct broker_offset *offset);
+/** Drops the offsets of a topic that was deleted. */
+void sim_group_forget_topic(struct sim_group *group, const char *topic);
 void sim_group_mark(struct sim_group *group, struct sim_transaction *owner, bool commit);
 void sim_group_tick(void *group, uint64_t number);
 void sim_group_disturb(void *group, uint64_t number);

@@ -404,6 +404,27 @@ void sim_group_override(struct sim_group *group, const struct broker_offset *off
     }
 }
 
+bool sim_group_has_pending(struct sim_cluster *cluster, const char *group)
+{
+    const struct sim_group *found = sim_group_get(cluster, group);
+    for (size_t i = 0; i < found->offset_count; i++) {
+        if (found->offsets[i].pending_count > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void sim_group_forget_topic(struct sim_group *group, const char *topic)
+{
+    for (size_t i = 0; i < group->offset_count; i++) {
+        if (strcmp(group->offsets[i].topic, topic) == 0) {
+            sim_group_override(group, &(struct broker_offset){topic, group->offsets[i].partition,
+                                                              BROKER_NO_OFFSET, ""});
+        }
+    }
+}
+
 void sim_group_mark(struct sim_group *group, struct sim_transaction *owner, bool commit)
 {
     for (size_t i = 0; i < group->offset_count; i++) {

@@ -14,6 +14,7 @@
 #include "changed_log.h"
 #include "drawn_job.h"
 #include "job.h"
+#include "moved_job.h"
 #include "rollout.h"
 #include "scenario.h"
 
@@ -148,6 +149,9 @@ static void run_seed(uint64_t seed, const char *directory, enum scenario_store s
     }
     if (changed_log_has_seed(seed) && history == NULL && verdict->failure[0] == '\0') {
         changed_log_run(seed, directory, verbose, verdict);
+    }
+    if (moved_job_has_seed(seed) && history == NULL && verdict->failure[0] == '\0') {
+        moved_job_run(seed, directory, verbose, verdict);
     }
     if (drawn_job_has_seed(seed) && history == NULL && verdict->failure[0] == '\0') {
         drawn_job_run(seed, directory, verbose, verdict);

@@ -250,7 +250,7 @@ static struct instance *running(struct world *world)
     return NULL;
 }
 
-static void pause_instance(struct instance *instance, int64_t us)
+void world_pause(struct instance *instance, int64_t us)
 {
     struct sim *sim = instance->world->sim;
     struct sim_fiber *current = NULL;
@@ -308,7 +308,7 @@ static void strike_one(struct instance *instance, int64_t pause_ms)
         cut_power(instance);
     } else if (turn < faults->crash + faults->power + faults->pause) {
         int64_t most_ms = faults->pause_ms > pause_ms ? faults->pause_ms : pause_ms;
-        pause_instance(instance, sim_between(world->sim, 1 + pause_ms * 1000, 1 + most_ms * 1000));
+        world_pause(instance, sim_between(world->sim, 1 + pause_ms * 1000, 1 + most_ms * 1000));
     } else if (turn < all - faults->jump) {
         world->stops++;
         sim_note(world->sim, "---- %s is asked to stop", instance->name);

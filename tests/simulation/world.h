@@ -87,6 +87,8 @@ void world_retire(struct instance *instance);
 /** It starts again after its body returned for good, or it was retired. */
 void world_revive(struct instance *instance);
 void world_crash(struct instance *instance, int64_t restart_ms);
+/** All its fibers stand still for so long. */
+void world_pause(struct instance *instance, int64_t us);
 /** Another fiber of the running instance's process. */
 void world_spawn(struct instance *instance, void (*body)(void *), void *argument);
 struct threads *world_threads(struct instance *instance);

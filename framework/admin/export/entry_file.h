@@ -42,13 +42,14 @@ struct entry_visitor {
     void *self;
 };
 
-/** Reads a file, and returns STATUS_BAD_CONFIG if it is not as `file` says. That may show only after
- *  the last entry. Without `visit`, the file is only compared. */
+/** Reads a file, and returns STATUS_BAD_CONFIG if it is not as `file` says. That may show only
+ *  after the last entry. Without `visit`, the file is only compared. */
 enum status entry_file_read(const struct admin *admin, const char *directory,
                             const struct entry_file *file, struct entry_visitor visitor,
                             struct error *error);
 
-/** Returns STATUS_BAD_CONFIG for a file of an export. `what` is a predicate, such as "is missing". */
+/** Returns STATUS_BAD_CONFIG for a file of an export. `what` is a predicate, such as "is
+ *  missing". */
 enum status export_refuse_file(const char *path, const char *what, struct error *error);
 
 #endif

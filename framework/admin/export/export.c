@@ -3,55 +3,17 @@
 
 #include "admin/empty_group.h"
 #include "admin/export/offsets.h"
+#include "admin/export/outputs.h"
 #include "admin/export/resume_positions.h"
 #include "admin/export/task_state.h"
-#include "base/hash.h"
 #include "engine/stand_ins.h"
 #include "state/directory_files.h"
-#include "topology/patterns.h"
 
 #include <dirent.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-const struct exported_input *export_find_input(const struct manifest *manifest, const char *topic)
-{
-    for (size_t i = 0; i < manifest->input_count; i++) {
-        const struct exported_input *input = &manifest->inputs[i];
-        if (input->sink == NULL && strcmp(input->topic, topic) == 0) {
-            return input;
-        }
-    }
-    return NULL;
-}
-
-bool export_is_output(const struct config *config, const char *topic)
-{
-    bool found = config->dead_letter != NULL && strcmp(config->dead_letter, topic) == 0;
-    for (size_t i = 0; i < config->sink_count && !found; i++) {
-        found = patterns_sink_writes(config, &config->sinks[i], topic);
-    }
-    return found;
-}
-
-/* Statements and tables are left out, so that a sink with a corrected statement is still known as
-   the same output. */
-uint32_t export_hash_destination(const struct config_sink *sink)
-{
-    static const char *const places[] = {"connection", "file", "folder", "url"};
-    uint32_t hash = hash_crc32c(0, sink->use, strlen(sink->use));
-    for (size_t p = 0; p < sizeof places / sizeof *places; p++) {
-        for (size_t i = 0; i < sink->param_count; i++) {
-            const struct value *value = &sink->params[i].value;
-            if (value->kind == VALUE_STRING && strcmp(sink->params[i].name, places[p]) == 0) {
-                hash = hash_crc32c(hash, value->text, strlen(value->text) + 1);
-            }
-        }
-    }
-    return hash;
-}
 
 /* ---- The directory ---- */
 
@@ -112,47 +74,16 @@ static enum status fence_workers(const struct admin *admin, struct error *error)
     return admin_fence_workers(admin, offsets, count, error);
 }
 
-static enum status export_outputs(struct export *export, struct error *error)
-{
-    const struct admin *admin = &export->admin;
-    const struct graph *graph = admin->program->graph;
-    struct manifest *manifest = &export->manifest;
-    AUTO_FREE char **topics = NULL;
-    size_t count = 0;
-    TRY_PATIENTLY(admin, broker_topic_list(admin->broker, &topics, &count, error));
-    manifest->outputs =
-        manifest_allocate(manifest, count + graph->outlet_count, sizeof *manifest->outputs);
-    for (size_t i = 0; i < count; i++) {
-        if (export_is_output(graph->config, topics[i])) {
-            manifest->outputs[manifest->output_count++].topic = manifest_keep(manifest, topics[i]);
-        }
-        free(topics[i]);
-    }
-    for (uint32_t i = 0; i < graph->outlet_count; i++) {
-        const struct graph_outlet *outlet = &graph->outlets[i];
-        const struct config_sink *sink = graph_sink_config(graph, outlet);
-        manifest->outputs[manifest->output_count++] =
-            (struct exported_output){sink->name, outlet->source == GRAPH_NONE ? sink->topic : NULL,
-                                     .destination = export_hash_destination(sink)};
-    }
-    for (size_t i = 0; i < manifest->output_count; i++) {
-        struct exported_output *output = &manifest->outputs[i];
-        TRY(output->topic == NULL ? STATUS_OK
-                                  : admin_sum_ends(admin, output->topic, &output->end_sum, error));
-    }
-    return STATUS_OK;
-}
-
 static enum status export_state(struct export *export, uint32_t index, struct error *error)
 {
     const struct graph *graph = export->admin.program->graph;
     const struct graph_sub_topology *sub = &graph->sub_topologies[index];
     struct manifest *manifest = &export->manifest;
     int32_t count =
-        export_find_input(manifest, graph->topics[sub->inputs[0]].name)->partition_count;
+        manifest_find_input(manifest, graph->topics[sub->inputs[0]].name)->partition_count;
     for (uint32_t i = 1; i < sub->input_count; i++) {
         const struct exported_input *input =
-            export_find_input(manifest, graph->topics[sub->inputs[i]].name);
+            manifest_find_input(manifest, graph->topics[sub->inputs[i]].name);
         if (input->partition_count != count) {
             return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
                              "sub-topology \"%s\" keeps state, but its topics differ in their "

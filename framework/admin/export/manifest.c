@@ -40,6 +40,17 @@ const char *manifest_keep(struct manifest *manifest, const char *text)
     return text == NULL ? NULL : arena_copy(&manifest->arena, text, strlen(text) + 1);
 }
 
+const struct exported_input *manifest_find_input(const struct manifest *manifest, const char *topic)
+{
+    for (size_t i = 0; i < manifest->input_count; i++) {
+        const struct exported_input *input = &manifest->inputs[i];
+        if (input->sink == NULL && strcmp(input->topic, topic) == 0) {
+            return input;
+        }
+    }
+    return NULL;
+}
+
 const struct exported_state *manifest_find_state(const struct manifest *manifest, const char *name)
 {
     for (size_t i = 0; i < manifest->state_count; i++) {

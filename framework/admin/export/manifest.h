@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The *manifest* of an export is the file manifest.json. It has all of the export but the entries of
- * the stores, and is written last. docs/internals/stored-formats.md describes it.
+ * The *manifest* of an export is the file manifest.json. It has all of the export but the entries
+ * of the stores, and is written last. docs/internals/stored-formats.md describes it.
  */
 #ifndef LEAT_ADMIN_EXPORT_MANIFEST_H
 #define LEAT_ADMIN_EXPORT_MANIFEST_H
@@ -80,10 +80,14 @@ const char *manifest_keep(struct manifest *manifest, const char *text);
 /** Writes and syncs the manifest, which makes the directory an export. */
 enum status manifest_write(const struct manifest *manifest, const char *directory,
                            struct error *error);
-/** Fills an initialised manifest. STATUS_BAD_CONFIG: it is missing, damaged, or of a later format. */
+/** Fills an initialised manifest. STATUS_BAD_CONFIG: it is missing, damaged, or of a later
+ *  format. */
 enum status manifest_read(struct manifest *manifest, const char *directory, struct error *error);
 
 int64_t exported_state_count_entries(const struct exported_state *state);
+/** Returns the exported topic of this name that tasks read, or NULL. */
+const struct exported_input *manifest_find_input(const struct manifest *manifest,
+                                                 const char *topic);
 /** Returns the exported state of the sub-topology with this name, or NULL. */
 const struct exported_state *manifest_find_state(const struct manifest *manifest, const char *name);
 

@@ -3,7 +3,7 @@
 #ifndef LEAT_ADMIN_EXPORT_OFFSETS_H
 #define LEAT_ADMIN_EXPORT_OFFSETS_H
 
-#include "admin/export/export.h"
+#include "admin/export/context.h"
 
 /** Fills the inputs of the manifest, and gives each offset of a source a fingerprint. */
 enum status export_offsets_read(struct export *export, struct error *error);

@@ -6,7 +6,7 @@
 #ifndef LEAT_ADMIN_EXPORT_RESUME_POSITIONS_H
 #define LEAT_ADMIN_EXPORT_RESUME_POSITIONS_H
 
-#include "admin/export/export.h"
+#include "admin/export/context.h"
 
 /** Writes an entry file for each name, and lists it in the manifest. */
 enum status resume_positions_export(struct export *export, struct error *error);

@@ -272,7 +272,7 @@ static void find_inputs(struct task_export *own)
     own->inputs = memory_allocate(own->sub->input_count * sizeof *own->inputs);
     for (uint32_t i = 0; i < own->sub->input_count; i++) {
         const struct exported_input *exported =
-            export_find_input(manifest, admin->program->graph->topics[own->sub->inputs[i]].name);
+            manifest_find_input(manifest, admin->program->graph->topics[own->sub->inputs[i]].name);
         const struct exported_offset *offset = &exported->offsets[own->partition];
         own->inputs[i] = (struct input){
             .topic = exported->topic, .partition = own->partition, .committed = offset->offset};

@@ -6,10 +6,10 @@
 #ifndef LEAT_ADMIN_EXPORT_TASK_STATE_H
 #define LEAT_ADMIN_EXPORT_TASK_STATE_H
 
-#include "admin/export/export.h"
+#include "admin/export/context.h"
 
-/** Fills `state->tasks[partition]`, and adds to `state->nodes`. The manifest already has the offsets
- *  of the sub-topology's inputs. ERROR_MISMATCH: the state does not belong to them. */
+/** Fills `state->tasks[partition]`, and adds to `state->nodes`. The manifest already has the
+ *  offsets of the sub-topology's inputs. ERROR_MISMATCH: the state does not belong to them. */
 enum status task_state_export(struct export *export, uint32_t sub_topology,
                               struct exported_state *state, int32_t partition, struct error *error);
 

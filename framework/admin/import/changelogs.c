@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Writes the exported state to new changelogs (X4). The entry file of one exported task is read once,
- * and a transfer (task/transfer.h) hands each entry to the changelog partitions of its heirs.
+ * Writes the exported state to new changelogs (X4). The entry file of one exported task is read
+ * once, and a transfer (task/transfer.h) hands each entry to the changelog partitions of its heirs.
  *
  * The transactions have a limited size. As in engine/recovery/replacement.c, only the last commit
  * marker of a task names offsets, so no run takes a part of the state for the whole.
@@ -94,8 +94,8 @@ static enum status send_marker(struct changelog_writer *writer, int32_t partitio
     return send_record(writer, partition, (struct bytes){value.data, value.size}, true, error);
 }
 
-/* The deletion of a topic cannot be fenced. If another import has created the changelog anew, it has
-   fewer offsets than this one has sent records. */
+/* The deletion of a topic cannot be fenced. If another import has created the changelog anew, it
+ * has    fewer offsets than this one has sent records. */
 static enum status check_continuity(const struct changelog_writer *writer, int32_t partition,
                                     struct error *error)
 {

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "admin/import/parts.h"
+#include "admin/import/import.h"
 
 #include "admin/empty_group.h"
-#include "admin/export/export.h"
 #include "admin/export/resume_positions.h"
+#include "admin/import/parts.h"
 #include "base/log.h"
 #include "engine/stand_ins.h"
 
@@ -61,6 +61,11 @@ enum status import_plan(struct import *import, struct error *error)
     TRY(sinks_plan(import, error));
     TRY(read_present_offsets(import, error));
     return offsets_check(import, error);
+}
+
+enum status import_check_rewind(const struct import *import, struct error *error)
+{
+    return rewind_check(import, error);
 }
 
 /* ---- X3: new topics ---- */

@@ -14,95 +14,14 @@
 #ifndef LEAT_ADMIN_IMPORT_IMPORT_H
 #define LEAT_ADMIN_IMPORT_IMPORT_H
 
-#include "admin/export/manifest.h"
-#include "admin/reset_moves.h"
-#include "engine/prepare.h"
-#include "task/transfer.h"
-
-struct import_options {
-    const char *directory;
-    const struct reset_target *sources; /* It is NULL without --sources. */
-    bool rewind;
-    uint64_t seed;
-    size_t batch_records; /* A test may limit the records of a transaction. 0 is the default. */
-};
-
-/** How a topic that tasks read goes on. */
-struct import_input {
-    const struct exported_input *exported; /* It is NULL if the export does not know the topic. */
-    /* sources.c writes the rest, and only for a source. */
-    bool is_moved;          /* --sources has chosen its offsets. */
-    int64_t *offsets;       /* by partition */
-    struct log_note *notes; /* by partition */
-    int64_t repeated_count; /* The job has read so many records from `offsets` on. */
-};
-
-enum import_sink_fate {
-    SINK_GOES_ON,   /* It writes the results that follow the export. */
-    SINK_NEW_TOPIC, /* The same, but the positions in its database are of a topic that is gone. */
-    SINK_KEEPS_POSITION, /* It reads a source, and has its position. */
-    SINK_TAKES_POSITION, /* It reads a source, and gets the exported position. */
-    SINK_BEGINS          /* It reads a source, and the export does not know it. */
-};
-
-/** How a database sink goes on. sinks.c writes it. */
-struct import_sink {
-    enum import_sink_fate fate;
-    bool is_shared;                /* The exported job has written to the same destination. */
-    struct broker_offset *offsets; /* Its group gets these. */
-    size_t offset_count;
-};
-
-/** The caller sets the first two fields, and zeroes the others. */
-struct import {
-    struct admin admin;
-    struct import_options options;
-
-    /* import.c writes these. */
-    struct manifest manifest;
-    bool same_application, same_broker;
-    const struct broker_group_offset *present; /* These are the offsets that the group has now. */
-    size_t present_count;
-
-    /* job_change.c writes these. The arrays are indexed like graph->topics. */
-    struct import_input *inputs;
-    int32_t *default_counts; /* See prepare_check_import. */
-    struct prepared_topics topics;
-    struct transfer_rename *renames;
-    size_t rename_count;
-
-    struct import_sink *sinks; /* It is indexed like graph->outlets. */
-    /* changelogs.c writes this. For each sub-topology whose state is imported, it has the sequence
-       of each task's last commit marker, and else NULL. */
-    int64_t **sequences;
-};
+#include "admin/import/context.h"
 
 /** Does X1, and changes nothing. import_finish is due in any case. */
 enum status import_plan(struct import *import, struct error *error);
 /** Fails if results would be written again, and the options lack `rewind`. */
-enum status import_check_rewind(struct import *import, struct error *error);
+enum status import_check_rewind(const struct import *import, struct error *error);
 /** Waits until the job has stopped, calls import_check_rewind, and does X2 to X5. */
 enum status import_execute(struct import *import, struct error *error);
 void import_finish(struct import *import);
-
-/** Returns the exported state that a sub-topology goes on with, or NULL. */
-static inline const struct exported_state *import_state_of(const struct import *import,
-                                                           const struct graph_sub_topology *sub)
-{
-    return sub->stateful ? manifest_find_state(&import->manifest, sub->name) : NULL;
-}
-
-/** Returns the partition count that a topic of the graph has after the import. */
-static inline int32_t import_count(const struct import *import, uint32_t topic)
-{
-    return import->topics.items[topic].partition_count;
-}
-
-/** Returns the offset at which an input goes on. A repartition is created anew. */
-static inline int64_t import_offset(const struct import *import, uint32_t topic, int32_t partition)
-{
-    const struct import_input *input = &import->inputs[topic];
-    return input->offsets == NULL ? 0 : input->offsets[partition];
-}
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Matches a topology file with an export. The file is checked as if it had replaced the one that was
- * exported (engine/change/compatibility.h), except that partition counts may grow.
+ * Matches a topology file with an export. The file is checked as if it had replaced the one that
+ * was exported (engine/change/compatibility.h), except that partition counts may grow.
  */
 #include "admin/import/parts.h"
 
@@ -43,8 +43,8 @@ static bool is_only_topic(const struct manifest *manifest, const struct exported
     return true;
 }
 
-/* Returns how surely a topic is the exported one, from 0 to 4. A source that keeps its name may have
-   a copy under another name, which only the fingerprints can confirm. */
+/* Returns how surely a topic is the exported one, from 0 to 4. A source that keeps its name may
+ * have    a copy under another name, which only the fingerprints can confirm. */
 static int likeness(const struct import *import, const struct graph_topic *topic,
                     const struct exported_input *input)
 {

@@ -6,7 +6,6 @@
  */
 #include "admin/import/parts.h"
 
-#include "admin/export/export.h"
 #include "engine/change/groupings.h"
 #include "engine/partitioners.h"
 
@@ -108,8 +107,8 @@ static enum status count_partitions(const struct import *import, size_t index, i
     return is_known ? STATUS_OK : admin_count_partitions(&import->admin, topic, count, error);
 }
 
-/* A mark keeps the offset, the transactional id and the name of the task's changelog, which a second
-   try needs as the first one does. */
+/* A mark keeps the offset, the transactional id and the name of the task's changelog, which a
+ * second    try needs as the first one does. */
 enum status offsets_mark(struct import *import, struct error *error)
 {
     AUTO(offset_list_finish) struct offset_list list = {0};
@@ -217,8 +216,8 @@ static bool write_times(const struct import *import, uint32_t index, int64_t seq
     return fits;
 }
 
-/* A task whose state is not imported gets no sequence. It begins empty at these offsets, as one does
-   that a changed file has given its first stateful node. */
+/* A task whose state is not imported gets no sequence. It begins empty at these offsets, as one
+ * does    that a changed file has given its first stateful node. */
 static enum status add_input(const struct import *import, uint32_t index, struct job_shape shape,
                              struct offset_list *list, struct error *error)
 {
@@ -266,8 +265,8 @@ static enum status add_inputs(const struct import *import, struct offset_list *l
     return STATUS_OK;
 }
 
-/* The offsets of a topic that the file does not read cannot be deleted, and must lose their mark. If
-   the topic returns, it is read on from the export, or else from its start. */
+/* The offsets of a topic that the file does not read cannot be deleted, and must lose their mark.
+ * If    the topic returns, it is read on from the export, or else from its start. */
 static enum status add_former_inputs(const struct import *import, struct offset_list *list,
                                      struct error *error)
 {
@@ -287,7 +286,7 @@ static enum status add_former_inputs(const struct import *import, struct offset_
         TRY_PATIENTLY(
             admin, broker_log_range(admin->broker, present->topic, partition, &start, &end, error));
         const struct exported_input *exported =
-            import->same_broker ? export_find_input(&import->manifest, present->topic) : NULL;
+            import->same_broker ? manifest_find_input(&import->manifest, present->topic) : NULL;
         if (exported != NULL && partition < exported->partition_count) {
             start = larger(start, exported->offsets[partition].offset);
         }

@@ -3,7 +3,7 @@
 #ifndef LEAT_ADMIN_IMPORT_PARTS_H
 #define LEAT_ADMIN_IMPORT_PARTS_H
 
-#include "admin/import/import.h"
+#include "admin/import/context.h"
 
 /** The transactional id of an import is the application's name and this. */
 #define IMPORT_ID_SUFFIX "/import"
@@ -39,6 +39,7 @@ enum status sinks_move(const struct import *import, struct error *error);
 
 /** Sets `repeated_count` of each source by the present offsets. */
 void rewind_count(struct import *import);
+enum status rewind_check(const struct import *import, struct error *error);
 
 /* ---- offsets.c ---- */
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Refuses an import after which an output would get results that it may have already. Outputs cannot
- * be taken back, so the user must accept that with --rewind.
+ * Refuses an import after which an output would get results that it may have already. Outputs
+ * cannot be taken back, so the user must accept that with --rewind.
  */
 #include "admin/import/parts.h"
 
-#include "admin/export/export.h"
+#include "admin/export/outputs.h"
 #include "base/text.h"
 
 #include <string.h>
@@ -57,7 +57,7 @@ static struct authors find_authors(const struct import *import)
     for (size_t i = 0; i < import->present_count; i++) {
         const struct broker_group_offset *present = &import->present[i];
         const struct exported_input *exported =
-            export_find_input(&import->manifest, present->topic);
+            manifest_find_input(&import->manifest, present->topic);
         struct offset_metadata metadata;
         metadata_read(&metadata, present->metadata, import->admin.program->config->application);
         bool is_imported = metadata.importing || (metadata.known && strcmp(strchr(metadata.id, '/'),
@@ -146,7 +146,7 @@ static enum status check_shared_sinks(const struct import *import, bool same_job
     return STATUS_OK;
 }
 
-enum status import_check_rewind(struct import *import, struct error *error)
+enum status rewind_check(const struct import *import, struct error *error)
 {
     if (import->options.rewind) {
         return STATUS_OK;

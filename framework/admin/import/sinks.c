@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Finds how each database sink goes on after an import. A sink that reads a source does not depend
- * on the job's state, so it keeps its position. One downstream of operators keeps its own topic, and
- * writes whatever the job sends there.
+ * on the job's state, so it keeps its position. One downstream of operators keeps its own topic,
+ * and writes whatever the job sends there.
  */
 #include "admin/import/parts.h"
 
-#include "admin/export/export.h"
+#include "admin/export/outputs.h"
 #include "admin/online_check.h"
 #include "outlet/progress.h"
 

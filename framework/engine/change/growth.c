@@ -28,11 +28,12 @@ enum status growth_refuse(const struct graph *graph, const struct graph_topic *t
 {
     const char *source = graph->nodes[topic->node].name;
     if (topic->role != TOPIC_SOURCE) {
-        return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
-                         "internal topic %s has grown from %" PRId32 " to %" PRId32
-                         " partitions: its keys would move away from their state. To go on: run "
-                         "under another \"application\"",
-                         topic->name, from, to);
+        return error_set(
+            error, STATUS_FATAL, ERROR_MISMATCH,
+            "internal topic %s has grown from %" PRId32 " to %" PRId32
+            " partitions: its keys would move away from their state. If an import "
+            "has done that, start again with its file. Otherwise run under another \"application\"",
+            topic->name, from, to);
     }
     const char *cluster = graph->config->sources[graph->nodes[topic->node].config_index].cluster;
     AUTO_FREE char *cluster_key =
