@@ -671,6 +671,14 @@ const char *leat_json_pick(leat_bytes text, struct leat_json_pick *root,
     return scan_finish(&scan, text, behind, at);
 }
 
+const char *leat_json_pick_whole(leat_bytes text, struct leat_json_pick *whole, size_t *at)
+{
+    struct scan scan = scan_of(text);
+    const char *start = scan_space(&scan, text.data, scan.end);
+    const char *behind = scan_value(&scan, start, scan.end, 0);
+    return scan_finish(&scan, text, pick_take(&scan, start, behind, whole), at);
+}
+
 size_t leat_json_compact(leat_bytes text, char *to)
 {
     struct scan scan = scan_of(text);

@@ -34,6 +34,8 @@ void leat_json_pick_add(struct leat_json_pick *parent, struct leat_json_pick *ch
 /** As leat_json_scan, for the picks below `root`. `layouts` only saves time; it may be NULL. */
 const char *leat_json_pick(leat_bytes text, struct leat_json_pick *root,
                            struct json_layouts *layouts, size_t *at);
+/** As leat_json_check, but it also sets `spaced`. The children of `whole` are not looked for. */
+const char *leat_json_pick_whole(leat_bytes text, struct leat_json_pick *whole, size_t *at);
 
 /** Scans as leat_json_object does, without its warning of a name that is a path. */
 leat_status leat_json_scan_object(leat_context *ctx, leat_bytes value, leat_json_field *fields,

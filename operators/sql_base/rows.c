@@ -132,8 +132,9 @@ static inline bool copy_cast_field(struct statement *statement, const struct nod
     const leat_json_field *field = &database->found->value;
     int64_t integer = 0;
     bool is_unchanged =
-        field->kind == LEAT_JSON_STRING
-            ? node->cast->target == CAST_TEXT && !field->escaped
+        field->kind == LEAT_JSON_STRING ? node->cast->target == CAST_TEXT && !field->escaped
+        : field->kind == LEAT_JSON_OBJECT || field->kind == LEAT_JSON_ARRAY
+            ? node->cast->target == CAST_JSON
             : field->kind == LEAT_JSON_NUMBER && node->cast->target == CAST_INTEGER &&
                   sql_read_integer(field->text, &integer) && integer != 0; /* -0 becomes 0. */
     if (is_unchanged) {

@@ -185,6 +185,11 @@ static void compile_all(struct compiler *compiler)
         return;
     }
     for (int i = 0; i < job->definitions.count; i++) {
+        const struct option *option = option_of(&job->definitions.items[i]);
+        job->has_dead_letters |=
+            option != NULL && strcmp(option->path.items[0], "dead_letter") == 0;
+    }
+    for (int i = 0; i < job->definitions.count; i++) {
         struct definition *definition = compiler->current = &job->definitions.items[i];
         if (!definition->has_failed && option_of(definition) == NULL) {
             definition->has_failed = !run_step(compiler, create_one, definition->statement->at);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The items of FROM: names, subqueries, windows and UNNEST. */
-#include "select.h"
+#include "narrow.h"
 
 #include <string.h>
 #include <strings.h>
@@ -57,6 +57,34 @@ static struct relation read_with(struct selection *selection, const struct table
     return scope->relation;
 }
 
+enum { CALLS_AGGREGATE = 1, CALLS_OVER = 2 };
+
+static int calls_of_node(const struct job *job, const struct node *node)
+{
+    int calls = node->is_window ? CALLS_OVER : infer_is_aggregate(job, node) ? CALLS_AGGREGATE : 0;
+    for (int i = 0; i < node->count; i++) {
+        calls |= calls_of_node(job, node->children[i]);
+    }
+    return calls;
+}
+
+static int calls_of_select(const struct job *job, const struct select *select)
+{
+    int calls = 0;
+    for (int i = 0; i < select->items.count; i++) {
+        const struct node *expression = select->items.items[i].expression;
+        calls |= expression == NULL ? 0 : calls_of_node(job, expression);
+    }
+    return calls;
+}
+
+/* Whether the first node of the SELECT is the one that computes its columns. */
+static bool only_projects(const struct job *job, const struct select *select)
+{
+    return select->tables.count == 1 && select->tables.items[0].window.kind == WINDOW_NONE &&
+           select->groups.count == 0 && select->having == NULL && calls_of_select(job, select) == 0;
+}
+
 static struct relation read_relation(struct selection *selection, const struct table *table)
 {
     struct job *job = selection->job;
@@ -67,6 +95,7 @@ static struct relation read_relation(struct selection *selection, const struct t
                                               text_in_lower_case(job->tree, table->alias));
         }
         surroundings.column_names = table->column_names;
+        surroundings.is_only_projected = only_projects(selection->job, selection->select);
         return select_compile_query(job, table->query, &surroundings);
     }
     if (table->column_names.count > 0) {
@@ -93,6 +122,11 @@ static struct relation read_table(struct selection *selection, const struct tabl
     relation.columns = columns_copy(selection->job, relation.columns);
     for (int i = 0; i < relation.columns.count; i++) {
         relation.columns.items[i].table = name_of(table);
+    }
+    const struct select *select = selection->select;
+    if (select->tables.count > 1 || (calls_of_select(selection->job, select) & CALLS_OVER) != 0 ||
+        (relation.is_table && !only_projects(selection->job, select))) {
+        narrow_keep_timestamp(selection, &relation);
     }
     return relation;
 }
@@ -178,6 +212,7 @@ static void unnest(struct selection *selection, const struct table *table)
                "each column of UNNEST needs a name; write AS t (item), or with ORDINALITY AS t "
                "(item, n)");
     }
+    narrow_to_declared(selection, relation);
     const struct scope scope = selection_scope(selection);
     struct text results = {0}, from = {0};
     text_format(job->tree, &results, "%s", result_sql(job, "record.value", "row"));

@@ -3,7 +3,7 @@
  * GROUP BY and aggregates, with or without a window. The columns of the node are called a1, a2 and
  * so on in the order of their calls, so that an alias is no part of the state.
  */
-#include "select.h"
+#include "narrow.h"
 #include "table_keys.h"
 
 #include <inttypes.h>
@@ -17,6 +17,7 @@ struct grouping {
     struct key_fields key;
     const struct meaning *bound; /* A group is this bound of a window, or else it is NULL. */
     struct names calls;          /* These are the columns of the node, without AS. */
+    bool needs_records;          /* A function keeps the node from combining its records. */
     struct columns columns;      /* These are the columns of its result. */
 };
 
@@ -260,6 +261,7 @@ static void add_aggregates(struct grouping *grouping, const struct node *node)
     if (index == grouping->calls.count) {
         *list_add(job->tree, grouping->calls) = sql;
     }
+    grouping->needs_records |= node->distinct || node_calls(node, "median percentile list set");
     struct column *column = list_add(job->tree, grouping->columns);
     *column = column_of_field(job, "value", tree_format(job->tree, "a%d", index + 1), type);
     column->node = node;
@@ -363,10 +365,27 @@ static void add_bounds(struct grouping *grouping)
 
 /* ---- The node ---- */
 
+/* A window reduces its records by itself, and its late ones should have all their columns. */
+static void narrow_input(const struct grouping *grouping)
+{
+    struct selection *selection = grouping->selection;
+    if (grouping->bound == NULL) {
+        struct text sql = {0};
+        text_format(grouping->job->tree, &sql, "%s", key_sql(grouping->job, grouping->key));
+        for (int i = 0; i < grouping->calls.count; i++) {
+            text_format(grouping->job->tree, &sql, ", %s", grouping->calls.items[i]);
+        }
+        narrow_to_used(selection, &selection->relation, text_string(&sql));
+    } else if (grouping->needs_records) {
+        narrow_to_declared(selection, &selection->relation);
+    }
+}
+
 static void add_node(struct grouping *grouping)
 {
     struct job *job = grouping->job;
     struct relation *relation = &grouping->selection->relation;
+    narrow_input(grouping);
     table_key_respell(job, relation, grouping->selection->surroundings->prefix,
                       grouping->selection->select->at);
     struct entry *node = selection_add_node(grouping->selection, "groups", "aggregate");

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reads the condition of a join, and joins two streams. */
 #include "join.h"
+#include "narrow.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -32,15 +33,46 @@ struct entry *join_add_node(struct join *join, const char *use)
     return node;
 }
 
+static bool may_be_null(const struct key_field *field)
+{
+    return strcmp(field->sql, TIMESTAMP_PATH) != 0;
+}
+
 const char *join_key_sql(struct job *job, struct key_fields fields)
 {
     struct text sql = {0};
     for (int i = 0; i < fields.count; i++) {
-        text_format(job->tree, &sql, "%s (%s) IS NOT NULL", i == 0 ? "CASE WHEN" : " AND",
-                    fields.items[i].sql);
+        if (may_be_null(&fields.items[i])) {
+            text_format(job->tree, &sql, "%s (%s) IS NOT NULL",
+                        sql.size == 0 ? "CASE WHEN" : " AND", fields.items[i].sql);
+        }
+    }
+    if (sql.size == 0) {
+        return key_sql(job, fields);
     }
     text_format(job->tree, &sql, " THEN %s END", key_sql(job, fields));
     return text_string(&sql);
+}
+
+/* A record with NULL in its key matches nothing. The node would warn if it had to drop one. */
+static void drop_null_keys(struct join *join)
+{
+    for (int i = 0; i < join->equalities.count; i++) {
+        const struct equality *equality = &join->equalities.items[i];
+        if (!may_be_null(&equality->left)) {
+            continue;
+        }
+        if (join->table->join == JOIN_INNER && !join->left.is_table) {
+            relation_add_filter(
+                join->job, &join->left,
+                tree_format(join->job->tree, "(%s) IS NOT NULL", equality->left.sql));
+        }
+        if (join->table->join != JOIN_FULL && !join->right.is_table) {
+            relation_add_filter(
+                join->job, &join->right,
+                tree_format(join->job->tree, "(%s) IS NOT NULL", equality->right.sql));
+        }
+    }
 }
 
 void join_filter_results(struct join *join, const char *sql, const char *at)
@@ -84,6 +116,12 @@ static void add_equality(struct join *join, struct equality equality)
     }
     if (have_equal_times(equality.left_column, equality.right_column)) {
         limit_times(join, 0, 0);
+        /* The timestamp tells windows apart as well, and need not be parsed and written. */
+        if (equality.left_column->meaning.bound != BOUND_NONE &&
+            equality.right_column->meaning.bound != BOUND_NONE) {
+            equality.left = equality.right =
+                (struct key_field){NULL, TIMESTAMP_PATH, type_of_kind(TYPE_INTEGER)};
+        }
     }
     *list_add(join->job->tree, join->equalities) = equality;
 }
@@ -209,6 +247,42 @@ static void read_where(struct join *join)
         if (scope_sides(&both, terms.items[i]) == (SIDE_LEFT | SIDE_RIGHT) &&
             (has_condition || !take_equality(join, terms.items[i]))) {
             (void)take_bound(join, terms.items[i]);
+        }
+    }
+}
+
+/* header(), now() and date('now') read the record, which is another one after the join. */
+static bool reads_only_columns(const struct node *node)
+{
+    bool only = node->type != NODE_CALL ||
+                (node->count > 0 &&
+                 !node_calls(node, "header date time datetime julianday strftime unixepoch"));
+    for (int i = 0; only && i < node->count; i++) {
+        only = reads_only_columns(node->children[i]);
+    }
+    return only;
+}
+
+/* A term of WHERE on one input also applies before an inner join, which then stores less. A join
+ * without bounds stores all, since it would for ever lack the records that an edit lets pass. */
+static void filter_inputs(struct join *join)
+{
+    const struct select *select = join->selection->select;
+    const struct scope both = scope_of(join, &join->result);
+    bool may_filter = !join->right.is_table && join->least_ms > -JOIN_FOREVER_MS &&
+                      join->most_ms < JOIN_FOREVER_MS;
+    for (const struct table *table = join->table;
+         table < select->tables.items + select->tables.count; table++) {
+        may_filter &=
+            table->join == JOIN_INNER || (table > join->table && table->join == JOIN_LEFT);
+    }
+    for (int i = 0; may_filter && i < join->selection->conditions.count; i++) {
+        const struct node *term = join->selection->conditions.items[i];
+        int sides = scope_sides(&both, term);
+        if ((sides == SIDE_LEFT || sides == SIDE_RIGHT) && reads_only_columns(term)) {
+            struct relation *input = sides == SIDE_LEFT ? &join->left : &join->right;
+            const struct scope scope = scope_of(join, input);
+            relation_add_filter(join->job, input, print_expression(&scope, term));
         }
     }
 }
@@ -443,6 +517,10 @@ void joins_compile(struct selection *selection, const struct table *table, struc
         refuse(join.job->tree, table->join_at,
                "a join needs an equality between its two inputs; write one, as in ON a.id = b.id");
     }
+    filter_inputs(&join);
+    drop_null_keys(&join);
+    narrow_to_declared(selection, &join.left);
+    narrow_to_declared(selection, &join.right);
     if (right.is_table) {
         join_with_table(&join);
     } else {

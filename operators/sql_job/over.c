@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Calls with OVER. LAG and frames of rows become columns of the operator `over`. */
-#include "select.h"
+#include "narrow.h"
 
 #include <string.h>
 
@@ -138,6 +138,7 @@ static void add_over_node(struct selection *selection, struct nodes calls)
     struct relation *relation = &selection->relation;
     const struct scope scope = selection_scope(selection);
     struct columns columns = columns_copy(job, relation->columns);
+    narrow_to_declared(selection, relation);
     struct entry *node = selection_add_node(selection, "over", "over");
     relation_feed(job, relation, node, NULL);
     const char *key = NULL;

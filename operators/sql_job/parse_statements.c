@@ -174,6 +174,23 @@ static void parse_primary_key(struct parser *parser, struct job_statement *state
     }
 }
 
+/* Returns whether the column has METADATA FROM 'timestamp'. */
+static bool parse_metadata(struct parser *parser, const struct type *type)
+{
+    const char *at = parser->token.at;
+    if (!parser_take(parser, "metadata")) {
+        return false;
+    }
+    if (!parser_take(parser, "from") || parser->token.kind != TOKEN_STRING ||
+        !step_is(token_first_step(parser_advance(parser)), "timestamp") ||
+        (type->kind != TYPE_INTEGER && !type_is_time(type))) {
+        refuse(parser->tree, at,
+               "this METADATA is not supported; write TIMESTAMP METADATA FROM 'timestamp', or read "
+               "the key and the headers with CREATE OPERATOR");
+    }
+    return true;
+}
+
 static void parse_column(struct parser *parser, struct job_statement *statement)
 {
     struct node *name = parser_begin(parser, NODE_NAME);
@@ -190,6 +207,7 @@ static void parse_column(struct parser *parser, struct job_statement *statement)
                COLUMN_LIMIT);
     }
     column.type = type_parse(parser);
+    column.is_timestamp = parse_metadata(parser, column.type);
     *list_add(parser->tree, statement->columns) = column;
     if (token_is(parser->token, "not")) {
         refuse(parser->tree, parser->token.at,

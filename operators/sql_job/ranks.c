@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ROW_NUMBER with a limit: the first or last row of each key, or its n best rows. */
-#include "select.h"
+#include "narrow.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -92,6 +92,7 @@ static int64_t read_limit(const struct ranking *ranking)
 static struct entry *add_node(const struct ranking *ranking, const char *suffix, const char *use)
 {
     struct relation *relation = &ranking->selection->relation;
+    narrow_to_declared(ranking->selection, relation);
     struct entry *node = selection_add_node(ranking->selection, suffix, use);
     relation_feed(ranking->job, relation, node, NULL);
     (void)entry_set_text(ranking->job->tree, node, "by", key_sql(ranking->job, ranking->key));

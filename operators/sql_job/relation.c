@@ -176,6 +176,11 @@ struct column column_of_field(struct job *job, const char *root, const char *nam
                            .after = type->cast};
 }
 
+bool column_is_timestamp(const struct column *column)
+{
+    return column->path != NULL && strcmp(column->path, TIMESTAMP_PATH) == 0;
+}
+
 const char *column_sql(struct job *job, const struct column *column)
 {
     return tree_format(job->tree, "%s%s%s", column->before, column->path, column->after);

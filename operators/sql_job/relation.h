@@ -10,6 +10,8 @@
 
 #include "syntax.h"
 
+#define TIMESTAMP_PATH "record.timestamp"
+
 enum bound { BOUND_NONE, BOUND_START, BOUND_END, BOUND_TIME };
 enum side { SIDE_LEFT = 1, SIDE_RIGHT = 2 };
 
@@ -57,7 +59,11 @@ struct relation {
     LIST(struct key_part) key; /* It is empty if no columns name the rows of a table. */
     bool has_own_key;          /* The compiler made the key, so it is in the form of key_sql. */
     struct entry *last_node;   /* This node gives the newest row of each key, and is upstream. */
-    const char *late_node;     /* This is the last node of the view that has the output `late`. */
+    /* The records come from a source or an operator, so they may have more than these columns. */
+    bool has_other_fields;
+    struct columns declared;
+    struct entry *time_node; /* This is the node, if all it does is to set their timestamps. */
+    const char *late_node;   /* This is the last node of the view that has the output `late`. */
 };
 
 /** A source, view or operator. */
@@ -84,6 +90,7 @@ struct job {
     struct names generated; /* These are the operators that the compiler has made. */
     LIST(struct timed_node) timed_nodes;
     const struct leat_user_functions *functions;
+    bool has_dead_letters;
     bool follows_error; /* The refusal comes from an earlier one, so it is not reported. */
 };
 
@@ -119,6 +126,8 @@ struct columns columns_copy(struct job *job, struct columns columns);
 /** Returns a column that is the field of that name in `root`, which is "value" or "key". */
 struct column column_of_field(struct job *job, const char *root, const char *name,
                               const struct type *type);
+/** Whether it reads the record's timestamp, which a join or a rank does not store. */
+bool column_is_timestamp(const struct column *column);
 const char *column_sql(struct job *job, const struct column *column);
 /** Returns one step of a path, with its dot. */
 const char *path_step(struct job *job, const char *name);

@@ -190,7 +190,30 @@ static void project(struct selection *selection, const char *name)
     (void)relation_select(job, &selection->relation, name, text_string(&sql), "",
                           selection->select->at);
     selection->relation.columns = columns;
+    selection->relation.has_other_fields = false;
     selection->is_grouped = false;
+}
+
+/* A subquery that only picks columns needs no node, if the enclosing query can read them where they
+ * are. Returns false if a column is computed. */
+static bool pick_columns(struct selection *selection)
+{
+    struct columns columns = {0};
+    for (int i = 0; i < selection->results.count; i++) {
+        const struct column *source = column_of_result(selection, &selection->results.items[i]);
+        if (source == NULL) {
+            return false;
+        }
+        check_name(selection, i);
+        *list_add(selection->job->tree, columns) = (struct column){selection->results.items[i].name,
+                                                                   .type = source->type,
+                                                                   source->before,
+                                                                   source->path,
+                                                                   source->after,
+                                                                   source->meaning};
+    }
+    selection->relation.columns = columns;
+    return true;
 }
 
 static void remove_duplicates(struct selection *selection)
@@ -237,6 +260,10 @@ static struct relation compile_select(struct job *job, const struct select *sele
     groups_compile(&selection);
     add_condition(&selection, select->having);
     over_compile(&selection);
+    if (surroundings->is_only_projected && select->distinct_at == NULL &&
+        pick_columns(&selection)) {
+        return selection.relation;
+    }
     bool is_last = name != NULL && select->distinct_at == NULL;
     project(&selection, is_last ? name : selection_name_helper(&selection, "select"));
     if (select->distinct_at != NULL) {
@@ -280,6 +307,7 @@ static struct relation compile_union(struct job *job, const struct query *query,
     struct relation all = {0};
     struct names column_names = surroundings->column_names, inputs = {0};
     surroundings->conditions = (struct nodes){0};
+    surroundings->is_only_projected = false;
     for (int i = 0; i < query->selects.count; i++) {
         const struct select *select = query->selects.items[i];
         struct relation branch = compile_select(job, select, surroundings, column_names, NULL);

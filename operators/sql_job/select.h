@@ -26,6 +26,7 @@ struct surroundings {
     struct names column_names; /* These replace the names of its first columns. */
     struct nodes conditions;   /* These are the terms of the enclosing WHERE, */
     const char *alias;         /* which knows the query by this name, or by none. */
+    bool is_only_projected;    /* It has no join, group or OVER. */
     int depth;
     int64_t rank_limit; /* The query sets this if one of those terms limits its ranks. */
 };

@@ -138,6 +138,28 @@ static struct column *find_declared(struct job *job, struct columns columns,
     return &columns.items[column - columns.items];
 }
 
+static struct column declare_column(struct job *job, const struct job_statement *statement,
+                                    const struct declared_column *declared)
+{
+    struct column column = column_of_field(job, "value", declared->name, declared->type);
+    if (!declared->is_timestamp) {
+        return column;
+    }
+    column.path = TIMESTAMP_PATH;
+    if (type_is_time(column.type)) {
+        column.before = "epoch_ms(";
+        column.after = tree_format(job->tree, ")%s", column.type->cast);
+    }
+    if (statement->time != NULL &&
+        strcasecmp(tree_name(job->tree, token_first_step(statement->time->token)), column.name) !=
+            0) {
+        refuse(job->tree, declared->at,
+               "the WATERMARK of another column replaces the record's timestamp; write WATERMARK "
+               "FOR this column, or leave one of the two out");
+    }
+    return column;
+}
+
 static struct relation declare_columns(struct job *job, const struct job_statement *statement)
 {
     struct relation relation = {statement->name, .is_table = statement->key.count > 0,
@@ -150,8 +172,7 @@ static struct relation declare_columns(struct job *job, const struct job_stateme
                        column->name);
             }
         }
-        *list_add(job->tree, relation.columns) =
-            column_of_field(job, "value", column->name, column->type);
+        *list_add(job->tree, relation.columns) = declare_column(job, statement, column);
     }
     for (int i = 0; i < statement->key.count; i++) {
         struct column *column = find_declared(job, relation.columns, statement->key.items[i]);
@@ -169,6 +190,8 @@ static struct relation declare_columns(struct job *job, const struct job_stateme
         }
         column->meaning.is_time = true;
     }
+    relation.has_other_fields = true;
+    relation.declared = relation.columns;
     return relation;
 }
 
@@ -192,6 +215,9 @@ static struct relation create_source(struct job *job, const struct job_statement
         return relation;
     }
     struct column *time = find_declared(job, relation.columns, statement->time);
+    if (column_is_timestamp(time)) {
+        return relation;
+    }
     bool has_other_form = entry_find(node, "timestamp_unit") != NULL ||
                           entry_find(node, "timestamp_format") != NULL ||
                           entry_find(node, "timestamp_zone") != NULL;
@@ -250,9 +276,12 @@ static struct relation create_operator(struct job *job, const struct job_stateme
             "an operator needs its plugin and its input; write WITH (use = 'NAME', from = 'VIEW')");
     }
     resolve_inputs(job, entry_find(node, "from"));
-    if (statement->time != NULL) { /* The operator may have given its results other timestamps. */
-        const char *time = column_sql(job, find_declared(job, relation.columns, statement->time));
-        (void)relation_select(
+    const struct column *column =
+        statement->time == NULL ? NULL : find_declared(job, relation.columns, statement->time);
+    /* The operator may have given its results other timestamps. */
+    if (column != NULL && !column_is_timestamp(column)) {
+        const char *time = column_sql(job, column);
+        relation.time_node = relation_select(
             job, &relation, job_free_name(job, tree_format(job->tree, "%s__time", statement->name)),
             tree_format(job->tree, "record.value, %s AS timestamp", time), "", statement->at);
     }

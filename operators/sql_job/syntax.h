@@ -89,6 +89,7 @@ struct over_clause {
 struct declared_column {
     const char *name, *at;
     const struct type *type;
+    bool is_timestamp; /* It is that of the record, and no field. */
 };
 
 /** PATH = VALUE, after SET or in WITH. */

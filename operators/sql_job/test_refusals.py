@@ -81,6 +81,8 @@ STATEMENTS = [
     ("§CREATE TABLE t (a INT)", "expected SET, or CREATE"),
     ("CREATE SINK s FROM shops PARTITION BY §city", "PARTITION BY of a table is not supported"),
     ("CREATE SOURCE §Sales (a INT)", "is taken"),
+    ("CREATE SOURCE s (a INT §METADATA FROM 'offset')", "METADATA is not supported"),
+    ("CREATE SOURCE s (§a INT METADATA FROM 'timestamp', t DATE, WATERMARK FOR t AS t)", "replaces the record's timestamp"),
     ("CREATE SOURCE s (a §INTEGRAL)", "unknown type"),
     ("CREATE SOURCE s (a INT, PRIMARY KEY (§b))", 'no column "b"'),
     ("CREATE SOURCE s (a INT) WITH (topic = 'a', §strat = 'latest')", "start"),

@@ -1,9 +1,8 @@
-CREATE SOURCE events (Person JSON, Auction JSON, Bid JSON);
-CREATE OPERATOR bid (auction BIGINT, bidder BIGINT, price BIGINT, channel TEXT, url TEXT, date_time BIGINT, extra TEXT,
-    WATERMARK FOR date_time AS date_time)
-  WITH (use = 'sql', from = 'events', params.select = 'SELECT Bid AS value FROM record WHERE Bid IS NOT NULL');
+CREATE SOURCE events (Bid ROW<auction BIGINT, bidder BIGINT, price BIGINT, channel TEXT, url TEXT, extra TEXT>,
+  date_time BIGINT METADATA FROM 'timestamp', WATERMARK FOR date_time AS date_time);
 CREATE VIEW result AS
-  SELECT auction, bidder, price, channel, url, date_time, extra
-  FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY bidder, auction ORDER BY date_time DESC) AS place FROM bid)
+  SELECT Bid.auction, Bid.bidder, Bid.price, Bid.channel, Bid.url, date_time, Bid.extra
+  FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY Bid.bidder, Bid.auction ORDER BY date_time DESC) AS place
+        FROM events WHERE Bid.auction IS NOT NULL)
   WHERE place = 1;
 CREATE SINK q18 FROM result;

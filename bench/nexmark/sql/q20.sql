@@ -1,14 +1,13 @@
-CREATE SOURCE events (Person JSON, Auction JSON, Bid JSON);
-CREATE OPERATOR auction (id BIGINT, item_name TEXT, description TEXT, initial_bid BIGINT, reserve BIGINT, date_time BIGINT,
-    expires BIGINT, seller BIGINT, category BIGINT, extra TEXT, WATERMARK FOR date_time AS date_time - INTERVAL '5' SECOND)
-  WITH (use = 'sql', from = 'events', params.select = 'SELECT Auction AS value FROM record WHERE Auction IS NOT NULL');
-CREATE OPERATOR bid (auction BIGINT, bidder BIGINT, price BIGINT, channel TEXT, url TEXT, date_time BIGINT, extra TEXT,
-    WATERMARK FOR date_time AS date_time - INTERVAL '5' SECOND)
-  WITH (use = 'sql', from = 'events', params.select = 'SELECT Bid AS value FROM record WHERE Bid IS NOT NULL');
+CREATE SOURCE events (
+  Auction ROW<id BIGINT, item_name TEXT, description TEXT, initial_bid BIGINT, reserve BIGINT, expires BIGINT, seller BIGINT,
+    category BIGINT, extra TEXT>,
+  Bid ROW<auction BIGINT, bidder BIGINT, price BIGINT, channel TEXT, url TEXT, extra TEXT>,
+  date_time BIGINT METADATA FROM 'timestamp', WATERMARK FOR date_time AS date_time - INTERVAL '5' SECOND);
 CREATE VIEW result AS
-  SELECT b.*, item_name, description, initial_bid, reserve, a.date_time AS auction_date_time, expires, seller, category,
-    a.extra AS auction_extra
-  FROM auction a JOIN bid b
-    ON id = b.auction AND b.date_time BETWEEN a.date_time - INTERVAL '1' MINUTE AND a.date_time + INTERVAL '1' HOUR
-  WHERE category = 10;
+  SELECT Bid.auction, Bid.bidder, Bid.price, Bid.channel, Bid.url, b.date_time, Bid.extra,
+    Auction.item_name, Auction.description, Auction.initial_bid, Auction.reserve, a.date_time AS auction_date_time,
+    Auction.expires, Auction.seller, Auction.category, Auction.extra AS auction_extra
+  FROM (SELECT Auction, date_time FROM events WHERE Auction.category = 10) a
+  JOIN (SELECT Bid, date_time FROM events WHERE Bid.auction IS NOT NULL) b
+    ON Auction.id = Bid.auction AND b.date_time BETWEEN a.date_time - INTERVAL '1' MINUTE AND a.date_time + INTERVAL '1' HOUR;
 CREATE SINK q20 FROM result;

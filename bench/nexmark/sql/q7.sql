@@ -1,7 +1,6 @@
-CREATE SOURCE events (Person JSON, Auction JSON, Bid JSON);
-CREATE OPERATOR bid (auction BIGINT, price BIGINT, bidder BIGINT, date_time BIGINT, extra TEXT,
-    WATERMARK FOR date_time AS date_time)
-  WITH (use = 'sql', from = 'events', params.select = 'SELECT Bid AS value FROM record WHERE Bid IS NOT NULL');
+CREATE SOURCE events (Bid ROW<auction BIGINT, price BIGINT, bidder BIGINT, extra TEXT>,
+  date_time BIGINT METADATA FROM 'timestamp', WATERMARK FOR date_time AS date_time);
+CREATE VIEW bid AS SELECT Bid.auction, Bid.price, Bid.bidder, date_time, Bid.extra FROM events WHERE Bid.auction IS NOT NULL;
 CREATE VIEW highest AS
   SELECT window_time, max(price) AS price FROM TUMBLE(bid, date_time, INTERVAL '10' SECOND) GROUP BY window_time;
 CREATE VIEW result AS

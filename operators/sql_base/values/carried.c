@@ -67,14 +67,14 @@ bool sql_carried_of_json(struct sql_context *context, const leat_json_field *fie
 
 bool sql_open_document(struct sql_context *context, struct sql_value *value)
 {
-    leat_json_field root;
+    struct leat_json_pick root = {0};
     size_t wrong_at;
     value->kind = KIND_TEXT;
-    if (leat_json_check(value->text, &root, &wrong_at) != NULL ||
-        (root.kind != LEAT_JSON_OBJECT && root.kind != LEAT_JSON_ARRAY)) {
+    if (leat_json_pick_whole(value->text, &root, &wrong_at) != NULL ||
+        (root.value.kind != LEAT_JSON_OBJECT && root.value.kind != LEAT_JSON_ARRAY)) {
         return true;
     }
-    return sql_value_of_json(context, &root, true, value);
+    return sql_value_of_json(context, &root.value, root.spaced, value);
 }
 
 /* ---- Boxes. A box is the mark, a byte for the kind, and 8 bytes of a number or a text. ---- */

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Drops the fields that a job has no use for, before a repartition or a store gets them.
+ *
+ * The columns keep their paths and their JSON, so state does not depend on whether this was done.
+ */
+#ifndef LEAT_SQL_JOB_NARROW_H
+#define LEAT_SQL_JOB_NARROW_H
+
+#include "select.h"
+
+/** Leaves only the declared columns in the records of a source or an operator. Rows in a store need
+ *  them all, since an edit of the query may read another one. Any other relation stays as it is. */
+void narrow_to_declared(struct selection *selection, struct relation *relation);
+/** Makes a field of a column that reads the record's timestamp, if there is one. */
+void narrow_keep_timestamp(struct selection *selection, struct relation *relation);
+/** For a node that stores no rows, this leaves only the fields that its generated SQL reads. A job
+ *  with dead letters keeps the declared columns. */
+void narrow_to_used(struct selection *selection, struct relation *relation, const char *sql);
+
+#endif
