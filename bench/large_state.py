@@ -5,6 +5,7 @@ import argparse
 import itertools
 import json
 import os
+import pathlib
 import shutil
 import signal
 import struct
@@ -20,7 +21,7 @@ Figures = dict[str, float]
 
 JOBS = {"distinct": {"use": "distinct", "params": {"ttl": "24h"}},
         "count": {"use": "aggregate", "params": {"function": "count"}}}
-PHASES = ("backlog", "replay", "restore", "growth", "steady", "stretch", "expiry")
+PHASES = ("backlog", "replay", "restore", "export", "import", "growth", "steady", "stretch", "expiry")
 FORMATS = {"seconds": "{:.1f} s", "rate": "{:,.0f} records/s", "cpu": "CPU {:.1f} s", "anonymous_mib": "RssAnon {:.0f} MiB",
            "store_mib": "stores {:.0f} MiB", "growth": "{:.2f} times as large", "bytes": "{:,.0f} bytes a record",
            "writes": "{:.3f} writes a record", "syncs": "{:.1f} syncs/s", "p50_ms": "p50 {:.0f} ms",
@@ -51,6 +52,7 @@ class Job:
         self.source, self.sink = f"{self.name}-input", f"{self.name}-output"
         self.changelog = f"{self.source}-changelog"
         self.state = bench.work.resolve() / f"{self.name}.state"
+        self.exported = bench.work.resolve() / f"{self.name}.export"
         self.counts_file = bench.work / f"{self.name}.counts"
         self.limited: list[str] = []  # the words that put a command into the cgroup
         self.filled = self.probed = 0
@@ -75,9 +77,9 @@ class Job:
         return [programs / "topology", "run", path, "--broker", self.broker.place,
                 *(word for setting in settings for word in ("--set", setting))]
 
-    def drop_cache(self) -> None:
+    def drop_cache(self, directory: pathlib.Path) -> None:
         """Pages that another cgroup has brought into the cache would not count against the limit."""
-        for path in self.state.rglob("*"):
+        for path in directory.rglob("*"):
             if path.is_file():
                 with path.open("rb") as file:
                     os.fsync(file)
@@ -99,7 +101,7 @@ class Job:
         self.broker.call("fill-ids", self.source, "--first", self.filled, "--records", self.filled + records)
         self.filled += records
         if self.limited:
-            self.drop_cache()
+            self.drop_cache(self.state)
         self.counts_file.write_bytes(bytes(COUNTS.size))
         watch = self.broker.watch(self.source, self.name, self.bench.log(self.bench.fresh("watch")),
                                   self.filled + self.probed, 100, self.options.limit)
@@ -163,7 +165,31 @@ class Job:
         shutil.rmtree(self.state)
         return self.catch_up()
 
+    def move(self, command: str, *words: str) -> Figures:
+        """Runs `topology export` or `import` with the directory of this job's export."""
+        program, _, *rest = self.command([])
+        process = Process([*self.limited, program, command, rest[0], self.exported, *rest[1:], *words],
+                          self.bench.log(self.bench.fresh(command)))
+        if process.wait(self.options.limit) != 0:
+            raise Failure(f"{command} has ended with {process.code}:\n{process.tail()}")
+        return {"seconds": now() - process.began, "cpu": process.cpu or 0, "anonymous_mib": process.anonymous_mib}
+
+    def export(self) -> Figures:
+        """The stores are removed first, so that the state comes from the changelog, as in a restore."""
+        shutil.rmtree(self.state)
+        return self.move("export")
+
+    def import_(self) -> Figures:
+        if not self.exported.exists():
+            self.move("export")
+        self.drop_cache(self.exported)
+        figures = self.move("import", "--execute")
+        shutil.rmtree(self.exported)
+        return figures
+
     def growth(self) -> Figures:
+        if {"export", "import"} & set(self.options.phases):
+            self.catch_up()  # The stores are built again first.
         before = self.store_mib()
         figures = self.drain(self.options.keys // STEP)
         return {**figures, "growth": figures["store_mib"] / before}
@@ -206,10 +232,14 @@ def run_phases(job: Job, limited: list[str], results: dict[str, Figures]) -> Non
         job.drain(job.options.keys, "state.durability=fast")
     job.limited = limited
     for phase in PHASES:
-        if phase in job.options.phases and (phase != "expiry" or job.kind == "distinct"):
+        applies = (phase != "expiry" or job.kind == "distinct") and (
+            phase not in ("export", "import") or job.system not in ("streams", "before"))
+        if phase in job.options.phases and applies:
             print(f"{phase:9}", end="", flush=True)
-            figures = results[phase] = getattr(job, phase)()
+            figures = results[phase] = getattr(job, "import_" if phase == "import" else phase)()
             print(", ".join(text.format(figures[name]) for name, text in FORMATS.items() if name in figures), flush=True)
+    if job.options.phases[-1] == "import":
+        job.catch_up()  # The output must show that the imported state is whole.
     exact = job.bench.verify(f"{job.kind}_ids", job.broker, job.sink, job.filled, job.filled)
     print(f"output exact: {exact}", flush=True)
 
@@ -238,3 +268,4 @@ def measure(bench: Any, place: str) -> None:
         broker.call("delete", job.changelog)
         if not options.keep:
             shutil.rmtree(job.state, ignore_errors=True)
+            shutil.rmtree(job.exported, ignore_errors=True)

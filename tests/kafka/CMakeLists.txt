@@ -112,6 +112,7 @@ leat_needs_fixture(kafka_reset_losses kafka)
 leat_add_script_test(kafka_moving_state LABEL kafka prove TIMEOUT 1200
     COMMAND env "LEAT_TEST_KAFKA=127.0.0.1:${kafka_port}" "${PROJECT_SOURCE_DIR}/tests/jobs/moving_state.py")
 leat_needs_fixture(kafka_moving_state kafka)
+leat_add_script_test(kafka_moving_job LABEL kafka prove TIMEOUT 1200 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/moving_job.py")
 
 # A rolling upgrade from the real program of release 0.2.0.
 set(old_build "${CMAKE_BINARY_DIR}/release_9a006e8")
