@@ -230,11 +230,14 @@ static void run_imported_job(struct moved_job *job)
     struct world *world = job->base.world;
     struct instance *last = &world->instances[world->options.instance_count - 1];
     feed(job, 2);
-    if (last->fiber_count == 0 && random_below(&job->random, 2) == 0) {
+    if (last->fiber_count == 0 && random_below(&job->random, 4) > 0) {
         job->base.stopping = false;
         world_revive(last);
     }
-    (void)world_run(world, 20000, never);
+    for (int i = 0; i < 30; i++) {
+        (void)world_run(world, 600, never);
+        feed(job, 1);
+    }
     job_world_stop(&job->base);
     job_world_await_end(&job->base);
     if (never(world)) {
