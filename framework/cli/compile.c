@@ -1,14 +1,36 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Prints the topology file that a job in SQL stands for. It is JSON with and without --json. */
 #include "cli/cli.h"
+#include "task/program.h"
 
 #include <stdio.h>
+#include <string.h>
+
+/* Like `try`, this needs no broker and no sink plugin. */
+static enum status check_nodes(const struct command_line *line, struct error *error)
+{
+    struct config *config = NULL;
+    struct program *program = NULL;
+    enum status status = command_config_for_try(line, &config, error);
+    status = status == STATUS_OK ? program_load(config, &program, error) : status;
+    status = status == STATUS_OK ? program_check(program, error) : status;
+    program_destroy(program);
+    config_destroy(config);
+    return status;
+}
 
 static int run_compile(const struct command_line *line)
 {
     struct error error;
     AUTO_FREE char *json = NULL;
-    if (config_compile(command_argument(line, 0), &json, &error) != STATUS_OK) {
+    if (command_option_at(line, "set", 0) != NULL || command_option(line, "broker") != NULL) {
+        return command_usage(line,
+                             "compile takes neither --set nor --broker; write SET PATH = VALUE "
+                             "in the file, or give the option to the command that reads the JSON");
+    }
+    /* Variables stay in the JSON, and may have no values here. */
+    if (config_compile(command_argument(line, 0), &json, &error) != STATUS_OK ||
+        (strstr(json, "${") == NULL && check_nodes(line, &error) != STATUS_OK)) {
         return command_failed(&error);
     }
     (void)fputs(json, stdout);

@@ -11,6 +11,7 @@
 #include "registry/registry.h"
 #include "serve/serve.h"
 #include "task/program.h"
+#include "topology/config/sql.h"
 #include "topology/patterns.h"
 
 #include <stdlib.h>
@@ -158,6 +159,9 @@ static int run_main(const struct command_line *line)
     stop_at_once(); /* until the runtime takes the signals: a broker may be waited for */
     enum status status = command_config(line, 0, &job.config, &error);
     status = status == STATUS_OK ? program_load(job.config, &job.program, &error) : status;
+    if (status == STATUS_OK && config_is_sql(job.config->file)) {
+        status = program_check(job.program, &error); /* An error of init then has its place. */
+    }
     if (status == STATUS_OK) {
         status = online_check_parameters(job.program, &error);
     }

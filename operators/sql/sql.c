@@ -79,7 +79,9 @@ static leat_status sql_process(void *self, leat_context *ctx, const leat_record 
     struct sql *sql = self;
     uint64_t count;
     if (sql->table && record->key.data == NULL) {
-        return leat_fail(ctx, LEAT_ERR_RECORD, "the key is null; a row of a table needs one");
+        return leat_fail(
+            ctx, LEAT_ERR_RECORD,
+            "the key is null; a row of a table needs one, which --key gives in produce and try");
     }
     if (sql->table && record->value.data == NULL) {
         return leat_forward(ctx, OUT, record);

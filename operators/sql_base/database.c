@@ -128,6 +128,20 @@ static int close_in(struct database *database)
     return code == SQLITE_OK ? sqlite3_set_authorizer(connection, authorize, database) : code;
 }
 
+static int start(struct database *database)
+{
+    int code = database->fields == NULL ? SQLITE_NOMEM : open_with_clock(database);
+    return code == SQLITE_OK ? close_in(database) : code;
+}
+
+void database_open_dry(struct database *database, struct pattern_steps *steps)
+{
+    *database = (struct database){.fields = record_fields_create(NULL)};
+    database->context.row = &database->row;
+    database->context.pattern_steps = steps;
+    database->dry_run = start(database) == SQLITE_OK;
+}
+
 leat_status database_open(struct database *database, leat_context *ctx, bool keyed)
 {
     void *shared = (void *)(uintptr_t)leat_extension(ctx, LEAT_SHARED_PICKS);
@@ -138,10 +152,7 @@ leat_status database_open(struct database *database, leat_context *ctx, bool key
         return leat_fail(ctx, LEAT_ERR_FATAL, "this operator needs the Leat that it came with");
     }
     database->context.pattern_steps = limits->pattern_steps(ctx);
-    int code = database->fields == NULL ? SQLITE_NOMEM : open_with_clock(database);
-    if (code == SQLITE_OK) {
-        code = close_in(database);
-    }
+    int code = start(database);
     if (code != SQLITE_OK) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "SQLite does not start: %s", sqlite3_errstr(code));
     }

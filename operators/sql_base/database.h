@@ -96,6 +96,8 @@ struct database {
 
 /** The database stays where it is until database_close, which is due after a failure too. */
 leat_status database_open(struct database *database, leat_context *ctx, bool keyed);
+/** Opens it outside any node, for statement_check_scalar, which reports a failure. */
+void database_open_dry(struct database *database, struct pattern_steps *steps);
 void database_close(struct database *database);
 /** Makes the record the row of `record`, without a state. Once in each callback. */
 void database_show(struct database *database, leat_context *ctx, const leat_record *record);

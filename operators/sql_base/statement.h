@@ -83,6 +83,10 @@ leat_status statement_prepare_columns(struct statement *statement, struct databa
 leat_status statement_prepare_scalar(struct statement *statement, struct database *database,
                                      leat_context *ctx, const char *label, const char *text,
                                      bool is_condition);
+/** Returns whether statement_prepare_scalar would take the expression. If not, `error` says why,
+ *  without a place. It has the size of a tree's error. The database is from database_open_dry. */
+bool statement_check_scalar(struct database *database, const struct leat_user_functions *functions,
+                            const char *text, char *error);
 /** Tells the plan which fields the rows of a SELECT or of result columns have, if that is known. */
 void statement_declare_fields(const struct statement *statement, leat_context *ctx);
 /** Before the database is closed. Takes one that was never prepared. */

@@ -4,6 +4,7 @@
  * compiles the CREATE statements in their order, and applies the SET statements. A refusal ends one
  * statement, and the others go on.
  */
+#include "dry_run.h"
 #include "record/sql_lexer.h"
 #include "statements.h"
 #include "window_joins.h"
@@ -215,8 +216,10 @@ void leat_sql_job_compile_1(struct leat_sql_job *job)
         job->refuse(job, 0, "out of memory");
         return;
     }
-    struct compiler compiler = {job, {tree, {.at = tree->begin}, .functions = &job->functions}};
+    struct compiler compiler = {
+        job, {tree, {.at = tree->begin}, .functions = &job->functions, .host = job}};
     parse_all(&compiler);
     compile_all(&compiler);
+    dry_run_finish(compiler.job.dry_run);
     tree_destroy(tree);
 }

@@ -22,6 +22,7 @@ struct entry *join_add_node(struct join *join, const char *use)
                "the state of a join is stored under the name of its right input; give the subquery "
                "an alias");
     }
+    job_check_name(join->job, alias, join->table->at);
     struct entry *node = selection_add_node(
         join->selection, tree_format(tree, "join_%s", text_in_lower_case(tree, alias)), use);
     node->at = join->table->join_at;

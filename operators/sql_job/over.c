@@ -2,6 +2,7 @@
 /* Calls with OVER. LAG and frames of rows become columns of the operator `over`. */
 #include "narrow.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 void over_refuse(struct job *job, const struct node *call)
@@ -79,6 +80,10 @@ static const char *print_lag(const struct scope *scope, const struct node *call,
         refuse(tree, call->token.at,
                "these are not the arguments of LAG; write LAG(x), LAG(x, n) or LAG(x, n, default), "
                "where n is a number");
+    }
+    if (count > 1 && strtol(call->children[1]->token.at, NULL, 10) > JOB_ROW_LIMIT) {
+        refuse(tree, call->children[1]->token.at, "LAG looks back too far; write at most %d rows",
+               JOB_ROW_LIMIT);
     }
     for (int i = 0; i < count; i++) {
         text_format(tree, &sql, i == 1 ? "%s%s" : "%s(%s)", i == 0 ? "lag(" : ", ",

@@ -363,6 +363,10 @@ static const char *parse_frame(struct parser *parser)
         (has_end && !parser_take(parser, "and"))) {
         return NULL;
     }
+    if (count > JOB_ROW_LIMIT) {
+        refuse(parser->tree, start.at, "this frame is too long; write at most %d rows",
+               JOB_ROW_LIMIT);
+    }
     bool has_own_row = !has_end || (parser_take(parser, "current") && parser_take(parser, "row"));
     if (!has_own_row && !(parser_take(parser, "1") && parser_take(parser, "preceding"))) {
         return NULL;

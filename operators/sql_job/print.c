@@ -4,7 +4,7 @@
  * with each column replaced by its path and type. State is checked by this text, so it is a stored
  * format.
  */
-#include "scope.h"
+#include "dry_run.h"
 #include "sql_base/functions/table.h"
 #include "sql_base/functions/user.h"
 
@@ -132,13 +132,19 @@ static int compare_places(const void *one, const void *other)
     return (a > b) - (a < b);
 }
 
-static void print_as_written(struct printer *printer, const struct node *node)
+struct nodes print_operands(struct tree *tree, const struct node *node)
 {
     struct nodes operands = {0};
-    collect_operands(printer->tree, node, &operands);
+    collect_operands(tree, node, &operands);
     if (operands.count > 1) {
         qsort(operands.items, (size_t)operands.count, sizeof(struct node *), compare_places);
     }
+    return operands;
+}
+
+static void print_as_written(struct printer *printer, const struct node *node)
+{
+    const struct nodes operands = print_operands(printer->tree, node);
     const char *at = node->text.data, *end = at + node->text.size;
     for (int next = 0; at < end;) {
         struct token token = token_read(at, true);
@@ -235,7 +241,7 @@ static void print_node(struct printer *printer, const struct node *node)
     }
 }
 
-const char *print_expression(const struct scope *scope, const struct node *node)
+const char *print_unchecked(const struct scope *scope, const struct node *node)
 {
     if (node->height > HEIGHT_LIMIT) {
         refuse(
@@ -246,6 +252,13 @@ const char *print_expression(const struct scope *scope, const struct node *node)
     struct printer printer = {scope, scope->job->tree, .glues = true};
     print_node(&printer, node);
     return text_string(&printer.text);
+}
+
+const char *print_expression(const struct scope *scope, const struct node *node)
+{
+    const char *sql = print_unchecked(scope, node);
+    dry_run_expression(scope, node, sql);
+    return sql;
 }
 
 const char *print_result(const struct scope *scope, const struct node *node)

@@ -6,9 +6,10 @@
 #include <string.h>
 #include <strings.h>
 
-enum { NODE_LIMIT = 1000 };
+enum { NODE_LIMIT = 1000, NAME_LIMIT = 100 };
 
 #define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_"
+#define DIGITS "0123456789"
 
 /* ---- Nodes ---- */
 
@@ -57,12 +58,29 @@ struct entry *job_add_entry(struct job *job, const char *section, const char *na
     return node;
 }
 
+void job_check_name(struct job *job, const char *name, const char *at)
+{
+    size_t size = strspn(name, LETTERS DIGITS);
+    if (size == 0 || size > NAME_LIMIT || name[size] != 0) {
+        refuse(
+            job->tree, at,
+            "\"%.120s\" cannot be the name of a node; choose names and aliases that give it 1 to "
+            "%d letters of ASCII, digits and underscores",
+            name, NAME_LIMIT);
+    }
+}
+
 /* A number is tried only as often as there are nodes, and the first one nearly always does. */
 const char *job_free_name(struct job *job, const char *name)
 {
-    const char *unused = name;
+    enum { NUMBER_SIZE = 10 };
+    char *plain = tree_format(job->tree, "%.*s", NAME_LIMIT - NUMBER_SIZE, name);
+    for (char *at = plain; *(at += strspn(at, LETTERS DIGITS)) != 0;) {
+        *at = '_';
+    }
+    const char *unused = plain;
     for (int number = job->generated.count + 1; is_taken(job, unused); number++) {
-        unused = tree_format(job->tree, "%s_%d", name, number);
+        unused = tree_format(job->tree, "%s_%d", plain, number);
     }
     return unused;
 }
@@ -78,6 +96,7 @@ static struct entry *add_operator(struct job *job, const char *name, const char 
 
 struct entry *job_add_stateful(struct job *job, const char *name, const char *use, const char *at)
 {
+    job_check_name(job, name, at);
     if (is_taken(job, name)) {
         refuse(job->tree, at,
                "two nodes would have the name \"%s\", under which state is stored; give the "
@@ -162,7 +181,7 @@ struct columns columns_nested(struct job *job, struct columns columns, const cha
 
 const char *path_step(struct job *job, const char *name)
 {
-    bool is_word = strspn(name, LETTERS) > 0 && name[strspn(name, LETTERS "0123456789")] == 0;
+    bool is_word = strspn(name, LETTERS) > 0 && name[strspn(name, LETTERS DIGITS)] == 0;
     return tree_format(job->tree, ".%s", is_word ? name : text_quoted(job->tree, name, '"'));
 }
 

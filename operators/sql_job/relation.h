@@ -90,6 +90,8 @@ struct job {
     struct names generated; /* These are the operators that the compiler has made. */
     LIST(struct timed_node) timed_nodes;
     const struct leat_user_functions *functions;
+    struct dry_run *dry_run; /* It is NULL until an expression needs it. */
+    struct leat_sql_job *host;
     bool has_dead_letters;
     bool follows_error; /* The refusal comes from an earlier one, so it is not reported. */
 };
@@ -103,6 +105,8 @@ static inline int64_t larger(int64_t one, int64_t other)
 struct definition *job_find(struct job *job, const char *name, const char *at);
 /** Adds a node to a section of the file, such as "sinks". */
 struct entry *job_add_entry(struct job *job, const char *section, const char *name, const char *at);
+/** Refuses a name that no node can have. */
+void job_check_name(struct job *job, const char *name, const char *at);
 /** Returns the name, or one like it, that no node or statement has. */
 const char *job_free_name(struct job *job, const char *name);
 /** Adds an operator with state. Its name is refused if it is taken, since state is found by it. */

@@ -47,7 +47,11 @@ const struct type *infer_type(const struct scope *scope, const struct node *node
 /** Checks the expression, and returns its SQL for a node that reads the scope's relation. Layout
  *  and case do not change that SQL. */
 const char *print_expression(const struct scope *scope, const struct node *node);
-/** The same for a result, which gets the kind of its type. */
+/** The same, without the dry run of dry_run.h. */
+const char *print_unchecked(const struct scope *scope, const struct node *node);
+/** Returns the children of a node that are expressions. */
+struct nodes print_operands(struct tree *tree, const struct node *node);
+/** As print_expression for a result, which gets the kind of its type. */
 const char *print_result(const struct scope *scope, const struct node *node);
 
 #endif

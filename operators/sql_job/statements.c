@@ -258,6 +258,10 @@ static void resolve_inputs(struct job *job, struct entry *from)
         resolve_inputs(job, from->children.items[i]);
     }
     if (from->kind == ENTRY_TEXT) {
+        const char *wrong = job->host->expand(job->host, &from->text);
+        if (wrong != NULL) {
+            refuse(job->tree, from->at, "%s", wrong);
+        }
         const char *dot = strchr(from->text, '.');
         const char *name =
             tree_format(job->tree, "%.*s", (int)strcspn(from->text, "."), from->text);
@@ -342,6 +346,7 @@ void statements_create(struct job *job, struct definition *definition)
                    statement->name);
         }
     }
+    job_check_name(job, statement->name, statement->name_at);
     job->view = statement->kind == STATEMENT_VIEW ? statement->name : NULL;
     if (statement->kind == STATEMENT_SOURCE) {
         definition->relation = create_source(job, statement);

@@ -78,6 +78,9 @@ struct order_term {
     bool descending, nulls_first;
 };
 
+/** The operator `over` looks back so many rows at most. */
+enum { JOB_ROW_LIMIT = 100000 };
+
 /** What stands behind OVER. */
 struct over_clause {
     struct nodes partition;

@@ -6,6 +6,7 @@
 #include "cli/describe.h"
 #include "engine/settings.h"
 #include "record/extensions/notes.h"
+#include "topology/config/sql.h"
 
 enum {
     PATIENCE_MS = 3600000,      /* A plugin may stand in a debugger. */
@@ -187,6 +188,9 @@ enum status try_job_load(struct try_job *job, const char *directory, struct erro
         set_one_partition(&config->operators[i].partitions);
     }
     TRY(program_load(config, &job->program, error));
+    if (config_is_sql(config->file)) { /* An error of init then has its place in the file. */
+        TRY(program_check(job->program, error));
+    }
     job->program->poisons_loans = true;
     program_warn(job->program);
     warn_of_own_topics(job->program->graph);

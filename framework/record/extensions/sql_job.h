@@ -28,6 +28,9 @@ struct leat_sql_job {
     /** Takes the next line of the JSON, which has at most one key, and the place that it is from.
      *  `view` is NULL unless the line begins a node of that view. */
     void (*add_line)(struct leat_sql_job *job, size_t offset, const char *view, const char *line);
+    /** Replaces a text by one with the values of its variables, which lasts until the compiler
+     *  returns. Returns NULL, or why it could not. */
+    const char *(*expand)(struct leat_sql_job *job, const char **text);
 };
 
 typedef void leat_sql_job_compile(struct leat_sql_job *job);

@@ -203,9 +203,13 @@ static void append_needed_grace(struct buffer *text, const struct graph_node *no
                                 int64_t grace_ms, bool end)
 {
     bool looks_up = node->time_use.lookups != 0;
-    buffer_format(text, ", and \"%s\": \"", looks_up ? "history" : "grace");
+    bool is_sql = node->place->view != NULL;
+    buffer_format(text, ", and %s",
+                  is_sql     ? "an interval of "
+                  : looks_up ? "\"history\": \""
+                             : "\"grace\": \"");
     append_duration(text, grace_ms);
-    buffer_append_text(text, "\" would have kept it");
+    buffer_format(text, "%s would have kept it", is_sql ? " in the source's WATERMARK" : "\"");
     if (end && !looks_up) {
         buffer_append_text(text, ", unless an earlier --close-windows had closed its window");
     }

@@ -107,6 +107,21 @@ static void add_line(struct leat_sql_job *job, size_t offset, const char *view, 
     buffer_append(&compilation->origins, &origin, sizeof origin);
 }
 
+static const char *expand(struct leat_sql_job *job, const char **text)
+{
+    const struct config_reader *reader = ((struct compilation *)job)->reader;
+    struct config_reader quiet = {reader->file, reader->directory, reader->arena};
+    struct config_node node = {NODE_TEXT, .source = reader->file, .line = 1, .text = *text};
+    struct error error;
+    if (config_expand(&quiet, &node, &error) == STATUS_OK) {
+        *text = node.text;
+        return NULL;
+    }
+    const char *place_end = strstr(error.text, ": $: ");
+    const char *reason = place_end == NULL ? error.text : place_end + strlen(": $: ");
+    return config_copy(reader->arena, reason, strlen(reason));
+}
+
 /* Returns the text as the JSON would give it: with its variables, and a path from the file's
  * folder. */
 static const char *read_text(const struct compilation *compilation, const char *text, bool is_path)
@@ -203,7 +218,7 @@ enum status config_read_sql(const struct config_reader *reader, struct bytes sql
                *name = slash == NULL ? reader->file : slash + 1;
     struct compilation compilation = {
         {text + skipped, config_copy(reader->arena, name, strlen(name) - strlen(ending)),
-         add_directory, load_functions, .refuse = refuse, .add_line = add_line},
+         add_directory, load_functions, .refuse = refuse, .add_line = add_line, .expand = expand},
         reader,
         .positions = list_positions(text + skipped, sql.size - skipped)};
     enum status status = compile(&compilation, sql.size - skipped, error);

@@ -47,5 +47,7 @@ void findings_on_zones(struct planning *planning);
 void findings_on_table_time(struct planning *planning);
 /** plan/quiet.c */
 void findings_on_quiet_partitions(struct planning *planning);
+/** plan/sql_fixes.c. It comes after all others. */
+void findings_fix_in_sql(struct planning *planning);
 
 #endif

@@ -153,6 +153,26 @@ leat_status statement_prepare_scalar(struct statement *statement, struct databas
                    tree_create(label, text, is_condition ? TREE_CONDITION : TREE_EXPRESSION, true));
 }
 
+/* The fields of earlier expressions are forgotten, since they would count towards the limit. */
+bool statement_check_scalar(struct database *database, const struct leat_user_functions *functions,
+                            const char *text, char *error)
+{
+    struct tree *tree = tree_create("", text, TREE_EXPRESSION, true);
+    struct statement statement = {.tree = tree, .database = database};
+    record_fields_destroy(database->fields);
+    database->fields = record_fields_create(NULL);
+    bool may_try = tree != NULL && database->fields != NULL && database->dry_run;
+    if (may_try) {
+        tree->functions = functions;
+        tree->is_generated = true;
+    }
+    bool passes = may_try && tree_try(tree, run_passes, &statement);
+    (void)snprintf(error, sizeof tree->error, "%s", may_try ? tree->error : "out of memory");
+    statement_finish(&statement);
+    database_free_values(database);
+    return passes;
+}
+
 void statement_finish(struct statement *statement)
 {
     if (statement->unescaping != statement->plain) {

@@ -64,7 +64,8 @@ void tree_refuse(struct tree *tree, const char *at, const char *what, const char
 {
     char place[64] = "";
     tree->refused_at = at != NULL && at >= tree->begin && at <= tree->end ? at : NULL;
-    if (tree->refused_at != NULL && at < tree->end && tree->form != TREE_JOB) {
+    if (tree->refused_at != NULL && at < tree->end && tree->form != TREE_JOB &&
+        !tree->is_generated) {
         int line = 1, column = 1;
         for (const char *byte = tree->begin; byte < at; byte++) {
             column = *byte == '\n' ? 1 : column + ((*byte & 0xc0) != 0x80);

@@ -217,6 +217,7 @@ struct tree {
     const char *begin, *end;     /* This is the user's part of it. */
     struct node *query, *select; /* These are the root and its first SELECT. */
     bool has_fields, has_unnest;
+    bool is_generated; /* The user has never seen the text, so an error has no line in it. */
     const struct leat_user_functions *functions; /* These hide the shipped ones. It may be NULL. */
     struct node *newest;
     struct sql_arena arena;
