@@ -11,6 +11,7 @@ leat_add_script_test(engine_moving_state LABEL engine
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/moving_state.py" GoingBack Moving DatabaseSinks Refusals)
 leat_add_script_test(engine_moving_state_running LABEL engine prove
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/moving_state.py" RunningInstances)
+leat_add_script_test(engine_splitting_state LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/splitting_state.py")
 leat_add_script_test(engine_try LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/try_command.py" Files Outputs Failures Topics Plugins Traces)
 leat_add_script_test(engine_try_large LABEL engine prove TIMEOUT 600 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/try_command.py" Large)
 if(NOT LEAT_SANITIZE)

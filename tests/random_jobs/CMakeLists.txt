@@ -24,6 +24,9 @@ leat_add_script_test(random_keyed LABEL random_jobs TIMEOUT 900 COMMAND "${teste
 leat_add_script_test(random_keyed_more LABEL random_jobs prove TIMEOUT 1800 COMMAND "${tester}" --kind keyed --seeds 25..400 --parallel 8 --shrink)
 leat_add_script_test(random_changes LABEL random_jobs COMMAND "${tester}" --kind changes --seeds 1..6 --parallel 3)
 leat_add_script_test(random_changes_more LABEL random_jobs prove TIMEOUT 1800 COMMAND "${tester}" --kind changes --seeds 7..300 --parallel 8 --shrink)
+leat_add_script_test(random_splits LABEL random_jobs TIMEOUT 900 COMMAND "${tester}" --kind splits --seeds 1..12 --parallel 6)
+leat_add_script_test(random_splits_more LABEL random_jobs prove TIMEOUT 1800 COMMAND "${tester}" --kind splits --seeds 13..650 --parallel 8 --shrink)
+leat_add_script_test(random_split_graphs LABEL random_jobs prove TIMEOUT 1800 COMMAND "${tester}" --kind split_graphs --seeds 1..200 --parallel 8 --shrink)
 leat_add_script_test(random_swarm LABEL random_jobs prove TIMEOUT 1800 COMMAND "${tester}" --kind swarm --seeds 1..300 --parallel 8 --shrink)
 leat_add_script_test(random_jobs_planted LABEL random_jobs COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/planted.py")
 # Each is a part of scripts/prove, which has 30 minutes.

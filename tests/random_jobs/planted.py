@@ -9,6 +9,7 @@ from draw import Drawing, PluginDrawing, draw_job
 from random_jobs import work_in_memory
 from results import milliseconds
 from shrink import shrink
+from splitting import SplitJudge, growing
 from verdict import Judge
 
 SEEDS = range(1, 151)
@@ -41,6 +42,17 @@ def declaring_no_results(job):
     return job
 
 
+def telling_keys(fault):
+    """A fault in the record keys that the plugin tells for a split."""
+    def plant(job):
+        job = copy.deepcopy(job)
+        for node in job["topology"]["operators"].values():
+            if node["use"] == "timed" and "by" in node and "x-python" not in node and "timeout" in node["params"]:
+                node["params"]["split"] = fault
+        return job
+    return plant
+
+
 def each_source(change):
     return lambda job: job | {"records": {name: change(records) for name, records in job["records"].items()}}
 
@@ -54,6 +66,24 @@ class Planted(unittest.TestCase):
         self.assertIsNotNone(failure, "no seed shows the fault")
         self.assertIsNone(Judge().try_way(failure.job, failure.way))
         return judge, failure
+
+    def find_in_split(self, fault):
+        """It begins with one partition, where the import cannot see that a key is wrong."""
+        plant = telling_keys(fault)
+        jobs = ((job, seed) for seed in SEEDS if plant(job := draw_job(seed, PluginDrawing)) != job)
+        failures = (SplitJudge(plant=plant).try_way(job, growing(ways.backlog(1), job, seed)) for job, seed in jobs)
+        failure = next(filter(None, failures), None)
+        self.assertIsNotNone(failure, "no seed shows the fault")
+        self.assertIsNone(SplitJudge().try_way(failure.job, failure.way))
+
+    def test_a_split_that_takes_the_time_of_a_timer_for_its_record_key(self):
+        self.find_in_split("timer_time")
+
+    def test_a_split_that_takes_a_stored_value_for_its_record_key(self):
+        self.find_in_split("stored_value")
+
+    def test_a_split_that_copies_keyed_entries_to_all_tasks(self):
+        self.find_in_split("copies")
 
     def test_a_session_gap_that_is_short_by_1_ms_shrinks_to_few_records(self):
         small = shrink(*self.find(one_less("gap")))

@@ -19,13 +19,15 @@ from agreement import Agreement
 from changes import Changes, draw_changes
 from draw import KeyedDrawing, PluginDrawing, SwarmDrawing, draw_job
 from draw_graph import draw_graph
+from splitting import SplitAgreement, SplitJudge, draw_split_graph, draw_split_job
 from verdict import Judge
 
 # How each kind of test draws a job, and what checks it.
 KINDS = {"oracle": (draw_job, Judge), "swarm": (functools.partial(draw_job, drawing_class=SwarmDrawing), Judge),
          "plugins": (functools.partial(draw_job, drawing_class=PluginDrawing), Judge), "graphs": (draw_graph, Agreement),
          "keyed": (functools.partial(draw_job, drawing_class=KeyedDrawing), Judge),
-         "plugin_graphs": (functools.partial(draw_graph, with_plugin=True), Agreement), "changes": (draw_changes, Changes)}
+         "plugin_graphs": (functools.partial(draw_graph, with_plugin=True), Agreement), "changes": (draw_changes, Changes),
+         "splits": (draw_split_job, SplitJudge), "split_graphs": (draw_split_graph, SplitAgreement)}
 
 
 def seeds(text):

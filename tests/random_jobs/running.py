@@ -136,11 +136,19 @@ class Trial:
             options += ["--close-windows"] * (round_["until"] is None and holds_results(self.topology))
             for disturbance in round_["disturbances"]:
                 self.disturb(disturbance, options)
+            self.before_last_run(round_)
             self.last_run_begins = len(self.log)
             self.log += self.program.run(*options)
+            self.after_last_run(round_)
             after = round_["until"]
         return {topic: [self.record(topic, fields) for fields in self.program.consume(self.prefix + topic)]
                 for topic in self.outputs}
+
+    def before_last_run(self, round_):
+        """This and the next method are for splitting.py."""
+
+    def after_last_run(self, round_):
+        pass
 
     def cluster_options(self, way, source):
         """The options that lead a command to the cluster of a source. On Kafka, one cluster has all roles."""

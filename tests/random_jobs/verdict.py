@@ -33,6 +33,8 @@ def is_about_local_days(job, warning):
 class Judge:
     """`plant` changes the job that the program gets, but not the oracle's. `events` counts what the runs went through."""
 
+    trial_class = Trial
+
     def __init__(self, kafka=None, plant=None):
         self.kafka, self.plant = kafka, plant or (lambda job: job)
         self.events = collections.Counter()
@@ -60,7 +62,7 @@ class Judge:
 
     def try_way(self, job, way):
         """A Failure, or None."""
-        with Trial(self.plant(job), self.kafka) as trial:
+        with self.trial_class(self.plant(job), self.kafka) as trial:
             try:
                 expected = self.expected(job)
                 written = trial.test() if way == ways.TEST else trial.try_files() if way == ways.TRY else trial.run(way)
@@ -99,11 +101,15 @@ class Judge:
         has_plugin = user_plugins.has_plugin(job["topology"])
         # A second source passes the results that an idle input keeps back. `topology test` gives its lines one by one, too.
         is_passed = has_plugin and any(re.search("while its input is (quiet|idle)", text) for text in warnings + report["notes"])
-        chosen = [ways.draw_way(job, seed, in_one_run=is_quiet or is_passed or bool(warnings))]
+        chosen = self.choose_ways(job, seed, report, is_passed, in_one_run=is_quiet or is_passed or bool(warnings))
+        return next(filter(None, (self.try_way(job, way) for way in chosen)), None)
+
+    def choose_ways(self, job, seed, report, is_passed, in_one_run):
+        chosen = [ways.draw_way(job, seed, in_one_run)]
         one, other = (1, 4) if seed % 2 else (4, 1)
         if report["repeatable"]:
             self.events["repeatable jobs"] += 1
             chosen += [ways.TEST, ways.TRY, ways.backlog(one), ways.live(other, seed)]
-        elif has_plugin:
+        elif user_plugins.has_plugin(job["topology"]):
             chosen += [ways.TEST] * (not is_passed) + [ways.TRY, ways.backlog(one)]
-        return next(filter(None, (self.try_way(job, way) for way in chosen)), None)
+        return chosen

@@ -141,10 +141,11 @@ static enum status check_inputs(const struct placements *placements, uint32_t in
     const char *name = nodes[index].name;
     struct placement all = placements_at(placements, index, LEAT_ANY_INPUT);
     if (all.changed_by != GRAPH_NONE) {
-        return split_refuse(error, name,
-                            "Node \"%s\" may change the key after the repartition, so the key does "
-                            "not tell the partition",
-                            nodes[all.changed_by].name);
+        return split_refuse(
+            error, name,
+            "Node \"%s\" may change the key after the repartition \"%s\", so that one "
+            "cannot get more partitions",
+            nodes[all.changed_by].name, placements->sub->name);
     }
     if ((all.flags & PLACED_ELSEWHERE) != 0) {
         return split_refuse(error, name, "Its repartitions have different partitioners");

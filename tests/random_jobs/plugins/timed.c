@@ -18,7 +18,7 @@ enum { KEY_TIMER, TICK };
 
 struct timed {
     leat_store *states, *rows;
-    const char *field, *next_record;
+    const char *field, *next_record, *split;
     int64_t timeout_ms, reports;
     bool passes, tick_clears;
 };
@@ -34,8 +34,23 @@ static bool param_is(leat_context *ctx, const char *name, const char *text)
     return strcmp(leat_param_string(ctx, name), text) == 0;
 }
 
+/* All values of `split` but "right" are faults, which planted.py must find. */
+static leat_status find_key(void *self, leat_context *ctx, leat_stored *stored)
+{
+    const struct timed *timed = self;
+    (void)ctx;
+    if (strcmp(timed->split, "timer_time") == 0 && stored->timer != NULL) {
+        stored->record_key = (leat_bytes){&stored->timer->time_ms, sizeof stored->timer->time_ms};
+    } else if (strcmp(timed->split, "stored_value") == 0 && stored->timer == NULL) {
+        stored->record_key = stored->value;
+    }
+    stored->input = stored->timer == NULL && strcmp(stored->store, "rows") == 0 ? TABLE_INPUT : 0;
+    return strcmp(timed->split, "copies") == 0 ? LEAT_NOT_FOUND : LEAT_OK;
+}
+
 static void declare(leat_context *ctx)
 {
+    leat_declare_split(ctx, find_key);
     if (!param_is(ctx, "input", "absent")) {
         uint32_t flags = param_is(ctx, "input", "ordered") ? LEAT_PORT_NEEDS_ORDER : 0;
         leat_declare_input(ctx, 0, flags, leat_param_int(ctx, "grace_ms"));
@@ -60,6 +75,7 @@ static leat_status timed_init(leat_context *ctx, void **self)
     declare(ctx);
     struct timed timed = {.field = leat_param_string(ctx, "field"),
                           .next_record = leat_param_string(ctx, "next_record"),
+                          .split = leat_param_string(ctx, "split"),
                           .timeout_ms = leat_param_int(ctx, "timeout"),
                           .reports = leat_param_int(ctx, "reports"),
                           .passes = leat_param_bool(ctx, "passes"),
@@ -193,6 +209,7 @@ static const leat_param params[] = {
     {"time", LEAT_PARAM_ENUM, "absent", "absent|unused|expires|releases: the declared use of time"},
     {"keeps_key", LEAT_PARAM_BOOL, "false", "declares LEAT_PORT_KEEPS_KEY"},
     {"at_close", LEAT_PARAM_BOOL, "false", "declares LEAT_PORT_AT_CLOSE"},
+    {"split", LEAT_PARAM_ENUM, "right", "right|timer_time|stored_value|copies: the keys it tells"},
     {0},
 };
 
