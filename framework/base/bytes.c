@@ -57,9 +57,15 @@ uint8_t *buffer_extend(struct buffer *buffer, size_t size)
     return at;
 }
 
+/* Most appends are short and fit, so they do without the checks of buffer_extend. */
 void buffer_append(struct buffer *buffer, const void *data, size_t size)
 {
     ensure(data != NULL || size == 0);
+    if (size > 0 && buffer->size < buffer->capacity && size <= buffer->capacity - buffer->size) {
+        buffer->size += size;
+        memcpy(buffer->data + buffer->size - size, data, size);
+        return;
+    }
     uint8_t *at = buffer_extend(buffer, size);
     if (size > 0) {
         memcpy(at, data, size);

@@ -115,6 +115,16 @@ static bool take_character(struct csv_rows *rows, const struct window *window, s
     return is_blank(c);
 }
 
+/* Returns where the next character stands that matters in a cell without quotes. */
+static size_t skip_plain(const char *text, size_t at, size_t end, char separator)
+{
+    while (at < end && text[at] != separator &&
+           (text[at] > '"' || (text[at] != '"' && text[at] != '\n' && text[at] != '\r'))) {
+        at++;
+    }
+    return at;
+}
+
 /* Scans up to the end of the row or of the window, whichever comes first. */
 static enum status scan(struct csv_rows *rows, const struct window *window, struct error *error)
 {
@@ -135,6 +145,8 @@ static enum status scan(struct csv_rows *rows, const struct window *window, stru
                               "cell %zu goes on after its closing quote (it opens on line %" PRIu64
                               "); within quotes, a quote is written twice",
                               rows->count + 1, rows->quote_line);
+        } else if (rows->state == UNQUOTED) {
+            at = skip_plain(window->text, at + 1, end, rows->separator) - 1;
         }
     }
     rows->scanned = at;

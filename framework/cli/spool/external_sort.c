@@ -67,6 +67,18 @@ static int compare_entries(const void *a, const void *b, void *items)
     return order != 0 ? order : (one->at > other->at) - (one->at < other->at);
 }
 
+/* Most files are in order already. */
+static void sort_entries(struct entry *entries, size_t count, void *items)
+{
+    size_t sorted = 1;
+    while (sorted < count && compare_entries(&entries[sorted - 1], &entries[sorted], items) < 0) {
+        sorted++;
+    }
+    if (sorted < count) {
+        qsort_r(entries, count, sizeof *entries, compare_entries, items);
+    }
+}
+
 static enum status write_run(struct external_sort *sort, struct error *error)
 {
     struct entry *entries = (void *)sort->entries.data;
@@ -74,7 +86,7 @@ static enum status write_run(struct external_sort *sort, struct error *error)
     if (count == 0) {
         return STATUS_OK;
     }
-    qsort_r(entries, count, sizeof *entries, compare_entries, sort->items.data);
+    sort_entries(entries, count, sort->items.data);
     uint64_t begin = spool_size(sort->spool);
     for (size_t i = 0; i < count; i++) {
         const struct bytes item = {sort->items.data + entries[i].at, entries[i].size};
