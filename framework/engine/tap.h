@@ -5,6 +5,9 @@
  *
  * A worker with a tap sends nothing to sinks and dead letters, and each topic of `topic_by` exists.
  * It writes no packs, so the n-th committed output for a repartition has the offset n.
+ *
+ * Its changelogs get only commit markers, since no later run needs the changes. So the stores must
+ * flush with each commit, and one that has lost a commit ends the run.
  */
 #ifndef LEAT_ENGINE_TAP_H
 #define LEAT_ENGINE_TAP_H

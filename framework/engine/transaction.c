@@ -682,7 +682,7 @@ static enum status send_changelog(struct transaction *transaction, const struct 
 }
 
 /* Sends the last value of each changed key, and then the commit marker. The marker is sent even if
-   no key has changed, because it ties the state to the new offsets. */
+   no key has changed, because it ties the state to the new offsets. With a tap it goes alone. */
 static enum status send_changes(struct transaction *transaction, struct assigned_task *assigned,
                                 struct error *error)
 {
@@ -702,7 +702,8 @@ static enum status send_changes(struct transaction *transaction, struct assigned
     AUTO(buffer_finish) struct buffer key = {0};
     uint32_t sent = 0;
     uint32_t checksum = 0;
-    for (size_t i = 0; i < task->changes.count; i++) {
+    bool logs_changes = transaction->env->options.tap == NULL;
+    for (size_t i = 0; logs_changes && i < task->changes.count; i++) {
         const struct change *change = &task->changes.items[i];
         if (!change_is_logged(change)) {
             continue;

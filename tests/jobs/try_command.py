@@ -280,6 +280,18 @@ class Failures(TryCase):
         self.assertEqual([record["value"] for record in harness.objects(done.stdout)], ["a", "b", "c"])
         self.assertIn("skipped stdin: line 3: ", done.stderr)
 
+    def test_a_large_state_outlives_an_abort_although_no_changelog_has_it(self):
+        """A run would flush such a store only after every fourth transaction."""
+        self.define({"topic": "in"}, keep=script(""))
+        given = ""
+        for turn in range(4):
+            tries = self.job.write_file(f"tries{turn}", "")
+            given += "".join(f"put a {key} *1000:{turn}\n" for key in range(2000))
+            given += f"put a turn {turn}; commit\nfirst {tries} 1 retry; get a turn\n"
+        done = self.call("-", given=given)
+        self.assertIn("recovering", done.stderr)
+        self.assertEqual([record["value"] for record in harness.objects(done.stdout)], [f"turn={turn}" for turn in range(4)])
+
 
 class Topics(TryCase):
     def fill(self, topic, times, partition=0):

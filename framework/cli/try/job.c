@@ -175,6 +175,8 @@ enum status try_job_load(struct try_job *job, const char *directory, struct erro
     config->broker.session_timeout_ms = config->broker.transaction_timeout_ms = PATIENCE_MS;
     config->state.directory = text_in(config, memory_format("%s/state", directory));
     config->state.fast = true;
+    config->state.flush_interval_ms = 0; /* No changelog could fill a store that lags (tap.h). */
+    config->state.flush_interval_given = true;
     config->commit.size = TRANSACTION_SIZE / config->commit.growth;
     for (size_t i = 0; i < config->source_count; i++) {
         config->sources[i].start = CONFIG_START_EARLIEST;

@@ -471,6 +471,12 @@ static enum status replay_marker(struct restore *restore, const struct broker_re
     if (record->offset < checkpoint_offset(checkpoint)) {
         return STATUS_OK; /* the store's own */
     }
+    if (restore->env->options.tap != NULL) {
+        return error_set(error, STATUS_FATAL, ERROR_IO,
+                         "the temporary store of task %s has failed, and topology try keeps no "
+                         "changelog to rebuild it; check the disk of TMPDIR, and try again",
+                         task->name);
+    }
     /* Compaction may have removed a change whose newer value lies further on. */
     restore->exact = restore->exact && marker.sequence == checkpoint_sequence(checkpoint) + 1 &&
                      marker.record_count == restore->unmarked;
