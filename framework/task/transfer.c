@@ -10,9 +10,9 @@
 #include <string.h>
 
 #define FIRST_PREFIX "=first/"
-#define KEYS_PREFIX "=keys/"
+#define FORMATS_TABLE ".formats"
 
-enum { OFFSET_SIZE = 8, GENERATION_SIZE = 8 };
+enum { OFFSET_SIZE = 8, GUARD_MARK_SIZE = 9 };
 
 struct transfer {
     struct heirs heirs;
@@ -84,29 +84,26 @@ static enum status add_first_end(const struct heirs *heirs, struct heirs_entry e
     return heirs_put(heirs, ALL_HEIRS, entry, error);
 }
 
-/* The mark of the key guard (engine/key_watch.h) gets another generation, which differs for each
-   count of partitions. Instances may still have samples of keys that are now in another task, and
-   ignore those of another generation. */
-static enum status add_guard_mark(const struct heirs *heirs, struct heirs_entry entry,
-                                  struct error *error)
+/* A single task has no mark of the key guard (engine/key_watch.h). The heirs would take their state
+   for one from before the guard, and only warn of a key in two tasks. Parts share the mark of their
+   node. */
+static enum status add_guard_marks(const struct heirs *heirs, struct error *error)
 {
-    AUTO_FREE uint8_t *mark = memory_copy(entry.value.data, entry.value.size);
-    put_u64(mark, get_u64(mark) * UINT16_MAX + (uint64_t)heirs->options.imported_count);
-    entry.value.data = mark;
-    return heirs_put(heirs, ALL_HEIRS, entry, error);
-}
-
-static enum status add_format(const struct heirs *heirs, struct heirs_entry entry,
-                              struct error *error)
-{
-    if (has_prefix(entry.key, FIRST_PREFIX)) {
-        return add_first_end(heirs, entry, error);
+    static const uint8_t mark[GUARD_MARK_SIZE] = {[GUARD_MARK_SIZE - 2] = 1}; /* generation 1 */
+    const struct graph_node *nodes = heirs->graph->nodes;
+    const struct graph_sub_topology *sub =
+        &heirs->graph->sub_topologies[heirs->options.sub_topology];
+    for (uint32_t i = 0; i < sub->node_count; i++) {
+        const struct graph_node *node = &nodes[sub->nodes[i]];
+        bool is_shared = graph_is_part(heirs->graph, sub->nodes[i]) &&
+                         nodes[node->owner].sub_topology == node->sub_topology;
+        if (node->has_store && !is_shared) {
+            AUTO_FREE char *key = memory_format("=keys/%s", node->name);
+            const struct heirs_entry entry = {FORMATS_TABLE, bytes_of(key), {mark, sizeof mark}};
+            TRY(heirs_put(heirs, ALL_HEIRS, entry, error));
+        }
     }
-    if (heirs->count > 1 && has_prefix(entry.key, KEYS_PREFIX) &&
-        entry.value.size >= GENERATION_SIZE) {
-        return add_guard_mark(heirs, entry, error);
-    }
-    return heirs_put(heirs, ALL_HEIRS, entry, error);
+    return STATUS_OK;
 }
 
 /* ---- What operators have stored ---- */
@@ -180,10 +177,11 @@ enum status transfer_add(struct transfer *transfer, const char *table, struct by
         return waiting_add(transfer->waiting, key, value, error);
     }
     TRY(waiting_flush(transfer->waiting, error));
-    if (strcmp(table, ".formats") == 0) {
-        return add_format(&transfer->heirs, entry, error);
+    bool is_format = strcmp(table, FORMATS_TABLE) == 0;
+    if (is_format && has_prefix(key, FIRST_PREFIX)) {
+        return add_first_end(&transfer->heirs, entry, error);
     }
-    if (transfer->heirs.count == 1) {
+    if (is_format || transfer->heirs.count == 1) {
         return heirs_put(&transfer->heirs, ALL_HEIRS, entry, error);
     }
     return strcmp(table, ".timers") == 0 ? add_timer(&transfer->heirs, entry, error)
@@ -192,5 +190,8 @@ enum status transfer_add(struct transfer *transfer, const char *table, struct by
 
 enum status transfer_flush(struct transfer *transfer, struct error *error)
 {
-    return waiting_flush(transfer->waiting, error);
+    const struct heirs *heirs = &transfer->heirs;
+    TRY(waiting_flush(transfer->waiting, error));
+    return heirs->options.exported_count == 1 && heirs->count > 1 ? add_guard_marks(heirs, error)
+                                                                  : STATUS_OK;
 }

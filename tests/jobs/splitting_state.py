@@ -24,7 +24,8 @@ class Splitting(harness.TestCase):
                         "sinks": {"out": {"topic": "out", "from": "check"}}, **more})
 
     def send(self, topic, records, second=0):
-        self.job.produce(topic, [{"key": key, "value": value, "timestamp_ms": START_MS + second * 1000} for key, value in records])
+        self.job.produce(topic, [{"key": key, "value": value, "timestamp_ms": START_MS + second * 1000}
+                                 for key, value in records])
 
     def split(self, *definition, directory="export", code=0, **more):
         self.job.call("export", directory)
@@ -103,6 +104,16 @@ class Splitting(harness.TestCase):
         self.send("left", [(key, {}) for key in KEYS])
         self.assertNotIn("level=warn", self.job.run(*other))
         self.assertEqual(self.results(), [(key, json.dumps({"c": count})) for key in KEYS for count in (1, 2)])
+
+    def test_the_key_guard_stops_a_job_that_was_right_only_with_one_partition(self):
+        node = {"use": "distinct", "from": "left", "by": "key", "params": {"field": "id"}}
+        self.write(node, 1)
+        self.job.create_topics()
+        self.send("left", [(key, {"id": 0}) for key in KEYS])
+        self.job.run()
+        self.split(node, 2)
+        self.send("left", [(key, {"id": number}) for key in KEYS for number in range(5)])
+        self.assertIn("is in partition 0 and in partition 1", self.job.run(code=1))
 
 
 if __name__ == "__main__":
