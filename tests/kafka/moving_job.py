@@ -29,7 +29,8 @@ JOB = {
     "state": {"directory": "state"},
     "sources": {"quakes": {"topic": "quakes", "timestamp": "time"}},
     "operators": {
-        "near": {"use": "join_streams", "from": {"left": "quakes", "right": "quakes"}, "by": "zone", "partitions": 2,
+        "near": {"use": "join_streams", "from": {"left": "quakes", "right": "quakes"}, "partitions": 2,
+                 "by": {"left": "zone", "right": "zone"},
                  "where": {"right": "mag >= 4"}, "params": {"before": "48h", "after": "48h"},
                  "select": "left.id AS id, right.id AS other"},
         "daily": {"use": "aggregate", "from": "near", "by": "other", "partitions": 2,
