@@ -26,6 +26,12 @@ static const char *load_functions(struct leat_sql_job *job, const char *use)
     return "there are no plugins here";
 }
 
+static const char *expand(struct leat_sql_job *job, const char **text)
+{
+    ensure(job != NULL);
+    return strstr(*text, "${") == NULL ? NULL : "there are no variables here";
+}
+
 static void refuse(struct leat_sql_job *job, size_t offset, const char *text)
 {
     struct host *host = (struct host *)job;
@@ -44,9 +50,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     char *text = strndup(size == 0 ? "" : (const char *)data, size);
     ensure(text != NULL);
-    struct host host = {
-        {text, "job", add_directory, load_functions, .refuse = refuse, .add_line = add_line},
-        strlen(text)};
+    struct host host = {{text, "job", add_directory, load_functions, .refuse = refuse,
+                         .add_line = add_line, .expand = expand},
+                        strlen(text)};
     leat_sql_job_compile_1(&host.job);
     ensure(host.has_error != host.has_line);
     free(text);

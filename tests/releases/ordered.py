@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The part of the stored topology that came with 0.3.0: sorters, `ttl`, sliding windows, medians and state in Python.
+"""The part of the stored topology that needs order: sorters, `ttl`, sliding windows, medians, `over` and state in Python.
 
 All these nodes read the topics that grouped.py fills. Packs and blocks need no node of their own.
 """
@@ -9,6 +9,9 @@ from harness import objects
 from recomputed import END, GAP, GRACE, KEYS, SIZE, START, columns, sessions, so_far, windows
 
 TTL = 16008  # No expiry falls on a whole second, where it would tie with a record.
+FRAME = "OVER (ROWS BETWEEN 2 PRECEDING AND CURRENT ROW)"
+OVER = ["lag(n, 2) AS before", f"sum(n) {FRAME} AS sum", f"min(n) {FRAME} AS min",
+        "count(*) OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND CURRENT ROW) AS count"]
 PYTHON = f"""
 def process(record, ctx):
     ctx.state = (ctx.state or []) + [record.value["n"]]
@@ -31,6 +34,8 @@ def add_nodes(topology):
         "sliding": node("aggregate", "clicks", {}, columns=["count() AS count", "sum(n) AS sum", "min(n) AS min"],
                         window="sliding", size=GAP),
         "medians": node("aggregate", "clicks", {}, columns=["median(n) AS median"], window="tumbling", size=SIZE, grace=GRACE),
+        "framed": node("over", "clicks", {}, columns=OVER),
+        "framed_lately": node("over", "clicks", {}, columns=OVER, ttl=TTL),
         "scripted": node("python_keyed", "clicks", {}, file="scripted.py")}
     topology["sources"]["updates"] = {"topic": "updates"}
     topology["operators"] |= nodes
@@ -62,6 +67,13 @@ def expiring_counts(records):
                 yield key, None
 
 
+def framed(key, records, ttl=END):
+    first = max(index for index, now in enumerate(records) if index == 0 or now.time - records[index - 1].time >= ttl)
+    numbers = [record.value["n"] for record in records[first:]]
+    return key, records[-1].value | {"before": numbers[-3] if len(numbers) > 2 else None,
+                                     "sum": sum(numbers[-3:]), "min": min(numbers[-3:]), "count": len(numbers)}
+
+
 def recompute(topics):
     def fresh_row(left):
         rows = [row for row in topics["updates"] if row.key == left.key and row.time <= left.time <= expiry(row)]
@@ -75,6 +87,8 @@ def recompute(topics):
         "sliding": [(key, columns([record for record in records if record.time > records[-1].time - GAP], 3))
                     for key, records in so_far(clicks)],
         "medians": windows(clicks, SIZE, lambda inside: {"median": statistics.median(columns(inside)["list"])}),
+        "framed": [framed(key, records) for key, records in so_far(clicks)],
+        "framed_lately": [framed(key, records, TTL) for key, records in so_far(clicks)],
         "scripted": [(key, columns(run)["list"]) for key, run in sessions(clicks, GAP)]}
 
 
