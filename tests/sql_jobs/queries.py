@@ -389,6 +389,9 @@ def window_join(query):
     if not bounds:
         raise Unfit
     keys = matching(query, sides[0][1], sides[1][1]) if query.maybe(0.6) else []
+    # A later GROUP BY of a bound would give a stream, where the test expects a table. A computed column is no bound.
+    sides = [(item, [Column(None, one.type, f"coalesce({one.sql}, NULL)") if one.role else one for one in columns])
+             for item, columns in sides]
     return joined(query, query.chance.choice(("", ",", "LEFT ", "FULL ")), sides, bounds + keys)
 
 
