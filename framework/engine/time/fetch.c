@@ -118,6 +118,13 @@ int64_t fetch_clock(const struct graph *graph, const struct offset_metadata *par
 
 /* ---- A fetch: what the group has committed, and where the logs end ---- */
 
+/* What a fetch has found of the holds upstream of a node. Each task asks for that, and a search
+   for each would be quadratic in the number of partitions. */
+struct known_holds {
+    int64_t passed_ms, next_ms; /* No hold lies between these two. They are equal at first. */
+    bool checked, all_published;
+};
+
 struct fetch fetch_begin(struct fetch_history *all)
 {
     return (struct fetch){
@@ -126,6 +133,7 @@ struct fetch fetch_begin(struct fetch_history *all)
         .asked_us = all->env->now_us,
         .topics = memory_allocate(all->graph->topic_count * sizeof(struct seen_topic)),
         .nodes = memory_allocate(all->graph->node_count * sizeof(struct fetched_node)),
+        .holds = memory_allocate(all->graph->node_count * sizeof(struct known_holds)),
     };
 }
 
@@ -136,6 +144,7 @@ void fetch_end(struct fetch *fetch)
     free(fetch->partitions);
     free(fetch->topics);
     free(fetch->nodes);
+    free(fetch->holds);
 }
 
 int32_t fetch_partitions(const struct fetch *fetch, uint32_t topic)
@@ -288,20 +297,33 @@ int64_t fetch_hold(const struct fetch *fetch, uint32_t node, int64_t after_ms)
 {
     const struct graph *graph = fetch->graph;
     bool needed = graph_needs_holds(graph, &graph->nodes[node]);
-    int64_t hold_ms = INT64_MAX;
+    struct known_holds *known = &fetch->holds[node];
+    if (known->passed_ms <= after_ms && after_ms < known->next_ms) {
+        return known->next_ms;
+    }
+    known->passed_ms = INT64_MIN;
+    known->next_ms = INT64_MAX;
     for (uint32_t t = 0; needed && t < graph->topic_count; t++) {
         for (int32_t p = 0; is_input_upstream(graph, t, node) && p < fetch_partitions(fetch, t);
              p++) {
             int64_t own_ms = hold_in(fetch, t, p, node);
-            hold_ms = own_ms > after_ms ? smaller(hold_ms, own_ms) : hold_ms;
+            if (own_ms > after_ms) {
+                known->next_ms = smaller(known->next_ms, own_ms);
+            } else {
+                known->passed_ms = larger(known->passed_ms, own_ms);
+            }
         }
     }
-    return hold_ms;
+    return known->next_ms;
 }
 
 bool fetch_knows_holds(const struct fetch *fetch, uint32_t node)
 {
     const struct graph *graph = fetch->graph;
+    struct known_holds *known = &fetch->holds[node];
+    if (known->checked) {
+        return known->all_published;
+    }
     bool knows = graph->config->idle_advance_ms > 0;
     for (uint32_t t = 0; knows && t < graph->topic_count; t++) {
         for (int32_t p = 0; is_input_upstream(graph, t, node) && p < fetch_partitions(fetch, t);
@@ -309,6 +331,8 @@ bool fetch_knows_holds(const struct fetch *fetch, uint32_t node)
             knows &= publishes_holds(fetch, fetch_place(fetch, t, p));
         }
     }
+    known->checked = true;
+    known->all_published = knows;
     return knows;
 }
 

@@ -61,6 +61,7 @@ struct fetch {
     size_t count;
     struct seen_topic *topics;  /* by index of graph->topics */
     struct fetched_node *nodes; /* by index of graph->nodes */
+    struct known_holds *holds;  /* as nodes */
 };
 
 /** What stands for a clock in the metadata of its input. */
