@@ -13,7 +13,7 @@
 enum { BLOOM_KEYS_PER_WORD = 4, BLOOM_BITS_PER_KEY = 5, BLOOM_WORDS_LIMIT = 1 << 24 };
 
 struct bloom {
-    uint64_t *words; /* The owner frees them. */
+    uint64_t *words; /* The filter's owner frees these words. */
     uint32_t word_count;
 };
 

@@ -102,8 +102,9 @@ static unsigned long long pid_namespace(void)
     return stat("/proc/self/ns/pid", &facts) == 0 ? facts.st_ino : 0;
 }
 
-/* The pid in the lock file if that process lives, else 0: a text may be a dead holder's. The pid of
-   another namespace means nothing here, and may even be that of this process. */
+/* Returns the pid in the lock file if that process lives, and else 0, since a dead holder leaves
+   its pid there. The pid of another namespace means nothing here, and may even be that of this
+   process. */
 static pid_t read_holder(int lock)
 {
     static const char mark[] = "\nnamespace ";
@@ -231,7 +232,8 @@ void directory_unlock(struct directory *directory)
         return;
     }
     if (directory->lock >= 0) {
-        (void)!ftruncate(directory->lock, 0);  /* a pid left behind would only mislead */
+        /* A pid left in the file would name a wrong holder. */
+        (void)!ftruncate(directory->lock, 0);
         (void)flock(directory->lock, LOCK_UN); /* A plugin's forked child has the file open too. */
         (void)close(directory->lock);
     }
@@ -270,7 +272,8 @@ const char *directory_path(const struct directory *directory)
     return directory->path;
 }
 
-/* One line of a small file, without the newline; false if it is not there or empty. */
+/* Reads the one line of a small file, without the newline. Returns false if the file is missing or
+   empty. */
 static bool read_line(int folder, const char *name, char line[MARKER_LIMIT])
 {
     ensure(strchr(name, '\n') == NULL);
@@ -299,7 +302,7 @@ bool directory_boot_changed(const char *path)
     char marked[MARKER_LIMIT];
     char current[MARKER_LIMIT];
     char *marker = memory_format("%s/%s", path, DIRECTORY_MARKER);
-    /* A marker that cannot be read proves nothing, so it counts as another boot's. */
+    /* A boot marker that cannot be read proves nothing, so it counts as another boot's. */
     bool changed =
         lstat(marker, &found) == 0 && (!read_line(AT_FDCWD, marker, marked) ||
                                        !read_boot(current) || strcmp(marked, current) != 0);
@@ -307,7 +310,8 @@ bool directory_boot_changed(const char *path)
     return changed;
 }
 
-/* The file is complete on disk before it has its name, and has its name before we return. */
+/* The marker's file is complete on disk before it has its name, and has its name before this
+   function returns. */
 static int write_marker(int folder, const char *line)
 {
     ensure(folder >= 0 && line[0] != '\0');

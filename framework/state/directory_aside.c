@@ -38,8 +38,8 @@ static int is_content(const struct dirent *entry)
     return strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0;
 }
 
-/* All names in a folder; 0 or an errno. Reads before anything is renamed, since a folder that
- * changes under readdir may show a name twice or not at all. */
+/* Lists all names in a folder, and returns 0 or an errno. Call it before anything is renamed, since
+   a folder that changes under readdir may show a name twice or not at all. */
 static int names_read(const char *path, struct names *names)
 {
     *names = (struct names){0};
@@ -48,7 +48,8 @@ static int names_read(const char *path, struct names *names)
     return count < 0 ? errno : 0;
 }
 
-/* The path without trailing slashes: what the names of the folders beside it begin with. */
+/* Returns the path without trailing slashes, with which the names of NAME.aside-N and NAME.kept
+   begin. */
 static char *path_base(const char *path)
 {
     char *base = memory_text(path);
@@ -60,7 +61,7 @@ static char *path_base(const char *path)
     return base;
 }
 
-/* Makes the first free NAME.aside-N and gives its path; 0 or an errno. */
+/* Makes the first free NAME.aside-N and gives its path. Returns 0 or an errno. */
 static int make_aside(const char *path, char **aside)
 {
     ensure(path[0] != '\0');
@@ -79,7 +80,8 @@ static int make_aside(const char *path, char **aside)
     return code;
 }
 
-/* Makes NAME.kept and gives its path; an older one becomes one of those aside. 0 or an errno. */
+/* Makes NAME.kept and gives its path. An older NAME.kept becomes a NAME.aside-N. Returns 0 or an
+   errno. */
 static int make_kept(const char *path, char **kept)
 {
     char *base = path_base(path);
@@ -166,7 +168,7 @@ char *directory_kept(const struct directory *directory)
     return kept;
 }
 
-/* Deletes what is in the folder but its lock and the file `kept`; 0 or an errno. */
+/* Deletes what is in the folder, except its lock and the file `kept`. Returns 0 or an errno. */
 static int empty_folder(const struct directory *directory, const char *kept)
 {
     ensure(directory->folder >= 0);
@@ -186,7 +188,7 @@ static int empty_folder(const struct directory *directory, const char *kept)
 enum status directory_empty(struct directory *directory, struct error *error)
 {
     ensure(directory != NULL && directory->lock >= 0);
-    /* A loss of power may bring the store back: then the marker must be there. */
+    /* A loss of power may bring the store back, and then its boot marker must be there. */
     int code = empty_folder(directory, DIRECTORY_MARKER);
     return code == 0 ? STATUS_OK
                      : directory_failed(error, code, "deleting the files of", directory->path);
@@ -242,7 +244,7 @@ static bool is_aside(const char *name, const char *base)
     return number[0] != '\0' && number[strspn(number, "0123456789")] == '\0';
 }
 
-/* Deletes a folder of plain files; 0 or an errno. */
+/* Deletes a folder of plain files. Returns 0 or an errno. */
 static int delete_folder(const char *path)
 {
     ensure(strstr(path, ".aside-") != NULL || strstr(path, DIRECTORY_KEPT) != NULL);

@@ -12,21 +12,22 @@
 
 enum { TABLE_SIZE = 4, DELETED = -1, WRITE_SIZE = 256 << 10, PREFETCH_AHEAD = 16 };
 
-/* A change begins with this, in memory as in the file. Its key (the table's number, so that tables
-   sort first, and the key in it) and its value follow. */
+/* This header begins each change, in memory as in the file. The key and the value follow it. The
+   key begins with the table's number, so that changes sort by table first. */
 struct head {
     uint32_t key_size;
     int32_t value_size;
 };
 
-/* A change to be compared. Of two at different places the later one is the newer. */
+/* A *place* points to a change, for sorting. Of two changes, the one at the higher address is the
+   newer. */
 struct place {
-    uint64_t prefix; /* of its key, behind what all keys share */
+    uint64_t prefix; /* the first bytes of the key after those that all keys share */
     const uint8_t *at;
 };
 
 struct run {
-    struct place place; /* of its next change */
+    struct place place; /* the run's next change */
     const uint8_t *end;
 };
 
@@ -39,13 +40,13 @@ struct merge {
 struct sorted_load {
     char *directory;
     size_t memory;
-    struct buffer changes; /* not yet in a run */
+    struct buffer changes; /* the changes that are not yet in a run */
     size_t count;
     struct buffer first; /* the first key of all */
-    size_t shared;       /* so many bytes of it begin every key */
-    int file;            /* -1: not yet */
-    size_t size;         /* of the file */
-    size_t *ends;        /* where its runs end */
+    size_t shared;       /* So many bytes of `first` begin every key. */
+    int file;            /* -1 until the first run is written */
+    size_t size;         /* the size of the file */
+    size_t *ends;        /* the offset at which each run ends */
     size_t run_count;
     const uint8_t *map; /* the file, once it is read; NULL before */
     struct merge merge, marked;
@@ -123,7 +124,7 @@ static int compare(const void *a, const void *b)
     return order != 0 ? order : one->at > other->at ? -1 : 1;
 }
 
-/* Whether a change has the key of the one before it in order, which is newer. */
+/* Returns whether a change has the same key as the newer one that sorts before it. */
 static bool is_hidden(struct place before, struct place place)
 {
     return before.at != NULL && before.prefix == place.prefix &&
@@ -134,7 +135,8 @@ static bool is_hidden(struct place before, struct place place)
 
 static enum status open_file(struct sorted_load *load, struct error *error)
 {
-    /* The name is always the same: if we die before it is gone, the next load takes it over. */
+    /* The file always has the same name. If the process dies before it has unlinked the file, the
+       next load takes it over. */
     char *path = memory_format("%s/sorting", load->directory);
     load->file = open(path, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
     enum status status = load->file >= 0 && unlink(path) == 0
@@ -164,7 +166,8 @@ static enum status write_out(struct sorted_load *load, struct buffer *out, struc
     return STATUS_OK;
 }
 
-/* A radix sort, a byte a pass. It takes `places` and gives the sorted ones. */
+/* Sorts by prefix with a radix sort, one byte in each pass. It takes over `places`, and returns the
+   sorted array. */
 static struct place *sort_by_prefix(struct place *places, size_t count)
 {
     struct place *spare = memory_resize(NULL, count * sizeof *spare);
@@ -187,7 +190,7 @@ static struct place *sort_by_prefix(struct place *places, size_t count)
     return places;
 }
 
-/* Only by their prefixes. */
+/* Returns the places of the changes in memory, sorted only by their prefixes. */
 static struct place *sort_changes(const struct sorted_load *load)
 {
     struct place *places = memory_allocate(load->count * sizeof *places);
@@ -221,7 +224,7 @@ static enum status write_run(struct sorted_load *load, struct error *error)
     for (size_t i = 0, sorted = 0; i < load->count && status == STATUS_OK; i++) {
         sorted += i == sorted ? sort_alike(places + i, load->count - i) : 0;
         const uint8_t *at = places[i].at;
-        if (i + PREFETCH_AHEAD < load->count) { /* they lie all over the memory */
+        if (i + PREFETCH_AHEAD < load->count) { /* The changes lie all over the memory. */
             __builtin_prefetch(places[i + PREFETCH_AHEAD].at);
         }
         if (i == 0 || !is_hidden(places[i - 1], places[i])) {
@@ -240,7 +243,7 @@ static enum status write_run(struct sorted_load *load, struct error *error)
     return status;
 }
 
-/* Keeps `shared` right. */
+/* Lowers `shared` to the number of bytes that this key has in common with the first one. */
 static void compare_first(struct sorted_load *load, const uint8_t *key, size_t size)
 {
     if (load->first.size == 0) {
@@ -303,7 +306,8 @@ static enum status begin_reading(struct sorted_load *load, struct error *error)
         runs[i] = (struct run){place_at(load, load->map + (i == 0 ? 0 : load->ends[i - 1])),
                                load->map + load->ends[i]};
     }
-    qsort(runs, load->run_count, sizeof *runs, compare); /* by `place`, its first member */
+    /* A run compares as its first member, `place`. */
+    qsort(runs, load->run_count, sizeof *runs, compare);
     load->merge = (struct merge){runs, load->run_count, {0}};
     load->marked.runs = memory_allocate(load->run_count * sizeof *runs);
     sorted_load_mark(load);

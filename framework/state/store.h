@@ -94,9 +94,9 @@ struct store_cursor {
     struct store *store;
 };
 
-/** Opens the environment in an existing directory; checks size and meta pages as R2 says. Another
- * open in this process of the same directory is a bug. read_only: STATUS_NOT_FOUND if nothing is
- * there. */
+/** Opens the environment in an existing directory, after a check of its size and meta pages.
+ *  Another open in this process of the same directory is a bug. read_only: STATUS_NOT_FOUND if
+ *  nothing is there. */
 enum status store_lmdb_open(const char *directory, const struct store_options *options,
                             struct store **store, struct error *error);
 
@@ -131,8 +131,8 @@ static inline int64_t store_read_ahead(struct store *store, int64_t writes, size
     return store->ops->read_ahead == NULL ? STORE_READ_AHEAD_DONE
                                           : store->ops->read_ahead(store, writes, stores, from);
 }
-/** Creates it when missing (read_only: STATUS_NOT_FOUND). Lives until store_close; the same name
- * gives the same table. Not inside a transaction. */
+/** Opens a table, and creates it if missing (read_only: STATUS_NOT_FOUND). It lives until
+ *  store_close; the same name gives the same table. Not inside a transaction. */
 static inline enum status store_table_open(struct store *store, const char *name,
                                            struct store_table **table, struct error *error)
 {
@@ -163,12 +163,12 @@ static inline enum status store_commit(struct store *store, struct error *error)
 {
     return store->ops->commit(store, error);
 }
-/** Nothing open: nothing done. */
+/** Aborts the open transaction, if there is one. */
 static inline void store_abort(struct store *store)
 {
     store->ops->abort(store);
 }
-/** Everything committed is on disk after it: then directory_clear_boot is right. Not inside a
+/** Puts all commits on disk, after which directory_clear_boot may be called. Not inside a
  *  transaction, not read_only. */
 static inline enum status store_sync(struct store *store, struct error *error)
 {

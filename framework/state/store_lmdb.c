@@ -176,7 +176,7 @@ static enum status lmdb_begin(struct store *base, struct error *error)
     lmdb_dirty_begin(store);
     store->size_pending = store->size_stored;
     if ((uint64_t)file.st_size != store->size_stored) {
-        /* If there are runs, the commit writes the row again. */
+        /* If the store has sorted runs, the commit writes the row "=size" again. */
         code = lmdb_put_size(store->write, store->metadata, (uint64_t)file.st_size, false);
         if (code != 0) {
             base->ops->abort(base);
@@ -247,7 +247,7 @@ static bool lmdb_rewrites(struct store *base, size_t keys)
         MDB_dbi dbi = i < store->table_count ? store->tables[i]->dbi : store->deep;
         MDB_stat stat;
         if (mdb_stat(store->write, dbi, &stat) != 0) {
-            return false; /* the commit says what is wrong */
+            return false; /* The commit will report the error. */
         }
         pages += stat.ms_leaf_pages + stat.ms_overflow_pages;
     }
@@ -313,7 +313,8 @@ static enum status create_tables(struct lmdb_store *store, const char *const *na
     return STATUS_OK;
 }
 
-/* Does what sorted runs need beyond the caller's transaction. None of it changes what is read. */
+/* Runs the merges of sorted runs that need transactions of their own. They change no result of a
+   read. */
 static enum status maintain_runs(struct lmdb_store *store, bool needs_levels, bool behind,
                                  struct error *error)
 {
@@ -368,7 +369,8 @@ static enum status lmdb_grow(struct store *base, struct error *error)
     }
     ensure(info.me_mapsize <= SIZE_MAX / 2);
     size_t size = info.me_mapsize * 2;
-    /* LMDB gives the old map away before it asks for a new one. So ask first. */
+    /* LMDB unmaps the file before it maps it with the new size. So test first that the address
+       space has room. */
     void *probe = mmap(NULL, size, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     if (probe == MAP_FAILED) {
         return lmdb_failed(store, ENOMEM, "growing", error);
@@ -643,7 +645,7 @@ static enum status lmdb_append(struct store_table *base, struct bytes key, struc
     table->at_key = table->misses_key = false;
     int code = table_cursor(table, &cursor);
     code = code == 0 ? mdb_cursor_put(cursor, &name, &data, MDB_APPEND) : code;
-    code = code == MDB_KEYEXIST ? MDB_CORRUPTED : code; /* the table held what it should not */
+    code = code == MDB_KEYEXIST ? MDB_CORRUPTED : code; /* An append found its key in the table. */
     return end_write(store_of(base->store), code, cursor, value.size, "appending", error);
 }
 

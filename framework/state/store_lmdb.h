@@ -32,13 +32,13 @@
 enum {
     LMDB_SEGMENT = 400,
     LMDB_TABLES = 768, /* LMDB databases in one environment, without the levels */
-    LMDB_RESERVED = 2, /* of them, our own */
+    LMDB_RESERVED = 2, /* so many of those are Leat's own */
     LMDB_LEVELS = 5,
     LMDB_MARK = 0x01
 };
 
 #define LMDB_LONG "=long"
-#define LMDB_LEVEL "=level" /* and a digit */
+#define LMDB_LEVEL "=level" /* A digit follows this prefix. */
 #define LMDB_LOCK_FILE "lock.mdb"
 
 struct lmdb_activity {
@@ -85,8 +85,8 @@ struct lmdb_cursor {
     struct buffer work;      /* where the next one is put together */
     struct store_held *held; /* the value that the last call returned, if it is a copy */
     MDB_cursor *top, *deep;
-    bool of_write;              /* top and deep belong to the write transaction */
-    bool on_direct;             /* top stands on `last`, if the two numbers are still right */
+    bool of_write;              /* `top` and `deep` belong to the write transaction. */
+    bool on_direct;             /* `top` is on `last`, unless the next two are outdated. */
     uint64_t writes;            /* table->writes */
     uint64_t version;           /* store->version */
     struct merged_scan *merged; /* of a table with runs; NULL if it must seek */

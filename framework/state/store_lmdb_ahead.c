@@ -11,7 +11,7 @@
 #include <string.h>
 
 enum {
-    PAGES_PER_WRITE = 16,     /* One read at a random place takes as long as so many in order. */
+    PAGES_PER_WRITE = 16, /* One read at a random place takes as long as so many reads in order. */
     REQUEST_SIZE = 128 << 10, /* Linux cuts a request to the device's read-ahead, often this. */
     PART_SIZE = 8 << 20
 };

@@ -29,7 +29,7 @@ static struct pages count_pages(const struct lmdb_store *store)
     for (size_t i = 0; i <= store->table_count; i++) {
         MDB_dbi dbi = i < store->table_count ? store->tables[i]->dbi : store->deep;
         MDB_stat stat;
-        if (mdb_stat(store->write, dbi, &stat) == 0) { /* else the commit says what is wrong */
+        if (mdb_stat(store->write, dbi, &stat) == 0) { /* If this fails, the commit fails too. */
             pages.scale = stat.ms_psize >> PAGE_SIZE_BITS;
             pages.branches += pages.scale * stat.ms_branch_pages;
             pages.all += pages.scale * (stat.ms_leaf_pages + stat.ms_overflow_pages);

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The Bloom filters of a table with sorted runs (store_lmdb_runs.h). That of a run spares a lookup
- * the search in it. That of the tree spares a new key a read from the disk, if the store is larger
- * than the memory.
+ * The Bloom filters of a table with sorted runs. store_lmdb_runs.h defines *run* and *tree*. A
+ * lookup skips a run whose filter excludes the key. The tree has a filter too, so that the lookup
+ * of a new key needs no read from the disk when the store is larger than the memory.
  *
- * Filters are not stored, and only the writer has them. It builds one in pieces, as the lookups
- * come by that would have used it. So a start does not stall, and a tree whose lookups always
- * succeed gets no filter.
+ * Filters are not stored, and only the writer has them. Each lookup that would have used a filter
+ * adds a *piece* of a few keys to it, until it is complete. So a start does not stall, and a tree
+ * whose lookups always succeed gets no filter.
  */
 #include "base/try.h"
 #include "state/store_lmdb_runs.h"
@@ -16,7 +16,7 @@
 enum {
     RUN_PIECE = LONG_SCAN,
     TREE_PIECE = 32,
-    UNCACHED_TREE_PIECE = 256,    /* Its prefetched pages take about as long as one single read. */
+    UNCACHED_TREE_PIECE = 256,    /* With prefetching, this piece costs about one read. */
     TREE_FILTERS_LIMIT = 32 << 20 /* bytes for the process; further trees go without a filter */
 };
 
@@ -64,7 +64,7 @@ enum status lmdb_extend_run_filter(struct lmdb_table *table, int index, struct e
 }
 
 /* The tree's filter begins with twelve bits for each key. It is built again when added keys have
-   left it six, at which about one new key in twelve is searched in vain. */
+   lowered that to six bits, with which about one new key in twelve is searched in vain. */
 enum status lmdb_extend_tree_filter(struct lmdb_table *table, struct error *error)
 {
     struct key_filter *filter = &table->runs->tree_filter;

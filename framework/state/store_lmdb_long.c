@@ -80,7 +80,8 @@ static MDB_dbi dbi_of(const struct lmdb_table *table, uint64_t node)
     return node == 0 ? table->dbi : store->deep;
 }
 
-/* The node that the link of `rest` in `node` leads to. MDB_NOTFOUND. */
+/* Finds the node to which the link of `rest` in `node` leads. Returns MDB_NOTFOUND if there is no
+   such link. */
 static int follow(struct lmdb_table *table, MDB_txn *txn, uint64_t node, struct bytes rest,
                   uint64_t *child)
 {
@@ -110,7 +111,7 @@ int lmdb_long_get(struct lmdb_table *table, MDB_txn *txn, struct bytes key, MDB_
     return mdb_get(txn, dbi_of(table, node), &raw_key, value);
 }
 
-/* A node's number that is not in use: one more than the largest that has an entry. */
+/* Finds an unused number for a node, which is one more than the largest that has an entry. */
 static int free_number(struct lmdb_store *store, uint64_t *number)
 {
     MDB_cursor *cursor;
@@ -181,7 +182,7 @@ int lmdb_long_put(struct lmdb_table *table, struct bytes key, MDB_val value)
     struct lmdb_store *store = (struct lmdb_store *)table->base.store;
     ensure(key.size > LMDB_SEGMENT && store->write != NULL);
     uint64_t node = 0;
-    uint64_t number = 0; /* the last one given out here: its node has no entry yet */
+    uint64_t number = 0; /* the last number given to a new node, which has no entry yet */
     int64_t difference = 1;
     struct raw raw;
     for (; key.size > LMDB_SEGMENT; key = rest_of(key, 1)) {
@@ -370,7 +371,7 @@ static int descend(struct lmdb_cursor *cursor, uint64_t node, MDB_val key, MDB_v
             code = node_end(cursor, node, &key, value);
         }
         if (code != 0) {
-            return code == MDB_NOTFOUND ? MDB_CORRUPTED : code; /* an empty node: not ours */
+            return code == MDB_NOTFOUND ? MDB_CORRUPTED : code; /* No node may be empty. */
         }
     }
     buffer_append(&cursor->work, key.mv_data, key.mv_size);
@@ -394,7 +395,7 @@ static int seek_in(struct lmdb_cursor *cursor, uint64_t node, struct bytes rest,
         if (code == 0) {
             buffer_append(&cursor->work, rest.data, LMDB_SEGMENT);
             code = seek_in(cursor, child, rest_of(rest, 1), inclusive, value);
-            inclusive = false; /* nothing more there: on beside the link */
+            inclusive = false; /* The link has no further key, so go on after the link. */
         }
         if (code != MDB_NOTFOUND) {
             return code;
@@ -417,7 +418,7 @@ int lmdb_long_seek(struct lmdb_cursor *cursor, struct bytes key, bool open, bool
         return seek_in(cursor, 0, key, inclusive, value);
     }
     if (!open && cursor->reverse) {
-        return MDB_NOTFOUND; /* the empty key is smaller than any */
+        return MDB_NOTFOUND; /* The empty key is smaller than any other. */
     }
     int code = node_end(cursor, 0, &found, value);
     return code == 0 ? descend(cursor, 0, found, value) : code;

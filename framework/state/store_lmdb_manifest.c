@@ -159,7 +159,8 @@ static bool decode_table(struct lmdb_store *store, struct bytes_reader *reader)
     return table->runs->count > 0;
 }
 
-/* The filters go too. One that was built in an aborted transaction lacks the keys removed in it. */
+/* The Bloom filters are dropped too. A filter that was built in an aborted transaction lacks the
+   keys that this transaction had removed. */
 enum status lmdb_manifest_load(struct lmdb_store *store, struct error *error)
 {
     for (size_t i = 0; i < store->table_count; i++) {

@@ -13,10 +13,11 @@
 #include "state/store_lmdb_runs.h"
 
 enum {
-    INTO_TREE = LMDB_LEVELS - 1, /* A merge is known by the level that it reads, or as this. */
+    /* A merge has the number of the level that it reads, or this one if it writes to the tree. */
+    INTO_TREE = LMDB_LEVELS - 1,
     PAGE_SIZE = 4096,
     LARGE_TABLE_PAGES = 512,
-    MOST_RUN_ENTRIES = 2 << 20, /* of one table; this bounds the memory of its filters */
+    MOST_RUN_ENTRIES = 2 << 20, /* This limit for one table bounds the memory of its filters. */
     SAMPLE_PUTS = 128,
     /* What runs cost, against which the pages that puts change in the tree are weighed. */
     COMMIT_PAGES = 2,
@@ -87,8 +88,9 @@ static bool puts_are_scattered(struct lmdb_usage *usage)
     return scattered;
 }
 
-/* Scans often come in bursts, as when a window closes. Their debt is therefore remembered for as
-   many writes as the table has entries. The limits to begin and to end lie apart, since each end
+/* Scans often come in bursts, as when a window closes. Their *debt*, which is the number of writes
+   that would make up for the cost of merged scans, is therefore remembered for as many writes as
+   the table has entries. The limits at which buffering begins and ends lie apart, since each end
    rewrites the tree. */
 static bool should_buffer(struct lmdb_usage *usage, const MDB_stat *tree)
 {
@@ -106,13 +108,13 @@ static bool should_buffer(struct lmdb_usage *usage, const MDB_stat *tree)
 
 /* ---- Beginning merges ---- */
 
-/* Some adjacent runs. */
+/* A span is a sequence of adjacent runs. */
 struct span {
     int first, end;
     uint64_t entries;
 };
 
-/* The first adjacent runs of that role. A negative `level` stands for any. */
+/* Returns the first span whose runs have that role. A negative `level` stands for any. */
 static struct span find_runs(const struct lmdb_runs *runs, enum run_role role, int level)
 {
     struct span span = {0};
@@ -172,8 +174,9 @@ static void begin_tree_merge(const struct lmdb_table *table, const MDB_stat *tre
     }
 }
 
-/* The merge into the tree writes the most, so it is spread over most of the time until the next.
-   Once a table has stopped buffering, its runs only slow it down, and any use hurries them out. */
+/* The merge into the tree writes the most, so it is spread over most of the time until the next
+   such merge. Once a table has stopped buffering, its runs only slow it down, so any use of the
+   table speeds up their merge. */
 static void grant_allowance(const struct lmdb_table *table)
 {
     const struct lmdb_activity *current = &table->usage.current;
@@ -211,7 +214,7 @@ bool lmdb_merge_plan(struct lmdb_store *store)
             lmdb_runs_prune(table);
         }
         if (table->name[0] == '=' || mdb_stat(store->write, table->dbi, &tree) != 0) {
-            continue; /* The commit says what is wrong. */
+            continue; /* The commit will report the error. */
         }
         table->usage.buffering = store->tiny_runs || should_buffer(&table->usage, &tree);
         bool restored = table->usage.current.appends > 0 && leaf_pages(&tree) >= LARGE_TABLE_PAGES;

@@ -43,13 +43,13 @@
 #endif
 
 #define MAP_USUAL ((size_t)16 << 30)
-#define MAP_SMALL ((size_t)1 << 30) /* where address space is scarce: TSan, Valgrind */
+#define MAP_SMALL ((size_t)1 << 30) /* for a small address space, as under TSan or Valgrind */
 #define MAP_LEAST ((size_t)64 << 20)
 
 enum { READER_TRIES = 3 };
 enum { WORTH_REOPENING_SIZE = 256 << 10 };
 
-/* mdb_txn_begin; takes over a larger map if the writer made one. */
+/* Calls mdb_txn_begin, and takes over a larger map if the writer has made one. */
 static int begin(const struct lmdb_store *store, unsigned flags, MDB_txn **txn)
 {
     int code = mdb_txn_begin(store->env, NULL, flags, txn);
@@ -187,7 +187,7 @@ void lmdb_map_anew(struct lmdb_store *store)
     lmdb_exclude_snapshot(store);
     if (mdb_env_set_mapsize(store->env, info.me_mapsize) != 0) {
         log_error("state", "no address space to map store %s; raise ulimit -v", store->path);
-        abort(); /* the old map is gone, so nothing may touch the store any more */
+        abort(); /* The old map is gone, so nothing may touch the store any more. */
     }
     lmdb_unlock_sharing(store);
 }
@@ -209,7 +209,7 @@ int lmdb_find_new_tables(struct lmdb_store *store)
 {
     ensure(store->read_only);
     if (store->writer != NULL) {
-        return 0; /* A snapshot got them when it began. */
+        return 0; /* A snapshot has got its tables when it began. */
     }
     int code = store->reading ? 0 : lmdb_renew(store);
     /* The writer may add the levels between two of these calls, so it takes a loop. */
@@ -257,7 +257,8 @@ static int open_env(struct lmdb_store *store, uint64_t used, unsigned flags)
         code = code != 0 ? code : mdb_env_open(store->env, store->path, flags, 0600);
         if (code == 0) {
             ensure(mdb_env_get_fd(store->env, &store->file) == 0);
-            (void)fcntl(store->file, F_SETFD, FD_CLOEXEC); /* LMDB leaves this one to children. */
+            /* LMDB would let child processes inherit this descriptor. */
+            (void)fcntl(store->file, F_SETFD, FD_CLOEXEC);
             return 0;
         }
         mdb_env_close(store->env);
@@ -334,7 +335,8 @@ static bool is_metadata(struct bytes name)
     return bytes_equal(name, bytes_of(LMDB_METADATA));
 }
 
-/* R2: judges the file, and makes a legally short one as long as its meta page says. */
+/* Checks the file before it is mapped. LMDB may leave a sound file shorter than its meta page says,
+   and such a file is extended. */
 static enum status admit(struct lmdb_store *store, int file, struct lmdb_facts *facts,
                          struct error *error)
 {
@@ -393,7 +395,9 @@ static enum status open_writing(struct lmdb_store *store, struct error *error)
         (void)close(file);
     }
     if (lock >= 0) {
-        (void)close(lock); /* before LMDB locks it: a close drops the process's record locks */
+        /* This comes before LMDB locks the file, because a close drops the process's record
+           locks. */
+        (void)close(lock);
     }
     if (status != STATUS_OK && !fresh) {
         return status;
@@ -415,7 +419,7 @@ static enum status open_writing(struct lmdb_store *store, struct error *error)
     return STATUS_OK;
 }
 
-/* The checks under a snapshot that a reader holds. */
+/* Runs a reader's checks of the file, under a snapshot that the reader holds. */
 static enum status admit_reader(struct lmdb_store *store, int file, struct lmdb_facts *facts,
                                 struct error *error)
 {
@@ -425,7 +429,7 @@ static enum status admit_reader(struct lmdb_store *store, int file, struct lmdb_
     if (status == STATUS_OK && facts->file_size < facts->stored_size) {
         status = refuse_truncated(store->path, facts, error);
     }
-    /* A living writer has judged the file when it opened it. */
+    /* A living writer has checked the file when it opened it. */
     if (status == STATUS_OK && facts->file_size < facts->claimed_size &&
         !directory_is_locked(store->path)) {
         status = lmdb_check_tree(&judged, NULL, facts, error);
@@ -456,7 +460,7 @@ static enum status open_snapshot(struct lmdb_store *store, int file, struct erro
         return lmdb_failed(store, code, "opening", error);
     }
     int tries = 0;
-    do { /* again: a meta page may have been read while it was written */
+    do { /* A meta page may have been read while it was written, so the check is repeated. */
         status = admit_reader(store, file, &facts, error);
     } while (status != STATUS_OK && ++tries < READER_TRIES);
     if (status != STATUS_OK) {
@@ -697,7 +701,7 @@ void lmdb_release_pages(struct store *base)
     int code = reopen(store, &before);
     if (code != 0) {
         log_error("state", "store %s cannot be opened again: %s", store->path, mdb_strerror(code));
-        abort(); /* the old environment is gone, so nothing may touch the store any more */
+        abort(); /* The old environment is gone, so nothing may touch the store any more. */
     }
     lmdb_unlock_sharing(store);
 }

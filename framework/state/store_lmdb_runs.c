@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reads and writes single keys of a table, in its sorted runs (store_lmdb_runs.h) and its tree. */
+/* Reads and writes single keys of a table, in its sorted runs and its tree (store_lmdb_runs.h). A
+   key's *holder* is the newest run that has the key, or else the tree. */
 #include "state/store_lmdb_runs.h"
 
 #include "base/try.h"

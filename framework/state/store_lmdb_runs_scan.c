@@ -1,13 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Scans a table that has sorted runs (store_lmdb_runs.h), by merging one scan for each run and one
- * for the tree. These inputs stand one key ahead, so a write in front of the cursor makes all of
- * them seek again. A write to a key that the cursor has passed, which is the usual one, does not.
+ * Scans a table that has sorted runs (store_lmdb_runs.h). A *holder* is one of its runs, or its
+ * tree. A *merged scan* has an *input* for each holder, which is a cursor with its next key. It
+ * returns the first of these keys, and marks each input that has this key as `taken`. The next call
+ * advances those inputs.
+ *
+ * The inputs stand one key ahead, so a write in front of the table's cursor makes all of them seek
+ * again. A write to a key that the cursor has passed, which is the usual case, does not.
  */
 #include "base/try.h"
 #include "state/store_lmdb_runs.h"
 
-/* Makes a bound within the run of that number. It may be longer than any key of a run. */
+/* Makes a bound within the run of that number. The bound may be longer than any key of a run. */
 static struct bytes run_bound(struct buffer *out, uint64_t number, struct bytes bound)
 {
     struct run_key space;

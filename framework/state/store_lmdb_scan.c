@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Scans. A scan is the key it returned last, and by chance an MDB_cursor that still stands there:
- * after a write to the table, after a long key, and in another transaction it seeks again by that
- * key.
+ * Scans a table's own database. The position of a scan is the key that it has returned last.
+ * Usually its MDB_cursor still stands on that key. After a write to the table, after a long key,
+ * and in another transaction, the scan seeks that key again.
  */
 #include "state/store_lmdb.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-/* A scan that has not begun. Operators scan for each record, so its memory and its MDB_cursors are
- * used again. */
+/* Returns a scan that has not begun. Operators scan for each record, so the memory and the
+   MDB_cursors of a closed scan are used again. */
 static struct lmdb_cursor *make_cursor(struct lmdb_table *table)
 {
     struct lmdb_cursor *idle = table->idle;
@@ -141,7 +141,8 @@ static bool beyond(const struct lmdb_cursor *cursor, struct bytes key)
            bytes_compare(key, (struct bytes){cursor->to.data, cursor->to.size}) >= 0;
 }
 
-/* Seeking by the last key goes round for ever where a damaged page has its keys out of order. */
+/* A damaged page may have its keys out of order, and seeking by the last key would then loop for
+   ever. */
 static bool advanced(const struct lmdb_cursor *cursor, struct bytes key)
 {
     ensure(key.size > 0);

@@ -23,8 +23,9 @@ static struct sentence sentence_of(const char *side, const struct matching_key *
     return sentence;
 }
 
-/* The last text of any task counts. So a task that knows one side only speaks once, and leaves the
- * last word to those that know both. */
+/* Sets the text of the warning that the join has matched nothing. All tasks share that text, and
+   the one that is set last is printed. So a task with a key of only one side sets it just once, and
+   leaves later updates to the tasks that have keys of both sides. */
 static void describe(struct matching *matching, leat_context *ctx)
 {
     bool both = matching->left.kind == MATCHING_KEY && matching->right.kind == MATCHING_KEY;

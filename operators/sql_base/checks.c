@@ -112,7 +112,7 @@ static const struct node *find_missing(struct node *node, struct database *datab
         struct sql_value value;
         return node->evaluate(node, database, &value) && value.kind == KIND_NULL ? node : NULL;
     }
-    /* Of what SQLite has computed, only the result is at hand. */
+    /* Of an operand that SQLite has computed, only the result is at hand. */
     for (int i = 0; missing == NULL && !node->in_sqlite && i < node->count; i++) {
         missing = find_missing(node->children[i], database);
     }

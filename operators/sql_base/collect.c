@@ -20,7 +20,7 @@
 
 struct row {
     size_t number;
-    leat_bytes boxes[]; /* The data of NULL is NULL. The boxes follow the array. */
+    leat_bytes boxes[]; /* A NULL has no data. The boxes (values/carried.h) follow the array. */
 };
 
 struct collection {

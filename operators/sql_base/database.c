@@ -96,9 +96,9 @@ static int authorize(void *self, int action, const char *first, const char *seco
     return allowed ? SQLITE_OK : SQLITE_DENY;
 }
 
-/* In this order: to use a table for the first time declares it, which the authorizer refuses. The
- * transaction never ends: else SQLite begins and ends one for each record, which takes a quarter of
- * its time. */
+/* The order matters: the first use of a table declares it, which the authorizer would refuse. The
+   transaction never ends, or else SQLite would begin and end one for each record, which takes a
+   quarter of its time. */
 static int close_in(struct database *database)
 {
     sqlite3 *connection = database->context.connection;
@@ -182,8 +182,9 @@ static bool declare_again(struct database *database)
     return code == SQLITE_OK;
 }
 
-/* To declare all that a node may name would take longer than the rest of its start. So the table is
- * replaced by a wider one, and SQLite prepares the older statements again. */
+/* Declaring a column for each field that a node may name would take longer than the rest of its
+   start. So `record` is replaced by a wider table when needed, and SQLite prepares the older
+   statements again. */
 bool database_declare_field(struct database *database, int field)
 {
     if (field < database->field_room) {

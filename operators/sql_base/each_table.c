@@ -28,7 +28,7 @@ enum each_column {
 };
 
 struct table {
-    sqlite3_vtab base; /* first, as SQLite wants it */
+    sqlite3_vtab base; /* SQLite needs this member to be the first. */
     struct database *database;
     bool is_tree, is_unnest;
     sqlite3_stmt *lookup; /* It applies a path, and is prepared when it is first needed. */
@@ -42,7 +42,7 @@ struct item {
 };
 
 struct cursor {
-    sqlite3_vtab_cursor base;               /* the same */
+    sqlite3_vtab_cursor base;               /* SQLite needs this member to be the first. */
     struct json_text given, root, document; /* The document is what the root names, compact. */
     struct item *items;
     int count, room;      /* There are no items after the last row. */

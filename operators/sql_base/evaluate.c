@@ -353,7 +353,8 @@ __attribute__((noinline)) static int compare_any_kinds(struct node *node, struct
     return outcome_of(may_be_ids ? order_of_ids(&call, database, a, b) : order);
 }
 
-enum { COMPARE_BY_KINDS = COMPARE_ORDER | COMPARE_AS_CLOCK }; /* These may warn of a word. */
+/* With these options, even the comparison of a word may warn. */
+enum { COMPARE_BY_KINDS = COMPARE_ORDER | COMPARE_AS_CLOCK };
 
 /* No number and no time begins with a letter, so such a text is compared by its bytes. */
 static inline bool is_word(const struct sql_value *value)

@@ -11,8 +11,8 @@
 #include <string.h>
 
 struct compiled {
-    struct statement statement; /* It is not prepared for a field or member. */
-    int field;                  /* This is the field that it is alone, or -1. */
+    struct statement statement; /* A field or member has no prepared statement. */
+    int field; /* the number of the field if the expression is a field alone, or -1 */
     enum expression_form form;
     bool gave_text, takes_bare_key;
     char *label;
@@ -109,7 +109,7 @@ void expressions_bind(struct expressions *expressions, leat_context *ctx, const 
     database_show(&expressions->database, ctx, record);
 }
 
-/* Once a key was an INTEGER, only a number that ends in ".0" can be news. */
+/* Once a key was an INTEGER, only a number that ends in ".0" can show a second form. */
 static inline void check_form_of_key(struct compiled *item, const leat_json_field *number)
 {
     struct database *database = item->statement.database;

@@ -35,10 +35,11 @@ struct expression {
     const char *label; /* Messages begin with it, as in "where: ...". */
     const char *text;
     enum expression_form form;
-    bool numeric_value; /* The values are plain numbers. The first of a list says so for all. */
-    bool dry_run;       /* It is compiled only to see if it is valid. The same. */
-    bool of_results;    /* The records are the node's own results. The same. */
-    const struct group *group; /* The records are results of this group, or NULL. The same. */
+    bool numeric_value; /* The values are plain numbers. A list's first item sets these three. */
+    bool dry_run;       /* The expression is compiled only to see if it is valid. */
+    bool of_results;    /* The records are the node's own results. */
+    /* The records are results of this group, or NULL. The first item sets it. */
+    const struct group *group;
 };
 
 struct expressions;

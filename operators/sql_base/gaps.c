@@ -9,7 +9,8 @@
 
 #include <string.h>
 
-/* NULL unless it is a field of the value, and the row has a note. */
+/* Returns the name of a field of the value. Returns NULL for other fields, and if the row has no
+   note of unchanged columns. */
 static const char *name_of(const struct database *database, int field)
 {
     bool concerned = record_fields_source(database->fields, field) == FIELD_OF_VALUE &&

@@ -31,7 +31,8 @@ static inline void append(struct json_text *text, const void *data, size_t size)
     memcpy(text->data + text->size - size, data, size);
 }
 
-/* It stands apart so that the usual case, which each column meets twice, saves no registers. */
+/* This function is not inlined, so that the usual case, which each column meets twice, saves no
+   registers. */
 __attribute__((noinline)) static void grow_and_append(struct json_text *text, const void *data,
                                                       size_t size)
 {

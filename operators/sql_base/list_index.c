@@ -20,7 +20,8 @@ enum { LEAST_ITEMS = 16, ITEM_KEYS_MOST = 4 };
 
 /* The class of an item is also its first key. */
 enum item_class {
-    CLASS_OTHER, /* It is no constant, NULL, JSON or an interval, and so always a candidate. */
+    /* The item is no constant, or is NULL, JSON or an interval. It is always a candidate. */
+    CLASS_OTHER,
     CLASS_NUMBER,
     CLASS_TIME,
     CLASS_BYTES,
@@ -36,7 +37,7 @@ struct list_entry {
 };
 
 struct list_index {
-    unsigned options; /* of the comparison with each item that is not of CLASS_OTHER */
+    unsigned options; /* the options of the comparison with each item that is not of CLASS_OTHER */
     unsigned classes; /* A bit is set for each class that has an item. */
     size_t count;
     struct list_entry entries[]; /* by key and child, and then one with the child INT_MAX */

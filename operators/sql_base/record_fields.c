@@ -9,7 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { STEP_LIMIT = 200 }; /* of a path. The scanner refuses JSON that is nested so deeply. */
+/* The scanner refuses JSON that is nested as deeply as a path of so many steps. */
+enum { STEP_LIMIT = 200 };
 
 /* As in other operators, a member whose name is the whole text of the path comes first. */
 struct field {
@@ -25,15 +26,15 @@ struct watch {
     struct watch *next;
     struct field field;
     struct field_watch missing;
-    uint64_t groups;   /* Each has the bit of its number modulo 64. */
-    uint64_t record;   /* the last one that was looked at */
+    uint64_t groups;   /* Each group has the bit of its number modulo 64. */
+    uint64_t record;   /* the last record that was looked at */
     const char *table; /* A hidden field has the name of a column of this table. */
     char name[];       /* The name of a column is in double quotes, as JSON writes it. */
 };
 
 struct source {
     struct leat_picks own;
-    const struct leat_picks *last; /* Its own tree or the shared one, whichever was scanned last. */
+    const struct leat_picks *last; /* the tree of paths, own or shared, that was scanned last */
     bool has_fields;
 };
 
@@ -291,8 +292,8 @@ static bool observe_expected(struct record_fields *fields, struct source *source
     return watch->missing.settled;
 }
 
-/* Most records never settle this. Unless fields need a scan anyway, a search for the name spares
- * them that. */
+/* Most records never settle this warning. Unless fields need a scan anyway, a search for the name
+   spares the record a scan. */
 static bool observe_suspected(struct record_fields *fields, struct source *source,
                               leat_context *ctx, const struct watch *watch, leat_bytes text)
 {

@@ -11,12 +11,12 @@
 #include <string.h>
 
 struct cursor {
-    sqlite3_vtab_cursor base; /* first, as SQLite wants it */
+    sqlite3_vtab_cursor base; /* SQLite needs this member to be the first. */
     bool at_end;
 };
 
 struct table {
-    sqlite3_vtab base; /* the same */
+    sqlite3_vtab base; /* SQLite needs this member to be the first. */
     struct database *database;
     struct cursor usual; /* for statements that name the table once, as nearly all do */
     bool usual_taken;
@@ -200,7 +200,8 @@ static void result_rewritten(sqlite3_context *context, leat_bytes text,
     }
 }
 
-/* After the parts, each field has a column for each of these. */
+/* After the columns for the parts of a record, the table has a column for each form of each
+   field. */
 enum field_form { FORM_VALUE, FORM_BYTES, FORM_JSON, FORM_COUNT };
 
 static void result_as_json(sqlite3_context *context, leat_bytes text)
@@ -379,7 +380,7 @@ static int cursor_column(sqlite3_vtab_cursor *cursor, sqlite3_context *context, 
 int record_table_add(struct database *database)
 {
     static const sqlite3_module module = {
-        .xConnect = table_connect, /* without xCreate: it is there without a CREATE */
+        .xConnect = table_connect, /* Without xCreate, the table exists without a CREATE. */
         .xBestIndex = table_plan,
         .xDisconnect = table_disconnect,
         .xOpen = cursor_open,

@@ -27,7 +27,7 @@ struct node *carry_wrap(struct tree *tree, struct node *node, enum carry_step st
     return wrapper;
 }
 
-/* Has Leat read a value that SQLite gives in a box or without its subtype. */
+/* Makes Leat restore the kind of a value that SQLite gives in a box or without its subtype. */
 static void restore(struct tree *tree, struct node *node)
 {
     bool is_read = node->parent->type == NODE_CARRY;
@@ -80,7 +80,7 @@ static bool has_json_argument(const struct node *call)
     return found;
 }
 
-/* Returns the level for the arguments that a call passes on. */
+/* Returns how much of their values the arguments that a call passes on must keep. */
 static enum carries carry_call(struct tree *tree, struct node *call)
 {
     if (!node_has_trait(call, FUNCTION_AGGREGATE)) {
@@ -137,7 +137,7 @@ struct key_check {
     leat_bytes text;
 };
 
-/* The checks go to the origins, since SQLite may compute what lies between. */
+/* The checks go to the value's origins (origins.h), since SQLite may compute what lies between. */
 static void check_origins(struct node *node, void *self)
 {
     const struct key_check *check = self;

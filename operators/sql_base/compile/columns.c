@@ -112,8 +112,8 @@ static bool gives_members(const struct result_column *column)
     return column->role == COLUMN_MEMBER || column->role == COLUMN_SPREAD;
 }
 
-/* Beside fields, the value of a star stands for its fields. A later key or timestamp replaces the
- * star's. */
+/* Beside other fields, a star's column `value` stands for the fields of that value. A later column
+   `key` or `timestamp` replaces the star's column of that name. */
 static void adapt_star(struct statement *statement, int index)
 {
     const struct tree_column *given = statement->tree->select->columns.items;

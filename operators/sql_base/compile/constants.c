@@ -45,7 +45,8 @@ static void check_call(struct tree *tree, struct sql_context *context, struct no
     }
 }
 
-/* Gives a value of that kind which the node may have. The kinds without a text need only one. */
+/* Gives a *sample*, which is a value of that kind that the node may have. A kind without a text
+   needs only one sample. */
 static bool find_sample(const struct node *node, enum value_kind kind, struct sql_value *sample)
 {
     *sample = node_is_constant(node) ? node->value : (struct sql_value){kind, .interval = {0}};

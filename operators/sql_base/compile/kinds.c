@@ -183,7 +183,8 @@ static void infer_cast(struct node *node)
     }
 }
 
-/* No job could apply an operator to a time before kinds were checked, so none has to go on. */
+/* No job could apply an operator to a time before kinds were checked, so such an operation need not
+   be lenient (functions/call.h). */
 static void infer_strictness(struct node *node)
 {
     for (int i = 0; i < node->count; i++) {

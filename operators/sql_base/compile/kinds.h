@@ -6,7 +6,7 @@
 #include "sql_base/database.h"
 #include "sql_base/syntax/tree.h"
 
-/** Does so for a resolved node whose children have their kinds. */
+/** Infers these for a resolved node whose children have their kinds. */
 void kinds_infer(struct tree *tree, const struct database *database, struct node *node);
 
 #endif

@@ -9,7 +9,7 @@
 #include "sql_base/database.h"
 #include "sql_base/syntax/tree.h"
 
-/** The kinds of the node are known, and so is all of its children. */
+/** Infers the meaning of a node that has its kinds, after the meanings of its children. */
 void meanings_infer(const struct tree *tree, const struct database *database, struct node *node);
 /** Returns the SQL of the column of `aggregate` that the node reads, or "". Takes a NULL group. */
 const char *meanings_column_of(const struct group *group, const struct node *node);

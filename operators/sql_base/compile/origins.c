@@ -60,7 +60,8 @@ struct tree_column *origins_slot(const struct node *node)
                    ? NULL
                    : &slots_of(column->query)->items[column->index];
     }
-    const struct node *select = column->result->parent; /* It is the name of a result column. */
+    /* The column is the name of a result column. */
+    const struct node *select = column->result->parent;
     const struct tree_columns *slots = slots_of(select->parent);
     for (int i = 0; i < select->columns.count && i < slots->count; i++) {
         if (select->columns.items[i].result == column->result) {
@@ -381,7 +382,8 @@ static bool names_slot(const struct node *node, const struct tree_column *slot)
     return found;
 }
 
-/* Its rows go to Leat directly, so a slot needs a box only if SQLite sorts or reads it. */
+/* The rows of the outermost query go to Leat directly, so its slots need a box only if SQLite sorts
+   or reads them. */
 static void prepare_outermost(struct statement *statement)
 {
     const struct tree *tree = statement->tree;

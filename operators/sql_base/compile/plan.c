@@ -135,7 +135,7 @@ static void place(struct statement *statement, struct node *node, struct positio
     for (int i = 0; i < node->count; i++) {
         node->parameter_count += node->children[i]->parameter_count;
     }
-    /* A row of one value is that value in brackets, so the child gets a call of its own. */
+    /* A row of one value is that value in brackets, so the child gets a leat_eval of its own. */
     for (int i = 0;
          node->type < NODE_COLLATE && node->parameter_count > PARAMETER_LIMIT && i < node->count;
          i++) {
@@ -207,7 +207,7 @@ static void plan(struct statement *statement, struct node *node, struct position
         position.reads_table =
             position.reads_table || node_count(select, NODE_TABLE) > 1 || has_aggregate(node);
     }
-    /* The table `record` tells whether a path leads to a gap. */
+    /* The table `record` tells whether a path leads to a column that the row lacks (gaps.c). */
     bool may_meet_gap = node_calls(node, "-> ->>") && node->site.function->compute != NULL;
     for (int i = 0; i < node->count; i++) {
         struct node *child = node->children[i];

@@ -62,7 +62,7 @@ static void connect_columns(struct statement *statement)
         struct result_column *column = &statement->columns[i];
         column->node = origins_expression(tree->select, i);
         if (column->node == NULL) {
-            column->node = given->expression; /* It is a column of `record`. */
+            column->node = given->expression; /* The star gives a column of `record`. */
         }
         if (column->is_boxed || node_count(tree->query, NODE_SELECT) > 1) {
             column->node = tree_node(tree, NODE_COLUMN, given->result->text);

@@ -10,7 +10,7 @@
 struct printer {
     struct statement *statement;
     struct json_text *text;
-    bool unescapes; /* It prints the variant for names with escapes (escapes.c). */
+    bool unescapes; /* The variant for names with escapes is printed (escapes.c). */
     bool applies_paths, computes_paths;
 };
 

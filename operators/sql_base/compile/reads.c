@@ -136,7 +136,8 @@ static void find_paths(struct statement *statement, const struct node *document)
 
 /* ---- Fields ---- */
 
-/* Under another key the gap would be filled from another row, and a state would lose it. */
+/* A gap is a column that the row lacks (gaps.c). Under another key it would be filled from another
+   row, and a state would lose it. */
 static bool is_passed_on(const struct statement *statement, const struct node *field)
 {
     for (int i = 0; !statement->names_key && i < statement->column_count; i++) {

@@ -129,7 +129,7 @@ static void resolve_result(struct resolver *resolver, const struct scope *scope,
         column.name = tree_name(tree, last);
         column.unnamed = last.is_index;
     } else if (expression->type == NODE_FIELD && expression->operation == FIELD_OF_VALUE) {
-        column.name = expression->name; /* It is a column of a group, such as count(*). */
+        column.name = expression->name; /* The field is a column of a group, such as count(*). */
     } else {
         column.name =
             tree_format(tree, "%.*s", (int)result->text.size, (const char *)result->text.data);

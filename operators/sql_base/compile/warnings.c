@@ -67,7 +67,7 @@ static enum intent intent_around(const struct node *division)
             return INTENT_KEEP;
         }
     }
-    /* In both engines these give a double, even of a whole number. */
+    /* In PostgreSQL and DuckDB these functions give a double, even of a whole number. */
     return node_calls(division->children[0], "floor ceil ceiling trunc") ? INTENT_KEEP
                                                                          : INTENT_NONE;
 }

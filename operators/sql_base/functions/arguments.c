@@ -201,7 +201,7 @@ void sql_argument_check_digits(struct sql_call *call, const struct sql_value *va
     }
 }
 
-/* The value has one of the possible kinds. */
+/* Converts a value whose kind is among those that arguments of this letter may have. */
 static bool convert(struct sql_call *call, char letter, struct sql_value *value)
 {
     struct sql_context *context = call->context;

@@ -23,7 +23,7 @@ static const char *convert(struct sql_call *call, char letter)
 
 /* ---- Numbers ---- */
 
-/* CAST drops a fraction, as in SQLite and Flink. The other two round, as in PostgreSQL. */
+/* CAST drops a fraction, as in SQLite and Flink. TRY_CAST and `::` round, as in PostgreSQL. */
 static const char *to_integer(struct sql_call *call, const struct sql_cast *cast)
 {
     struct sql_value *value = call->result;
@@ -238,7 +238,7 @@ static const char *to_unknown(struct sql_call *call, const struct sql_cast *cast
 }
 
 static const struct {
-    const char *names; /* They are the first word of a type. */
+    const char *names; /* Each name is the first word of a type. */
     unsigned kinds;
     const char *(*convert)(struct sql_call *, const struct sql_cast *);
 } targets[] = {

@@ -65,7 +65,8 @@ static bool choose_smallest(struct sql_call *call)
     return choose_extreme(call, false);
 }
 
-/* The first two are lazy, so kinds.c makes other nodes of their calls. */
+/* The first two rows compute an argument only if it is needed, so kinds.c makes other nodes of
+   their calls. */
 const struct sql_function sql_conditional_functions[] = {
     {"coalesce ifnull nvl", "xx*x", 0, FUNCTION_LENIENT | FUNCTION_TAKES_NULL, NULL,
      "coalesce(a, b, ...)", "The first argument that is not NULL.", "coalesce(NULL, 'none')",

@@ -12,9 +12,9 @@
 enum { WARNING_SHARE = 16 };
 
 struct sql_regexp {
-    bool ignores_perl_syntax;  /* It has Perl's syntax, but is valid only by POSIX. */
-    struct regex_posix *posix; /* It is NULL unless the pattern is read by POSIX. */
-    struct regexp_perl *perl;  /* Beside a POSIX pattern it may be NULL. */
+    bool ignores_perl_syntax;  /* The pattern has Perl's syntax, but is valid only by POSIX. */
+    struct regex_posix *posix; /* This is NULL unless the pattern is read by POSIX. */
+    struct regexp_perl *perl;  /* This may be NULL if `posix` is set. */
     pcre2_match_data *found;
     size_t group_count;
 };

@@ -35,7 +35,7 @@ struct regexp_perl {
     leat_bytes pattern;
     uint32_t options;
     pcre2_code *plain;
-    pcre2_code *counting; /* It has callbacks, and is compiled when it is first needed. */
+    pcre2_code *counting; /* the pattern with callbacks, compiled when first needed */
     int64_t steps_per_call;
     pcre2_match_context *context;
 
@@ -43,7 +43,7 @@ struct regexp_perl {
     struct regex_tree outline;
     struct regex_starts starts;
 
-    /* These belong to the text that is searched. */
+    /* The remaining members belong to the text that is searched. */
     struct pattern_steps *steps;
     int64_t patience;
     bool has_starts;

@@ -304,7 +304,7 @@ static bool call_strftime(struct sql_call *call)
     }
     if (call->result->kind == KIND_NULL && call->count == 2 && arguments[1].kind == KIND_TEXT &&
         read_time(call, &arguments[0], false)) {
-        return strftime_of_duckdb(call); /* Its warning names the right argument. */
+        return strftime_of_duckdb(call); /* That function's warning names the right argument. */
     }
     return pattern->problem[0] == 0 ? retry_strftime(call, pattern)
                                     : sql_call_mismatch(call, call->given, pattern->problem);

@@ -374,7 +374,8 @@ static bool call_replace(struct sql_call *call)
 {
     const struct sql_value *part = &call->arguments[1];
     if (call->given[0].kind == KIND_JSON && part->kind == KIND_TEXT && part->text.size == 0) {
-        return sql_return(call, call->given[0]); /* In SQLite it stays JSON. */
+        /* In SQLite, a first argument that is JSON stays JSON. */
+        return sql_return(call, call->given[0]);
     }
     struct sql_value *new = &call->arguments[2];
     if (new->kind != KIND_NULL && !sql_argument_convert(call, 't', new)) {

@@ -209,7 +209,7 @@ const struct sql_time_pattern *sql_time_pattern_get(struct sql_call *call, leat_
 
 struct conversion {
     char flag, letter;
-    bool extended; /* It has the E. */
+    bool extended; /* The conversion has the flag E (time_pattern.h). */
 };
 
 static void write_number(struct sql_call *call, int64_t number, int width, char flag)

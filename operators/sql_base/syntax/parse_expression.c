@@ -173,7 +173,8 @@ static struct node *parse_object(struct parser *parser)
     while (!token_is(parser->token, "}") && (call->count == 0 || parser_take(parser, ","))) {
         const char *name = tree_name(parser->tree, token_first_step(parser_name(parser)));
         tree_add(parser->tree, call, parser_text(parser, name));
-        if (*parser->token.at == ':') { /* With a word after it, it was read as a parameter. */
+        /* The lexer has read a colon before a word as a parameter. */
+        if (*parser->token.at == ':') {
             parser->token = (struct token){TOKEN_SYMBOL, parser->token.at, 1};
         }
         parser_expect(parser, ":");
@@ -493,7 +494,7 @@ static const struct infix {
     {"glob", LEVEL_EQUAL, NODE_CALL, 0, parse_pattern, "#glob"},
     {"regexp", LEVEL_EQUAL, NODE_CALL, 0, parse_pattern, "regexp"},
     {"~ ~* !~ !~*", LEVEL_EQUAL, NODE_CALL, 0, parse_pattern, "regexp_like"},
-    {"match", LEVEL_EQUAL, NODE_CALL}, /* SQLite accepts it, and fails each record. */
+    {"match", LEVEL_EQUAL, NODE_CALL}, /* SQLite accepts MATCH, and fails each record. */
     {"and", LEVEL_AND, NODE_AND},
     {"or", LEVEL_OR, NODE_OR},
 };

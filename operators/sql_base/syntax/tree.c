@@ -175,7 +175,7 @@ struct node *tree_wrap(struct tree *tree, struct node *node, enum node_type type
 struct tree_column *tree_add_column(struct tree *tree, struct tree_columns *columns,
                                     struct tree_column column)
 {
-    enum { COLUMN_LIMIT = 2000 }; /* This is SQLite's. */
+    enum { COLUMN_LIMIT = 2000 }; /* SQLite has the same limit. */
     if (columns->count == COLUMN_LIMIT) {
         tree_refuse(tree, NULL, "a query has more than 2,000 columns", NULL);
     }

@@ -24,7 +24,7 @@ bool sql_is_numeral(leat_bytes number)
     while (at < end && *at <= '9') {
         at++;
     }
-    return at < end; /* It has an exponent. */
+    return at < end; /* The number has an exponent. */
 }
 
 bool sql_is_json_number(const struct sql_value *value)

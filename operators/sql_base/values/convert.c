@@ -228,7 +228,7 @@ bool sql_value_of_json(struct sql_context *context, const leat_json_field *field
     return true;
 }
 
-/* It stands apart so that the usual kinds need no buffer on the stack. */
+/* This function is not inlined, so that the usual kinds need no buffer on the stack. */
 __attribute__((noinline)) static void add_formatted(struct json_text *json,
                                                     const struct sql_value *value)
 {

@@ -77,6 +77,8 @@ bool sql_time_read(leat_bytes text, struct sql_value *time, int *offset_s)
 bool sql_time_of_ms(const struct sql_value *number, struct sql_value *time)
 {
     double ms = sql_double(number);
+    /* 10^15 ms lie beyond the year 9999, and their microseconds still fit 64 bits. A number from
+       10^9 to 10^10 is more likely a time from 2001 to 2286 in seconds than one of 1970 in ms. */
     if (fabs(ms) > 1e15 || (ms >= 1e9 && ms <= 1e10)) {
         return false;
     }
