@@ -5,9 +5,9 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "leat/json.h"
+#include "record/percent.h"
 #include "record/utf8.h"
 
-#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -64,13 +64,10 @@ static const char *keep(struct lookup *lookup, struct buffer *text)
 
 static void append_escaped(struct buffer *path, leat_bytes text)
 {
-    const unsigned char *at = text.data;
-    bool dots = text.size <= 2; /* A path of "." or ".." would leave its folder. */
-    for (size_t i = 0; i < text.size; i++) {
-        bool plain = (at[i] < 0x80 && isalnum(at[i]) != 0) || at[i] == '-' || at[i] == '_' ||
-                     (at[i] == '.' && !dots);
-        buffer_format(path, plain ? "%c" : "%%%02X", at[i]);
-    }
+    /* A path of "." or ".." would leave its folder, so a short text has its dots encoded. */
+    const char *kept = text.size <= 2 ? "-_" : "-_.";
+    char *end = leat_percent_encode((char *)buffer_extend(path, 3 * text.size), text, kept);
+    path->size = (size_t)(end - (char *)path->data);
 }
 
 static const char *subject_path(struct lookup *lookup, leat_bytes subject, const char *rest,

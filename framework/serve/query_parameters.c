@@ -4,6 +4,7 @@
 #include "base/try.h"
 #include "base/value.h"
 #include "record/base64.h"
+#include "record/percent.h"
 #include "record/utf8.h"
 
 #include <string.h>
@@ -144,15 +145,7 @@ void query_parameters_finish(struct query_parameters *parameters)
 
 void query_parameters_encode(struct buffer *out, struct bytes bytes)
 {
-    static const char digits[] = "0123456789ABCDEF";
-    for (size_t i = 0; i < bytes.size; i++) {
-        uint8_t byte = ((const uint8_t *)bytes.data)[i];
-        bool letter = (byte | 0x20) >= 'a' && (byte | 0x20) <= 'z';
-        if (letter || (byte >= '0' && byte <= '9') || (byte != 0 && strchr("-._~", byte) != NULL)) {
-            buffer_append(out, &byte, 1);
-        } else {
-            const char escaped[] = {'%', digits[byte >> 4], digits[byte & 15]};
-            buffer_append(out, escaped, sizeof escaped);
-        }
-    }
+    char *end = leat_percent_encode((char *)buffer_extend(out, 3 * bytes.size),
+                                    (leat_bytes){bytes.data, bytes.size}, "-._~");
+    out->size = (size_t)(end - (char *)out->data);
 }

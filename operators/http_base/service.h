@@ -94,7 +94,7 @@ struct web_request {
 leat_status web_request_init(struct web_request *request, const struct web_service *service,
                              leat_context *ctx, const leat_record *record);
 /** Appends a path that begins with a slash and is encoded already, perhaps with a query. A query of
- * `url` stays at the end. For AWS, encode with template_encode and "-._~/". */
+ * `url` stays at the end. For AWS, encode with leat_percent_encode and "-._~/". */
 void web_request_append(struct web_request *request, leat_context *ctx, const char *path);
 /** Adds "Name: value", which outlives the request, unless `headers` has that name. */
 void web_request_add_header(struct web_request *request, const struct web_service *service,

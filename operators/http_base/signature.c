@@ -3,6 +3,7 @@
 #include "http_base/signature.h"
 
 #include "record/base64.h"
+#include "record/percent.h"
 
 #include <ctype.h>
 #include <openssl/err.h>
@@ -88,7 +89,7 @@ static void sign(const char *secret, const char *const *steps, char text[SHA256_
 static const char *encode(leat_context *ctx, leat_bytes text, const char *kept)
 {
     char *encoded = leat_scratch(ctx, 3 * text.size + 1);
-    *template_encode(encoded, text, kept) = 0;
+    *leat_percent_encode(encoded, text, kept) = 0;
     return encoded;
 }
 

@@ -2,6 +2,7 @@
 #include "http_base/template.h"
 
 #include "base/try.h"
+#include "record/percent.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -154,25 +155,11 @@ bool template_is_dated(const struct template *template)
 
 static char *put_byte(char *to, char byte, bool plain)
 {
-    static const char digits[] = "0123456789ABCDEF";
     if (plain) {
-        *to++ = byte;
-        return to;
+        *to = byte;
+        return to + 1;
     }
-    *to++ = '%';
-    *to++ = digits[(unsigned char)byte >> 4];
-    *to++ = digits[(unsigned char)byte & 15];
-    return to;
-}
-
-char *template_encode(char *to, leat_bytes value, const char *kept)
-{
-    const char *bytes = value.data;
-    for (size_t i = 0; i < value.size; i++) {
-        char c = bytes[i];
-        to = put_byte(to, c, is_letter_or_digit(c) || (c != 0 && strchr(kept, c) != NULL));
-    }
-    return to;
+    return leat_percent_encode_byte(to, (uint8_t)byte);
 }
 
 /* A header keeps visible ASCII but for the quote and the percent sign, and inner spaces; a server
@@ -197,7 +184,7 @@ static char *put_value(char *to, const struct template_rules *rules,
         return mempcpy(to, rules->null_text, strlen(rules->null_text));
     }
     if (rules->kind == TEMPLATE_URL) { /* These are the unreserved characters of RFC 3986. */
-        return template_encode(to, value->bytes, "-._~");
+        return leat_percent_encode(to, value->bytes, "-._~");
     }
     if (rules->kind == TEMPLATE_HEADER) {
         return encode_header(to, value->bytes);

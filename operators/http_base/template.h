@@ -47,9 +47,6 @@ bool template_is_dated(const struct template *template);
 leat_status template_fill(const struct template *template, leat_context *ctx,
                           const struct query_value *values, int64_t timestamp_ms, leat_bytes *text);
 
-/** Percent-encodes all but ASCII letters, digits and the characters of `kept`, in upper case, into
- * at most three times the size. Returns the end, and writes no NUL. */
-char *template_encode(char *to, leat_bytes value, const char *kept);
 /** The size of "scheme://host:port" at the beginning of an address that has "://". */
 size_t template_origin_size(const char *url);
 

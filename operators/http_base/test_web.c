@@ -5,6 +5,7 @@
 #include "outlets/testing_trial.h"
 
 #include "base/bytes.h"
+#include "record/percent.h"
 
 #include <arpa/inet.h>
 #include <criterion/criterion.h>
@@ -33,7 +34,7 @@ static struct {
 
 static char *refuse_dots(char *to, leat_bytes value, bool first)
 {
-    return first && *(const char *)value.data == '.' ? NULL : template_encode(to, value, "-._");
+    return first && *(const char *)value.data == '.' ? NULL : leat_percent_encode(to, value, "-._");
 }
 static struct template_rules rules = {.label = "name", .dated = true, .refusal = "has a dot"};
 

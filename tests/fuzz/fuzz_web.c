@@ -8,13 +8,14 @@
 #include "outlets/elasticsearch/answer.h"
 
 #include "fuzz_host.h"
+#include "record/percent.h"
 
 /* ---- Templates ---- */
 
 static char *encode(char *to, leat_bytes value, bool first)
 {
     (void)first;
-    return value.size == 7 ? NULL : template_encode(to, value, "-");
+    return value.size == 7 ? NULL : leat_percent_encode(to, value, "-");
 }
 
 static const struct template_rules kinds[] = {

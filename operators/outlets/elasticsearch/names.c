@@ -4,6 +4,7 @@
 #include "base/try.h"
 #include "http_base/verdict.h"
 #include "record/extensions/sink_probe.h"
+#include "record/percent.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -181,7 +182,7 @@ static leat_status ask(leat_context *ctx, struct web_transfer *transfer, const c
 {
     static const char prefix[] = "/_resolve/index/";
     char *path = leat_scratch(ctx, sizeof prefix + 3 * strlen(text));
-    *template_encode(stpcpy(path, prefix), (leat_bytes){text, strlen(text)}, "-._~") = 0;
+    *leat_percent_encode(stpcpy(path, prefix), (leat_bytes){text, strlen(text)}, "-._~") = 0;
     struct web_request request;
     TRY(web_request_init(&request, transfer->service, ctx, NULL));
     request.url = without_bulk_query(ctx, request.url);

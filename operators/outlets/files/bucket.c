@@ -5,6 +5,7 @@
 #include "http_base/signature.h"
 #include "http_base/verdict.h"
 #include "record/extensions/sink_probe.h"
+#include "record/percent.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -54,8 +55,8 @@ static const char *address_of(const struct bucket *bucket, leat_context *ctx, co
     const leat_bytes prefix = {bucket->prefix, strlen(bucket->prefix)};
     size_t origin = template_origin_size(bucket->service.url);
     char *url = leat_scratch(ctx, origin + 3 * (prefix.size + strlen(name)) + 1);
-    char *end = template_encode(mempcpy(url, bucket->service.url, origin), prefix, "-._~/");
-    *template_encode(end, (leat_bytes){name, strlen(name)}, "-._~/") = 0;
+    char *end = leat_percent_encode(mempcpy(url, bucket->service.url, origin), prefix, "-._~/");
+    *leat_percent_encode(end, (leat_bytes){name, strlen(name)}, "-._~/") = 0;
     return url;
 }
 

@@ -6,6 +6,7 @@
 #include "http_base/line.h"
 #include "record/extensions/sink_revision.h"
 #include "record/partitioner.h"
+#include "record/percent.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -59,8 +60,9 @@ static char *encode_ascii(char *to, leat_bytes value, bool first)
     if (value.size == 0) {
         return to;
     }
-    to = template_encode(to, (leat_bytes){value.data, 1}, "-");
-    return template_encode(to, (leat_bytes){(const char *)value.data + 1, value.size - 1}, "-._");
+    to = leat_percent_encode(to, (leat_bytes){value.data, 1}, "-");
+    return leat_percent_encode(to, (leat_bytes){(const char *)value.data + 1, value.size - 1},
+                               "-._");
 }
 
 /* Spark takes each %XX for one character, so UTF-8 beyond ASCII stays as it is. */
@@ -76,7 +78,7 @@ static char *encode(char *to, leat_bytes value, bool first)
         if (i < valid_end && (bytes[i] & 0x80) != 0) {
             *to++ = bytes[i];
         } else {
-            to = i == 0 ? encode_ascii(to, byte, first) : template_encode(to, byte, "-._");
+            to = i == 0 ? encode_ascii(to, byte, first) : leat_percent_encode(to, byte, "-._");
         }
     }
     return to;

@@ -3,6 +3,7 @@
 
 #include "http_base/template.h"
 #include "outlets/files/testing_s3.h"
+#include "record/percent.h"
 
 #include <criterion/criterion.h>
 #include <curl/curl.h>
@@ -85,7 +86,7 @@ static void get(const struct store_of_files *store, const char *name, struct buf
     char url[PIECE_SIZE];
     char *key = memory_format("%s/%s", store->name, name == NULL ? "" : name);
     char *end = stpcpy(stpcpy(url, store->origin), name == NULL ? "/leat?prefix=" : "/leat/");
-    *template_encode(end, (leat_bytes){key, strlen(key)}, name == NULL ? "-._~" : "-._~/") = 0;
+    *leat_percent_encode(end, (leat_bytes){key, strlen(key)}, name == NULL ? "-._~" : "-._~/") = 0;
     struct curl_slist *headers =
         curl_slist_append(NULL, "x-amz-content-sha256: "
                                 "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855");

@@ -5,6 +5,7 @@
 #include "http_base/body.h"
 #include "http_base/verdict.h"
 #include "record/base64.h"
+#include "record/percent.h"
 
 #include <stdio.h>
 #include <strings.h>
@@ -54,7 +55,7 @@ static leat_status ask(struct gateway *gateway, leat_context *ctx, const char *m
 {
     const leat_bytes table = {gateway->table, strlen(gateway->table)};
     char *path = leat_scratch(ctx, 3 * table.size + strlen(resource) + sizeof "//");
-    (void)stpcpy(stpcpy(template_encode(stpcpy(path, "/"), table, "_-.:"), "/"), resource);
+    (void)stpcpy(stpcpy(leat_percent_encode(stpcpy(path, "/"), table, "_-.:"), "/"), resource);
     struct web_request request;
     leat_status status = web_request_init(&request, &gateway->service, ctx, NULL);
     web_request_append(&request, ctx, path);
@@ -154,15 +155,12 @@ leat_status gateway_put(struct gateway *gateway, leat_context *ctx, leat_bytes c
    is percent-encoded too. */
 static char *put_segment(char *to, leat_context *ctx, leat_bytes bytes)
 {
-    static const char digits[] = "0123456789ABCDEF";
     size_t size = leat_base64_size(bytes.size);
     char *text = leat_scratch(ctx, size);
     leat_base64_encode(bytes, text);
     for (size_t i = 0; i < size && text[i] != '='; i++) {
         int c = text[i] == '+' ? '-' : text[i] == '/' ? '_' : text[i];
-        *to++ = '%';
-        *to++ = digits[c >> 4];
-        *to++ = digits[c & 15];
+        to = leat_percent_encode_byte(to, (uint8_t)c);
     }
     *to++ = '/';
     return to;

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Loopback hosts, base64, the escapes of JSON strings and the edit distance. */
+/* Loopback hosts, base64, percent-encoding, the escapes of JSON strings and the edit distance. */
 #include "record/base64.h"
 #include "record/json_escape.h"
 #include "record/loopback.h"
+#include "record/percent.h"
 #include "record/similar.h"
 
 #include <criterion/criterion.h>
@@ -128,6 +129,14 @@ Test(json_escape, writes_what_releases_stored)
     cr_assert_eq(leat_json_escaped_size(bytes), strlen(expected));
     cr_expect_eq(leat_json_escape(bytes, escaped), strlen(expected));
     cr_expect_str_eq(escaped, expected);
+}
+
+Test(percent, encodes_all_but_letters_digits_and_the_kept_characters)
+{
+    static const char text[] = "azAZ09@[`{/:-. %\0\xc3\xa4";
+    char encoded[3 * sizeof text];
+    *leat_percent_encode(encoded, (leat_bytes){text, sizeof text - 1}, "-/") = 0;
+    cr_expect_str_eq(encoded, "azAZ09%40%5B%60%7B/%3A-%2E%20%25%00%C3%A4");
 }
 
 Test(similar, counts_edits_swaps_and_case)
