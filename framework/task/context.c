@@ -13,7 +13,6 @@
  */
 #include "base/log.h"
 #include "base/secret_source.h"
-#include "record/extensions/keyed_state.h"
 #include "record/extensions/secrets.h"
 #include "record/extensions/sightings.h"
 #include "task/call_limit.h"
@@ -701,9 +700,6 @@ static const void *host_extension(leat_context *context, const char *id)
     }
     if (strcmp(id, LEAT_PARTS) == 0) {
         return &declare_parts;
-    }
-    if (strcmp(id, LEAT_KEYED_STATE) == 0) {
-        return &declare_keyed_state;
     }
     if (strcmp(id, LEAT_TIMER_ROLES) == 0) {
         return &declare_timer_roles;

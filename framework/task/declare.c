@@ -13,7 +13,6 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "base/log.h"
-#include "record/extensions/keyed_state.h"
 #include "record/extensions/notes.h"
 #include "task/guards.h"
 #include "task/task.h"
@@ -47,7 +46,12 @@ void declare_time(leat_context *context, leat_time_use use, uint32_t port)
 {
     struct instance *instance = context->instance;
     (void)declared_of(context, "leat_declare_time");
-    (void)instance_may_call(instance, "leat_declare_time", "no declaration");
+    if (instance->keyed != NULL && (use == LEAT_TIME_UNUSED || use == LEAT_TIME_EXPIRES)) {
+        /* This replaces the host's assumption that the timers of a keyed operator give results. */
+        instance->time_use.releases = false;
+    } else {
+        (void)instance_may_call(instance, "leat_declare_time", "no declaration");
+    }
     uint32_t ports = use == LEAT_TIME_LOOKUP    ? instance->plugin->input_count
                      : use == LEAT_TIME_ASSIGNS ? instance->plugin->output_count
                                                 : 1;
@@ -166,9 +170,12 @@ void declare_state(leat_context *context, uint32_t signature, const uint32_t *ol
 {
     struct instance *instance = context->instance;
     struct declared *declared = declared_of(context, "leat_declare_state");
-    (void)instance_may_call(instance, "leat_declare_state", "\"state_format\"");
     instance->declarations += 1;
-    if (older == NULL && older_count > 0) {
+    if (instance->keyed != NULL && instance->plugin->keyed.state_format != 0) {
+        (void)task_fail(instance->task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
+                        "leat_declare_state takes the place of \"state_format\"; remove that "
+                        "member, and make its number a part of the signature");
+    } else if (older == NULL && older_count > 0) {
         (void)task_fail(instance->task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
                         "leat_declare_state needs %u older signatures; found NULL", older_count);
     } else if (declared != NULL) {
@@ -193,22 +200,6 @@ void declare_keyed(leat_context *context)
                                                        .state_size = (uint32_t)keyed->state_size};
     }
 }
-
-/* Replaces what the host has declared of a keyed operator's state and timers. */
-static void keep_keyed_state(leat_context *context, const struct leat_keyed_state *state)
-{
-    struct instance *instance = context->instance;
-    struct declared *declared = declared_of(context, "leat_declare_keyed_state");
-    instance->time_use.releases = false;
-    instance->time_use.expires = state->expires;
-    instance->time_use.unused = !state->expires;
-    if (declared != NULL) {
-        keep_signature(instance, &declared->signature, state->signature, state->older,
-                       state->older_count);
-    }
-}
-
-const struct leat_keyed_state_extension declare_keyed_state = {keep_keyed_state};
 
 void declare_reader(leat_context *context,
                     leat_status (*read)(void *, leat_context *, leat_bytes, leat_bytes))

@@ -28,6 +28,5 @@ void declare_keyed(leat_context *context);
 extern const struct leat_parts declare_parts;
 extern const struct leat_fields declare_fields;
 extern const struct leat_timer_roles_extension declare_timer_roles;
-extern const struct leat_keyed_state_extension declare_keyed_state;
 
 #endif

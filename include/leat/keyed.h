@@ -22,8 +22,8 @@
  * returns are aligned for max_align_t, and stay as they are until the callback returns.
  *
  * Parameters, leat_forward, leat_reject, leat_fail, leat_scratch, leat_shared, logs, counters and
- * warnings are those of leat/operator.h, and its caveats hold. Its calls on stores and timers and
- * its declarations of time and state stop the run.
+ * warnings are those of leat/operator.h, and its caveats hold. Its calls on stores and timers stop
+ * the run. So do its declarations, except for those that docs/reference/keyed-operators.md lists.
  *
  * **Limits.** A key and a name of a map's entry have at most 64 KiB together. A value or item has
  * at most 16 MiB, and the struct at most 8 MiB.

@@ -5,7 +5,6 @@
 #include "frames.h"
 #include "leat/keyed.h"
 #include "record/extensions/fields.h"
-#include "record/extensions/keyed_state.h"
 #include "record/extensions/parts.h"
 #include "sql_base/expressions.h"
 #include "sql_base/json_text.h"
@@ -99,11 +98,8 @@ static void declare(const struct over *over, leat_context *ctx)
         signatures[i] = hash = over_column_hash(hash, &over->columns[i]);
         leat_declare_field(ctx, LEAT_FIELD_GIVEN, over->columns[i].name, "");
     }
-    leat_declare_keyed_state(ctx,
-                             (struct leat_keyed_state){.signature = hash,
-                                                       .older = signatures,
-                                                       .older_count = (uint32_t)over->count - 1,
-                                                       .expires = over->ttl_ms > 0});
+    leat_declare_state(ctx, hash, signatures, (uint32_t)over->count - 1);
+    leat_declare_time(ctx, over->ttl_ms > 0 ? LEAT_TIME_EXPIRES : LEAT_TIME_UNUSED, 0);
     leat_name_state_parameters(ctx, "columns, places");
     leat_declare_passes_fields(ctx, 0);
     leat_declare_output(ctx, 0, LEAT_PORT_KEEPS_KEY, 0);

@@ -84,11 +84,17 @@ class Callbacks(Case):
             with self.subTest(text):
                 self.assertIn(text, self.tried(source, code=1).stderr)
 
-    def test_init_of_a_keyed_operator_has_no_key_and_declares_nothing(self):
-        for call, text in ("leat_key(ctx)", "needs a key"), ("leat_schedule(ctx, 0, 5, 0)", "needs leat_key_every"):
+    def test_init_of_a_keyed_operator_has_no_key_schedule_or_table(self):
+        for call, text in [("leat_key(ctx)", "needs a key"), ("leat_schedule(ctx, 0, 5, 0)", "needs leat_key_every"),
+                           ("leat_declare_time(ctx, LEAT_TIME_LOOKUP, 0)", "is not for a keyed operator")]:
             init = f"static leat_status init(leat_context *ctx, void **self) {{ {call}; return LEAT_OK; }}"
             with self.subTest(call):
                 self.assertIn(text, self.refusal(plugins.keyed("", ".init = init", init)))
+
+    def test_a_keyed_operator_has_either_a_signature_or_a_state_format(self):
+        init = "static leat_status init(leat_context *ctx, void **self) { leat_declare_state(ctx, 1, NULL, 0); return LEAT_OK; }"
+        source = plugins.keyed("", ".init = init, .state_format = 1", init)
+        self.assertIn('takes the place of "state_format"', self.refusal(source))
 
 
 class Loading(Case):

@@ -105,6 +105,18 @@ class Time(Case):
         self.assertEqual(self.results()[:len(expected)], expected)
         self.assertLessEqual(len(self.results()), len(expected) + 1)  # The join's last window may end an hour later.
 
+    def test_closing_does_not_fire_timers_that_are_declared_to_expire_state(self):
+        timer = """static leat_status timer(leat_context *ctx, void *state, const leat_timer *due)
+            { leat_emit(ctx, 0, leat_text("fired")); return LEAT_OK; }"""
+        for declaration, values in ("", ["fired"]), ("leat_declare_time(ctx, LEAT_TIME_EXPIRES, 0)", []):
+            with self.subTest(declaration), harness.Job(plugins.topology()) as self.job:
+                plugins.build(self.job, plugins.keyed(f"leat_key_timer(ctx, 0, record->timestamp_ms + {HOUR})",
+                                                      ".init = init, .timer = timer", init_with(declaration) + timer))
+                self.job.create_topics()
+                self.send([("a", START, "x")])
+                self.assertNotIn("level=warn", self.job.run("--close-windows"))
+                self.assertEqual([value for _, _, value in self.results()], values)
+
     def test_a_chain_that_never_ends_recommends_leat_key_every(self):
         self.job.write(plugins.topology(COMMANDS))
         self.job.create_topics()
@@ -113,12 +125,16 @@ class Time(Case):
         self.assertIn("use leat_key_every", next(line for line in run.stderr if "level=warn" in line))
 
 
-def adding(size, state_format=0):
+def init_with(call):
+    return f"static leat_status init(leat_context *ctx, void **self) {{ {call}; return LEAT_OK; }}"
+
+
+def adding(size, state_format=0, declaration=""):
     """Each record adds 1 to each number of the struct, and emits the first and the last."""
     body = f"""int64_t *numbers = state; char text[64];
         for (int i = 0; i < {size} / 8; i++) numbers[i] += 1;
         sprintf(text, "%ld %ld", numbers[0], numbers[{size} / 8 - 1]); leat_emit(ctx, 0, leat_text(text))"""
-    return plugins.keyed(body, f".state_size = {size}, .state_format = {state_format}")
+    return plugins.keyed(body, f".state_size = {size}, .state_format = {state_format}, .init = init", init_with(declaration))
 
 
 class Versions(Case):
@@ -142,6 +158,13 @@ class Versions(Case):
         self.assertEqual(self.values(), ["1 1", "2 1"])
         self.run_with(adding(32))
         self.assertEqual(self.values(), ["1 1", "2 1", "3 2", "4 3", "5 4", "6 5"])
+
+    def test_a_declared_signature_takes_the_place_of_state_format(self):
+        self.run_with(adding(8, declaration="leat_declare_state(ctx, 1, NULL, 0)"))
+        other = adding(8, declaration="leat_declare_state(ctx, 2, NULL, 0)")
+        self.assertIn("Nothing was processed", self.run_with(other, code=2))
+        self.run_with(adding(8, declaration="leat_declare_state(ctx, 2, (uint32_t[]){1}, 1)"))
+        self.assertEqual(self.values(), ["1 1", "2 2", "3 3"])
 
     def test_state_of_the_other_header_is_refused_until_a_reset(self):
         self.run_with(plugins.plain("leat_save(self, record->key, \"state\", 5)"))
