@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A source on a second Kafka, which is secured and gives the job only the right to read one topic.
 
-The job's own broker is another Kafka, or the embedded one. The class Cost prints the figures of docs/reference/performance.md.
+The job's own broker is another Kafka, or the embedded one. The class Cost measures what reading another cluster costs.
 """
 import collections
 import contextlib
