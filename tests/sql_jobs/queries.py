@@ -252,6 +252,11 @@ def window_results(query):
     return query.pick(has_bound)
 
 
+def without_role(column):
+    """A later group or rank by a bound would give a stream, where the test expects a table. A computed column is no bound."""
+    return Column(None, column.type, f"coalesce({column.sql}, NULL)") if column.role else column
+
+
 def bounds_of(columns):
     return [column for column in columns if column.role in ("start", "end")]
 
@@ -269,7 +274,8 @@ def numbered(query, item, columns, keys, order, limit, items, **traits):
     rank = rank._replace(sql=rank.name)
     inner = f"SELECT *, ROW_NUMBER() OVER ({partition_by(keys)}ORDER BY {order}) AS {rank.sql} FROM {item}{query.where(columns)}"
     outer = {column.sql: column._replace(sql=quoted(column.name)) for column in columns}
-    items = [outer[column.sql]._replace(role=column.role) for column in items] + [rank] * query.maybe(0.6)
+    items = [without_role(outer[column.sql]) if bounds_of(keys) else outer[column.sql]._replace(role=column.role)
+             for column in items] + [rank] * query.maybe(0.6)
     rest = f"FROM ({inner}) {query.job.new_name('t')}{query.where(items or [rank], 0.15, [f'{rank.sql} {limit}'])}"
     key = [outer[column.sql] for column in keys] if traits.pop("keyed", False) else None
     return query.select(items or [rank], columns, rest, key, **traits)
@@ -389,9 +395,7 @@ def window_join(query):
     if not bounds:
         raise Unfit
     keys = matching(query, sides[0][1], sides[1][1]) if query.maybe(0.6) else []
-    # A later GROUP BY of a bound would give a stream, where the test expects a table. A computed column is no bound.
-    sides = [(item, [Column(None, one.type, f"coalesce({one.sql}, NULL)") if one.role else one for one in columns])
-             for item, columns in sides]
+    sides = [(item, [without_role(column) for column in columns]) for item, columns in sides]
     return joined(query, query.chance.choice(("", ",", "LEFT ", "FULL ")), sides, bounds + keys)
 
 
