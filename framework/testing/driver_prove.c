@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { TRANSACTION_CALLS = 8, TEXT_SHOWN = 150, SEEDS_THAT_SPLIT = 8 };
+enum { TRANSACTION_CALLS = 8, TEXT_SHOWN = 150, LAST_SPLIT_SEED = 8 };
 
 /* ---- Telling ---- */
 
@@ -406,7 +406,7 @@ bool leat_driver_prove(leat_driver *driver, uint64_t first, uint64_t last)
         if (has_buffers(driver) && !try_seed(driver, seed, BUFFERED, &driver->error)) {
             return false;
         }
-        if (seed - first < SEEDS_THAT_SPLIT && !driver_try_split(driver, seed, &driver->error)) {
+        if (seed <= LAST_SPLIT_SEED && !driver_try_split(driver, seed, &driver->error)) {
             return false;
         }
     }

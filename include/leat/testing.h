@@ -115,10 +115,9 @@ leat_status leat_driver_restart(leat_driver *driver);
  * transactions are undone by an abort or a crash and run again, and when the operators restart. It
  * finds, for example, an operator that keeps state in memory.
  *
- * If the operators with state are keyed or call leat_declare_split, each of the first eight seeds
- * also splits that state between two calls, as `topology import` does for two or three times the
- * partitions. The remaining calls and the end of the input must then give the same outputs, in any
- * order.
+ * If the operators with state are keyed or call leat_declare_split, each seed up to 8 also splits
+ * that state between two calls, as `topology import` does for two or three times the partitions.
+ * The remaining calls and the end of the input must then give the same outputs, in any order.
  *
  * False: leat_driver_error tells the seed, the calls, what was expected and what was found. The
  * same seed does the same again. Restarts move the ticks of the wall clock, so a result that

@@ -152,7 +152,7 @@ Test(distinct, passes_what_a_plain_table_passes)
             }
             expect_nothing(driver);
         }
-        expect_proved(driver, random);
+        expect_proved(driver, (uint64_t)run + 1);
         leat_driver_destroy(driver);
     }
 }
