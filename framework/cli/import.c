@@ -110,8 +110,8 @@ static void tell_sink(struct report *report, uint32_t index)
 {
     static const char *const fates[] = {
         [SINK_GOES_ON] = "keeps its rows, and writes all results that follow the export",
-        [SINK_NEW_TOPIC] = "keeps its rows, gets the positions of a new topic, and writes all "
-                           "results that follow the export",
+        [SINK_NEW_TOPIC] = ("keeps its rows, gets the positions of a new topic, and writes all "
+                            "results that follow the export"),
         [SINK_KEEPS_POSITION] =
             "reads its source by itself, keeps its position, and writes nothing again",
         [SINK_TAKES_POSITION] =
