@@ -81,6 +81,24 @@ static void tell_source(struct report *report, uint32_t index)
                        (json_int_t)input->repeated_count));
 }
 
+static void tell_former_inputs(struct report *report)
+{
+    const struct import *import = report->import;
+    for (size_t i = 0; i < import->lost_count; i++) {
+        buffer_format(&report->text,
+                      "  %-11s  topic %s is in the export, and no topic of the file continues it\n",
+                      "-", import->lost_topics[i]);
+    }
+    if (import->former_count > 0) {
+        buffer_format(&report->text, "  %-11s  ", "-");
+        text_print_count(&report->text, import->former_count);
+        buffer_format(
+            &report->text,
+            " record%s of topics that the file does not read will be read again if those return\n",
+            plural(import->former_count));
+    }
+}
+
 static void tell_state(struct report *report, const struct graph_sub_topology *sub)
 {
     const struct exported_state *state = import_state_of(report->import, sub);
@@ -154,6 +172,7 @@ static void tell(const struct command_line *line, const struct import *import, b
     for (uint32_t t = 0; t < graph->topic_count && graph->topics[t].role == TOPIC_SOURCE; t++) {
         tell_source(&report, t);
     }
+    tell_former_inputs(&report);
     for (uint32_t s = 0; s < graph->sub_topology_count; s++) {
         if (graph->sub_topologies[s].stateful) {
             tell_state(&report, &graph->sub_topologies[s]);

@@ -50,12 +50,15 @@ enum {
 };
 
 enum metadata_entry {
-    METADATA_DONE = 'k',    /* So many records of the pack at the offset are done. Its hash is 0. */
-    METADATA_CHOSEN = 'n',  /* 1: an import has chosen the offset of a new input. Its hash is 0. */
-    METADATA_SHAPE = 'f',   /* Its hash is the shape, and its number the version. */
-    METADATA_TASK = 't',    /* Its hash is of the sub-topology's name. 0: some 'h' did not fit. */
-    METADATA_STATE = 'h',   /* Twice the node's signature, plus 1 if it has state. */
-    METADATA_SUMMARY = 's', /* the smallest fired time of the nodes without 'p' behind a clock */
+    METADATA_DONE = 'k', /* So many records of the pack at the offset are done. Its hash is 0. */
+    METADATA_CHOSEN =
+        'n', /* 1: an import has moved the input, so a table there is read first. Its hash is 0. */
+    METADATA_EXPORT =
+        'e', /* 1: an import has set the offset. Its hash is the manifest's checksum. */
+    METADATA_SHAPE = 'f',     /* Its hash is the shape, and its number the version. */
+    METADATA_TASK = 't',      /* Its hash is of the sub-topology's name. 0: some 'h' did not fit. */
+    METADATA_STATE = 'h',     /* Twice the node's signature, plus 1 if it has state. */
+    METADATA_SUMMARY = 's',   /* the smallest fired time of the nodes without 'p' behind a clock */
     METADATA_PUBLISHED = 'p', /* the fired time of a timed node or repartition; else <published> */
     METADATA_ASSIGNED = 'a', /* the largest time that the node assigned; else the smaller of both */
     METADATA_EARLIEST = 'b', /* on a source: the earliest timestamp of a clock, for schedules */

@@ -174,7 +174,33 @@ class GoingBack(Case):
         self.assert_results(10, 10, topic="more")
         self.write()
         self.restore("--rewind")
-        self.assertNotIn(f"{self.name}-again", self.job.call("topics", "list").stdout)
+        self.write(**later)
+        self.job.run()
+        self.assert_results(10, topic="more")
+
+    def test_a_source_of_a_later_version_needs_rewind(self):
+        self.begin()
+        later = {"sources": {name: {"topic": self.topic(name)} for name in ("sales", "clicks")},
+                 "operators": {"again": {**TOTALS, "from": "clicks"}},
+                 "sinks": {name: {"topic": self.topic(name), "from": node} for name, node in (("out", "totals"), ("more", "again"))}}
+        self.write(**later)
+        self.job.create_topics()
+        self.send(5, topic="clicks")
+        self.job.run()
+        self.write()
+        self.assert_refused(1, "the results of 12 records would be written again")
+        self.restore("--rewind")
+        self.job.run()
+        self.write(**later)
+        self.job.run()
+        self.assert_results(5, 5, topic="more")
+
+    def test_an_import_of_a_later_export_does_not_hide_that_the_job_has_gone_on(self):
+        self.begin(WINDOWS)
+        self.job.run("--close-windows")
+        self.job.call("export", "tuesday")
+        self.restore(directory="tuesday")
+        self.assert_refused(1, "has got results since the export")
 
     def test_a_stateless_job_goes_back(self):
         self.begin(None, sinks={"out": {"topic": self.topic("out"), "from": "sales"}})
@@ -254,6 +280,66 @@ class Moving(Case):
         end = harness.objects(self.job.call("lag", "--json").stdout)[0]
         self.job.broker_tool(f"kafka:{KAFKA}" if KAFKA else "local:data", "delete", self.topic("sales"), 0, end["committed"] + 1)
         self.assert_refused(1, "--sources")
+        self.restore("--sources", "beginning")
+        self.job.run()
+        last = {record["key"]: json.loads(record["value"])["n"] for record in self.job.consume(self.topic("out"))}
+        self.assertEqual(sorted(last.values()), [101] + [111] * 11)
+
+    def test_copies_under_other_names_need_sources(self):
+        def write(*names):
+            self.write(sources={"sales": {"topics": [self.topic(name) for name in names]}})
+            self.job.create_topics()
+
+        write("sales", "more")
+        self.send(1)
+        self.job.run()
+        self.job.call("export", "monday")
+        write("copy_of_sales", "more")
+        self.assert_refused(1, f"the exported job has read topic {self.topic('sales')}, which no topic here continues")
+        self.assertIn("no topic of the file continues it", self.restore("--sources", "end"))
+
+    def join(self, table):
+        """Each shop has the price 1 from second 1 on. Returns the function that writes the file for other topics."""
+        def write(sales, prices):
+            self.write({"use": "join_table", "from": {"left": "sales", "right": table}, "select": "right.n AS n",
+                        "by": {"left": "shop", **({"right": "key"} if table == "prices" else {})}},
+                       sources={"sales": {"topic": self.topic(sales)}, "prices": {"topic": self.topic(prices)}},
+                       repartitions={} if table == "prices" else {table: {"from": "prices", "partition": "all"}})
+            self.job.create_topics(partitions=2)
+
+        write("sales", "prices")
+        self.send_prices("prices", 1)
+        self.send(0, second=2)
+        self.job.run()
+        self.assert_results(1)
+        return write
+
+    def send_prices(self, topic, second, **fields):
+        self.job.produce(self.topic(topic), [{"key": key, "value": {"shop": key, "n": second, **fields},
+                                              "timestamp_ms": START_MS + second * 1000} for key in KEYS])
+
+    def test_the_old_rows_of_a_moved_table_are_read_before_the_stream(self):
+        write = self.join("prices")
+        self.send_prices("prices", 9)
+        self.job.run()
+        self.job.call("export", "monday")
+        write("sales", "copy")
+        for second in (1, 9):
+            self.send_prices("copy", second, copied=True)
+        self.send(0, second=3)
+        self.restore("--sources", "beginning")
+        self.job.run()
+        self.assert_results(9)
+
+    def test_a_moved_stream_keeps_its_place_among_the_rows_of_a_table(self):
+        write = self.join("everywhere")
+        self.job.call("export", "monday")
+        write("later", "prices")
+        self.send_prices("prices", 9)
+        self.send(7, topic="later", second=3)
+        self.restore("--sources", "beginning")
+        self.job.run()
+        self.assert_results(1)
 
     def test_resumed_input_is_not_loaded_again_and_its_positions_never_go_back(self):
         self.write()
@@ -303,6 +389,14 @@ class DatabaseSinks(Case):
         self.restore(*ELSEWHERE, "--sources", "beginning", "--rewind")
         self.job.run(*ELSEWHERE)
         self.assert_rows(1, 11)
+        self.job.call("export", "tuesday", *ELSEWHERE)
+        (self.job.folder / "shop.db").rename(self.job.folder / "away.db")
+        self.assert_refused(1, 'sink "db"', "--sources", "end", "--rewind", directory="tuesday")
+        (self.job.folder / "away.db").rename(self.job.folder / "shop.db")
+        self.restore("--sources", "end", "--rewind", directory="tuesday")
+        self.send(100)
+        self.job.run()
+        self.assert_rows(1, 11, 111)
 
     def test_a_sink_that_reads_the_source_keeps_its_position(self):
         sinks = {"out": {"topic": self.topic("out"), "from": "totals"}, "db": self.sink("sales")}
@@ -402,7 +496,7 @@ class Refusals(Case):
             self.write({**TOTALS, "partitions": 4}, sinks=sinks)
             words = (*ELSEWHERE, "--sources", "beginning", "--rewind")
             # The lock holds the import up between its marks and its commit point.
-            database.execute("BEGIN EXCLUSIVE")
+            database.execute("BEGIN IMMEDIATE")
             process = self.job.start("import", "monday", "--execute", *words, stderr=subprocess.PIPE, text=True)
             while "created topic" not in process.stderr.readline():
                 self.assertIsNone(process.poll())

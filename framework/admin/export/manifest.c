@@ -364,14 +364,18 @@ static enum status read_text(const char *path, struct buffer *text, struct error
     return is_whole ? STATUS_OK : export_refuse_file(path, "cannot be read", error);
 }
 
+static uint32_t checksum_of(const struct buffer *text)
+{
+    return hash_crc32c(0, text->data + HEAD_SIZE, text->size - HEAD_SIZE);
+}
+
 static bool has_checksum(const struct buffer *text)
 {
     char head[HEAD_SIZE + 1];
     if (text->size <= HEAD_SIZE) {
         return false;
     }
-    (void)snprintf(head, sizeof head, HEAD_FORMAT,
-                   hash_crc32c(0, text->data + HEAD_SIZE, text->size - HEAD_SIZE));
+    (void)snprintf(head, sizeof head, HEAD_FORMAT, checksum_of(text));
     return memcmp(head, text->data, HEAD_SIZE) == 0;
 }
 
@@ -383,6 +387,7 @@ enum status manifest_read(struct manifest *manifest, const char *directory, stru
     if (!has_checksum(&text)) {
         return export_refuse_file(path, "does not have its checksum", error);
     }
+    manifest->checksum = checksum_of(&text);
     json_auto_t *json = json_loadb((const char *)text.data, text.size, 0, NULL);
     json_int_t format = json_integer_value(json_object_get(json, "format"));
     if (format > FORMAT) {

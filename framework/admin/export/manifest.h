@@ -62,7 +62,8 @@ struct exported_positions {
 struct manifest {
     struct arena arena;
     const char *application;
-    uint32_t broker; /* See admin_identify_broker. */
+    uint32_t broker;   /* See admin_identify_broker. */
+    uint32_t checksum; /* manifest_read sets it. */
     int64_t time_ms;
     struct exported_input *inputs;
     struct exported_state *states;

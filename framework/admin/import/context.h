@@ -20,15 +20,16 @@ struct import_options {
 struct import_input {
     const struct exported_input *exported; /* It is NULL if the export does not know the topic. */
     /* sources.c writes the rest, and only for a source. */
-    bool is_moved;          /* --sources has chosen its offsets. */
+    bool is_moved;          /* --sources has chosen the offset of some partition. */
+    bool *continues;        /* by partition: it goes on at its exported offset */
     int64_t *offsets;       /* by partition */
     struct log_note *notes; /* by partition */
     int64_t repeated_count; /* The job has read so many records from `offsets` on. */
 };
 
 enum import_sink_fate {
-    SINK_GOES_ON,   /* It writes the results that follow the export. */
-    SINK_NEW_TOPIC, /* The same, but the positions in its database are of a topic that is gone. */
+    SINK_GOES_ON,        /* It writes the results that follow the export. */
+    SINK_NEW_TOPIC,      /* The same, but the positions in its database are of another log. */
     SINK_KEEPS_POSITION, /* It reads a source, and has its position. */
     SINK_TAKES_POSITION, /* It reads a source, and gets the exported position. */
     SINK_BEGINS          /* It reads a source, and the export does not know it. */
@@ -52,6 +53,8 @@ struct import {
     bool same_application, same_broker;
     const struct broker_group_offset *present; /* These are the offsets that the group has now. */
     size_t present_count;
+    /* rewind.c writes this. The job has read so many records of sources that the file lacks. */
+    int64_t former_count;
 
     /* job_change.c writes these. The arrays are indexed like graph->topics. */
     struct import_input *inputs;
@@ -59,6 +62,8 @@ struct import {
     struct prepared_topics topics;
     struct transfer_rename *renames;
     size_t rename_count;
+    const char **lost_topics; /* The job has read these, and no topic of the file continues them. */
+    size_t lost_count;
 
     struct import_sink *sinks; /* It is indexed like graph->outlets. */
     /* changelogs.c writes this. For each sub-topology whose state is imported, it has the sequence
@@ -71,6 +76,15 @@ static inline const struct exported_state *import_state_of(const struct import *
                                                            const struct graph_sub_topology *sub)
 {
     return sub->stateful ? manifest_find_state(&import->manifest, sub->name) : NULL;
+}
+
+/** Returns whether a topic has the name of one of the job's repartitions. */
+static inline bool import_is_repartition(const struct import *import, const char *topic)
+{
+    const char *application = import->admin.program->config->application;
+    const char *suffix = strrchr(topic, '-');
+    return strncmp(topic, application, strlen(application)) == 0 && suffix != NULL &&
+           strcmp(suffix, "-repartition") == 0;
 }
 
 /** Returns the partition count that a topic of the graph has after the import. */

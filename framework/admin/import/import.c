@@ -99,54 +99,6 @@ static enum status delete_topic(const struct admin *admin, const char *topic, st
     return STATUS_OK;
 }
 
-/* Returns whether the present offsets show that an internal topic belongs to the job. A name alone
-   does not, since Kafka Streams names its topics alike. */
-static bool is_own_topic(const struct import *import, const char *topic, const char *name,
-                         bool is_changelog)
-{
-    for (size_t i = 0; i < import->present_count; i++) {
-        struct offset_metadata metadata;
-        metadata_read(&metadata, import->present[i].metadata,
-                      import->admin.program->config->application);
-        bool is_own = metadata.known || metadata.reset || metadata.importing;
-        if (is_changelog ? metadata.has_task && metadata.task_hash == shape_name_hash(name)
-                         : is_own && strcmp(import->present[i].topic, topic) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool has_topic(const struct graph *graph, const char *name)
-{
-    for (uint32_t t = 0; t < graph->topic_count; t++) {
-        if (strcmp(graph->topics[t].name, name) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* A later version of the job may have had topics that the file lacks. If it returned, their state
-   would count the records twice that are read again. */
-static enum status delete_former_topics(struct import *import, const char *suffix,
-                                        struct error *error)
-{
-    const struct admin *admin = &import->admin;
-    const char **names = NULL;
-    size_t count = 0;
-    TRY(admin_list_topics(admin, suffix, &import->manifest.arena, &names, &count, error));
-    for (size_t i = 0; i < count; i++) {
-        AUTO_FREE char *topic =
-            memory_format("%s-%s%s", admin->program->config->application, names[i], suffix);
-        if (strchr(names[i], '-') == NULL && !has_topic(admin->program->graph, topic) &&
-            is_own_topic(import, topic, names[i], strcmp(suffix, "-changelog") == 0)) {
-            TRY(delete_topic(admin, topic, error));
-        }
-    }
-    return STATUS_OK;
-}
-
 static enum status create_topics(struct import *import, struct error *error)
 {
     const struct admin *admin = &import->admin;
@@ -170,12 +122,9 @@ static enum status create_topics(struct import *import, struct error *error)
     return STATUS_OK;
 }
 
-/* The changelogs of former versions go first, since the offsets of a repartition name them. */
 static enum status renew_topics(struct import *import, struct error *error)
 {
     const struct graph *graph = import->admin.program->graph;
-    TRY(delete_former_topics(import, "-changelog", error));
-    TRY(delete_former_topics(import, "-repartition", error));
     for (uint32_t t = 0; t < graph->topic_count; t++) {
         if (graph_holds_state(&graph->topics[t])) {
             TRY(delete_topic(&import->admin, graph->topics[t].name, error));

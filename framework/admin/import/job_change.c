@@ -126,6 +126,23 @@ static void match_inputs(struct import *import)
     }
 }
 
+static void find_lost_topics(struct import *import)
+{
+    struct manifest *manifest = &import->manifest;
+    import->lost_topics = (const char **)manifest_allocate(manifest, manifest->input_count,
+                                                           sizeof *import->lost_topics);
+    for (size_t i = 0; i < manifest->input_count; i++) {
+        const struct exported_input *input = &manifest->inputs[i];
+        bool was_read = false;
+        for (int32_t p = 0; p < input->partition_count; p++) {
+            was_read |= input->offsets[p].offset > 0;
+        }
+        if (was_read && has_reader(input, NULL) && find_successor(import, input) == GRAPH_NONE) {
+            import->lost_topics[import->lost_count++] = input->topic;
+        }
+    }
+}
+
 /* ---- An export of another job ---- */
 
 static bool has_exported_entries(const struct manifest *manifest, const char *node)
@@ -206,9 +223,8 @@ static enum status check_signatures(struct import *import, struct error *error)
                              "node \"%s\" does not fit the export: %s", change->node, change->text);
         }
         if (change->verdict == VERDICT_UNUSED) {
-            log_warn(
-                "import",
-                "the export has state of a node that the file does not have, which stays unused");
+            log_warn("import",
+                     "the export has state of a node that the file does not have; it is not used");
         } else if (*change->text != 0) {
             log_warn("import", "node \"%s\": %s", change->node, change->text);
         }
@@ -262,6 +278,7 @@ enum status job_change_check(struct import *import, struct error *error)
     TRY(program_check(import->admin.program, error));
     TRY(online_check_parameters(import->admin.program, error));
     match_inputs(import);
+    find_lost_topics(import);
     TRY(check_same_job(import, error));
     TRY(check_signatures(import, error));
     return check_keys(import, error);

@@ -13,9 +13,9 @@
 #include <string.h>
 
 /* The entries that describe the file, the task's state or the log, and not event time. */
-static const char untimed_entries[] = {
-    METADATA_DONE,  METADATA_CHOSEN,   METADATA_SHAPE,   METADATA_TASK,
-    METADATA_STATE, METADATA_GROUPING, METADATA_REMOVED, 0};
+static const char untimed_entries[] = {METADATA_DONE,     METADATA_CHOSEN,  METADATA_EXPORT,
+                                       METADATA_SHAPE,    METADATA_TASK,    METADATA_STATE,
+                                       METADATA_GROUPING, METADATA_REMOVED, 0};
 
 struct offset_list {
     struct broker_offset *items;
@@ -49,23 +49,51 @@ static enum status commit(const struct import *import, const struct offset_list 
     return STATUS_OK;
 }
 
+static int64_t exported_version(const struct manifest *manifest)
+{
+    int64_t version = 0;
+    for (size_t i = 0; i < manifest->input_count; i++) {
+        struct offset_metadata metadata;
+        metadata_read(&metadata, manifest->inputs[i].offsets[0].metadata, manifest->application);
+        version = larger(version, metadata.shape.version);
+    }
+    return version;
+}
+
 /* The version is above all that a process can know from before the import, so that such a process
-   notices the import (task_shape.c). */
+   notices the import (task_shape.c). It has chosen at most one more than the group has. */
 static struct job_shape next_shape(const struct import *import)
 {
-    const struct manifest *manifest = &import->manifest;
-    struct offset_metadata metadata;
-    int64_t version = 1;
+    int64_t version = larger(exported_version(&import->manifest), 1);
     for (size_t i = 0; i < import->present_count; i++) {
+        struct offset_metadata metadata;
         metadata_read(&metadata, import->present[i].metadata,
                       import->admin.program->config->application);
         version = larger(version, metadata.shape.version + 1);
     }
-    for (size_t i = 0; i < manifest->input_count; i++) {
-        metadata_read(&metadata, manifest->inputs[i].offsets[0].metadata, manifest->application);
-        version = larger(version, metadata.shape.version);
-    }
     return (struct job_shape){shape_hash(import->admin.program->graph), version + 1};
+}
+
+/* ---- Topics that the file does not read ---- */
+
+bool offsets_is_former(const struct import *import, const struct broker_group_offset *present)
+{
+    const struct graph *graph = import->admin.program->graph;
+    struct offset_metadata metadata;
+    metadata_read(&metadata, present->metadata, graph->config->application);
+    bool is_older = import->same_application && import->same_broker &&
+                    metadata.shape.version < exported_version(&import->manifest);
+    return graph_find_input(graph, present->topic) == GRAPH_NONE &&
+           (metadata.importing || (metadata.known && !is_older));
+}
+
+int64_t offsets_of_former(const struct import *import, const struct broker_group_offset *present)
+{
+    const struct exported_input *exported =
+        import->same_broker ? manifest_find_input(&import->manifest, present->topic) : NULL;
+    return exported != NULL && present->partition < exported->partition_count
+               ? larger(exported->offsets[present->partition].offset, 0)
+               : 0;
 }
 
 /* ---- The marks ---- */
@@ -81,6 +109,13 @@ static bool is_present(const struct import *import, const char *topic, int32_t p
     return false;
 }
 
+static void write_mark(const struct import *import, const char *id, struct job_shape shape,
+                       struct broker_offset *offset)
+{
+    metadata_write_import(offset->metadata, id, shape);
+    (void)metadata_add(offset->metadata, METADATA_EXPORT, import->manifest.checksum, 1);
+}
+
 static void add_marks(const struct import *import, enum topic_role role, struct offset_list *list)
 {
     const struct graph *graph = import->admin.program->graph;
@@ -89,9 +124,8 @@ static void add_marks(const struct import *import, enum topic_role role, struct 
         const struct graph_topic *topic = &graph->topics[t];
         for (int32_t p = 0; topic->role == role && p < import_count(import, t); p++) {
             if (role == TOPIC_REPARTITION || !is_present(import, topic->name, p)) {
-                metadata_write_import(
-                    add_offset(list, topic->name, p, import_offset(import, t, p))->metadata, "",
-                    shape);
+                write_mark(import, "", shape,
+                           add_offset(list, topic->name, p, import_offset(import, t, p)));
             }
         }
     }
@@ -107,8 +141,7 @@ static enum status count_partitions(const struct import *import, size_t index, i
     return is_known ? STATUS_OK : admin_count_partitions(&import->admin, topic, count, error);
 }
 
-/* A mark keeps the offset, the transactional id and the name of the task's changelog, which a
- * second    try needs as the first one does. */
+/* A mark keeps the offset and the transactional id, which a second try needs as the first does. */
 enum status offsets_mark(struct import *import, struct error *error)
 {
     AUTO(offset_list_finish) struct offset_list list = {0};
@@ -118,15 +151,12 @@ enum status offsets_mark(struct import *import, struct error *error)
         const struct broker_group_offset *present = &import->present[i];
         struct offset_metadata old;
         TRY(count_partitions(import, i, &count, error));
-        if (present->partition >= count) {
-            continue;
-        }
-        char *mark =
-            add_offset(&list, present->topic, present->partition, present->offset)->metadata;
-        metadata_read(&old, present->metadata, import->admin.program->config->application);
-        metadata_write_import(mark, old.id, shape);
-        if (old.has_task) {
-            (void)metadata_add(mark, METADATA_TASK, old.task_hash, 0);
+        bool is_input =
+            graph_find_input(import->admin.program->graph, present->topic) != GRAPH_NONE;
+        if (present->partition < count && (is_input || offsets_is_former(import, present))) {
+            metadata_read(&old, present->metadata, import->admin.program->config->application);
+            write_mark(import, old.id, shape,
+                       add_offset(&list, present->topic, present->partition, present->offset));
         }
     }
     add_marks(import, TOPIC_SOURCE, &list);
@@ -147,13 +177,40 @@ static const struct exported_offset *find_predecessor(const struct import_input 
                                                       int32_t partition)
 {
     const struct exported_input *exported = input->exported;
-    if (exported == NULL || input->is_moved ||
-        (!exported->is_internal && partition >= exported->partition_count)) {
-        return NULL;
+    bool continues = exported != NULL && (exported->is_internal || input->continues[partition]);
+    return continues ? &exported->offsets[partition % exported->partition_count] : NULL;
+}
+
+/* A partition that does not continue an exported one gets the earliest time of those. Without a
+   time, its task would take itself for new, and read its tables to their ends first. */
+static int64_t least_record_time(const struct manifest *manifest,
+                                 const struct exported_input *exported)
+{
+    int64_t least = INT64_MAX;
+    for (int32_t p = 0; exported != NULL && p < exported->partition_count; p++) {
+        struct offset_metadata metadata;
+        metadata_read(&metadata, exported->offsets[p].metadata, manifest->application);
+        least =
+            metadata.record_time == METADATA_NO_TIME ? least : smaller(least, metadata.record_time);
     }
-    const struct exported_offset *offset =
-        &exported->offsets[partition % exported->partition_count];
-    return offset->offset == BROKER_NO_OFFSET ? NULL : offset;
+    return least == INT64_MAX ? METADATA_NO_TIME : least;
+}
+
+/* Returns whether the topic is a source that does not continue the export, or gets its records from
+   one. A table there has rows that are older than those of the state. */
+static bool gets_other_records(const struct import *import, uint32_t index)
+{
+    const struct graph *graph = import->admin.program->graph;
+    for (uint32_t t = 0; t < graph->topic_count && graph->topics[t].role == TOPIC_SOURCE; t++) {
+        bool feeds =
+            graph_fills_first(&graph->topics[index]) &&
+            graph_reaches(graph, graph->topics[t].node, graph->topics[index].node, GRAPH_ANYWHERE);
+        if ((t == index || feeds) &&
+            (import->inputs[t].exported == NULL || import->inputs[t].is_moved)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Returns the exported metadata that describe the state of a task, or NULL. Releases before 0.3.0
@@ -204,10 +261,13 @@ static bool write_times(const struct import *import, uint32_t index, int64_t seq
     struct offset_metadata old;
     struct removed_groupings removed;
     metadata_read(&old, text, import->manifest.application);
+    if (predecessor == NULL && input->is_moved) {
+        old.record_time = least_record_time(&import->manifest, input->exported);
+    }
     metadata_write(offset->metadata, id, sequence, old.published, old.record_time);
     bool fits = metadata_copy_entries(offset->metadata, text, untimed_entries) &&
                 groupings_write(graph, &graph->topics[index], offset->metadata);
-    if (graph->topics[index].role == TOPIC_SOURCE && (predecessor == NULL || old.chosen)) {
+    if (old.chosen || gets_other_records(import, index)) {
         fits = fits && metadata_add(offset->metadata, METADATA_CHOSEN, 0, 1);
     }
     groupings_read_removed(&removed, graph,
@@ -234,6 +294,7 @@ static enum status add_input(const struct import *import, uint32_t index, struct
                            : sequences == NULL ? INT64_MAX
                                                : sequences[p];
         if (!write_times(import, index, sequence, offset) ||
+            !metadata_add(offset->metadata, METADATA_EXPORT, import->manifest.checksum, 1) ||
             !metadata_add(offset->metadata, METADATA_SHAPE, shape.hash, shape.version)) {
             return error_set(
                 error, STATUS_BAD_CONFIG, ERROR_LIMIT,
@@ -265,34 +326,29 @@ static enum status add_inputs(const struct import *import, struct offset_list *l
     return STATUS_OK;
 }
 
-/* The offsets of a topic that the file does not read cannot be deleted, and must lose their mark.
- * If    the topic returns, it is read on from the export, or else from its start. */
+/* A later version of the job may have had inputs that the file lacks. They get the mark of a reset,
+   so that their state is emptied if they return. It would else count records twice. */
 static enum status add_former_inputs(const struct import *import, struct offset_list *list,
                                      struct error *error)
 {
     const struct admin *admin = &import->admin;
-    AUTO_FREE char *id = memory_format("%s" IMPORT_ID_SUFFIX, admin->program->config->application);
+    const struct job_shape shape = next_shape(import);
     int32_t count = 0;
     for (size_t i = 0; i < import->present_count; i++) {
         const struct broker_group_offset *present = &import->present[i];
-        int32_t partition = present->partition;
         int64_t start = 0;
         int64_t end = 0;
         TRY(count_partitions(import, i, &count, error));
-        if (graph_find_input(admin->program->graph, present->topic) != GRAPH_NONE ||
-            partition >= count) {
+        if (present->partition >= count || !offsets_is_former(import, present)) {
             continue;
         }
-        TRY_PATIENTLY(
-            admin, broker_log_range(admin->broker, present->topic, partition, &start, &end, error));
-        const struct exported_input *exported =
-            import->same_broker ? manifest_find_input(&import->manifest, present->topic) : NULL;
-        if (exported != NULL && partition < exported->partition_count) {
-            start = larger(start, exported->offsets[partition].offset);
-        }
-        char *metadata = add_offset(list, present->topic, partition, start)->metadata;
-        metadata_write(metadata, id, METADATA_NO_SEQUENCE, METADATA_NO_TIME, METADATA_NO_TIME);
-        (void)metadata_add(metadata, METADATA_CHOSEN, 0, 1);
+        TRY_PATIENTLY(admin, broker_log_range(admin->broker, present->topic, present->partition,
+                                              &start, &end, error));
+        int64_t offset = import_is_repartition(import, present->topic)
+                             ? end
+                             : larger(start, offsets_of_former(import, present));
+        metadata_write_reset(add_offset(list, present->topic, present->partition, offset)->metadata,
+                             shape);
     }
     return STATUS_OK;
 }

@@ -23,11 +23,18 @@ const struct exported_input *job_change_match_source(const struct import *import
 /* ---- sources.c ---- */
 
 enum status sources_plan(struct import *import, struct error *error);
-/** Compares a topic with the exported offsets, and fills `notes` for its log. `why` stays empty if
- *  it can be read on from them, and else gets a predicate about the topic. */
+/** How a topic compares with an exported one. The arrays are by exported partition. */
+struct comparison {
+    bool *matches;          /* The partition can be read on from its exported offset. */
+    struct log_note *notes; /* These are for the topic's own log. */
+    struct buffer why;      /* It is empty if all match, and else a predicate about the topic. */
+};
+
+/** `comparison` begins as {0}, and is to be finished in any case. */
 enum status sources_compare(const struct import *import, const char *topic,
-                            const struct exported_input *exported, struct log_note *notes,
-                            struct buffer *why, struct error *error);
+                            const struct exported_input *exported, struct comparison *comparison,
+                            struct error *error);
+void comparison_finish(struct comparison *comparison);
 
 /* ---- sinks.c ---- */
 
@@ -43,6 +50,11 @@ enum status rewind_check(const struct import *import, struct error *error);
 
 /* ---- offsets.c ---- */
 
+/** Returns whether a present offset is of a topic that only a later version of the job has read, or
+ *  the exported one. The import resets such a topic. */
+bool offsets_is_former(const struct import *import, const struct broker_group_offset *present);
+/** Returns the offset of the export for such a topic, or 0. */
+int64_t offsets_of_former(const struct import *import, const struct broker_group_offset *present);
 /** X2: marks the present offsets, and those of the sources. */
 enum status offsets_mark(struct import *import, struct error *error);
 /** Marks the offsets of the repartitions that were created anew. */

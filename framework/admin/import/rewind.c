@@ -18,6 +18,7 @@ void rewind_count(struct import *import)
     for (uint32_t t = 0; t < graph->topic_count; t++) {
         import->inputs[t].repeated_count = 0;
     }
+    import->former_count = 0;
     for (size_t i = 0; i < import->present_count; i++) {
         const struct broker_group_offset *present = &import->present[i];
         uint32_t topic = graph_find_input(graph, present->topic);
@@ -25,13 +26,16 @@ void rewind_count(struct import *import)
             present->partition < import_count(import, topic)) {
             import->inputs[topic].repeated_count +=
                 larger(present->offset - import_offset(import, topic, present->partition), 0);
+        } else if (offsets_is_former(import, present) &&
+                   !import_is_repartition(import, present->topic)) {
+            import->former_count += larger(present->offset - offsets_of_former(import, present), 0);
         }
     }
 }
 
 static enum status check_records(const struct import *import, struct error *error)
 {
-    int64_t count = 0;
+    int64_t count = import->former_count;
     for (uint32_t t = 0; t < import->admin.program->graph->topic_count; t++) {
         count += import->inputs[t].repeated_count;
     }
@@ -48,6 +52,7 @@ static enum status check_records(const struct import *import, struct error *erro
 /* Who has set the present offsets. */
 struct authors {
     bool import, worker;
+    bool this_import;      /* An import of the same export has, which was checked then. */
     size_t exported_count; /* So many are as in the export. */
 };
 
@@ -63,6 +68,8 @@ static struct authors find_authors(const struct import *import)
         bool is_imported = metadata.importing || (metadata.known && strcmp(strchr(metadata.id, '/'),
                                                                            IMPORT_ID_SUFFIX) == 0);
         authors.import |= is_imported;
+        authors.this_import |=
+            metadata_find(present->metadata, METADATA_EXPORT, import->manifest.checksum, 0) == 1;
         authors.worker |= metadata.known && !is_imported;
         authors.exported_count +=
             exported != NULL && present->partition < exported->partition_count &&
@@ -88,7 +95,7 @@ static enum status check_own_outputs(const struct import *import, struct authors
                                      struct error *error)
 {
     const struct manifest *manifest = &import->manifest;
-    if ((authors.import && !authors.worker) ||
+    if ((authors.this_import && !authors.worker) ||
         authors.exported_count == count_exported_offsets(manifest)) {
         return STATUS_OK;
     }
@@ -146,6 +153,26 @@ static enum status check_shared_sinks(const struct import *import, bool same_job
     return STATUS_OK;
 }
 
+/* The topics of another job show its state also if its offsets have expired, or are not Leat's. */
+static enum status check_own_state(const struct import *import, struct authors authors,
+                                   struct error *error)
+{
+    const struct graph *graph = import->admin.program->graph;
+    int64_t end_sum = 0;
+    for (uint32_t t = 0; t < graph->topic_count && !authors.import && end_sum == 0; t++) {
+        TRY(graph_holds_state(&graph->topics[t])
+                ? admin_sum_ends(&import->admin, graph->topics[t].name, &end_sum, error)
+                : STATUS_OK);
+    }
+    if (!authors.worker && end_sum == 0) {
+        return STATUS_OK;
+    }
+    return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
+                     "%s has run on this broker, and the export is not of that job, so its own "
+                     "state would be lost; choose another \"application\", or " ADD_REWIND,
+                     graph->config->application);
+}
+
 enum status rewind_check(const struct import *import, struct error *error)
 {
     if (import->options.rewind) {
@@ -159,11 +186,5 @@ enum status rewind_check(const struct import *import, struct error *error)
         return check_own_outputs(import, authors, error);
     }
     TRY(check_shared_topics(import, error));
-    return authors.worker
-               ? error_set(
-                     error, STATUS_FATAL, ERROR_MISMATCH,
-                     "%s has run on this broker, and the export is not of that job, so its own "
-                     "state would be lost; choose another \"application\", or " ADD_REWIND,
-                     import->admin.program->config->application)
-               : STATUS_OK;
+    return check_own_state(import, authors, error);
 }

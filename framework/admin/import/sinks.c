@@ -69,19 +69,17 @@ static enum status plan_source_topic(const struct import *import, const struct g
     if (exported == NULL || exported->offsets[0].offset == BROKER_NO_OFFSET) {
         return STATUS_OK;
     }
-    AUTO_FREE struct log_note *notes =
-        memory_allocate((size_t)exported->partition_count * sizeof *notes);
-    AUTO(buffer_finish) struct buffer why = {0};
-    TRY(sources_compare(import, topic->name, exported, notes, &why, error));
-    if (why.size > 0) {
+    AUTO(comparison_finish) struct comparison comparison = {0};
+    TRY(sources_compare(import, topic->name, exported, &comparison, error));
+    if (comparison.why.size > 0) {
         return error_set(error, STATUS_FATAL, ERROR_OFFSET_LOST,
                          "sink \"%s\" cannot keep its position, since topic %s %s; give the sink a "
                          "new name, and it begins where \"start\" of its source says",
-                         config->name, topic->name, buffer_text(&why));
+                         config->name, topic->name, buffer_text(&comparison.why));
     }
     if (!has_position_in_database(admin->program, outlet)) {
         sink->fate = SINK_TAKES_POSITION;
-        add_offsets(import, sink, topic, exported, notes);
+        add_offsets(import, sink, topic, exported, comparison.notes);
         return STATUS_OK;
     }
     if (!import->same_application || strcmp(exported->topic, topic->name) != 0 ||
@@ -99,6 +97,41 @@ static enum status plan_source_topic(const struct import *import, const struct g
 
 /* ---- A sink with a topic of its own ---- */
 
+/* Sets the positions that a database has of the sink's former topic to the end of the present one.
+   Without `writes`, it only reads them. */
+static enum status visit_positions(const struct import *import, struct outlet *database,
+                                   uint32_t topic, bool writes, struct error *error)
+{
+    const char *name = import->admin.program->graph->topics[topic].name;
+    for (int32_t p = 0; p < import_count(import, topic); p++) {
+        leat_batch batch = {.from = {name, p}, .to = {name, p}};
+        int64_t start = 0;
+        TRY(outlet_position(database, &batch.from, error));
+        if (writes && batch.from.offset >= 0) {
+            TRY(broker_log_range(import->admin.broker, name, p, &start, &batch.to.offset, error));
+            TRY(outlet_write(database, &batch, error));
+        }
+    }
+    return STATUS_OK;
+}
+
+static enum status visit_database(const struct import *import, const struct graph_outlet *outlet,
+                                  bool writes, struct error *error)
+{
+    const struct program *program = import->admin.program;
+    const struct outlet_options options =
+        online_check_sink_options(program, config_index(program->graph, outlet));
+    struct outlet *database = NULL;
+    enum status status = outlet_open(&options, &database, error);
+    if (status == STATUS_OK) {
+        status = visit_positions(import, database, outlet->topic, writes, error);
+    }
+    outlet_close(database);
+    return status;
+}
+
+/* A database knows a topic by its name alone. So its positions are of another log if the job has
+   moved here, or if the topic was lost. */
 static enum status plan_own_topic(const struct import *import, const struct graph_outlet *outlet,
                                   struct import_sink *sink, struct error *error)
 {
@@ -107,14 +140,15 @@ static enum status plan_own_topic(const struct import *import, const struct grap
     int64_t end_sum = 0;
     TRY(admin_sum_ends(&import->admin, topic, &end_sum, error));
     sink->fate = SINK_GOES_ON;
-    for (size_t i = 0; i < import->manifest.output_count && end_sum == 0; i++) {
+    for (size_t i = 0; i < import->manifest.output_count; i++) {
         const struct exported_output *output = &import->manifest.outputs[i];
         if (output->sink != NULL && output->topic != NULL && strcmp(output->topic, topic) == 0 &&
-            output->end_sum > 0 && has_position_in_database(program, outlet)) {
+            (!import->same_broker || (end_sum == 0 && output->end_sum > 0)) &&
+            has_position_in_database(program, outlet)) {
             sink->fate = SINK_NEW_TOPIC;
         }
     }
-    return STATUS_OK;
+    return sink->fate == SINK_NEW_TOPIC ? visit_database(import, outlet, false, error) : STATUS_OK;
 }
 
 enum status sinks_plan(struct import *import, struct error *error)
@@ -144,19 +178,6 @@ enum status sinks_plan(struct import *import, struct error *error)
 
 /* ---- Moving ---- */
 
-/* Sets the positions that a database has of the sink's former topic to the start of the new one. */
-static enum status restart_positions(const struct import *import, struct outlet *database,
-                                     uint32_t topic, struct error *error)
-{
-    const char *name = import->admin.program->graph->topics[topic].name;
-    for (int32_t p = 0; p < import_count(import, topic); p++) {
-        leat_batch batch = {.from = {name, p}, .to = {name, p}};
-        TRY(outlet_position(database, &batch.from, error));
-        TRY(batch.from.offset > 0 ? outlet_write(database, &batch, error) : STATUS_OK);
-    }
-    return STATUS_OK;
-}
-
 static enum status move_sink(const struct import *import, uint32_t index, struct error *error)
 {
     const struct admin *admin = &import->admin;
@@ -166,18 +187,7 @@ static enum status move_sink(const struct import *import, uint32_t index, struct
         const char *group = graph_sink_config(admin->program->graph, outlet)->group;
         return broker_set_offsets(admin->broker, group, sink->offsets, sink->offset_count, error);
     }
-    if (sink->fate != SINK_NEW_TOPIC) {
-        return STATUS_OK;
-    }
-    const struct outlet_options options =
-        online_check_sink_options(admin->program, config_index(admin->program->graph, outlet));
-    struct outlet *database = NULL;
-    enum status status = outlet_open(&options, &database, error);
-    if (status == STATUS_OK) {
-        status = restart_positions(import, database, outlet->topic, error);
-    }
-    outlet_close(database);
-    return status == STATUS_OK ? status : error_prefix(error, "sink \"%s\"", options.sink);
+    return sink->fate == SINK_NEW_TOPIC ? visit_database(import, outlet, true, error) : STATUS_OK;
 }
 
 enum status sinks_move(const struct import *import, struct error *error)

@@ -318,6 +318,26 @@ static enum status check_node(const struct graph *graph, const struct graph_node
     return status;
 }
 
+/* Returns whether all offsets of the node's tasks have the mark of a reset, which empties its
+ * state.    An import leaves such marks beside sources that have none. */
+static bool is_reset(const struct graph *graph, const struct graph_node *node,
+                     const struct broker_offset *offsets, size_t count)
+{
+    bool found = false;
+    for (size_t i = 0; i < count; i++) {
+        struct offset_metadata metadata;
+        metadata_read(&metadata, offsets[i].metadata, graph->config->application);
+        if (graph->topics[graph_find_input(graph, offsets[i].topic)].sub_topology ==
+            node->sub_topology) {
+            if (!metadata.reset) {
+                return false;
+            }
+            found = true;
+        }
+    }
+    return found;
+}
+
 int64_t groupings_find(const char *metadata, const struct graph_node *node)
 {
     int64_t removed = metadata_find(metadata, METADATA_REMOVED, node->name_hash, 0);
@@ -337,7 +357,8 @@ enum status groupings_check(const struct graph *graph, const struct broker_offse
             !has_read_a_source(graph, n, offsets, count)) {
             TRY(compare_with_last_file(graph, &graph->nodes[n], broker, &changed, error));
         }
-        if (changed && check_node(graph, &graph->nodes[n], broker, error) != STATUS_OK) {
+        if (changed && !is_reset(graph, &graph->nodes[n], offsets, count) &&
+            check_node(graph, &graph->nodes[n], broker, error) != STATUS_OK) {
             *refused = error->code == ERROR_MISMATCH ? &graph->nodes[n] : NULL;
             return error->status;
         }

@@ -685,6 +685,10 @@ enum status watermark_publish(const struct input *input, int64_t sequence,
     if (input->done > 0) {
         ensure(metadata_add(metadata, METADATA_DONE, 0, input->done));
     }
+    /* The end of a repartition is not stored, so the entry stays until the table is read. */
+    if (input->metadata.chosen && input->source == NULL && input->next < input->first_end) {
+        ensure(metadata_add(metadata, METADATA_CHOSEN, 0, 1));
+    }
     if (has_more_results(input->assigned)) {
         ensure(metadata_add(metadata, METADATA_UNFINISHED, 0, 1));
     }
@@ -905,12 +909,14 @@ enum status watermark_claim_first(struct assigned_task *assigned, struct error *
             continue;
         }
         if (graph_fills_first(topic)) {
-            inputs_set_first_end(input, is_before_first(assigned) ? FIRST_END_UNKNOWN : 0);
+            bool is_unread = is_before_first(assigned) || input->metadata.chosen;
+            inputs_set_first_end(input, is_unread ? FIRST_END_UNKNOWN : 0);
             continue;
         }
         AUTO_FREE char *key = memory_format("=first/%s", input->topic);
         /* The file has got this table, or an import has moved it to another topic. */
-        bool added = input->committed == BROKER_NO_OFFSET || input->metadata.chosen;
+        bool added =
+            input->committed == BROKER_NO_OFFSET || input->metadata.chosen || input->metadata.reset;
         TRY(added || is_new(assigned) ? note_first_end(input, bytes_of(key), error)
                                       : load_first_end(input, bytes_of(key), error));
     }
