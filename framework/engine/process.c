@@ -7,6 +7,7 @@
 #include "registry/registry.h"
 #include "task/dead_letters.h"
 #include "task/input_end.h"
+#include "task/source_fields.h"
 #include "task/time/closing.h"
 #include "task/time/scheduler.h"
 #include "topology/source_time.h"
@@ -344,8 +345,11 @@ static inline bool decode(const struct process *process, const struct input *inp
 static bool extract_time(const struct process *process, const struct input *input, bool has_time,
                          leat_record *record, struct error *why)
 {
+    leat_json_field field;
+    bool found = source_fields_find_time(input->assigned->task, input->node, record->value, &field);
     const struct source_reading reading = {env_wall_ms(process->env), has_time,
-                                           process->env->options.program->warnings};
+                                           process->env->options.program->warnings,
+                                           found ? &field : NULL};
     return source_time(input->source, reading, record, why) == STATUS_OK;
 }
 
@@ -406,6 +410,7 @@ static enum status run_record(struct process *process, const struct input *input
     ensure(assigned->state == TASK_RUNNING && read->offset >= input->next);
     (void)meters_turn_to(env->meters, (int)input->node);
     assigned->task->pack_number = read->number;
+    source_fields_forget_scan(assigned->task);
     leat_record record = record_view(read, input->topic, input->partition);
     struct error invalid;
     bool valid = decode(process, input, schemas, &record, &invalid) &&

@@ -33,6 +33,7 @@ struct leat_json_pick *leat_picks_step(struct leat_picks *picks, struct leat_jso
     }
     leat_json_pick_add(parent, made);
     leat_json_layouts_clear(&picks->layouts);
+    picks->scanned = NULL;
     return made;
 }
 
@@ -50,6 +51,55 @@ void leat_picks_clear(struct leat_picks *picks)
 {
     leat_json_layouts_clear(&picks->layouts);
     free_children(&picks->root);
+    picks->scanned = NULL;
+    picks->clear_count += 1;
+}
+
+/* Adds a path of names, which is all of `name` unless it is split at its dots. */
+static const struct leat_json_pick *add_names(struct leat_picks *picks, const char *name,
+                                              bool splits)
+{
+    struct leat_json_pick *pick = &picks->root;
+    for (const char *at = name; pick != NULL; at++) {
+        const struct leat_path_step step = {.name = {at, strcspn(at, splits ? "." : "")}};
+        pick = step.name.size == 0 ? NULL : leat_picks_step(picks, pick, &step);
+        at += step.name.size;
+        if (*at == 0) {
+            break;
+        }
+    }
+    return pick;
+}
+
+static void add_field(struct leat_picks *picks, struct leat_picked_field *picked,
+                      const leat_json_field *field)
+{
+    *picked = (struct leat_picked_field){.clear_count = picks->clear_count + 1};
+    if (strpbrk(field->name, "[\"$") != NULL) {
+        return;
+    }
+    picked->picks[0] = add_names(picks, field->name, field->path);
+    if (picked->picks[0] != NULL && strchr(field->name, '.') != NULL) {
+        picked->picks[1] = add_names(picks, field->name, !field->path);
+    }
+}
+
+bool leat_picks_find(struct leat_picks *picks, struct leat_picked_field *picked, leat_bytes text,
+                     leat_json_field *field)
+{
+    if (picked->clear_count != picks->clear_count + 1) {
+        add_field(picks, picked, field);
+    }
+    for (size_t i = 0; i < 2 && picked->picks[i] != NULL && leat_picks_scan(picks, text); i++) {
+        const struct leat_json_pick *pick = picked->picks[i];
+        if (pick->scan == picks->root.scan) {
+            field->kind = pick->value.kind;
+            field->text = pick->value.text;
+            field->escaped = pick->value.escaped;
+            return true;
+        }
+    }
+    return false;
 }
 
 static bool add_twins(const struct leat_json_pick *own, struct leat_picks *shared,
@@ -68,6 +118,5 @@ static bool add_twins(const struct leat_json_pick *own, struct leat_picks *share
 
 bool leat_picks_share(struct leat_picks *own, struct leat_picks *shared)
 {
-    shared->scanned = NULL;
     return add_twins(&own->root, shared, &shared->root);
 }

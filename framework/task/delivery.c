@@ -14,6 +14,7 @@
 #include "record/utf8.h"
 #include "task/continuation.h"
 #include "task/record_limits.h"
+#include "task/source_fields.h"
 #include "task/task.h"
 #include "task/time/order.h"
 #include "task/time/scheduler.h"
@@ -51,9 +52,11 @@ enum status task_run_record(struct task *task, uint32_t node, const leat_record 
                            record->offset);
     }
     task->work->origin = record;
-    task->shared.value = record->value;
-    task->shared.picks.scanned = NULL;
-    (void)task_deliver(task, &task->program->graph->nodes[node].outputs[0], record);
+    leat_record reduced;
+    const leat_record *entering = source_fields_enter(task, node, record, &reduced);
+    if (entering != NULL) {
+        (void)task_deliver(task, &task->program->graph->nodes[node].outputs[0], entering);
+    }
     task->work->origin = NULL; /* The record may be freed now. Failures are kept as text. */
     task->shared.value = (leat_bytes){0};
     return task_finish_work(task, error);

@@ -13,6 +13,7 @@
 #include "task/crash.h"
 #include "task/guards.h"
 #include "task/shared.h"
+#include "task/source_fields.h"
 #include "task/task.h"
 #include "task/time/sorting.h"
 #include "task/time/ticks.h"
@@ -136,6 +137,7 @@ void task_destroy(struct task *task)
     free(task->instances);
     free(task->by_node);
     task_destroy_work(task);
+    source_fields_destroy(task);
     combiner_destroy(task->combiner);
     codec_destroy(task->codec);
     node_times_destroy(task->times);

@@ -15,6 +15,7 @@
 
 #include "base/try.h"
 #include "task/record_limits.h"
+#include "task/source_fields.h"
 #include "task/time/sort_queue.h"
 #include "task/time/sorting.h"
 #include "task/work.h"
@@ -145,9 +146,14 @@ static void run_record(struct task *task, struct look *look, const leat_record *
     task_begin_work(task, task->wall_ms);
     task->work->look = look;
     task->work->origin = record;
-    task->shared.value = record->value;
-    task->shared.picks.scanned = NULL;
-    deliver(task, &input_node(task, look->turn.lane)->outputs[0], record);
+    const struct graph_node *input = input_node(task, look->turn.lane);
+    leat_record reduced;
+    source_fields_forget_scan(task);
+    record = source_fields_enter(task, (uint32_t)(input - task->program->graph->nodes), record,
+                                 &reduced);
+    if (record != NULL) {
+        deliver(task, &input->outputs[0], record);
+    }
     task->shared.value = (leat_bytes){0};
     task->work->look = NULL;
     meters_end_unit(task->meters, false);

@@ -158,7 +158,9 @@ struct config_source {
     int32_t timestamp_unit; /* a leat_time_unit; 0 = not given */
     const char *timestamp_zone, *timestamp_format; /* NULL = not given */
     struct leat_zone *zone;                        /* the rules of timestamp_zone */
-    int64_t max_ahead_ms;                          /* 0 = no limit */
+    const char **fields; /* The values keep only these, unless there are none. */
+    size_t field_count;
+    int64_t max_ahead_ms; /* 0 = no limit */
     const struct place *place;
 };
 

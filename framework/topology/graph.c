@@ -88,6 +88,7 @@ static void add_nodes(struct graph_build *build)
     graph->nodes = memory_allocate(size * sizeof *graph->nodes);
     for (size_t i = 0; i < config->source_count; i++) {
         add_node(graph, GRAPH_SOURCE, config->sources[i].name, config->sources[i].place, i);
+        graph->nodes[graph->node_count - 1].reduces = config->sources[i].field_count > 0;
     }
     for (size_t i = 0; i < config->operator_count; i++) {
         add_node(graph, GRAPH_OPERATOR, config->operators[i].name, config->operators[i].place, i);

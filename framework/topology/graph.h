@@ -187,6 +187,7 @@ struct graph_node {
     uint32_t topic;        /* the first of a source; GRAPH_NONE: an operator */
     struct graph_output *outputs; /* a source's and repartition's one output; an operator's ports */
     uint32_t output_count;
+    bool reduces;               /* It is a source with `fields`. */
     bool has_store, has_timers; /* of an operator; the second means a timer callback */
     uint32_t flags; /* LEAT_NODE_ flags, as its operator has declared them to the plan */
     struct graph_time_use time_use;

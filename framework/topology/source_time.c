@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "topology/source_time.h"
 
-#include "leat/json.h"
 #include "record/utf8.h"
 
 #include <inttypes.h>
@@ -115,7 +114,8 @@ static enum status read_field(const struct config_source *source, struct source_
 {
     size_t at = 0;
     leat_json_field field = {.name = source->timestamp, .path = true};
-    const char *wrong = leat_json_find(value, &field, 1, &at);
+    const char *wrong = reading.field != NULL ? NULL : leat_json_find(value, &field, 1, &at);
+    field = reading.field != NULL ? *reading.field : field;
     if (wrong != NULL) {
         return error_set(
             error, STATUS_BAD_RECORD, ERROR_OTHER,

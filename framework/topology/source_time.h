@@ -7,7 +7,7 @@
 #define LEAT_TOPOLOGY_SOURCE_TIME_H
 
 #include "base/warnings.h"
-#include "leat/operator.h"
+#include "leat/json.h"
 #include "topology/config.h"
 
 /** What is known where a record is read. */
@@ -16,7 +16,8 @@ struct source_reading {
     /* An earlier record has given the partition a time. Until then, a number without a unit that
        looks like seconds is refused. Afterwards it may be a clock that began near 0. */
     bool has_time;
-    struct warnings *warnings; /* NULL = small numbers cause no warning */
+    struct warnings *warnings;    /* NULL = small numbers cause no warning */
+    const leat_json_field *field; /* It is NULL unless the caller has found that of `timestamp`. */
 };
 
 /** Whether the source dates or refuses records: for all others source_time does nothing. */

@@ -4,6 +4,7 @@
 #define LEAT_OPERATORS_FIELDS_H
 
 #include "record/extensions/fields.h"
+#include "record/picks.h"
 #include "record/similar.h"
 
 /** What one instance knows of one field. All zero at first. */
@@ -13,6 +14,10 @@ struct field_watch {
     bool of_key;    /* The caller sets this for a field of the key. */
     bool of_result; /* The same for a field of the node's own results. */
     struct leat_similar similar;
+    /* fields_require reads the field from the scan that the nodes of the task share. */
+    struct leat_shared_picks *shared;
+    struct leat_picked_field picked;
+    bool asked_for_shared;
 };
 
 /** Observes whether `text`, which leat_json_read has read, had the field. */

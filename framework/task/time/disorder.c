@@ -35,6 +35,7 @@ struct disorder {
     struct warnings *warnings;
     int64_t passed_ms;    /* Records up to this time were released before the check began. */
     const char *id_field; /* If set, only records that also agree in it are compared. */
+    struct leat_picked_field picked_id;
     bool warned_out_of_order, warned_equal;
     struct last_record keys[KEYS];
 };
@@ -67,11 +68,15 @@ struct disorder *disorder_create(const struct graph *graph, uint32_t node,
 
 /* Returns the hash of the `id_field` in a JSON value, or 0 if that field is not set or not
    found. */
-static uint32_t hash_id(const struct disorder *disorder, leat_bytes value)
+static uint32_t hash_id(struct disorder *disorder, struct leat_shared_picks *shared,
+                        leat_bytes value)
 {
     leat_json_field id = {.name = disorder->id_field, .path = true};
     size_t at = 0;
-    bool found = id.name != NULL && leat_json_scan(value, &id, 1, &at) == NULL && id.text.size > 0;
+    bool found = id.name != NULL &&
+                 (leat_shared_find(shared, &disorder->picked_id, value, &id) ||
+                  leat_json_scan(value, &id, 1, &at) == NULL) &&
+                 id.text.size > 0;
     return found ? hash_crc32c(0, id.text.data, id.text.size) : 0;
 }
 
@@ -141,8 +146,9 @@ static void warn_equal(const struct disorder *disorder, const struct last_record
 
 /* Compares a record with the last one of its key, and remembers it. Returns whether it is out of
    order. */
-bool disorder_take(struct disorder *disorder, const leat_record *record, const struct sort_key *key,
-                   int64_t time_ms, int64_t missed_ms)
+bool disorder_take(struct disorder *disorder, struct leat_shared_picks *shared,
+                   const leat_record *record, const struct sort_key *key, int64_t time_ms,
+                   int64_t missed_ms)
 {
     struct last_record now = {.timestamp_ms = record->timestamp_ms};
     /* A tombstone has Kafka's timestamp, which may be years after that of its row. */
@@ -151,7 +157,7 @@ bool disorder_take(struct disorder *disorder, const leat_record *record, const s
         return false;
     }
     now.hash = hash_table(record->key.data, record->key.size) + record->input +
-               hash_id(disorder, record->value);
+               hash_id(disorder, shared, record->value);
     if (!disorder->warned_equal) {
         now.value_hash = hash_crc32c(0, record->value.data, record->value.size);
     }

@@ -9,6 +9,7 @@
 
 #include "base/warnings.h"
 #include "leat/operator.h"
+#include "record/picks.h"
 #include "task/time/sort_key.h"
 #include "topology/graph.h"
 
@@ -23,7 +24,8 @@ struct disorder *disorder_create(const struct graph *graph, uint32_t node,
 /** Returns whether a record is, or may be, older than the last one of its key, and warns of the
  *  first such record. `key` is its sort key, and `time_ms` the largest timestamp of its source
  *  partition up to it. `missed_ms` is how far the sorter was already past `key`, or -1. */
-bool disorder_take(struct disorder *disorder, const leat_record *record, const struct sort_key *key,
-                   int64_t time_ms, int64_t missed_ms);
+bool disorder_take(struct disorder *disorder, struct leat_shared_picks *shared,
+                   const leat_record *record, const struct sort_key *key, int64_t time_ms,
+                   int64_t missed_ms);
 
 #endif

@@ -311,7 +311,7 @@ static void watch_order(struct instance *instance, const leat_record *record,
             disorder_create(task->program->graph, instance->node, task->program->warnings,
                             last.time_ms, instance->id_field);
     }
-    bool back = disorder_take(sorter->disorder, record, key, time_ms, missed_ms);
+    bool back = disorder_take(sorter->disorder, &task->shared, record, key, time_ms, missed_ms);
     if (back) {
         meters_add(task->meters, sorter->disorder_slot, 1);
     }
@@ -530,14 +530,14 @@ enum status task_release(struct task *task, uint32_t flags)
     task->work->record_time.ms =
         item->time_ms < 0 ? NO_TIME : smaller(time_ms, add_capped(item->time_ms, order_ms));
     task->work->record_time.counts = item->counts;
+    /* In a test, a value that is not shared gets a copy of its exact size (loans.c). */
+    task->shared.value = task->exact_loans ? (leat_bytes){0} : record.value;
+    task->shared.picks.scanned = NULL;
     watch_order(instance, &record, &item->key, item->time_ms, -1);
 
     uint32_t taken = node_times_input(task->times);
     node_times_set_input(task->times, item->input == SORT_NO_INPUT ? taken : item->input);
     task->work->origin = task_released_record(task);
-    /* In a test, a value that is not shared gets a copy of its exact size (loans.c). */
-    task->shared.value = task->exact_loans ? (leat_bytes){0} : record.value;
-    task->shared.picks.scanned = NULL;
     enum status status = task_process(instance, &record);
     task->work->origin = NULL;
     task->shared.value = (leat_bytes){0};

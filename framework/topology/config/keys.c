@@ -343,6 +343,12 @@ static const struct config_key source_keys[] = {
      MEMBER(struct config_source, idle_ms),
      .summary = "when a partition has no more records: how long to wait for new ones before later "
                 "records of other partitions are processed"},
+    {.name = "fields",
+     .type = KEY_STRINGS,
+     COUNTED(struct config_source, fields, field_count),
+     .summary =
+         "the fields of the JSON value that the job needs, or paths such as `a.b`; all others "
+         "are dropped as a record is read"},
     {.name = "timestamp",
      .type = KEY_FIELD,
      MEMBER(struct config_source, timestamp),

@@ -87,6 +87,11 @@ static enum status fill_defaults(const struct config_reader *reader, struct conf
         if (source->timestamp != NULL && config_node_child(node, "max_ahead") == NULL) {
             source->max_ahead_ms = MAX_AHEAD_MS;
         }
+        const struct config_node *fields = config_node_child(node, "fields");
+        if (fields != NULL && fields->kind == NODE_LIST && fields->count == 0) {
+            return config_node_error(reader, fields, error,
+                                     "expected at least one field, found none");
+        }
     }
     for (size_t i = 0; i < config->repartition_count; i++) {
         struct config_repartition *repartition = &config->repartitions[i];
