@@ -284,9 +284,19 @@ static bool is_read_to_end(struct watch *watch, struct broker *broker, uint32_t 
     return read;
 }
 
+static bool is_all_here(const struct watch *watch, uint32_t index)
+{
+    int32_t count = 0;
+    for (const struct partition_metrics *row = NULL;
+         (row = metrics_next_partition(watch->metrics, row));) {
+        count += row->task != NULL && row->node == watch->program->graph->topics[index].node;
+    }
+    return count == watch->partition_counts[index];
+}
+
 /* The lag here leaves out the tasks of other instances, and what was written since ask_ends. So the
    broker is asked about all repartitions while this process is idle: at each step until they are
-   read, and then when it is `due`. */
+   read. After that, only those that other instances share are asked about, when it is `due`. */
 static void ask_repartitions(struct watch *watch, struct broker *broker, bool due)
 {
     const struct graph *graph = watch->program->graph;
@@ -299,7 +309,9 @@ static void ask_repartitions(struct watch *watch, struct broker *broker, bool du
     }
     bool read = true;
     for (uint32_t t = 0; t < graph->topic_count && read; t++) {
-        read = !is_repartition(&graph->topics[t]) || is_read_to_end(watch, broker, t);
+        read = !is_repartition(&graph->topics[t]) ||
+               (moved == watch->drained_at && is_all_here(watch, t)) ||
+               is_read_to_end(watch, broker, t);
     }
     ensure(pthread_mutex_lock(&watch->lock) == 0);
     watch->drained_at = read ? moved : -1;
