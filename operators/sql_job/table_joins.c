@@ -90,7 +90,9 @@ static void look_up(struct join *join, const struct equality *const *parts)
             (void)entry_set_text(job->tree, join->right.last_node, "order", "time");
         }
     }
-    if (right_ms > 0) {
+    /* The plan lets records wait for a table that is sorted upstream, also while its source is
+     * idle. `wait` would end once another source has moved the stream on. */
+    if (right_ms > 0 && !(has_history && join->right.last_node != NULL)) {
         entry_set_duration(job->tree, params, "wait", right_ms);
     }
     join->result.disorder_ms = left_ms;

@@ -3,6 +3,8 @@
 set(tester "${PROJECT_SOURCE_DIR}/build/tools/peers/bin/python3" -B "${CMAKE_CURRENT_SOURCE_DIR}/sql_jobs.py")
 leat_add_script_test(sql_jobs_tried LABEL operator COMMAND ${tester} --seeds 1..12 --ways try)
 leat_add_script_test(sql_jobs_run LABEL operator COMMAND ${tester} --seeds 13 --ways partitions runs)
+# One source moves a lookup's stream on, while the rows of the other wait in a sorter.
+leat_add_script_test(sql_jobs_idle_table LABEL operator COMMAND ${tester} --seeds 500322 --ways runs)
 if(NOT LEAT_SANITIZE)
     # Each is a part of scripts/prove, which has 30 minutes.
     leat_add_script_test(sql_jobs_more LABEL random_jobs prove TIMEOUT 1800 COMMAND ${tester} --seeds 1..250 --parallel 6)
