@@ -324,11 +324,15 @@ static enum status refuse_count(const struct survey *survey, const struct graph_
                          topic->name, found, needed);
     }
     const struct graph_node *nodes = survey->graph->nodes;
-    return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
-                     "internal topic %s has %" PRId32 " partitions, but %" PRId32
-                     " are needed: \"partitions\" of \"%s\" says so. Set it to %" PRId32
-                     ", or use a new application id",
-                     topic->name, found, needed, nodes[nodes[topic->node].owner].name, found);
+    return error_set(
+        error, STATUS_FATAL, ERROR_MISMATCH,
+        "internal topic %s has %" PRId32 " partitions, but %" PRId32
+        " are needed: \"partitions\" of \"%s\" says so. Set it to %" PRId32
+        ", or use a new application id%s",
+        topic->name, found, needed, nodes[nodes[topic->node].owner].name, found,
+        topic->role == TOPIC_REPARTITION && needed % found == 0
+            ? ". To keep the state, export it with the old file, and import it with this one"
+            : "");
 }
 
 /* Checks the partition count and the settings of a topic. `partitions` 0 allows any count. */
@@ -785,7 +789,16 @@ static void advise_deletion(const struct survey *survey, struct error *error)
         last = graph->topics[t].name;
     }
     struct error cause = *error;
-    if (last != NULL && helps) {
+    enum { SENTENCE_SIZE = 80 };
+    if (last != NULL && helps &&
+        strlen(cause.text) + names.size + strlen(last) + SENTENCE_SIZE >= sizeof cause.text) {
+        log_warn("topics", "to give up the state, delete these topics: %s%s%s", buffer_text(&names),
+                 names.size == 0 ? "" : ", ", last);
+        (void)error_set(error, cause.status, cause.code,
+                        "%s. Or give up the state: stop the job, delete the topics that the "
+                        "warning names, and run topology reset",
+                        cause.text);
+    } else if (last != NULL && helps) {
         (void)error_set(error, cause.status, cause.code,
                         "%s. Or give up the state: stop the job, delete %s%s%s, and run topology "
                         "reset",

@@ -63,7 +63,7 @@ static enum status make_one(const char *path, struct error *error)
     struct stat found;
     if (code == EEXIST || code == EISDIR || code == EROFS) {
         if (stat(path, &found) != 0) {
-            return directory_failed(error, errno, "making folder", path);
+            return directory_failed(error, code == EROFS ? code : errno, "making folder", path);
         }
         if (S_ISDIR(found.st_mode)) {
             return STATUS_OK;

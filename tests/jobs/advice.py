@@ -100,6 +100,8 @@ CASES = [
             params={"select": 'SELECT at AS "value.timestamp", x FROM record'}),
     setting("unknown_field", "the fields there are: x", {"n": count("a", params=LATEST), "s": sql("n", where="y")}, "s",
             where="x"),
+    Case("dropped_field", 'add it to "fields"', {"sources": {"a": {"fields": ["y"]}}, "n": sql("a", where="x")},
+         {"sources": {"a": {"fields": ["y", "x"]}}}),
     setting("divided_mean", "write 1.0 * x", {"n": count("a", params={"columns": ["avg(x) AS x"]}),
                                               "s": sql("n", "SELECT x / 1000 AS y FROM record", table=True)}, "s",
             params={"select": "SELECT 1.0 * x / 1000 AS y FROM record"}),

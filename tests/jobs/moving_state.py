@@ -182,7 +182,8 @@ class GoingBack(Case):
         self.begin()
         later = {"sources": {name: {"topic": self.topic(name)} for name in ("sales", "clicks")},
                  "operators": {"again": {**TOTALS, "from": "clicks"}},
-                 "sinks": {name: {"topic": self.topic(name), "from": node} for name, node in (("out", "totals"), ("more", "again"))}}
+                 "sinks": {name: {"topic": self.topic(name), "from": node}
+                           for name, node in (("out", "totals"), ("more", "again"))}}
         self.write(**later)
         self.job.create_topics()
         self.send(5, topic="clicks")

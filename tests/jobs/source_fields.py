@@ -3,6 +3,7 @@
 """`fields` of a source: only these are processed, sent and stored."""
 import contextlib
 import json
+import re
 import sqlite3
 import unittest
 
@@ -72,6 +73,12 @@ class Fields(harness.TestCase):
         self.assertIn('the field "amount" is always NULL', self.job.check("--strict", code=2))
         self.write(["shop.id", "amount"], operators)
         self.assertNotIn("always NULL", self.job.check())
+        self.write(["shop.name", "amount"], operators)
+        self.assertIn('the field "shop.id" is always NULL, since source "in" drops it', self.job.check())
+        join = {"pairs": {"use": "join_streams", "from": {"left": "in", "right": "in"}, "by": {"left": "id", "right": "id"},
+                          "select": "left.shop, right.amount"}}
+        self.write(["id", "shop.name"], join)
+        self.assertEqual(re.findall(r'the field "(.*)" is always NULL', self.job.check()), ["right.amount"])
         self.write([])
         self.assertIn("expected at least one field", self.job.check(code=2))
 

@@ -201,6 +201,8 @@ def record(release):
             if ending == "stopped":
                 feed(job, parts[1])
                 job.run()
+                if "\n  export " in job.execute("--help").stdout:
+                    job.call("export", "exported")
             else:
                 run_and_kill(job, parts[1], count)
             feed(job, parts[2])
@@ -208,10 +210,12 @@ def record(release):
             ordered.check_contents(job, ending)
 
 
-def check(release, ending, keep_state=True):
+def check(release, ending, keep_state=True, imports=False):
     with release.job(ending) as job:
         if not keep_state:
             shutil.rmtree(job.folder / "upgrade.state")
+        if imports:
+            job.call("import", "exported", "--rewind", "--execute")
         parts = load(job, "input.json")
         feed(job, parts[3])
         log = job.run()

@@ -34,8 +34,9 @@ static enum status check_directory(const char *path, bool *exists, struct error 
     }
     return is_empty ? STATUS_OK
                     : error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
-                                "%s is %s; an export needs a new or empty directory", path,
-                                *exists ? "not empty" : "not a directory");
+                                "%s is %s; an export needs a new or empty directory. Remove what "
+                                "an interrupted export has left",
+                                path, *exists ? "not empty" : "not a directory");
 }
 
 static void remove_file(const struct export *export, const char *name)

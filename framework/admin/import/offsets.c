@@ -177,6 +177,7 @@ static const struct exported_offset *find_predecessor(const struct import_input 
                                                       int32_t partition)
 {
     const struct exported_input *exported = input->exported;
+    ensure(exported == NULL || exported->offsets != NULL);
     bool continues = exported != NULL && (exported->is_internal || input->continues[partition]);
     return continues ? &exported->offsets[partition % exported->partition_count] : NULL;
 }

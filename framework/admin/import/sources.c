@@ -167,6 +167,7 @@ static enum status plan_partition(struct import *import, uint32_t index,
     const struct graph_topic *topic = &import->admin.program->graph->topics[index];
     struct import_input *input = &import->inputs[index];
     const struct exported_input *exported = input->exported;
+    ensure(exported == NULL || comparison->matches != NULL);
     bool matches =
         exported != NULL && partition < exported->partition_count && comparison->matches[partition];
     int64_t old = matches ? exported->offsets[partition].offset : BROKER_NO_OFFSET;

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Plan fields: follows the names of fields through the job, and warns of one that cannot exist. */
 #include "base/bytes.h"
-#include "record/path.h"
 #include "topology/plan/findings.h"
 
 #include <stdlib.h>
@@ -32,28 +31,6 @@ static void add_name(struct names *names, const char *name)
     }
 }
 
-/* Adds the first names of a source's `fields`. False: one of them is in quotes, so more may
- * exist. */
-static bool add_kept_fields(const struct planning *planning, uint32_t node, struct names *names)
-{
-    const struct config *config = planning->graph->config;
-    const struct config_source *source =
-        &config->sources[planning->graph->nodes[node].config_index];
-    bool known = true;
-    for (size_t i = 0; i < source->field_count; i++) {
-        const char *name = source->fields[i];
-        struct leat_path_step step = {0};
-        if (leat_path_step(name, name, &step) != NULL && step.name.data != NULL) {
-            char *first = arena_take(config->arena, step.name.size + 1);
-            *(char *)mempcpy(first, step.name.data, step.name.size) = 0;
-            add_name(names, first);
-        }
-        add_name(names, name);
-        known = known && !step.escaped;
-    }
-    return known;
-}
-
 /* Adds what an output of the node gives, if its inputs have the fields of `input`. */
 static void add_output(const struct planning *planning, uint32_t node, uint32_t output,
                        const struct names *input, struct names *names)
@@ -63,7 +40,7 @@ static void add_output(const struct planning *planning, uint32_t node, uint32_t 
                   (declared != NULL &&
                    (config_part_is_half(planning_given(planning, node)->part) ||
                     (output < declared->output_count && declared->outputs[output].passes_fields)));
-    bool gives = planning->graph->nodes[node].reduces && add_kept_fields(planning, node, names);
+    bool gives = false;
     for (size_t i = 0; passes && i < input->count; i++) {
         add_name(names, input->items[i]);
     }

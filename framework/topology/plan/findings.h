@@ -41,6 +41,7 @@ void findings_on_nodes(struct planning *planning);
 void findings_on_tables(struct planning *planning);
 /** plan/fields.c */
 void findings_on_fields(struct planning *planning);
+void findings_on_kept_fields(struct planning *planning);
 /** plan/zones.c */
 void findings_on_zones(struct planning *planning);
 /** plan/table_time.c */
