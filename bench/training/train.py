@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""train.py PROGRAM: runs the job from which the compiler learns which code is hot. scripts/package calls it.
+"""train.py PROGRAM: runs the jobs from which the compiler learns which code is hot. scripts/package calls it.
 
-The job tracks random parcels with the usual operators. No benchmark measures this job or its input.
+One job tracks random parcels with the usual operators, and `topology try` runs another on a CSV file of weighings.
+No benchmark measures these jobs or their input.
 """
 
 import datetime
@@ -49,6 +50,14 @@ def scans(dice: random.Random) -> Iterator[str]:
         yield record(parcel, time_ms, value)
 
 
+def weighings(dice: random.Random) -> Iterator[str]:
+    yield "scale,grams,checked,note,weighed\n"
+    for number in range(SCANS // 3):
+        time = datetime.datetime.fromtimestamp(START_MS // 1000 + number, datetime.UTC).isoformat()
+        note = ", ".join(dice.choices(WORDS, k=dice.randrange(3)))
+        yield f'scale {dice.randrange(40)},{dice.randrange(120000) / 10},{dice.randrange(2)},"{note}",{time}\n'
+
+
 def main() -> None:
     program, dice = Path(sys.argv[1]).resolve(), random.Random(1)
     with tempfile.TemporaryDirectory(prefix="leat-training.") as work:
@@ -62,6 +71,9 @@ def main() -> None:
         call("produce", "parcels", "--format", "json", lines="".join(parcels(dice)))
         call("produce", "scans", "--format", "json", lines="".join(scans(dice)))
         call("run", "--until-end", "--close-windows")
+        file = Path(work) / "weighings.csv"
+        file.write_text("".join(weighings(dice)))
+        subprocess.run([program, "try", Path(__file__).with_name("weighings.json"), file], stdout=subprocess.DEVNULL, check=True)
 
 
 if __name__ == "__main__":
