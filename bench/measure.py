@@ -5,6 +5,7 @@ import json
 import os
 import signal
 import subprocess
+import tempfile
 import time
 from pathlib import Path
 
@@ -43,12 +44,23 @@ def command(*argv, **options):
     return done.stdout
 
 
+def output_lines(*argv):
+    """The same line by line, for an output that is too large to hold."""
+    with tempfile.TemporaryFile("w+") as errors:
+        with subprocess.Popen([str(a) for a in argv], text=True, stdout=subprocess.PIPE, stderr=errors) as child:
+            yield from child.stdout
+        if child.returncode != 0:
+            errors.seek(0)
+            raise Failure(f"{' '.join(str(a) for a in argv)}: {errors.read()[-2000:]}")
+
+
 class Process:
     """A measured program. Its CPU comes from wait4, so nothing of it is missed."""
 
     living = set()
 
-    def __init__(self, argv, log):
+    def __init__(self, argv, log, output=None):
+        """The standard output goes to the open file `output`, or else to the log."""
         self.log = Path(log)
         self.argv = [str(a) for a in argv]
         self.peak_mib = self.anonymous_mib = 0.0
@@ -57,7 +69,7 @@ class Process:
         with open(self.log, "w") as out:
             self.began = now()
             try:
-                self.child = subprocess.Popen(self.argv, stdout=out, stderr=subprocess.STDOUT,
+                self.child = subprocess.Popen(self.argv, stdout=output or out, stderr=out,
                                               stdin=subprocess.DEVNULL)
             except OSError as error:
                 raise Failure(f"{self.argv[0]}: {error}") from error

@@ -25,7 +25,7 @@ from pathlib import Path
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parent))
-from measure import ROOT, Broker, Failure, Process, command  # noqa: E402
+from measure import ROOT, Broker, Failure, Process, command, output_lines  # noqa: E402
 
 FOLDER = ROOT / "bench/nexmark"
 SQL_FOLDER = FOLDER / "sql"
@@ -136,8 +136,8 @@ class Nexmark:
 
     def rows(self, query, name):
         """What the query has written. Of a table the newest row of each key counts."""
-        records = [json.loads(line) for line in
-                   self.call("consume", query, name, "--until-end", "--format", "json").splitlines()]
+        records = map(json.loads, output_lines(self.topology, "consume", self.file(query), name, "--until-end",
+                                               "--format", "json", "--broker", self.place))
         if json.loads((FOLDER / f"{query}.json").read_text()).get("x-output") == "table":
             records = {record["key"]: record for record in records}.values()
         return collections.Counter(canonical(json.loads(record["value"])) for record in records

@@ -22,7 +22,7 @@ COLUMNS = (("leat", "rate"), ("leat-w2", "rate"), ("flink", "rate"), ("leat", "c
 
 SYSTEMS = {"leat": ("Leat, one worker", "#8bbde6"), "leat-w2": ("Leat, two workers", "#1f5f9e"), "flink": ("Flink", "#e08a2e")}
 PANELS = (("rate", "Thousand events per second", "more is better"),
-          ("cpu", "CPU seconds per million events", "without the broker; less is better"),
+          ("cpu", "CPU seconds per million events", "with the broker; less is better"),
           ("peak_mib", "Peak memory in MiB", "less is better"))
 LEFT, TOP, PANEL_WIDTH, LONGEST_BAR, BAR_HEIGHT, QUERY_HEIGHT = 55, 95, 255, 195, 13, 52
 
@@ -71,15 +71,20 @@ def bar(x: float, y: float, width: float, system: str) -> str:
     return f'<rect x="{x:.0f}" y="{y:.0f}" width="{width:.1f}" height="{BAR_HEIGHT - 1}" fill="{SYSTEMS[system][1]}"/>'
 
 
+def drawn(values: dict[tuple[str, str], float], system: str, figure: str) -> float:
+    """Returns the value of a bar. That of the CPU time includes the broker's."""
+    return values[system, figure] + (values[system, "broker_cpu"] if figure == "cpu" else 0)
+
+
 def panel(table: Table, figure: str, x: int) -> list[str]:
     """Returns the bars of one figure, on a linear scale that begins at 0."""
     systems = [system for system, name in COLUMNS if name == figure]
-    largest = max(values[system, figure] for values in table.values() for system in systems)
+    largest = max(drawn(values, system, figure) for values in table.values() for system in systems)
     parts = []
     for row, values in enumerate(table.values()):
         top = TOP + row * QUERY_HEIGHT + (len(SYSTEMS) - len(systems)) * BAR_HEIGHT // 2
         for place, system in enumerate(systems):
-            value = values[system, figure]
+            value = drawn(values, system, figure)
             y, width = top + place * BAR_HEIGHT, value / largest * LONGEST_BAR
             parts += [bar(x, y, width, system), text(x + width + 4, y + 10, shown(figure, value), 11)]
     return parts

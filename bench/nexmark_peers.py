@@ -11,44 +11,48 @@ import json
 import re
 import select
 import shutil
-import statistics
 import string
 import subprocess
 import time
-from collections.abc import Iterator
+from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
 import nexmark
+from comparison import Figures, Rows, Runs, delete_topics, median, print_ratio, same_rows
 from measure import ROOT, Failure, memory_mib, now
 
 SCRIPTS = ROOT / "bench/flink/queries"
-QUERIES = [query for query in nexmark.QUERIES if (SCRIPTS / f"{query}.sql").exists()]
+QUERIES = nexmark.QUERIES
+# Earlier releases were compared on these nine queries alone, so their ratio is printed too.
+NINE_QUERIES = ("q1", "q2", "q3", "q5", "q7", "q8", "q11", "q17", "q20")
 SYSTEMS = ("leat", "flink", "leat-w2")
-RATIOS = (("leat", "flink", "cpu", "CPU an event"), ("leat-w2", "flink", "rate", "events/s"),
-          ("leat-w2", "flink", "peak_mib", "peak memory"), ("leat", "before", "cpu", "CPU an event"),
-          ("leat", "before", "rate", "events/s"), ("leat", "before", "broker_cpu", "CPU of the broker"))
+# The system "fields" is Leat with this list as the source's `fields`.
+FIELDS = {"q4": ["Auction.id", "Auction.category", "Auction.expires", "Bid.auction", "Bid.price", "Bid.date_time"]}
+RATIOS = (("leat", "flink", "total_cpu"), ("leat", "flink", "cpu"), ("leat", "flink", "rate"), ("leat-w2", "flink", "rate"),
+          ("leat-w2", "flink", "peak_mib"), ("leat", "before", "total_cpu"), ("leat", "before", "cpu"),
+          ("leat", "before", "broker_cpu"), ("leat", "before", "rate"), ("fields", "before", "total_cpu"),
+          ("fields", "leat", "total_cpu"))
 WARM_UP = ("q20", "q17")
 PARTITIONS = 2
 STEADY_FROM = 0.3  # of the input
 OPENED = ("lang", "net", "nio", "time", "util", "util.concurrent", "util.concurrent.atomic")
-
-Figures = dict[str, float]
 
 
 def write_events(file: Path, number: int) -> None:
     """Deals the events to the partitions in turn. Each ends with a bid a minute later, which closes all windows."""
     lines = nexmark.generate(number, nexmark.EVENTS_A_SECOND).splitlines()
     end = json.loads(lines[-1])["timestamp_ms"] + 60000
-    bid = {"auction": 1, "bidder": 1, "price": 1, "channel": "", "url": "", "date_time": end, "extra": ""}
+    bid = {"auction": 1, "channel": "", "url": "https://example.com/a/b/c/item.htm", "date_time": end, "extra": ""}
     for partition in range(PARTITIONS):
-        closing = json.dumps({"Bid": {**bid, "price": 1 + partition}})
+        # The bids differ in bidder and price, so that no query has to break a tie between them.
+        closing = json.dumps({"Bid": {**bid, "bidder": 1 + partition, "price": 1 + partition}})
         lines.append(json.dumps({"timestamp_ms": end, "value": closing}))
     with open(file, "w") as out:
         out.writelines(f'{{"partition": {i % PARTITIONS}, {line[1:]}\n' for i, line in enumerate(lines))
 
 
-def with_options(options: dict[str, object]) -> str:
+def with_options(options: Mapping[str, object]) -> str:
     return ", ".join(f"'{name}' = '{value}'" for name, value in options.items())
 
 
@@ -76,9 +80,11 @@ class Flink:
                   "properties.isolation.level": "read_committed", "properties.max.poll.records": 5000}
         sink = {**kafka, "topic": name, "sink.delivery-guarantee": "exactly-once", "sink.transactional-id-prefix": name,
                 "properties.transaction.timeout.ms": 600000, "properties.linger.ms": 20, "properties.batch.size": 131072}
+        side_input = {**kafka, "connector": "upsert-kafka", "topic": "side_input", "key.format": "raw", "value.format": "raw",
+                      "value.fields-include": "EXCEPT_KEY", "scan.bounded.mode": "latest-offset"}
         return string.Template((SCRIPTS / f"{query}.sql").read_text()).substitute(
             time="ts TIMESTAMP_LTZ(3) METADATA FROM 'timestamp' VIRTUAL, WATERMARK FOR ts AS ts - INTERVAL '0.001' SECOND",
-            source=with_options(source),
+            source=with_options(source), side_input=with_options(side_input),
             sink=with_options({**sink, "connector": "kafka", "format": "json", "json.encode.decimal-as-plain-number": "true"}),
             table_sink=with_options({**sink, "connector": "upsert-kafka", "key.format": "json", "value.format": "json"}))
 
@@ -113,13 +119,19 @@ def earlier(leat: nexmark.Nexmark, build: Path) -> nexmark.Nexmark:
     return other
 
 
+def ranked_bids(lists: Rows) -> Rows:
+    """Leat's q19 writes a list for each auction. This returns a row for each bid in these lists, as Flink writes them."""
+    return collections.Counter(nexmark.canonical({**bid, "rank_number": rank})
+                               for row in lists.elements() for rank, bid in enumerate(json.loads(row)["bids"], 1))
+
+
 class Comparison:
     def __init__(self, bench: Any) -> None:
         self.bench, self.broker = bench, bench.broker("kafka")
         events = bench.work / "events.jsonl"
         write_events(events, bench.options.records)
         self.leat = nexmark.Nexmark(bench.programs / "topology", self.broker.place, bench.work, events, PARTITIONS)
-        self.programs = {"leat": self.leat, "leat-w2": self.leat}
+        self.programs = {"leat": self.leat, "leat-w2": self.leat, "fields": self.leat}
         if bench.options.before:
             self.programs["before"] = earlier(self.leat, ROOT / bench.options.before)
         self.systems = list(SYSTEMS) if bench.options.peers else ["leat"]
@@ -129,7 +141,9 @@ class Comparison:
         self.flink = Flink(bench.work, self.broker.address, self.leat.events) if bench.options.peers else None
 
     def run_leat(self, query: str, name: str, system: str) -> Figures:
-        process = self.programs[system].start(query, name, *(("--set", "workers=2") if system == "leat-w2" else ()))
+        settings = {"leat-w2": ["--set", "workers=2"],
+                    "fields": ["--set", f"sources.events.fields={json.dumps(FIELDS.get(query))}"]}
+        process = self.programs[system].start(query, name, *settings.get(system, []))
         limit = now() + nexmark.RUN_LIMIT_S
         while "task running" not in process.log.read_text() and not process.poll() and now() < limit:
             time.sleep(0.005)
@@ -139,55 +153,48 @@ class Comparison:
         return {"rate": self.leat.events / seconds, "cpu": process.cpu / self.leat.events * 1e6, "seconds": seconds,
                 "peak_mib": process.peak_mib}
 
-    def run(self, query: str, system: str, read: bool) -> tuple[Figures, collections.Counter[str] | None]:
+    def run(self, query: str, system: str, read: bool) -> tuple[Figures, Rows | None]:
         """The figures of one run, and its rows if they are to be read."""
         name = self.bench.fresh(f"{query}-{system}").replace("-", "_")
         self.leat.create(name)
         before = self.broker.cpu()
         figures = self.flink.run(query, name) if self.flink and system == "flink" else self.run_leat(query, name, system)
         figures["broker_cpu"] = (self.broker.cpu() - before) / self.leat.events * 1e6
+        figures["total_cpu"] = figures["cpu"] + figures["broker_cpu"]
         rows = self.leat.rows(query, name) if read else None
-        topics = [json.loads(line)["topic"] for line in self.leat.call("topics", "q0", "list", "--json").splitlines()]
-        for topic in topics:
-            if topic == name or topic.startswith(f"nexmark_{name}-"):
-                self.broker.call("delete", topic)
+        if rows and query == "q19" and system != "flink":
+            rows = ranked_bids(rows)
+        delete_topics(self.bench, self.broker, self.leat.file(query), name, f"nexmark_{name}")
         shutil.rmtree(self.bench.work / "state", ignore_errors=True)
         return figures, rows
 
-    def compare(self, query: str, repetitions: int) -> dict[str, list[Figures]]:
+    def compare(self, query: str, repetitions: int) -> Runs:
         """The rows of the first repetition are compared, since reading them takes longer than the runs."""
-        runs: dict[str, list[Figures]] = {system: [] for system in self.systems}
+        systems = [*self.systems, "fields"] if query in FIELDS else self.systems
+        runs: Runs = {system: [] for system in systems}
         rows = {}
         for repetition in range(repetitions):
-            for system in self.systems:
+            for system in systems:
                 figures, found = self.run(query, system, read=repetition == 0)
                 runs[system].append(figures)
                 if found is not None:
                     rows[system] = found
-        expected = rows[self.reference]
-        for system, found in rows.items():
-            if not found or found != expected:
+        for system in systems:
+            if not same_rows(query, system, rows[system], self.reference, rows[self.reference]):
                 self.bench.exact = False
-                print(f"NOT EXACT: {query}: {system} wrote {found.total()} rows, {self.reference} {expected.total()}; "
-                      f"only {system}: {list(found - expected)[:2]}; only {self.reference}: {list(expected - found)[:2]}")
-        for system in self.systems:
             print(f"{query:5}{system:9}{median(runs[system], 'rate') / 1e3:12.0f}" +
                   "".join(f"{median(runs[system], name):12.2f}" for name in ("seconds", "cpu", "broker_cpu")) +
                   f"{median(runs[system], 'peak_mib'):12.0f}{rows[system].total():12}", flush=True)
         return runs
 
 
-def median(runs: list[Figures], name: str) -> float:
-    return statistics.median(run[name] for run in runs)
-
-
-def summary(results: dict[str, dict[str, list[Figures]]]) -> Iterator[str]:
-    for system, other, name, title in RATIOS:
-        if any(other not in runs for runs in results.values()):
-            continue
-        ratios = {query: median(runs[system], name) / median(runs[other], name) for query, runs in results.items()}
-        yield (f"{system} / {other}, {title}: geometric mean {statistics.geometric_mean(ratios.values()):.2f}; " +
-               ", ".join(f"{query} {ratio:.2f}" for query, ratio in ratios.items()))
+def print_summary(results: dict[str, Runs]) -> None:
+    for ratio in RATIOS:
+        print_ratio(results, *ratio)
+    if set(NINE_QUERIES) < set(results):
+        print("Of the nine queries that earlier releases were compared on:")
+        for other in "flink", "before":
+            print_ratio({query: results[query] for query in NINE_QUERIES}, "leat", other, "total_cpu")
 
 
 def measure(bench: Any) -> None:
@@ -209,4 +216,4 @@ def measure(bench: Any) -> None:
     finally:
         if comparison.flink:
             comparison.flink.close()
-    print("\n".join(summary(results)))
+    print_summary(results)

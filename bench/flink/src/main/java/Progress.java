@@ -33,7 +33,7 @@ public class Progress implements MetricReporterFactory, MetricReporter {
         String operator = String.valueOf(group.getAllVariables().get("<operator_name>"));
         if (name.equals("numberOfCompletedCheckpoints")) {
             completed = (Gauge<?>) metric;
-        } else if (name.equals("numRecordsIn") && operator.startsWith("Source")) {
+        } else if (name.equals("numRecordsIn") && operator.startsWith("Source: events")) {
             sources.add((Counter) metric);
         }
     }
