@@ -294,7 +294,7 @@ static enum status create_tables(struct lmdb_store *store, const char *const *na
     lmdb_exclude_snapshot(store); /* LMDB's lock of the writer always comes first. */
     if (code == 0) {
         for (size_t i = 0; code == 0 && i < count; i++) {
-            code = mdb_dbi_open(txn, names[i], MDB_CREATE, &dbis[i]);
+            code = lmdb_open_database(txn, names[i], MDB_CREATE, &dbis[i]);
         }
         if (code == 0) {
             code = mdb_txn_commit(txn);

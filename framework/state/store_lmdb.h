@@ -217,6 +217,8 @@ enum status lmdb_release_snapshot(struct lmdb_store *store, struct error *error)
 enum status lmdb_copy(struct store *store, const char *directory, struct error *error);
 /** A reader learns of the tables that the writer made since. */
 int lmdb_find_new_tables(struct lmdb_store *store);
+/** Opens the database of a table as mdb_dbi_open does, with a faster comparison of keys. */
+int lmdb_open_database(MDB_txn *txn, const char *name, unsigned flags, MDB_dbi *dbi);
 struct lmdb_table *lmdb_table_add(struct lmdb_store *store, const char *name, MDB_dbi dbi);
 /** Closes the environment and frees the store; no transaction is open but the reader. */
 void lmdb_finish(struct lmdb_store *store);

@@ -16,6 +16,7 @@
 #include "base/log.h"
 #include "state/directory.h"
 
+#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <malloc.h>
@@ -88,6 +89,45 @@ static int level_of(const char *name, size_t size)
     return level >= 0 && level < LMDB_LEVELS ? level : -1;
 }
 
+/* Returns 8 bytes of a key as a number that has their order. */
+static uint64_t word_at(const MDB_val *key, size_t at)
+{
+    uint64_t word;
+    memcpy(&word, (const uint8_t *)key->mv_data + at, sizeof word);
+    return be64toh(word);
+}
+
+/* Inlined, it would make each compare_keys save registers. */
+__attribute__((noinline)) static int compare_all_bytes(const MDB_val *a, const MDB_val *b)
+{
+    int order = memcmp(a->mv_data, b->mv_data, a->mv_size < b->mv_size ? a->mv_size : b->mv_size);
+    return order != 0 ? order : (a->mv_size > b->mv_size) - (a->mv_size < b->mv_size);
+}
+
+/* Gives the same order as LMDB's own comparison, so a file need not tell which one wrote it. The
+   first 16 bytes decide most comparisons, which saves the call of memcmp. */
+static int compare_keys(const MDB_val *a, const MDB_val *b)
+{
+    size_t size = a->mv_size < b->mv_size ? a->mv_size : b->mv_size;
+    if (size < 8) {
+        return compare_all_bytes(a, b);
+    }
+    uint64_t of_a = word_at(a, 0);
+    uint64_t of_b = word_at(b, 0);
+    if (of_a == of_b) {
+        size_t at = size < 16 ? size - 8 : 8;
+        of_a = word_at(a, at);
+        of_b = word_at(b, at);
+    }
+    return of_a == of_b ? compare_all_bytes(a, b) : of_a < of_b ? -1 : 1;
+}
+
+int lmdb_open_database(MDB_txn *txn, const char *name, unsigned flags, MDB_dbi *dbi)
+{
+    int code = mdb_dbi_open(txn, name, flags, dbi);
+    return code != 0 ? code : mdb_set_compare(txn, *dbi, compare_keys);
+}
+
 struct lmdb_table *lmdb_table_add(struct lmdb_store *store, const char *name, MDB_dbi dbi)
 {
     int level = level_of(name, strlen(name));
@@ -136,7 +176,7 @@ static int find_tables(struct lmdb_store *store, MDB_txn *txn)
         char *text = strndup(name.mv_data, name.mv_size);
         ensure(text != NULL);
         MDB_dbi dbi;
-        code = mdb_dbi_open(txn, text, 0, &dbi);
+        code = lmdb_open_database(txn, text, 0, &dbi);
         if (code == 0) {
             (void)lmdb_table_add(store, text, dbi);
         }
@@ -668,7 +708,7 @@ static int reopen(struct lmdb_store *store, const MDB_envinfo *before)
     code = code != 0 ? code : mdb_dbi_open(txn, LMDB_METADATA, 0, &store->metadata);
     code = code != 0 ? code : mdb_dbi_open(txn, LMDB_LONG, 0, &store->deep);
     for (size_t i = 0; code == 0 && i < store->table_count; i++) {
-        code = mdb_dbi_open(txn, store->tables[i]->name, 0, &store->tables[i]->dbi);
+        code = lmdb_open_database(txn, store->tables[i]->name, 0, &store->tables[i]->dbi);
     }
     code = code != 0 ? code : mdb_txn_commit(txn);
     return code != 0 ? code : open_reader(store);

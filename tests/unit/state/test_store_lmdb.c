@@ -278,6 +278,35 @@ Test(store_lmdb, keys_that_are_prefixes_of_each_other_keep_byte_order_across_the
     free(data);
 }
 
+/* Stored files are in byte order, and the comparison reads words of 8 bytes. */
+Test(store_lmdb, short_keys_keep_byte_order_wherever_they_differ)
+{
+    enum { LONGEST = 26 };
+    static const uint8_t others[] = {0x00, 0x7f, 0x81, 0xff};
+    uint8_t key[LONGEST];
+    size_t count = 0;
+    ok(store_begin(store, &error));
+    for (size_t size = 1; size <= LONGEST; size++) {
+        for (size_t i = 0; i < size * sizeof others; i++, count++) {
+            memset(key, 0x80, size);
+            key[i / sizeof others] = others[i % sizeof others];
+            ok(store_put(table, (struct bytes){key, size}, bytes_of(""), &error));
+        }
+    }
+    struct store_cursor *cursor;
+    struct bytes before = {key, 0};
+    struct bytes found;
+    struct bytes value;
+    ok(store_scan(table, (struct bytes){0}, (struct bytes){0}, 0, &cursor, &error));
+    for (; count > 0; count--) {
+        ok(store_next(cursor, &found, &value, &error));
+        cr_assert(bytes_compare(before, found) < 0);
+        before = (struct bytes){memcpy(key, found.data, found.size), found.size};
+    }
+    cr_assert(store_next(cursor, &found, &value, &error) == STATUS_NOT_FOUND);
+    store_cursor_close(cursor);
+}
+
 Test(store_lmdb, long_keys_share_their_begin_and_leave_nothing_behind)
 {
     enum { KEYS = 300 };
