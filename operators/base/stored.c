@@ -43,7 +43,11 @@ struct stored_key stored_key_begin(leat_context *ctx, leat_bytes key, size_t mor
 {
     const unsigned char *from = key.data;
     struct stored_key made = {leat_scratch(ctx, 2 * key.size + 2 + more), 0};
-    for (size_t i = 0; i < key.size; i++) {
+    if (key.size > 0 && memchr(from, 0, key.size) == NULL) {
+        memcpy(made.data, from, key.size);
+        made.size = key.size;
+    }
+    for (size_t i = made.size; i < key.size; i++) {
         made.data[made.size++] = from[i];
         if (from[i] == 0) {
             made.data[made.size++] = 1;

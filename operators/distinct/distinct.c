@@ -161,11 +161,12 @@ static leat_status set_timer(const struct distinct *distinct, leat_context *ctx,
 }
 
 /* Whether the id was passed less than ttl from `now`. Partitions may be ahead of each other, so the
-   next bucket counts too. `key` has room for the bucket in front. */
+   next bucket counts too. The record's bucket comes last, which saves the put that follows a
+   search. `key` has room for the bucket in front. */
 static leat_status find_recent(const struct distinct *distinct, uint64_t bucket, uint64_t now,
                                unsigned char *key, size_t size, bool *found)
 {
-    const uint64_t ttl = (uint64_t)distinct->ttl, buckets[] = {bucket - ttl, bucket, bucket + ttl};
+    const uint64_t ttl = (uint64_t)distinct->ttl, buckets[] = {bucket - ttl, bucket + ttl, bucket};
     *found = false;
     for (int i = 0; i < 3 && !*found; i++) {
         leat_bytes value;

@@ -31,10 +31,12 @@ static const struct bytes empty = {"", 0}; /* The value of every entry. */
 struct next_timer {
     int64_t time_ms; /* INT64_MAX: it has none. */
     bool exact;      /* A timer is set for that time. */
+    bool identified; /* If `exact` is set too, `first` of struct timers has the first timer. */
 };
 
 struct timers {
     struct next_timer next[2]; /* By kind. */
+    struct buffer first[2];    /* By kind, the identity that the last search has found. */
     int64_t last_ms;           /* It has no timer of stream time after this. */
     int64_t last_result_ms;    /* All later timers of stream time only remove expired state. */
     struct buffer step; /* The identity of the step, while task->stepping is this instance. */
@@ -47,6 +49,8 @@ struct timers *timers_create(void)
 
 void timers_destroy(struct timers *timers)
 {
+    buffer_finish(&timers->first[LEAT_STREAM_TIME]);
+    buffer_finish(&timers->first[LEAT_WALL_TIME]);
     buffer_finish(&timers->step);
     free(timers);
 }
@@ -57,7 +61,7 @@ void task_forget_timers(struct task *task)
         struct instance *instance = &task->instances[i];
         bool none = instance->plugin->descriptor.timer == NULL;
         instance->timers->next[LEAT_STREAM_TIME] = instance->timers->next[LEAT_WALL_TIME] =
-            (struct next_timer){none ? INT64_MAX : INT64_MIN, false};
+            (struct next_timer){.time_ms = none ? INT64_MAX : INT64_MIN};
         instance->timers->last_ms = instance->timers->last_result_ms = INT64_MAX;
     }
     task->stepping = NULL;
@@ -219,6 +223,7 @@ enum status task_save_step(struct task *task, struct error *error)
         return STATUS_OK;
     }
     const struct buffer *step = &task->stepping->timers->step;
+    task->stepping->timers->next[LEAT_STREAM_TIME].identified = false;
     task->stepping = NULL;
     return task_put_without_undo(task, TIMER_TABLE, (struct bytes){step->data, step->size}, empty,
                                  error);
@@ -294,10 +299,10 @@ static enum status timer_from(struct instance *instance, leat_time_kind kind, in
 
 /* Raises the instance's lower bound until it is the time of its first timer, or is after `now`. The
    table sorts the timers of all nodes by time, so many timers of other nodes may come first. The
-   search therefore resumes at the bound and stops after `now`. If it finds a timer and `stored` is
-   not NULL, `*stored` gets a copy of the timer's identity in the arena. */
+   search therefore resumes at the bound and stops after `now`. It keeps the identity of a timer
+   that it finds, which saves timer_take a second search. */
 static enum status timer_seek(struct instance *instance, leat_time_kind kind, int64_t now,
-                              struct bytes *stored, struct error *error)
+                              struct error *error)
 {
     struct next_timer *next = &instance->timers->next[kind];
     while (!next->exact && next->time_ms <= now && next->time_ms != INT64_MAX) {
@@ -308,12 +313,12 @@ static enum status timer_seek(struct instance *instance, leat_time_kind kind, in
             int64_t time_ms = timer_time(key.data);
             int order =
                 strcmp((const char *)key.data + TIMER_HEAD_SIZE, instance->graph_node->name);
-            next->exact = order == 0;
+            next->exact = next->identified = order == 0;
             next->time_ms = order > 0 ? time_after(time_ms) : time_ms;
         }
-        if (status == STATUS_OK && next->exact && stored != NULL) {
-            *stored =
-                (struct bytes){arena_copy(&instance->task->arena, key.data, key.size), key.size};
+        if (status == STATUS_OK && next->exact) {
+            instance->timers->first[kind].size = 0;
+            buffer_append(&instance->timers->first[kind], key.data, key.size);
         }
         store_cursor_close(cursor);
         if (status == STATUS_NOT_FOUND) {
@@ -335,7 +340,7 @@ enum status timer_search(struct instance *instance, leat_time_kind kind, int64_t
 {
     const struct next_timer *next = &instance->timers->next[kind];
     return next->exact || next->time_ms > now_ms ? STATUS_OK
-                                                 : timer_seek(instance, kind, now_ms, NULL, error);
+                                                 : timer_seek(instance, kind, now_ms, error);
 }
 
 int64_t timer_due_time(const struct instance *instance, int64_t time_ms)
@@ -479,7 +484,7 @@ enum status timer_find_any(struct instance *instance, leat_time_kind kind, bool 
     enum { MOST_SEEKS = 256 };
     const struct next_timer *next = &instance->timers->next[kind];
     for (int i = 0; i < MOST_SEEKS && !next->exact && next->time_ms != INT64_MAX; i++) {
-        TRY(timer_seek(instance, kind, next->time_ms, NULL, error));
+        TRY(timer_seek(instance, kind, next->time_ms, error));
     }
     *found = next->exact || next->time_ms != INT64_MAX;
     return STATUS_OK;
@@ -495,19 +500,23 @@ enum status timer_take(struct instance *instance, leat_time_kind kind, leat_time
     struct task *task = instance->task;
     struct next_timer *next = &instance->timers->next[kind];
     const struct buffer *step = &instance->timers->step;
-    next->exact = false;
+    const struct buffer *first = &instance->timers->first[kind];
     if (task->stepping == instance && kind == LEAT_STREAM_TIME &&
         next->time_ms == timer_time(step->data)) {
+        next->exact = false;
         task->stepping = NULL;
         task->work->timer =
             (struct bytes){arena_copy(&task->arena, step->data, step->size), step->size};
     } else {
         TRY(task_save_step(task, error));
-        if (timer_seek(instance, kind, next->time_ms, &task->work->timer, error) != STATUS_OK) {
+        next->exact = next->exact && next->identified;
+        if (timer_seek(instance, kind, next->time_ms, error) != STATUS_OK) {
             return task_store_failed(task, error);
         }
         ensure(next->exact);
         next->exact = false;
+        task->work->timer =
+            (struct bytes){arena_copy(&task->arena, first->data, first->size), first->size};
         TRY(task_put(task, TIMER_TABLE, task->work->timer, (struct bytes){0}, error));
     }
     (void)timer_parse(task, task->work->timer, timer);
