@@ -3,8 +3,6 @@
  * A hash table of the store keys that the running transaction has changed, with their newest
  * values. It lets the commit send one changelog record for each key. The entries lie in an array in
  * order of their first change, and are found by linear probing.
- *
- * A value is *deferred* while it is only in this table, and the store still has an older one.
  */
 #include "task/changes.h"
 

@@ -3,7 +3,8 @@
  * The set of keys that the running transaction has changed in the stores of a task, each with its
  * newest value. The commit sends one changelog record for each key, however often it was written.
  *
- * A value is *deferred* while it is only in this set, and the store still has an older one.
+ * A value is *deferred* while it is only in this set. The store has an older one, or for a timer
+ * none.
  */
 #ifndef LEAT_TASK_CHANGES_H
 #define LEAT_TASK_CHANGES_H
@@ -19,7 +20,7 @@ struct change {
     uint32_t table;
     bool dirty;      /* The transaction has a write to the key that was not undone. */
     bool was_absent; /* The key had no value when the transaction began. */
-    bool deferred;   /* The store has the key, but with an older value. */
+    bool deferred;   /* The store gets the value at the commit. */
 };
 
 struct changes {

@@ -355,6 +355,7 @@ void task_abort(struct task *task)
     task->writing = false;
     task->commit_requested = false;
     task->abort_reason = STATUS_OK;
+    task_end_deferred_timers(task);
     changes_reset(&task->changes);
     combiner_clear(task->combiner);
     task_end_work(task);

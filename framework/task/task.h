@@ -335,6 +335,9 @@ void task_stayed_idle(struct task *task);
 /** Writes a value, or removes the key if the value is null. Every write goes through here, so that
  *  it reaches the changelog and can be undone. */
 enum status task_write(struct task *task, uint32_t table, struct bytes key, struct bytes value);
+/** Sets a timer as task_write does, but a new one reaches the store only at the commit. `*entry`
+ *  gets its index in `changes`. */
+enum status task_defer_timer(struct task *task, struct bytes identity, size_t *entry);
 /** Calls task_write, and fills `error` on a failure. */
 enum status task_put(struct task *task, uint32_t table, struct bytes key, struct bytes value,
                      struct error *error);

@@ -13,9 +13,10 @@
  * none of them; an undo restores all that a reader, the changelog or a later undo could see.
  *
  * The exception is a *deferred* write. When an operator overwrites a value that this Kafka
- * transaction has written, the new value reaches the store only at the commit. The store thus
+ * transaction has written, the new value reaches the store only at the commit. Its table thus
  * always has the right keys, but a read must check `changes` for a newer value. A key that is
- * overwritten many times costs two store writes in a transaction.
+ * overwritten many times costs two store writes in a transaction. A new timer may be deferred too.
+ * Then the store lacks its key, and never gets it if the timer fires before the commit.
  */
 #include "base/log.h"
 #include "base/try.h"
@@ -153,8 +154,10 @@ static enum status write_store(struct task *task, const struct change *change, s
                               : store_put(table, change->key, value, error);
 }
 
-/* Writes a value, and records it for the changelog and for an undo. */
-enum status task_write(struct task *task, uint32_t table, struct bytes key, struct bytes value)
+/* Writes a value, and records it for the changelog and for an undo. Unless `entry` is NULL, the
+   write is deferred, and `*entry` gets its index in `changes`. */
+static enum status write_value(struct task *task, uint32_t table, struct bytes key,
+                               struct bytes value, size_t *entry)
 {
     ensure(value.data != NULL || value.size == 0);
     ensure(task->stateful && table < task->table_count);
@@ -168,6 +171,9 @@ enum status task_write(struct task *task, uint32_t table, struct bytes key, stru
     size_t index = changes_at(&task->changes, table, key);
     struct change *change = &task->changes.items[index];
     struct bytes old;
+    if (entry != NULL) {
+        *entry = index;
+    }
     if (task_old_value(task, change, &old, &error) != STATUS_OK) {
         return task_store_failed(task, &error);
     }
@@ -181,12 +187,14 @@ enum status task_write(struct task *task, uint32_t table, struct bytes key, stru
         change->before =
             (struct bytes){arena_copy(&task->changes.arena, old.data, old.size), old.size};
     }
-    bool defers = table >= OWN_TABLES && change->dirty && old.data != NULL && value.data != NULL;
+    bool defers = entry != NULL ||
+                  (table >= OWN_TABLES && change->dirty && old.data != NULL && value.data != NULL);
+    bool removes_deferred_timer = table == TIMER_TABLE && change->deferred && value.data == NULL;
     change->was_absent = change->dirty ? change->was_absent : old.data == NULL;
     task_push_undo(task, (struct undo){index, old, change->dirty});
     changes_set(&task->changes, index, value, true);
     changes_defer(&task->changes, index, defers);
-    if (defers) {
+    if (defers || removes_deferred_timer) {
         return STATUS_OK;
     }
     /* The copies in `change` are written, because the caller's key and value may point into store
@@ -195,12 +203,23 @@ enum status task_write(struct task *task, uint32_t table, struct bytes key, stru
     return status == STATUS_OK ? STATUS_OK : task_store_failed(task, &error);
 }
 
+enum status task_write(struct task *task, uint32_t table, struct bytes key, struct bytes value)
+{
+    return write_value(task, table, key, value, NULL);
+}
+
+enum status task_defer_timer(struct task *task, struct bytes identity, size_t *entry)
+{
+    return write_value(task, TIMER_TABLE, identity, (struct bytes){"", 0}, entry);
+}
+
 enum status task_write_deferred(struct task *task, struct error *error)
 {
     TRY(task_save_step(task, error));
     TRY(task_save_sorters(task, error));
     TRY(task_save_ticks(task, error));
     TRY(write_buffers_flush(task, error));
+    task_end_deferred_timers(task);
     for (size_t i = 0; task->changes.deferred_count > 0; i++) {
         const struct change *change = &task->changes.items[i];
         if (change->deferred && write_store(task, change, change->value, error) != STATUS_OK) {

@@ -139,6 +139,25 @@ Test(engine_timers, have_one_identity_by_node_kind_id_time_and_key)
                "t=stream 1 200 a\nt=stream 1 200 b\nt=stream 2 200 a\nt=stream 1 201 a\nk=end\n");
 }
 
+/* The first run leaves its timers in the store, and those of the second are deferred. */
+Test(engine_timers, of_earlier_commits_and_of_the_open_one_fire_in_one_order)
+{
+    say(100, "set s 1 200 b;set s 1 200 d;set s 1 220 f;set s 1 230 again;set s 1 240 gone");
+    run_all(&run, NULL);
+    say(110, "set s 1 210 e;set s 1 200 c;set s 1 200 a;set s 1 200 b;set s 1 190 gone;"
+             "cancel s 1 190 gone;cancel s 1 230 again;set s 1 230 again;cancel s 1 240 gone;"
+             "set s 1 240 gone;cancel s 1 240 gone;set s 1 225 g;cancel s 1 225 g;set s 1 225 g;"
+             "set s 1 400 later");
+    say(300, "fwd end");
+    run_all(&run, NULL);
+    say(500, "fwd last");
+    run_all(&run, NULL);
+    run_expect(&run, "out",
+               "t=stream 1 200 a\nt=stream 1 200 b\nt=stream 1 200 c\nt=stream 1 200 d\n"
+               "t=stream 1 210 e\nt=stream 1 220 f\nt=stream 1 225 g\nt=stream 1 230 again\n"
+               "k=end\nt=stream 1 400 later\nk=last\n");
+}
+
 Test(engine_timers, tell_a_null_key_from_an_empty_one)
 {
     say(100, "set s 1 200 -;set s 1 200 '';set s 1 200 null");

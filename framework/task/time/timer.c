@@ -4,6 +4,7 @@
  * store's TIMER_TABLE, so it is committed and restored with the state. Memory holds a lower bound
  * of each operator's next timer, which saves most searches. scheduler.c calls the operators.
  *
+ *   deferred  a timer of stream time that the store gets only at the commit (timer_heap.h)
  *   identity  the stored key: kind of time, time, node name, NUL, id, a byte that is 0 for a
  *             null key, user's key
  *   instance  the operator of one node, as one task runs it
@@ -14,6 +15,7 @@
 #include "task/time/timer.h"
 #include "task/time/ticks.h"
 #include "task/time/timer_chains.h"
+#include "task/time/timer_heap.h"
 #include "task/work.h"
 
 #include "base/try.h"
@@ -27,7 +29,8 @@ enum { TIMER_HEAD_SIZE = 9 /* kind and time */, TIMER_NAME_SIZE = 101, TIMER_TIC
 
 static const struct bytes empty = {"", 0}; /* The value of every entry. */
 
-/* A lower bound for the timers of one instance, which saves most searches of the store. */
+/* A lower bound for the timers of one instance that are not deferred, which saves most searches of
+   the store. */
 struct next_timer {
     int64_t time_ms; /* INT64_MAX: it has none. */
     bool exact;      /* A timer is set for that time. */
@@ -37,9 +40,10 @@ struct next_timer {
 struct timers {
     struct next_timer next[2]; /* By kind. */
     struct buffer first[2];    /* By kind, the identity that the last search has found. */
-    int64_t last_ms;           /* It has no timer of stream time after this. */
-    int64_t last_result_ms;    /* All later timers of stream time only remove expired state. */
-    struct buffer step; /* The identity of the step, while task->stepping is this instance. */
+    struct timer_heap deferred;
+    int64_t last_ms;        /* It has no timer of stream time after this. */
+    int64_t last_result_ms; /* All later timers of stream time only remove expired state. */
+    struct buffer step;     /* The identity of the step, while task->stepping is this instance. */
 };
 
 struct timers *timers_create(void)
@@ -51,6 +55,7 @@ void timers_destroy(struct timers *timers)
 {
     buffer_finish(&timers->first[LEAT_STREAM_TIME]);
     buffer_finish(&timers->first[LEAT_WALL_TIME]);
+    timer_heap_finish(&timers->deferred);
     buffer_finish(&timers->step);
     free(timers);
 }
@@ -66,6 +71,27 @@ void task_forget_timers(struct task *task)
     }
     task->stepping = NULL;
     task_reschedule(task);
+}
+
+void task_end_deferred_timers(struct task *task)
+{
+    for (size_t i = 0; i < task->instance_count; i++) {
+        struct timers *timers = task->instances[i].timers;
+        int64_t time_ms = timer_heap_bound(&timers->deferred);
+        if (timers->deferred.count > 0 && time_ms <= timers->next[LEAT_STREAM_TIME].time_ms) {
+            timers->next[LEAT_STREAM_TIME] = (struct next_timer){.time_ms = time_ms};
+        }
+        timer_heap_finish(&timers->deferred);
+    }
+}
+
+/* Returns the instance's first deferred timer of that kind, or NULL. */
+static const struct deferred_timer *first_deferred(struct instance *instance, leat_time_kind kind)
+{
+    struct timer_heap *heap = &instance->timers->deferred;
+    return kind == LEAT_STREAM_TIME && heap->count > 0
+               ? timer_heap_first(heap, &instance->task->changes)
+               : NULL;
 }
 
 static const struct leat_timer_roles *roles_of(const struct instance *instance)
@@ -240,15 +266,50 @@ void timer_note_set(struct instance *instance, leat_time_kind kind, int64_t time
     }
 }
 
+/* Sets a timer of stream time. It is deferred unless the store has it already. */
+static enum status defer_timer(struct instance *instance, uint32_t id, int64_t time_ms,
+                               leat_bytes key)
+{
+    struct task *task = instance->task;
+    size_t deferred_count = task->changes.deferred_count;
+    size_t change = 0;
+    TRY(timer_check(instance, LEAT_STREAM_TIME, key));
+    TRY(task_defer_timer(task, timer_key(instance, LEAT_STREAM_TIME, id, time_ms, key), &change));
+    if (task->changes.deferred_count == deferred_count) {
+        return STATUS_OK; /* The timer was set before, so the bounds cover it. */
+    }
+    if (time_ms <= timer_bound(instance, LEAT_STREAM_TIME)) {
+        task_reschedule(task);
+    }
+    timer_heap_push(&instance->timers->deferred, &task->changes,
+                    (struct deferred_timer){time_ms, change});
+    instance->timers->last_ms = larger(instance->timers->last_ms, time_ms);
+    return STATUS_OK;
+}
+
+/* Returns whether the timer is a step, and no other timer of the instance is earlier. */
+static bool is_next_step(const struct instance *instance, leat_time_kind kind, uint32_t id,
+                         int64_t time_ms)
+{
+    const struct task *task = instance->task;
+    return has_role(id, roles_of(instance)->step_id) && kind == LEAT_STREAM_TIME &&
+           task->work->firing == instance && task->stepping == NULL &&
+           time_ms == timer_time(task->work->timer.data) && time_ms <= timer_bound(instance, kind);
+}
+
 enum status timer_set(struct instance *instance, leat_time_kind kind, uint32_t id, int64_t time_ms,
                       leat_bytes key)
 {
-    bool holds = has_role(id, roles_of(instance)->step_id) && kind == LEAT_STREAM_TIME &&
-                 instance->task->work->firing == instance && instance->task->stepping == NULL &&
-                 time_ms == instance->timers->next[kind].time_ms;
-    TRY(holds ? hold_step(instance, time_ms, key)
-              : timer_write(instance, kind, id, time_ms, key, empty));
-    timer_note_set(instance, kind, time_ms);
+    bool holds = is_next_step(instance, kind, id, time_ms);
+    /* A node with lookups defers no timer, since skip_expiry reads only the store. */
+    if (!holds && kind == LEAT_STREAM_TIME && instance->graph_node->time_use.lookups == 0 &&
+        time_ms != INT64_MAX) {
+        TRY(defer_timer(instance, id, time_ms, key));
+    } else {
+        TRY(holds ? hold_step(instance, time_ms, key)
+                  : timer_write(instance, kind, id, time_ms, key, empty));
+        timer_note_set(instance, kind, time_ms);
+    }
     if (instance->chains != NULL) {
         timer_chains_note_set(instance, &(leat_timer){kind, id, time_ms, key});
     }
@@ -332,13 +393,18 @@ static enum status timer_seek(struct instance *instance, leat_time_kind kind, in
 
 int64_t timer_bound(const struct instance *instance, leat_time_kind kind)
 {
-    return instance->timers->next[kind].time_ms;
+    const struct timers *timers = instance->timers;
+    return kind == LEAT_STREAM_TIME
+               ? smaller(timers->next[kind].time_ms, timer_heap_bound(&timers->deferred))
+               : timers->next[kind].time_ms;
 }
 
 enum status timer_search(struct instance *instance, leat_time_kind kind, int64_t now_ms,
                          struct error *error)
 {
     const struct next_timer *next = &instance->timers->next[kind];
+    const struct deferred_timer *deferred = first_deferred(instance, kind);
+    now_ms = deferred != NULL ? smaller(now_ms, deferred->time_ms) : now_ms;
     return next->exact || next->time_ms > now_ms ? STATUS_OK
                                                  : timer_seek(instance, kind, now_ms, error);
 }
@@ -388,7 +454,7 @@ enum status timer_first_result(struct instance *instance, int64_t *time_ms, stru
 {
     struct timers *timers = instance->timers;
     TRY(timer_search(instance, LEAT_STREAM_TIME, timers->last_ms, error));
-    if (!timers->next[LEAT_STREAM_TIME].exact) {
+    if (!timers->next[LEAT_STREAM_TIME].exact && timers->deferred.count == 0) {
         timers->next[LEAT_STREAM_TIME].time_ms = INT64_MAX;
         timers->last_ms = INT64_MIN;
     }
@@ -437,6 +503,20 @@ static uint32_t count_timer(struct task *task, struct bytes key, struct open_tim
     return GRAPH_NONE;
 }
 
+/* Counts the deferred timers, and sets `shares` for the nodes that count_timer returns. */
+static void count_deferred(struct task *task, struct open_timers *counts, bool *shares)
+{
+    for (size_t i = 0; task->changes.deferred_count > 0 && i < task->changes.count; i++) {
+        const struct change *change = &task->changes.items[i];
+        uint32_t sharing = change->deferred && change->table == TIMER_TABLE
+                               ? count_timer(task, change->key, counts)
+                               : GRAPH_NONE;
+        if (sharing != GRAPH_NONE) {
+            shares[sharing] = true;
+        }
+    }
+}
+
 /* Counts each node's pending timers and open windows, for the metrics and the warnings. */
 enum status task_count_timers(struct task *task, struct open_timers *counts, int64_t *budget,
                               struct error *error)
@@ -449,6 +529,7 @@ enum status task_count_timers(struct task *task, struct open_timers *counts, int
     for (uint32_t node = 0; node < task->program->graph->node_count; node++) {
         counts[node].next_ms = INT64_MAX;
     }
+    count_deferred(task, counts, shares);
     enum status status = store_scan(task->tables[TIMER_TABLE].table, (struct bytes){0},
                                     (struct bytes){&end, 1}, 0, &cursor, error);
     while (status == STATUS_OK && (status = store_next(cursor, &key, &value, error)) == STATUS_OK &&
@@ -483,42 +564,63 @@ enum status timer_find_any(struct instance *instance, leat_time_kind kind, bool 
 {
     enum { MOST_SEEKS = 256 };
     const struct next_timer *next = &instance->timers->next[kind];
-    for (int i = 0; i < MOST_SEEKS && !next->exact && next->time_ms != INT64_MAX; i++) {
+    *found = first_deferred(instance, kind) != NULL;
+    for (int i = 0; i < MOST_SEEKS && !*found && !next->exact && next->time_ms != INT64_MAX; i++) {
         TRY(timer_seek(instance, kind, next->time_ms, error));
     }
-    *found = next->exact || next->time_ms != INT64_MAX;
+    *found = *found || next->exact || next->time_ms != INT64_MAX;
     return STATUS_OK;
 }
 
 /* ---- Firing ---- */
 
-/* Removes the instance's first timer, from memory if it is a step and else from the store, and
-   fills `timer` for the callback. */
+/* Finds the identity of the instance's first timer, which is in the store or deferred. The view
+   lasts until the next search. */
+static enum status find_first(struct instance *instance, leat_time_kind kind,
+                              struct bytes *identity, struct error *error)
+{
+    struct next_timer *next = &instance->timers->next[kind];
+    const struct deferred_timer *deferred = first_deferred(instance, kind);
+    if (deferred != NULL) {
+        *identity = instance->task->changes.items[deferred->change].key;
+    }
+    if (deferred != NULL && deferred->time_ms < next->time_ms) {
+        return STATUS_OK;
+    }
+    int64_t time_ms = next->time_ms;
+    next->exact = next->exact && next->identified;
+    TRY(timer_seek(instance, kind, time_ms, error));
+    ensure(next->exact || (deferred != NULL && deferred->time_ms == time_ms));
+    const struct buffer *first = &instance->timers->first[kind];
+    const struct bytes stored = {first->data, first->size};
+    if (next->exact && (deferred == NULL || bytes_compare(stored, *identity) < 0)) {
+        *identity = stored;
+        next->exact = false;
+    }
+    return STATUS_OK;
+}
+
+/* Removes the instance's first timer, and fills `timer` for the callback. */
 enum status timer_take(struct instance *instance, leat_time_kind kind, leat_timer *timer,
                        struct error *error)
 {
     struct task *task = instance->task;
-    struct next_timer *next = &instance->timers->next[kind];
-    const struct buffer *step = &instance->timers->step;
-    const struct buffer *first = &instance->timers->first[kind];
-    if (task->stepping == instance && kind == LEAT_STREAM_TIME &&
-        next->time_ms == timer_time(step->data)) {
-        next->exact = false;
+    struct bytes first = {instance->timers->step.data, instance->timers->step.size};
+    bool steps = task->stepping == instance && kind == LEAT_STREAM_TIME &&
+                 timer_bound(instance, kind) == timer_time(first.data);
+    if (steps) {
+        instance->timers->next[kind].exact = false;
         task->stepping = NULL;
-        task->work->timer =
-            (struct bytes){arena_copy(&task->arena, step->data, step->size), step->size};
     } else {
         TRY(task_save_step(task, error));
-        next->exact = next->exact && next->identified;
-        if (timer_seek(instance, kind, next->time_ms, error) != STATUS_OK) {
+        if (find_first(instance, kind, &first, error) != STATUS_OK) {
             return task_store_failed(task, error);
         }
-        ensure(next->exact);
-        next->exact = false;
-        task->work->timer =
-            (struct bytes){arena_copy(&task->arena, first->data, first->size), first->size};
-        TRY(task_put(task, TIMER_TABLE, task->work->timer, (struct bytes){0}, error));
     }
+    task->work->timer =
+        (struct bytes){arena_copy(&task->arena, first.data, first.size), first.size};
+    TRY(steps ? STATUS_OK
+              : task_put(task, TIMER_TABLE, task->work->timer, (struct bytes){0}, error));
     (void)timer_parse(task, task->work->timer, timer);
     return STATUS_OK;
 }

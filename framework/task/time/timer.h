@@ -39,6 +39,8 @@ struct timers *timers_create(void);
 void timers_destroy(struct timers *timers);
 /** Discards the cached times of the next timers and any unsaved step, after writes were undone. */
 void task_forget_timers(struct task *task);
+/** Lets later searches look for the deferred timers in the store, before a commit or an abort. */
+void task_end_deferred_timers(struct task *task);
 
 /** These implement leat_timer_set and leat_timer_cancel. */
 enum status timer_set(struct instance *instance, leat_time_kind kind, uint32_t id, int64_t time_ms,
