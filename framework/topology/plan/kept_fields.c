@@ -86,8 +86,8 @@ static uint32_t find_dropping_source(const struct planning *planning, uint32_t n
     for (uint32_t from = 0; from < graph->node_count; from++) {
         for (uint32_t o = 0; o < graph->nodes[from].output_count; o++) {
             const struct graph_output *output = &graph->nodes[from].outputs[o];
-            for (const struct graph_edge *edge = output->edges;
-                 edge < output->edges + output->edge_count; edge++) {
+            for (uint32_t e = 0; e < output->edge_count; e++) {
+                const struct graph_edge *edge = &output->edges[e];
                 if (edge->node == node && (input == ANY_INPUT || edge->input == input) &&
                     (source = follow_output(planning, from, o, path)) == GRAPH_NONE) {
                     return GRAPH_NONE;
