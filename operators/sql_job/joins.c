@@ -335,20 +335,23 @@ static void read_using(struct join *join)
 
 /* ---- Two streams ---- */
 
-/* The node's interval always includes equal times. For one that does not, the later side moves
- * back in time. That makes its records so much more out of order, or so much more delayed. */
-static void move_back(struct join *join, struct relation *input, int64_t ms)
+/* The node's interval always includes equal times. For one that does not, the earlier side moves
+ * forward in time, which may make the other side so much more out of order. Moving the later side
+ * back would leave the results' timestamps ahead of event time, where no sorter orders them. */
+static void move_forward(struct join *join, struct relation *input, int64_t ms)
 {
-    (void)relation_select(join->job, input, selection_name_helper(join->selection, "earlier"),
+    struct relation *other = input == &join->left ? &join->right : &join->left;
+    (void)relation_select(join->job, input, selection_name_helper(join->selection, "moved"),
                           tree_format(join->job->tree,
-                                      "record.value, record.timestamp - %" PRId64 " AS timestamp",
+                                      "record.value, record.timestamp + %" PRId64 " AS timestamp",
                                       ms),
                           "", join->table->join_at);
-    input->disorder_ms = larger(input->disorder_ms, input->delay_ms) + ms;
+    input->disorder_ms = larger(input->disorder_ms, input->delay_ms);
+    other->disorder_ms += ms;
 }
 
-/* After move_back, this gives each result the later of its two times again. */
-static void restore_time(struct join *join)
+/* After move_forward by `ms`, this gives each result the later of its two times again. */
+static void restore_time(struct join *join, int64_t ms)
 {
     const char *times[] = {"NULL", "NULL"};
     for (int i = 0; i < join->result.columns.count; i++) {
@@ -362,6 +365,9 @@ static void restore_time(struct join *join)
                                       "record.value, greatest(%s, %s) AS timestamp", times[0],
                                       times[1]),
                           "", join->table->join_at);
+    /* The plan sees only the delay of the join, so later nodes get the whole of it as a grace. */
+    join->result.delay_ms += ms;
+    join->result.disorder_ms = join->result.delay_ms;
 }
 
 static void fit_interval(struct join *join)
@@ -385,7 +391,8 @@ static void fit_interval(struct join *join)
         return;
     }
     int64_t shift_ms = least_ms > 0 ? least_ms : most_ms;
-    move_back(join, shift_ms > 0 ? &join->right : &join->left, shift_ms > 0 ? shift_ms : -shift_ms);
+    move_forward(join, shift_ms > 0 ? &join->left : &join->right,
+                 shift_ms > 0 ? shift_ms : -shift_ms);
     join->least_ms -= shift_ms;
     join->most_ms -= shift_ms;
 }
@@ -428,7 +435,7 @@ void join_streams(struct join *join)
                "an outer join of two streams needs a bound on both sides; add to ON the time "
                "columns, as in b.t BETWEEN a.t AND a.t + INTERVAL '1' HOUR");
     }
-    bool moved = is_outer && (join->least_ms > 0 || join->most_ms < 0);
+    int64_t moved_ms = is_outer ? larger(larger(join->least_ms, -join->most_ms), 0) : 0;
     keep_meanings(join);
     fit_interval(join);
     struct key_fields left = {0}, right = {0};
@@ -453,11 +460,11 @@ void join_streams(struct join *join)
     entry_set_duration(tree, params, "grace", grace_ms);
     set_lateness(join, grace_ms);
     join->result.late_node = node->key;
-    if (join->least_ms == 0 && join->most_ms == 0 && !moved) {
+    if (join->least_ms == 0 && join->most_ms == 0 && moved_ms == 0) {
         *list_add(tree, join->job->timed_nodes) = (struct timed_node){node, .is_join = true};
     }
-    if (moved) {
-        restore_time(join);
+    if (moved_ms > 0) {
+        restore_time(join, moved_ms);
     }
 }
 

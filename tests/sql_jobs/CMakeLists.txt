@@ -5,6 +5,10 @@ leat_add_script_test(sql_jobs_tried LABEL operator COMMAND ${tester} --seeds 1..
 leat_add_script_test(sql_jobs_run LABEL operator COMMAND ${tester} --seeds 13 --ways partitions runs)
 # One source moves a lookup's stream on, while the rows of the other wait in a sorter.
 leat_add_script_test(sql_jobs_idle_table LABEL operator COMMAND ${tester} --seeds 500322 --ways runs)
+# An outer join whose interval leaves out equal times feeds `over` in one job, and a window in the other.
+leat_add_script_test(sql_jobs_moved_side_sorted LABEL operator COMMAND ${tester} --seeds 500420 --ways try)
+leat_add_script_test(sql_jobs_moved_side_windowed LABEL operator COMMAND ${tester} --seeds 600230 --ways try
+    --constructs interval_join earlier_rows first_or_last fixed_windows sessions lookup)
 if(NOT LEAT_SANITIZE)
     # Each is a part of scripts/prove, which has 30 minutes.
     leat_add_script_test(sql_jobs_more LABEL random_jobs prove TIMEOUT 1800 COMMAND ${tester} --seeds 1..250 --parallel 6)
