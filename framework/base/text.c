@@ -2,8 +2,8 @@
 #include "base/text.h"
 
 #include "base/status.h"
-#include "record/json.h"
-#include "record/print.h"
+#include "record/json/json.h"
+#include "record/json/print.h"
 #include "record/utf8.h"
 
 #include <inttypes.h>

@@ -2,7 +2,7 @@
 #include "base/value.h"
 
 #include "base/bytes.h"
-#include "record/similar.h"
+#include "record/json/similar.h"
 
 #include <errno.h>
 #include <math.h>

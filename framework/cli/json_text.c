@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/json_text.h"
 
-#include "record/json.h"
+#include "record/json/json.h"
 
 static bool is_same(const leat_json_field *a, const leat_json_field *b);
 

@@ -35,7 +35,7 @@ static void set_default(const char *variable, const char *value)
     }
 }
 
-/* OpenSSL reads these variables, and record/curl_tls.h hands the file to libcurl. */
+/* OpenSSL reads these variables, and record/net/curl_tls.h hands the file to libcurl. */
 static void find_certificates(const char *prefix)
 {
     static const char *const system_files[] = {
@@ -54,7 +54,7 @@ static void find_certificates(const char *prefix)
     set_default("SSL_CERT_FILE", own_file);
 }
 
-/* Python gets the folder that record/zone_file.c reads, so that both compute the same times. */
+/* Python gets the folder that record/time/zone_file.c reads, so that both compute the same times. */
 static void find_time_zones(const char *prefix)
 {
     if (access("/usr/share/zoneinfo/Europe/London", R_OK) != 0) { /* An image may have only UTC. */

@@ -4,7 +4,7 @@
 #include "base/value.h"
 #include "cli/text.h"
 #include "record/base64.h"
-#include "record/print.h"
+#include "record/json/print.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -4,7 +4,7 @@
 #include "base/log.h"
 #include "cli/stop.h"
 #include "engine/settings.h"
-#include "record/json.h"
+#include "record/json/json.h"
 #include "record/utf8.h"
 #include "registry/registry.h"
 #include "topology/patterns.h"

@@ -4,7 +4,7 @@
  * logical types and maps, so one walk does both. See walk.h.
  */
 #include "codec/walk.h"
-#include "record/json.h"
+#include "record/json/json.h"
 
 enum direction { DECODE, ENCODE };
 

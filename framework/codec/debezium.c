@@ -2,7 +2,7 @@
 /* Makes a change event of Debezium its row. See walk.h. */
 #include "codec/walk.h"
 
-#include "record/json.h"
+#include "record/json/json.h"
 
 #define PLACEHOLDER DEBEZIUM_PLACEHOLDER
 #define PLACEHOLDER_BASE64 "X19kZWJleml1bV91bmF2YWlsYWJsZV92YWx1ZQ=="

@@ -3,7 +3,7 @@
 #include "base/hash.h"
 #include "base/log.h"
 #include "codec/codec.h"
-#include "record/json.h"
+#include "record/json/json.h"
 #include "record/utf8.h"
 
 #include <stdio.h>

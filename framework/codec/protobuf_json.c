@@ -3,7 +3,7 @@
 #include "codec/protobuf.h"
 
 #include "record/base64.h"
-#include "record/time_text.h"
+#include "record/time/time_text.h"
 
 bool protobuf_parse_bytes(struct walk *walk, const leat_json_field *value, leat_bytes *data)
 {

@@ -7,7 +7,7 @@
  */
 #include "codec/protobuf.h"
 
-#include "record/time_text.h"
+#include "record/time/time_text.h"
 #include "record/utf8.h"
 
 #include <stdio.h>

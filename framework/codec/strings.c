@@ -3,7 +3,7 @@
 #include "codec/walk.h"
 
 #include "record/base64.h"
-#include "record/json_escape.h"
+#include "record/json/json_escape.h"
 #include "record/utf8.h"
 
 #include <stdio.h>

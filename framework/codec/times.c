@@ -2,9 +2,9 @@
 /* Dates, times of day, durations and timestamps as JSON, down to nanoseconds. See walk.h. */
 #include "codec/walk.h"
 
-#include "record/number.h"
-#include "record/time_calendar.h"
-#include "record/time_text.h"
+#include "record/json/number.h"
+#include "record/time/time_calendar.h"
+#include "record/time/time_text.h"
 
 #include <inttypes.h>
 

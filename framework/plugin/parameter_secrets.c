@@ -3,7 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
-#include "record/url_token.h"
+#include "record/net/url_token.h"
 
 #include <stdlib.h>
 #include <string.h>

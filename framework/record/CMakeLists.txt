@@ -2,16 +2,16 @@
 # The lowest layer: the framework and the plugins both link it. It is installed as leat::json.
 add_library(leat_json STATIC
     base64.c
-    json.c
-    json_escape.c
-    json_layouts.c
-    json_writer.c
-    loopback.c
-    number.c
+    json/json.c
+    json/json_escape.c
+    json/json_layouts.c
+    json/json_writer.c
+    net/loopback.c
+    json/number.c
     partitioner.c
-    path.c
-    picks.c
-    print.c
+    json/path.c
+    json/picks.c
+    json/print.c
     regex/automaton.c
     regex/backtrack.c
     regex/parse_posix.c
@@ -19,15 +19,15 @@ add_library(leat_json STATIC
     regex/posix.c
     regex/program.c
     regex/tree.c
-    similar.c
+    json/similar.c
     sql_lexer.c
-    time.c
-    time_format.c
-    time_standard.c
-    time_text.c
+    time/time.c
+    time/time_format.c
+    time/time_standard.c
+    time/time_text.c
     utf8.c
-    zone.c
-    zone_file.c)
+    time/zone.c
+    time/zone_file.c)
 target_include_directories(leat_json PUBLIC "$<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/framework>")
 add_library(leat::json ALIAS leat_json)
 set_target_properties(leat_json PROPERTIES EXPORT_NAME json POSITION_INDEPENDENT_CODE ON

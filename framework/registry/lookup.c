@@ -5,7 +5,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "leat/json.h"
-#include "record/percent.h"
+#include "record/net/percent.h"
 #include "record/utf8.h"
 
 #include <stdio.h>

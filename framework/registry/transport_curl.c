@@ -5,8 +5,8 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/secret_source.h"
-#include "record/curl_tls.h"
-#include "record/user_agent.h"
+#include "record/net/curl_tls.h"
+#include "record/net/user_agent.h"
 
 #include <curl/curl.h>
 #include <stdlib.h>

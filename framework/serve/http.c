@@ -3,7 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
-#include "record/loopback.h"
+#include "record/net/loopback.h"
 #include "serve/answers.h"
 
 #include <arpa/inet.h>

@@ -4,7 +4,7 @@
 #include "base/try.h"
 #include "base/value.h"
 #include "record/base64.h"
-#include "record/percent.h"
+#include "record/net/percent.h"
 #include "record/utf8.h"
 
 #include <string.h>

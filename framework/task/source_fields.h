@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * What a source reads of its records' values: the field of `timestamp`, and the `fields` that it
- * keeps. Both come from the scan that the task's nodes share (record/picks.h), so a value is
+ * keeps. Both come from the scan that the task's nodes share (record/json/picks.h), so a value is
  * scanned once. With `fields`, the nodes scan the reduced value.
  */
 #ifndef LEAT_TASK_SOURCE_FIELDS_H

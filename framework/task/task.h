@@ -45,7 +45,7 @@
 #include "base/random.h"
 #include "metrics/meters.h"
 #include "record/extensions/continuations.h"
-#include "record/picks.h"
+#include "record/json/picks.h"
 #include "state/store.h"
 #include "task/changes.h"
 #include "task/combiner.h"

@@ -19,7 +19,7 @@
 #ifndef LEAT_TASK_WORK_H
 #define LEAT_TASK_WORK_H
 
-#include "record/pattern_steps.h"
+#include "record/regex/pattern_steps.h"
 #include "task/task.h"
 
 /** What the results of a work item take, in bytes. record_limits.c explains the measure. */

@@ -4,7 +4,7 @@
 #include "base/fields.h"
 #include "base/try.h"
 #include "base/unchanged.h"
-#include "record/json.h"
+#include "record/json/json.h"
 #include "sql_base/expressions.h"
 #include "syntax.h"
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "syntax.h"
 
-#include "record/json.h"
-#include "record/path.h"
+#include "record/json/json.h"
+#include "record/json/path.h"
 #include "sql_base/expressions.h"
 
 #include <ctype.h>

@@ -6,7 +6,7 @@
 #ifndef LEAT_OPERATORS_DECIMAL_H
 #define LEAT_OPERATORS_DECIMAL_H
 
-#include "record/number.h"
+#include "record/json/number.h"
 
 /** The number times 10^places, less than 10^38 either way. Compare them with < and ==. */
 typedef __int128 decimal;

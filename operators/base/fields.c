@@ -2,7 +2,7 @@
 #include "fields.h"
 
 #include "base/try.h"
-#include "record/path.h"
+#include "record/json/path.h"
 #include "unchanged.h"
 
 #include <string.h>

@@ -4,8 +4,8 @@
 #define LEAT_OPERATORS_FIELDS_H
 
 #include "record/extensions/fields.h"
-#include "record/picks.h"
-#include "record/similar.h"
+#include "record/json/picks.h"
+#include "record/json/similar.h"
 
 /** What one instance knows of one field. All zero at first. */
 struct field_watch {

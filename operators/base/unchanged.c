@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "unchanged.h"
 
-#include "record/json.h"
-#include "record/path.h"
+#include "record/json/json.h"
+#include "record/json/path.h"
 
 #include <stdio.h>
 

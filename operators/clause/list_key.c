@@ -2,7 +2,7 @@
 #include "list_key.h"
 
 #include "leat/json.h"
-#include "record/json_escape.h"
+#include "record/json/json_escape.h"
 
 #include <string.h>
 

@@ -7,7 +7,7 @@
 #include "record/extensions/notes.h"
 #include "record/extensions/parts.h"
 #include "record/extensions/record_limits.h"
-#include "record/json.h"
+#include "record/json/json.h"
 #include "record/regex/perl_syntax.h"
 #include "record/regex/posix.h"
 

@@ -4,8 +4,8 @@
 #include "base/try.h"
 #include "http_base/secret.h"
 #include "record/base64.h"
-#include "record/loopback.h"
-#include "record/url_token.h"
+#include "record/net/loopback.h"
+#include "record/net/url_token.h"
 
 #include <errno.h>
 #include <stdio.h>

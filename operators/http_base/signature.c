@@ -3,7 +3,7 @@
 #include "http_base/signature.h"
 
 #include "record/base64.h"
-#include "record/percent.h"
+#include "record/net/percent.h"
 
 #include <ctype.h>
 #include <openssl/err.h>

@@ -2,7 +2,7 @@
 #include "http_base/template.h"
 
 #include "base/try.h"
-#include "record/percent.h"
+#include "record/net/percent.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -5,7 +5,7 @@
 #include "outlets/testing_trial.h"
 
 #include "base/bytes.h"
-#include "record/percent.h"
+#include "record/net/percent.h"
 
 #include <arpa/inet.h>
 #include <criterion/criterion.h>

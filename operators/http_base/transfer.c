@@ -3,8 +3,8 @@
 
 #include "base/try.h"
 #include "http_base/signature.h"
-#include "record/curl_tls.h"
-#include "record/user_agent.h"
+#include "record/net/curl_tls.h"
+#include "record/net/user_agent.h"
 
 #include <poll.h>
 #include <stdlib.h>

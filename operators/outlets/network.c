@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlets/network.h"
 
-#include "record/loopback.h"
+#include "record/net/loopback.h"
 
 #include <errno.h>
 #include <poll.h>

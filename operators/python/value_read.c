@@ -2,7 +2,7 @@
 #include "value.h"
 
 #include "digits.h"
-#include "record/json.h"
+#include "record/json/json.h"
 #include "record/utf8.h"
 
 enum { SHORT_NUMBER_SIZE = 18 }; /* So many digits fit into 64 bits. */

@@ -4,7 +4,7 @@
 #include "base/decimal.h"
 #include "base/scratch.h"
 #include "digits.h"
-#include "record/json_escape.h"
+#include "record/json/json_escape.h"
 
 #include <math.h>
 

@@ -6,7 +6,7 @@
  * statement has in strings, so all else keeps its bytes.
  */
 #include "database.h"
-#include "record/json.h"
+#include "record/json/json.h"
 
 #include <stdlib.h>
 #include <string.h>

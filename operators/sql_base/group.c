@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "group.h"
 
-#include "record/json.h"
-#include "record/json_escape.h"
+#include "record/json/json.h"
+#include "record/json/json_escape.h"
 #include "values/convert.h"
 
 #include <stdlib.h>

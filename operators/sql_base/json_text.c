@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "json_text.h"
 
-#include "record/json_escape.h"
+#include "record/json/json_escape.h"
 
 #include <math.h>
 #include <stdlib.h>

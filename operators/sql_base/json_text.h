@@ -3,7 +3,7 @@
 #ifndef LEAT_OPERATORS_JSON_TEXT_H
 #define LEAT_OPERATORS_JSON_TEXT_H
 
-#include "record/json.h"
+#include "record/json/json.h"
 
 #include <sqlite3.h>
 

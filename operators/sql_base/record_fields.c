@@ -3,7 +3,7 @@
 
 #include "base/fields.h"
 #include "base/scratch.h"
-#include "record/picks.h"
+#include "record/json/picks.h"
 #include "record/utf8.h"
 
 #include <stdlib.h>

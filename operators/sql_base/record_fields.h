@@ -6,7 +6,7 @@
 #ifndef LEAT_OPERATORS_RECORD_FIELDS_H
 #define LEAT_OPERATORS_RECORD_FIELDS_H
 
-#include "record/picks.h"
+#include "record/json/picks.h"
 
 enum { FIELD_LIMIT = 500, FIELD_NO_MEMORY = -1, FIELD_TOO_MANY = -2 };
 

@@ -2,7 +2,7 @@
 #include "statement.h"
 
 #include "checks.h"
-#include "record/time_calendar.h"
+#include "record/time/time_calendar.h"
 #include "record/utf8.h"
 #include "values/sqlite_values.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "document.h"
 
-#include "record/json_escape.h"
+#include "record/json/json_escape.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Finds the columns that names read. Names ignore case, while fields have the declared spelling. */
-#include "record/similar.h"
+#include "record/json/similar.h"
 #include "scope.h"
 
 #include <string.h>

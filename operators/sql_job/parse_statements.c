@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The grammar of SET and CREATE. */
-#include "record/json.h"
+#include "record/json/json.h"
 #include "sql_base/values/times.h"
 #include "syntax.h"
 

@@ -3,8 +3,8 @@
  * Field paths, numbers and similar names. The first line of an input is a path or a number. The
  * rest is JSON.
  */
-#include "record/number.h"
-#include "record/similar.h"
+#include "record/json/number.h"
+#include "record/json/similar.h"
 
 #include "fuzz_input.h"
 

@@ -6,8 +6,8 @@
  * (depth). The first line of an input is the name of a field. The vector loops must equal the
  * scalar ones, a tree of picks a list of fields, and a scan by shape the plain one.
  */
-#include "record/json.h"
-#include "record/json_runs.h"
+#include "record/json/json.h"
+#include "record/json/json_runs.h"
 
 #include "fuzz_input.h"
 

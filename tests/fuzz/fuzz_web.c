@@ -8,7 +8,7 @@
 #include "outlets/elasticsearch/answer.h"
 
 #include "fuzz_host.h"
-#include "record/percent.h"
+#include "record/net/percent.h"
 
 /* ---- Templates ---- */
 

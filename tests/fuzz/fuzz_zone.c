@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The reader of TZif files on any bytes. A zone that it accepts has offsets within the limit. */
 #include "base/status.h"
-#include "record/zone.h"
+#include "record/time/zone.h"
 
 #include <stdlib.h>
 

@@ -5,7 +5,7 @@
 #include "base/text.h"
 #include "cli/csv_output.h"
 #include "cli/try/table.h"
-#include "record/json.h"
+#include "record/json/json.h"
 
 #include <errno.h>
 #include <poll.h>

@@ -3,7 +3,7 @@
 
 #include "base/text.h"
 #include "base/value.h"
-#include "record/json.h"
+#include "record/json/json.h"
 #include "record/utf8.h"
 
 #include <inttypes.h>

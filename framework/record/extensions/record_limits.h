@@ -8,7 +8,7 @@
 #define LEAT_RECORD_RECORD_LIMITS_H
 
 #include "leat/operator.h"
-#include "record/pattern_steps.h"
+#include "record/regex/pattern_steps.h"
 
 #define LEAT_RECORD_LIMITS "leat.record_limits/1"
 

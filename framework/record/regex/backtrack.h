@@ -4,7 +4,7 @@
 #define LEAT_RECORD_REGEX_BACKTRACK_H
 
 #include "leat/operator.h"
-#include "record/pattern_steps.h"
+#include "record/regex/pattern_steps.h"
 #include "record/regex/program.h"
 
 /** Looks for the longest match that begins at `start`, and sets its first `count` groups. With a

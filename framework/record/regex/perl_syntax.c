@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "record/regex/perl_syntax.h"
 
-#include "record/time_text.h"
+#include "record/time/time_text.h"
 
 #include <string.h>
 

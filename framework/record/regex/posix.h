@@ -8,7 +8,7 @@
 #define LEAT_RECORD_REGEX_POSIX_H
 
 #include "leat/operator.h"
-#include "record/pattern_steps.h"
+#include "record/regex/pattern_steps.h"
 #include "record/regex/program.h"
 
 struct regex_posix;

@@ -9,7 +9,7 @@
 
 #include "base/warnings.h"
 #include "leat/operator.h"
-#include "record/picks.h"
+#include "record/json/picks.h"
 #include "task/time/sort_key.h"
 #include "topology/graph.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Config clusters: the addresses of `broker` and `clusters`, and the topics on other clusters. */
 #include "base/try.h"
-#include "record/loopback.h"
+#include "record/net/loopback.h"
 #include "record/topic_name.h"
 #include "topology/config/read.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Config queries: the token, and where the port must be for it. The plan checks the nodes. */
-#include "record/loopback.h"
+#include "record/net/loopback.h"
 #include "topology/config/read.h"
 
 #include <string.h>

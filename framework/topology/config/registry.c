@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The rules of the section `registry`. See config/read.h. */
-#include "record/loopback.h"
+#include "record/net/loopback.h"
 #include "topology/config/read.h"
 
 #include <errno.h>

@@ -5,7 +5,7 @@
 #include "aggregate/syntax.h"
 #include "base/try.h"
 #include "list_cache.h"
-#include "record/json_escape.h"
+#include "record/json/json_escape.h"
 #include "sorted.h"
 
 #include <stdlib.h>

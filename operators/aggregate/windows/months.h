@@ -3,7 +3,7 @@
 #ifndef LEAT_AGGREGATE_MONTHS_H
 #define LEAT_AGGREGATE_MONTHS_H
 
-#include "record/time_calendar.h"
+#include "record/time/time_calendar.h"
 
 enum { MONTHS_DAY_MS = CALENDAR_DAY_S * 1000 };
 

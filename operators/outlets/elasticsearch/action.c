@@ -4,7 +4,7 @@
 #include "base/try.h"
 #include "http_base/line.h"
 #include "http_base/record_id.h"
-#include "record/json_escape.h"
+#include "record/json/json_escape.h"
 #include "record/topic_name.h"
 
 enum { LONGEST_ID = 512, SYNTAX_SIZE = 128, OFFSET_BITS = 20 };

@@ -4,7 +4,7 @@
 #include "base/try.h"
 #include "http_base/verdict.h"
 #include "record/extensions/sink_probe.h"
-#include "record/percent.h"
+#include "record/net/percent.h"
 
 #include <stdlib.h>
 #include <string.h>

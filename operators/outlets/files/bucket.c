@@ -5,7 +5,7 @@
 #include "http_base/signature.h"
 #include "http_base/verdict.h"
 #include "record/extensions/sink_probe.h"
-#include "record/percent.h"
+#include "record/net/percent.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -4,7 +4,7 @@
 #include "base/try.h"
 #include "http_base/line.h"
 #include "outlets/files/parquet/writer.h"
-#include "record/print.h"
+#include "record/json/print.h"
 
 enum { CHUNK_SIZE = 64 << 10 }; /* Lines are compressed while they are in the processor's cache. */
 

@@ -5,8 +5,8 @@
 #include "base/unchanged.h"
 #include "http_base/line.h"
 #include "record/extensions/sink_revision.h"
+#include "record/net/percent.h"
 #include "record/partitioner.h"
-#include "record/percent.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -3,7 +3,7 @@
 
 #include "http_base/template.h"
 #include "outlets/files/testing_s3.h"
-#include "record/percent.h"
+#include "record/net/percent.h"
 
 #include <criterion/criterion.h>
 #include <curl/curl.h>

@@ -5,7 +5,7 @@
 #include "http_base/body.h"
 #include "http_base/verdict.h"
 #include "record/base64.h"
-#include "record/percent.h"
+#include "record/net/percent.h"
 
 #include <stdio.h>
 #include <strings.h>

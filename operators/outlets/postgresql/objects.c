@@ -2,7 +2,7 @@
 /* Writes the JSON objects that Debezium sends for hstore, point, line and circle as their text. */
 #include "types.h"
 
-#include "record/json.h"
+#include "record/json/json.h"
 
 #include <string.h>
 

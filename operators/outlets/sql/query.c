@@ -4,8 +4,8 @@
 #include "base/try.h"
 #include "base/unchanged.h"
 #include "record/extensions/sink_pattern.h"
-#include "record/json.h"
-#include "record/similar.h"
+#include "record/json/json.h"
+#include "record/json/similar.h"
 #include "record/topic_name.h"
 
 #include <inttypes.h>

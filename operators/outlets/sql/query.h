@@ -13,7 +13,7 @@
 #include "base/fields.h"
 #include "base/scratch.h"
 #include "leat/outlet.h"
-#include "record/picks.h"
+#include "record/json/picks.h"
 #include "record/sql_lexer.h"
 #include "record/utf8.h"
 

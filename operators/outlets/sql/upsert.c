@@ -5,7 +5,7 @@
 #include "base/unchanged.h"
 #include "outlets/sql/changes.h"
 #include "record/base64.h"
-#include "record/json.h"
+#include "record/json/json.h"
 #include "record/utf8.h"
 
 #include <inttypes.h>

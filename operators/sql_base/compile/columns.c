@@ -2,7 +2,7 @@
 #include "columns.h"
 
 #include "record/extensions/fields.h"
-#include "record/json_escape.h"
+#include "record/json/json_escape.h"
 #include "sql_base/values/times.h"
 
 #include <string.h>

@@ -2,8 +2,8 @@
 #include "names.h"
 
 #include "kinds.h"
-#include "record/json_escape.h"
-#include "record/similar.h"
+#include "record/json/json_escape.h"
+#include "record/json/similar.h"
 
 #include <string.h>
 

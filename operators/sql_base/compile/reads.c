@@ -4,7 +4,7 @@
 #include "base/fields.h"
 #include "record/extensions/fields.h"
 #include "record/extensions/notes.h"
-#include "record/path.h"
+#include "record/json/path.h"
 
 #include <ctype.h>
 #include <string.h>

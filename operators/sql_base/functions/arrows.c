@@ -2,7 +2,7 @@
 #include "arrows.h"
 
 #include "arrays.h"
-#include "record/path.h"
+#include "record/json/path.h"
 #include "results.h"
 #include "sql_base/values/carried.h"
 

@@ -5,7 +5,7 @@
 #include "arguments.h"
 #include "arithmetic.h"
 #include "record/sql_lexer.h"
-#include "record/time_calendar.h"
+#include "record/time/time_calendar.h"
 #include "record/utf8.h"
 #include "sql_base/values/decimals.h"
 #include "sql_base/values/times.h"

@@ -4,7 +4,7 @@
 #include "arrays.h"
 #include "compare.h"
 #include "groups.h"
-#include "record/path.h"
+#include "record/json/path.h"
 #include "results.h"
 #include "sql_base/values/carried.h"
 #include "texts.h"

@@ -4,7 +4,7 @@
 #define LEAT_SQL_REGEXP_PERL_H
 
 #include "leat/operator.h"
-#include "record/pattern_steps.h"
+#include "record/regex/pattern_steps.h"
 
 #define PCRE2_CODE_UNIT_WIDTH 8
 #include <pcre2.h>

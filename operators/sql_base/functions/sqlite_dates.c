@@ -8,7 +8,7 @@
 #include "arguments.h"
 #include "groups.h"
 #include "record/sql_lexer.h"
-#include "record/time_text.h"
+#include "record/time/time_text.h"
 #include "results.h"
 #include "time_pattern.h"
 #include "zones.h"

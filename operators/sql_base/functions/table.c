@@ -2,7 +2,7 @@
 #include "table.h"
 
 #include "groups.h"
-#include "record/similar.h"
+#include "record/json/similar.h"
 #include "record/sql_lexer.h"
 
 #include <stdio.h>

@@ -3,7 +3,7 @@
 #include "arguments.h"
 #include "groups.h"
 #include "number_pattern.h"
-#include "record/time_date.h"
+#include "record/time/time_date.h"
 #include "results.h"
 #include "time_pattern.h"
 #include "zones.h"

@@ -2,7 +2,7 @@
 #include "time_pattern.h"
 
 #include "cache.h"
-#include "record/time_text.h"
+#include "record/time/time_text.h"
 #include "record/utf8.h"
 #include "results.h"
 

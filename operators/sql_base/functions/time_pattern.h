@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The patterns of times. Each engine's notation is translated into one: that of strftime, which
- * record/time_format.c reads. A conversion may have one flag, which only matters for writing:
+ * record/time/time_format.c reads. A conversion may have one flag, which only matters for writing:
  *
  *   -  no padding; an offset leaves out zero minutes      _  padding with blanks
  *   ^  upper case      #  lower case      :  a colon in an offset      1 to 9  the digits of %f

@@ -2,8 +2,8 @@
 #include "zones.h"
 
 #include "cache.h"
+#include "record/time/zone.h"
 #include "record/utf8.h"
-#include "record/zone.h"
 #include "sql_base/values/calendar.h"
 #include "sql_base/values/times.h"
 

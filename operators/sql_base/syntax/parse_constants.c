@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The constants of PostgreSQL with a grammar of their own: E'a\tb' and the array '{a,b}'. */
 #include "parser.h"
-#include "record/json_escape.h"
+#include "record/json/json_escape.h"
 #include "record/sql_lexer.h"
 #include "record/utf8.h"
 

@@ -3,7 +3,7 @@
 #ifndef LEAT_SQL_CALENDAR_H
 #define LEAT_SQL_CALENDAR_H
 
-#include "record/time_calendar.h"
+#include "record/time/time_calendar.h"
 #include "value.h"
 
 #define SQL_MINUTE_US (60 * SQL_SECOND_US)

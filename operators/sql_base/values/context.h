@@ -4,7 +4,7 @@
 #define LEAT_SQL_CONTEXT_H
 
 #include "arena.h"
-#include "record/pattern_steps.h"
+#include "record/regex/pattern_steps.h"
 #include "sql_base/json_text.h"
 #include "value.h"
 

@@ -2,7 +2,7 @@
 /* Intervals: their units, their texts and their arithmetic, by the rules of PostgreSQL. */
 #include "calendar.h"
 #include "record/sql_lexer.h"
-#include "record/time_text.h"
+#include "record/time/time_text.h"
 #include "times.h"
 
 #include <inttypes.h>

@@ -2,7 +2,7 @@
 #include "times.h"
 
 #include "calendar.h"
-#include "record/time_text.h"
+#include "record/time/time_text.h"
 
 #include <math.h>
 

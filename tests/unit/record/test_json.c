@@ -2,7 +2,7 @@
 /* The scanner on its own: what is JSON, what is not, and what a
  * field holds. */
 #include "leat/json.h"
-#include "record/json_runs.h"
+#include "record/json/json_runs.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A scan by layout must give what the plain scan gives, whatever texts came before it. */
 #include "base/random.h"
-#include "record/picks.h"
+#include "record/json/picks.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>

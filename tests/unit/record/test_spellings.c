@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Loopback hosts, base64, percent-encoding, the escapes of JSON strings and the edit distance. */
 #include "record/base64.h"
-#include "record/json_escape.h"
-#include "record/loopback.h"
-#include "record/percent.h"
-#include "record/similar.h"
+#include "record/json/json_escape.h"
+#include "record/json/similar.h"
+#include "record/net/loopback.h"
+#include "record/net/percent.h"
 
 #include <criterion/criterion.h>
 #include <string.h>

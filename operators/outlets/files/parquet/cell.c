@@ -2,8 +2,8 @@
 /* A conversion returns NULL if the value fits. Otherwise it returns the end of the message. */
 #include "outlets/files/parquet/cell.h"
 
-#include "record/number.h"
-#include "record/time_date.h"
+#include "record/json/number.h"
+#include "record/time/time_date.h"
 #include "record/utf8.h"
 
 #include <float.h>

@@ -2,7 +2,7 @@
 #include "outlets/files/parquet/row.h"
 
 #include "base/try.h"
-#include "record/picks.h"
+#include "record/json/picks.h"
 #include "record/utf8.h"
 
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlets/files/parquet/schema.h"
 
-#include "record/time_text.h"
+#include "record/time/time_text.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -9,8 +9,8 @@
 #ifndef LEAT_RECORD_PICKS_H
 #define LEAT_RECORD_PICKS_H
 
-#include "record/json.h"
-#include "record/path.h"
+#include "record/json/json.h"
+#include "record/json/path.h"
 
 /** All zero is an empty tree. */
 struct leat_picks {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "record/json_escape.h"
+#include "record/json/json_escape.h"
 
-#include "record/json_runs.h"
+#include "record/json/json_runs.h"
 
 #include <string.h>
 

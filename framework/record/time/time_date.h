@@ -7,7 +7,7 @@
 #define LEAT_RECORD_TIME_DATE_H
 
 #include "leat/json.h"
-#include "record/time_text.h"
+#include "record/time/time_text.h"
 
 enum date_kind {
     DATE_MONTH,       /* year, month and day */

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Times: from a number, or from the parts of a date, to milliseconds since 1970. */
 #include "leat/json.h"
-#include "record/time_calendar.h"
-#include "record/time_date.h"
-#include "record/zone.h"
+#include "record/time/time_calendar.h"
+#include "record/time/time_date.h"
+#include "record/time/zone.h"
 
 enum { ESCAPED_SIZE = 512 }; /* of a string with escapes; any date fits, were all of it escaped */
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "record/time_text.h"
+#include "record/time/time_text.h"
 
 #include <string.h>
 

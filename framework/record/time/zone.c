@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "record/zone.h"
+#include "record/time/zone.h"
 
-#include "record/time_calendar.h"
+#include "record/time/time_calendar.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "record/picks.h"
+#include "record/json/picks.h"
 
 #include <stdlib.h>
 #include <string.h>

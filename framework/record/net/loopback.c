@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "record/loopback.h"
+#include "record/net/loopback.h"
 
 #include <arpa/inet.h>
 #include <string.h>

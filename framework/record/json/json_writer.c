@@ -4,8 +4,8 @@
  * report a failure through the host's `reject`, and then go on, so that callers need no checks.
  */
 #include "leat/json.h"
-#include "record/field_use.h"
-#include "record/json_escape.h"
+#include "record/json/field_use.h"
+#include "record/json/json_escape.h"
 #include "record/utf8.h"
 
 #include <locale.h>

@@ -9,11 +9,11 @@
  *  - A field is looked for at one depth at a time. `depth` is 0 when that is over, and negative
  *    while the value that it gets is read.
  */
-#include "record/json.h"
-#include "record/field_use.h"
+#include "record/json/json.h"
+#include "record/json/field_use.h"
 
 #include "record/base64.h"
-#include "record/json_runs.h"
+#include "record/json/json_runs.h"
 #include "record/utf8.h"
 
 #include <string.h>

@@ -8,9 +8,9 @@
  *   name  = a JSON string | characters other than "." and "[" of which the first is no quote
  *   index = "[" digits "]"
  */
-#include "record/path.h"
+#include "record/json/path.h"
 
-#include "record/json.h"
+#include "record/json/json.h"
 
 #include <string.h>
 

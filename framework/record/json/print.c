@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "record/print.h"
+#include "record/json/print.h"
 
 #include "record/base64.h"
-#include "record/json_escape.h"
+#include "record/json/json_escape.h"
 #include "record/utf8.h"
 
 #include <string.h>

@@ -4,7 +4,7 @@
 #define LEAT_RECORD_JSON_H
 
 #include "leat/json.h"
-#include "record/json_layouts.h"
+#include "record/json/json_layouts.h"
 
 /** The object or array that a scanned text is. For other values the kind is LEAT_JSON_ABSENT. */
 leat_json_field leat_json_root(leat_bytes text);

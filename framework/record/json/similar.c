@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "record/similar.h"
+#include "record/json/similar.h"
 
-#include "record/json.h"
+#include "record/json/json.h"
 #include "record/partitioner.h"
 
 #include <ctype.h>

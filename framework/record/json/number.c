@@ -3,7 +3,7 @@
  * Numbers are read from their decimal digits and never pass through a double, so every count of
  * digits and every exponent is exact.
  */
-#include "record/number.h"
+#include "record/json/number.h"
 
 /* The value is 0.DIGITS times 10^(point + exponent), with the sign. */
 struct number {

@@ -4,9 +4,9 @@
  * lists the transitions up to some year, and ends with a rule in the notation of TZ for all later
  * ones. In "slim" files that rule already governs the present.
  */
-#include "record/time_calendar.h"
-#include "record/time_text.h"
-#include "record/zone.h"
+#include "record/time/time_calendar.h"
+#include "record/time/time_text.h"
+#include "record/time/zone.h"
 
 #include <errno.h>
 #include <stdio.h>

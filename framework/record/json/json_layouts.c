@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "record/json_layouts.h"
+#include "record/json/json_layouts.h"
 
 #include <stdlib.h>
 

@@ -5,7 +5,7 @@
  * skips %Z without a word.
  */
 #include "leat/json.h"
-#include "record/time_date.h"
+#include "record/time/time_date.h"
 
 #include <string.h>
 

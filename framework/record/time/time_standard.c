@@ -3,7 +3,7 @@
  * The dates that need no format. Forms such as 01/05/2024 are not among them, because only the user
  * knows which number is the month.
  */
-#include "record/time_date.h"
+#include "record/time/time_date.h"
 
 #include <string.h>
 
