@@ -3,8 +3,8 @@
 
 #include "base/bounds.h"
 #include "base/hash.h"
-#include "engine/changelog.h"
 #include "engine/offset_metadata.h"
+#include "engine/stores/changelog.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

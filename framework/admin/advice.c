@@ -5,7 +5,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/try.h"
-#include "engine/prepare.h"
+#include "engine/setup/prepare.h"
 #include "topology/source_time.h"
 
 #include <inttypes.h>

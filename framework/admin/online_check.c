@@ -2,8 +2,8 @@
 #include "admin/online_check.h"
 
 #include "base/try.h"
-#include "engine/prepare.h"
-#include "engine/settings.h"
+#include "engine/setup/prepare.h"
+#include "engine/setup/settings.h"
 #include "outlet/outlet.h"
 #include "registry/registry.h"
 

@@ -6,7 +6,7 @@
 #include "base/try.h"
 #include "broker/pack.h"
 #include "engine/offset_metadata.h"
-#include "engine/stand_ins.h"
+#include "engine/setup/stand_ins.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -8,8 +8,8 @@
 #include "base/try.h"
 #include "broker/log_check.h"
 #include "engine/change/compatibility.h"
-#include "engine/prepare.h"
-#include "engine/stand_ins.h"
+#include "engine/setup/prepare.h"
+#include "engine/setup/stand_ins.h"
 #include "outlet/outlet.h"
 #include "outlet/progress.h"
 

@@ -3,8 +3,8 @@
 
 #include "base/clock.h"
 #include "base/text.h"
-#include "engine/checkpoint.h"
-#include "engine/prepare.h"
+#include "engine/setup/prepare.h"
+#include "engine/stores/checkpoint.h"
 
 #include <inttypes.h>
 #include <stdio.h>

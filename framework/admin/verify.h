@@ -11,7 +11,7 @@
 #ifndef LEAT_ADMIN_VERIFY_H
 #define LEAT_ADMIN_VERIFY_H
 
-#include "engine/audit.h"
+#include "engine/stores/audit.h"
 #include "state/sorted_load.h"
 
 enum { VERIFY_LISTED = 8 }; /* Further differences of a task are only counted. */

@@ -80,8 +80,9 @@ struct broker_member {
     const char *instance; /* its instance id; "" = dynamic */
     const struct broker_partition *partitions;
     size_t partition_count;
-    bool reads_packs; /* It has joined with the mark of a release from 0.3.0 on (engine/peers.h). */
-    const char *id;   /* its member id, which is new for each process; NULL = not told */
+    bool
+        reads_packs; /* It has joined with the mark of a release from 0.3.0 on (engine/packs/peers.h). */
+    const char *id; /* its member id, which is new for each process; NULL = not told */
 };
 
 /** Leat calls a static member "<instance>-<worker>". A dynamic one gives an empty name. */

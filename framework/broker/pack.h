@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Pack: one record of a repartition that holds many. A passage through a topic costs the same for
- * each record, whatever its size. engine/packer.h says when packs are written, and
+ * each record, whatever its size. engine/packs/packer.h says when packs are written, and
  * docs/internals/stored-formats.md has their layout.
  *
  * The records of a pack have its offset, and a *number* from 1. A record outside of one has the

@@ -10,7 +10,7 @@
 #include "base/value.h"
 #include "broker/broker.h"
 #include "cli/record_format.h"
-#include "engine/settings.h"
+#include "engine/setup/settings.h"
 #include "topology/config.h"
 
 #include <jansson.h>

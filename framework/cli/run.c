@@ -6,7 +6,7 @@
 #include "cli/outlets.h"
 #include "cli/stop.h"
 #include "cli/topic_lists.h"
-#include "engine/open_stores.h"
+#include "engine/stores/open_stores.h"
 #include "policy/continuation.h"
 #include "registry/registry.h"
 #include "serve/serve.h"

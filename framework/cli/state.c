@@ -10,7 +10,7 @@
 #include "cli/state_save.h"
 #include "cli/state_tasks.h"
 #include "cli/text.h"
-#include "engine/state_page.h"
+#include "engine/stores/state_page.h"
 
 #include <inttypes.h>
 #include <stdio.h>

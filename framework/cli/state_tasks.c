@@ -3,7 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
-#include "engine/flush_delay.h"
+#include "engine/stores/flush_delay.h"
 #include "state/directory.h"
 
 #include <dirent.h>
@@ -52,7 +52,8 @@ static enum status task_open(struct state_task *task, struct error *error)
     status = store_meta_get(task->store, "sequence", &value, error);
     if (status == STATUS_OK && value.size == sizeof task->sequence) {
         task->sequence = get_u64(value.data);
-        if (task->sequence == 0) { /* engine/checkpoint.c stores 0 until the store is complete. */
+        if (task->sequence ==
+            0) { /* engine/stores/checkpoint.c stores 0 until the store is complete. */
             return error_set(error, STATUS_RETRY, ERROR_OTHER,
                              "%s is being rebuilt; try again when its task runs", task->directory);
         }

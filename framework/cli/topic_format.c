@@ -3,7 +3,7 @@
 
 #include "base/log.h"
 #include "cli/stop.h"
-#include "engine/settings.h"
+#include "engine/setup/settings.h"
 #include "record/json/json.h"
 #include "record/utf8.h"
 #include "registry/registry.h"

@@ -15,7 +15,7 @@
 #include "base/threads.h"
 #include "base/try.h"
 #include "broker/broker.h"
-#include "engine/key_guard.h"
+#include "engine/keys/key_guard.h"
 #include "metrics/metrics.h"
 #include "state/store.h"
 #include "task/program.h"

@@ -2,7 +2,7 @@
 #include "serve/queries.h"
 
 #include "base/text.h"
-#include "engine/state_page.h"
+#include "engine/stores/state_page.h"
 #include "leat/json.h"
 #include "record/utf8.h"
 #include "serve/query_parameters.h"

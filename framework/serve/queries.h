@@ -6,7 +6,7 @@
 #ifndef LEAT_SERVE_QUERIES_H
 #define LEAT_SERVE_QUERIES_H
 
-#include "engine/open_stores.h"
+#include "engine/stores/open_stores.h"
 #include "serve/watch.h"
 
 struct query_request {

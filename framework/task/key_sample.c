@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Samples the keys that one task uses in one stateful node. If two tasks use the same key, the
- * input is not partitioned by that key and its state is split. engine/key_guard.h compares the
+ * input is not partitioned by that key and its state is split. engine/keys/key_guard.h compares the
  * samples to find that.
  *
  * A sample holds every key whose hash is at most a limit, so all tasks choose the same keys. The

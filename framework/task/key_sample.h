@@ -6,7 +6,7 @@
  *
  * A sample has the keys with the smallest hashes that one task has used in one node. Every task
  * chooses by the same hash, so a key that two tasks share is in both samples or in neither, unless
- * one task has seen far more keys. engine/key_guard.h compares the samples.
+ * one task has seen far more keys. engine/keys/key_guard.h compares the samples.
  *
  * A sample holds every key whose hash is at most its limit. When it is full, the limit falls by a
  * quarter. So it has the 1,024 smallest hashes and some more, and nothing needs to be sorted.

@@ -104,7 +104,7 @@ function(leat_add_planted name)
         PASS_REGULAR_EXPRESSION "does not hold|ERROR: AddressSanitizer|runtime error|store: .*step")
 endfunction()
 
-leat_add_planted(changelog IN engine/changelog.c FROM "reader.left != 0 || " TO "" LINK leat_engine)
+leat_add_planted(changelog IN engine/stores/changelog.c FROM "reader.left != 0 || " TO "" LINK leat_engine)
 leat_add_planted(properties IN broker/kafka/properties.c FROM "{\"check.crcs\", "
     TO "{\"request.required.acks\", ANYWHERE}, {\"check.crcs\", " LINK leat_broker)
 leat_add_planted(record_format IN record/utf8.c FROM "value <= 0xdfff" TO "false"

@@ -5,7 +5,7 @@
  * same bytes; a stamp in which bits were flipped is refused or says something else, never the same
  * by another text. The first byte chooses.
  */
-#include "engine/changelog.h"
+#include "engine/stores/changelog.h"
 #include "task/changes.h"
 
 #include "fuzz_input.h"

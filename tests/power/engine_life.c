@@ -4,7 +4,7 @@
 #include "base/bytes.h"
 #include "broker/broker.h"
 #include "engine/runtime.h"
-#include "engine/settings.h"
+#include "engine/setup/settings.h"
 #include "task/program.h"
 
 #include <fcntl.h>

@@ -9,7 +9,7 @@
  */
 #include "judge.h"
 
-#include "engine/changelog.h"
+#include "engine/stores/changelog.h"
 #include "error_name.h"
 
 #include <inttypes.h>

@@ -6,7 +6,7 @@
  */
 #include "judge.h"
 
-#include "engine/changelog.h"
+#include "engine/stores/changelog.h"
 #include "sim_lmdb.h"
 #include "sim_rows.h"
 #include "sim_store.h"

@@ -6,9 +6,9 @@
  */
 #include "judge.h"
 
-#include "engine/changelog.h"
-#include "engine/open_stores.h"
 #include "engine/recovery/standby.h"
+#include "engine/stores/changelog.h"
+#include "engine/stores/open_stores.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -8,9 +8,9 @@
 
 #include "base/log.h"
 #include "engine/change/shape_wait.h"
-#include "engine/open_stores.h"
 #include "engine/recovery/follower.h"
 #include "engine/recovery/standby.h"
+#include "engine/stores/open_stores.h"
 #include "engine/worker.h"
 
 #include <criterion/criterion.h>

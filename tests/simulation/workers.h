@@ -3,7 +3,7 @@
 #ifndef LEAT_SIMULATION_WORKERS_H
 #define LEAT_SIMULATION_WORKERS_H
 
-#include "engine/prepare.h"
+#include "engine/setup/prepare.h"
 #include "engine/worker.h"
 #include "world.h"
 

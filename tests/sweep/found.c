@@ -8,7 +8,7 @@
 #include "tally.h"
 
 #include "broker/broker.h"
-#include "engine/changelog.h"
+#include "engine/stores/changelog.h"
 #include "state/store.h"
 
 #include <inttypes.h>

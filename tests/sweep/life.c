@@ -4,9 +4,9 @@
 #include "seam.h"
 #include "tally.h"
 
-#include "engine/key_guard.h"
-#include "engine/prepare.h"
-#include "engine/settings.h"
+#include "engine/keys/key_guard.h"
+#include "engine/setup/prepare.h"
+#include "engine/setup/settings.h"
 #include "engine/worker.h"
 #include "task/program.h"
 

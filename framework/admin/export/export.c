@@ -6,7 +6,7 @@
 #include "admin/export/outputs.h"
 #include "admin/export/resume_positions.h"
 #include "admin/export/task_state.h"
-#include "engine/stand_ins.h"
+#include "engine/setup/stand_ins.h"
 #include "state/directory_files.h"
 
 #include <dirent.h>

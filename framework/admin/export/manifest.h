@@ -8,7 +8,7 @@
 
 #include "admin/export/entry_file.h"
 #include "broker/log_note.h"
-#include "engine/changelog.h"
+#include "engine/stores/changelog.h"
 
 #define MANIFEST_NAME "manifest.json"
 

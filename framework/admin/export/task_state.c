@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/export/task_state.h"
 
-#include "engine/audit.h"
-#include "engine/checkpoint.h"
+#include "engine/stores/audit.h"
+#include "engine/stores/checkpoint.h"
 #include "state/directory.h"
 #include "state/sorted_load.h"
 

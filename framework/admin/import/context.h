@@ -5,7 +5,7 @@
 
 #include "admin/export/manifest.h"
 #include "admin/reset_moves.h"
-#include "engine/prepare.h"
+#include "engine/setup/prepare.h"
 #include "task/transfer.h"
 
 struct import_options {

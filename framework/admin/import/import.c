@@ -5,7 +5,7 @@
 #include "admin/export/resume_positions.h"
 #include "admin/import/parts.h"
 #include "base/log.h"
-#include "engine/stand_ins.h"
+#include "engine/setup/stand_ins.h"
 
 #include <stdlib.h>
 #include <string.h>

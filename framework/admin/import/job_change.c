@@ -8,7 +8,7 @@
 #include "admin/online_check.h"
 #include "base/log.h"
 #include "engine/change/groupings.h"
-#include "engine/partitioners.h"
+#include "engine/setup/partitioners.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -7,7 +7,7 @@
 #include "admin/import/parts.h"
 
 #include "engine/change/groupings.h"
-#include "engine/partitioners.h"
+#include "engine/setup/partitioners.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -4,7 +4,7 @@
 #include "base/log.h"
 #include "broker/temporary.h"
 #include "cli/describe.h"
-#include "engine/settings.h"
+#include "engine/setup/settings.h"
 #include "record/extensions/notes.h"
 #include "topology/config/sql.h"
 

@@ -10,7 +10,7 @@
 #include "cli/try/last.h"
 #include "cli/try/save.h"
 #include "engine/failures.h"
-#include "engine/settings.h"
+#include "engine/setup/settings.h"
 #include "record/topic_name.h"
 #include "registry/registry.h"
 #include "topology/patterns.h"

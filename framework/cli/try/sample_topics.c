@@ -2,7 +2,7 @@
 /* Sample topics: which topic each file fills, and which real topics are read. See sample.h. */
 #include "cli/topic_lists.h"
 #include "cli/try/sample.h"
-#include "engine/settings.h"
+#include "engine/setup/settings.h"
 #include "topology/patterns.h"
 
 static bool lists(const struct config_source *source, const char *topic)

@@ -11,7 +11,7 @@
 #ifndef LEAT_ENGINE_FORMER_MEMBERS_H
 #define LEAT_ENGINE_FORMER_MEMBERS_H
 
-#include "engine/prepare.h"
+#include "engine/setup/prepare.h"
 
 struct former_members {
     const struct graph *graph;

@@ -13,9 +13,9 @@
 
 #include "base/log.h"
 #include "engine/change/shape.h"
-#include "engine/changelog.h"
 #include "engine/environment.h"
 #include "engine/offset_metadata.h"
+#include "engine/stores/changelog.h"
 
 #include <stdlib.h>
 #include <string.h>

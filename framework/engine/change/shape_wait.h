@@ -12,7 +12,7 @@
 #ifndef LEAT_ENGINE_SHAPE_WAIT_H
 #define LEAT_ENGINE_SHAPE_WAIT_H
 
-#include "engine/prepare.h"
+#include "engine/setup/prepare.h"
 
 struct shape_wait {
     const struct program *program;

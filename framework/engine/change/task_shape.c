@@ -15,7 +15,7 @@
 
 #include "engine/change/growth.h"
 #include "engine/change/shape.h"
-#include "engine/checkpoint.h"
+#include "engine/stores/checkpoint.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -6,8 +6,8 @@
 #ifndef LEAT_ENGINE_RECOVERY_CHOSEN_OFFSET_H
 #define LEAT_ENGINE_RECOVERY_CHOSEN_OFFSET_H
 
-#include "engine/changelog.h"
 #include "engine/inputs.h"
+#include "engine/stores/changelog.h"
 
 /** Moves the input, and commits nothing. `state` is the last commit marker of the chosen state, or
  *  NULL for the empty one. ERROR_MISMATCH: the log no longer has the offset. */

@@ -2,8 +2,8 @@
 #include "engine/recovery/cleanup.h"
 
 #include "base/log.h"
-#include "engine/checkpoint.h"
 #include "engine/offset_metadata.h"
+#include "engine/stores/checkpoint.h"
 #include "state/directory.h"
 
 #include <inttypes.h>

@@ -3,7 +3,7 @@
 
 #include "base/hash.h"
 #include "base/log.h"
-#include "engine/changelog.h"
+#include "engine/stores/changelog.h"
 
 #include <inttypes.h>
 #include <string.h>

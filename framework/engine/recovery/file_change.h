@@ -12,8 +12,8 @@
 #ifndef LEAT_ENGINE_RECOVERY_FILE_CHANGE_H
 #define LEAT_ENGINE_RECOVERY_FILE_CHANGE_H
 
-#include "engine/changelog.h"
 #include "engine/inputs.h"
+#include "engine/stores/changelog.h"
 
 /** `marker` is that of the restored state, or NULL. The log tells what was accepted. STATUS_RETRY:
  *  the offset of a regrouped topic is not stable now. */

@@ -2,10 +2,10 @@
 #include "engine/recovery/follower.h"
 
 #include "base/log.h"
-#include "engine/open_stores.h"
 #include "engine/recovery/local_store.h"
 #include "engine/recovery/restore.h"
 #include "engine/recovery/standby.h"
+#include "engine/stores/open_stores.h"
 
 #include <stdlib.h>
 

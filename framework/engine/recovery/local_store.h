@@ -14,7 +14,7 @@
 #ifndef LEAT_ENGINE_RECOVERY_LOCAL_STORE_H
 #define LEAT_ENGINE_RECOVERY_LOCAL_STORE_H
 
-#include "engine/checkpoint.h"
+#include "engine/stores/checkpoint.h"
 #include "state/directory.h"
 
 struct local_store;

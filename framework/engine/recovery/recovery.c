@@ -4,12 +4,12 @@
 #include "base/log.h"
 #include "engine/change/growth.h"
 #include "engine/change/task_shape.h"
-#include "engine/checkpoint.h"
-#include "engine/key_watch.h"
-#include "engine/open_stores.h"
+#include "engine/keys/key_watch.h"
 #include "engine/recovery/reconcile.h"
 #include "engine/recovery/restore.h"
 #include "engine/recovery/standby.h"
+#include "engine/stores/checkpoint.h"
+#include "engine/stores/open_stores.h"
 #include "policy/continuation.h"
 
 #include <inttypes.h>

@@ -9,7 +9,7 @@
 #ifndef LEAT_ENGINE_RECOVERY_REPLACEMENT_H
 #define LEAT_ENGINE_RECOVERY_REPLACEMENT_H
 
-#include "engine/checkpoint.h"
+#include "engine/stores/checkpoint.h"
 #include "state/directory.h"
 
 struct replacement;

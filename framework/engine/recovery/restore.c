@@ -2,11 +2,11 @@
 #include "engine/recovery/restore.h"
 
 #include "base/log.h"
-#include "engine/audit.h"
-#include "engine/checkpoint.h"
-#include "engine/open_stores.h"
-#include "engine/page_budget.h"
 #include "engine/recovery/standby.h"
+#include "engine/stores/audit.h"
+#include "engine/stores/checkpoint.h"
+#include "engine/stores/open_stores.h"
+#include "engine/stores/page_budget.h"
 #include "state/sorted_load.h"
 
 #include <inttypes.h>

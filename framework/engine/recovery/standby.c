@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/recovery/standby.h"
 
-#include "engine/open_stores.h"
+#include "engine/stores/open_stores.h"
 
 #include <pthread.h>
 #include <stdlib.h>

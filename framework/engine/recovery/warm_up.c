@@ -2,8 +2,8 @@
 #include "engine/recovery/warm_up.h"
 
 #include "base/log.h"
-#include "engine/open_stores.h"
 #include "engine/recovery/standby.h"
+#include "engine/stores/open_stores.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -3,7 +3,7 @@
 
 #include "base/log.h"
 #include "engine/change/groupings.h"
-#include "engine/checkpoint.h"
+#include "engine/stores/checkpoint.h"
 #include "engine/time/fetch.h"
 #include "engine/time/kept_results.h"
 #include "engine/time/request.h"

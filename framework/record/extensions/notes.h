@@ -7,7 +7,7 @@
 #include "leat/operator.h"
 
 /** A flag beside the LEAT_NODE_ flags. The records of a pack share an offset, so a job with such a
- *  node gets no packs (engine/packer.c). */
+ *  node gets no packs (engine/packs/packer.c). */
 enum { NODE_READS_POSITION = 1 << 29 }; /* task/store_format.c uses the next bit. */
 
 /** Another such flag. The node sends requests to a service, of which `topology try` warns. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Stamps and positions as bytes. That any bytes are judged is tests/fuzz/fuzz_changelog.c's. */
-#include "engine/changelog.h"
+#include "engine/stores/changelog.h"
 
 #include <criterion/criterion.h>
 #include <string.h>

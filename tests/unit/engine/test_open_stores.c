@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The age of a listed store, with a broker and a clock that say what the test wants, and the
  * snapshots of a real store. */
-#include "engine/open_stores.h"
+#include "engine/stores/open_stores.h"
 #include "task/task.h"
 #include "tests/unit/support/test_folder.h"
 

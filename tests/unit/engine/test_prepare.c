@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Internal topics on a cluster that limits their settings, or where somebody made them before. */
-#include "engine/prepare.h"
+#include "engine/setup/prepare.h"
 #include "tests/unit/support/config_case.h"
 
 #include <criterion/criterion.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A worker on the embedded broker, whose answers the tests count or replace. */
 #include "base/log.h"
-#include "engine/prepare.h"
-#include "engine/settings.h"
+#include "engine/setup/prepare.h"
+#include "engine/setup/settings.h"
 #include "engine/worker.h"
 #include "tests/unit/support/test_folder.h"
 

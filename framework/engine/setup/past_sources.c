@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/past_sources.h"
+#include "engine/setup/past_sources.h"
 
 #include "base/log.h"
 

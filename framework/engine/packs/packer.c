@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/packer.h"
+#include "engine/packs/packer.h"
 
 #include "base/log.h"
 #include "broker/pack.h"
-#include "engine/peers.h"
+#include "engine/packs/peers.h"
 #include "record/extensions/notes.h"
 
 #include <stdlib.h>

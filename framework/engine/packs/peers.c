@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/peers.h"
+#include "engine/packs/peers.h"
 
 #include "engine/offset_metadata.h"
 

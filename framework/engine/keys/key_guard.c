@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/key_guard.h"
+#include "engine/keys/key_guard.h"
 
 #include "base/hash.h"
 #include "base/try.h"

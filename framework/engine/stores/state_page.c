@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/state_page.h"
+#include "engine/stores/state_page.h"
 
-#include "engine/checkpoint.h"
+#include "engine/stores/checkpoint.h"
 
 #include <stdlib.h>
 #include <string.h>

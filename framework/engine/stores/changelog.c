@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/changelog.h"
+#include "engine/stores/changelog.h"
 
 #include "base/hash.h"
 

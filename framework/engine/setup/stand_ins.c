@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/stand_ins.h"
+#include "engine/setup/stand_ins.h"
 
 #include "base/log.h"
 #include "broker/joined.h"

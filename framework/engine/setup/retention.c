@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/retention.h"
+#include "engine/setup/retention.h"
 
 #include "base/text.h"
 #include "task/routes.h"

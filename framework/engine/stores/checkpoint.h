@@ -14,8 +14,8 @@
 #ifndef LEAT_ENGINE_CHECKPOINT_H
 #define LEAT_ENGINE_CHECKPOINT_H
 
-#include "engine/changelog.h"
 #include "engine/environment.h"
+#include "engine/stores/changelog.h"
 #include "task/task.h"
 
 /** What a store holds. A compacted changelog gives a real state only at its end. */

@@ -14,7 +14,7 @@
 #ifndef LEAT_ENGINE_KEY_WATCH_H
 #define LEAT_ENGINE_KEY_WATCH_H
 
-#include "engine/key_guard.h"
+#include "engine/keys/key_guard.h"
 #include "task/task.h"
 
 struct key_watch;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/checkpoint.h"
+#include "engine/stores/checkpoint.h"
 
-#include "engine/open_stores.h"
+#include "engine/stores/open_stores.h"
 #include "task/time/timer.h"
 
 #include <inttypes.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/open_stores.h"
+#include "engine/stores/open_stores.h"
 
 #include "base/log.h"
 #include "task/task.h"

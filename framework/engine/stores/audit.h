@@ -6,8 +6,8 @@
 #ifndef LEAT_ENGINE_AUDIT_H
 #define LEAT_ENGINE_AUDIT_H
 
-#include "engine/changelog.h"
 #include "engine/inputs.h"
+#include "engine/stores/changelog.h"
 
 /** Writes the text of a contradiction to `why`. It always returns true. */
 bool audit_note(char *why, size_t size, const char *format, ...)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/audit.h"
+#include "engine/stores/audit.h"
 
 #include <inttypes.h>
 #include <stdarg.h>

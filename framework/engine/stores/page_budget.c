@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/page_budget.h"
+#include "engine/stores/page_budget.h"
 
 #include "base/log.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/key_watch.h"
+#include "engine/keys/key_watch.h"
 
 #include "base/bounds.h"
 #include "base/hash.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/partitioners.h"
+#include "engine/setup/partitioners.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -9,7 +9,7 @@
 #ifndef LEAT_ENGINE_PAST_SOURCES_H
 #define LEAT_ENGINE_PAST_SOURCES_H
 
-#include "engine/prepare.h"
+#include "engine/setup/prepare.h"
 
 /** Compares the list with the offsets that prepare_survey has found, and adds this run's topics to
  *  it. An error only costs the warning. The caller holds the lock of `directory`. */

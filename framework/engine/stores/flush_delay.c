@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/flush_delay.h"
+#include "engine/stores/flush_delay.h"
 
 #include "base/log.h"
 

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/prepare.h"
+#include "engine/setup/prepare.h"
 
 #include "base/log.h"
 #include "engine/change/groupings.h"
 #include "engine/change/growth.h"
 #include "engine/offset_metadata.h"
-#include "engine/partitioners.h"
-#include "engine/retention.h"
-#include "engine/stand_ins.h"
+#include "engine/setup/partitioners.h"
+#include "engine/setup/retention.h"
+#include "engine/setup/stand_ins.h"
 #include "record/topic_name.h"
 
 #include <inttypes.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/settings.h"
+#include "engine/setup/settings.h"
 
 #include "broker/joined.h"
 
