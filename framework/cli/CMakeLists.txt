@@ -4,21 +4,21 @@
 find_package(ZLIB REQUIRED)
 leat_room(input
     SOURCES input/csv.c input/csv_layout.c input/lines.c input/objects.c input/reader.c
-        input/stream.c json_text.c record_format.c text.c
+        input/stream.c json_text.c topics/record_format.c text.c
     LINK leat_codec leat_json leat_base Jansson::Jansson ZLIB::ZLIB)
 
 # `topology`: main and one file a command.
 add_executable(topology
     command_config.c command_help.c command_line.c commands.c main.c stop.c
-    case_run.c case_steps.c
-    check.c consume.c csv_output.c compile.c describe.c lag.c new.c operators.c outlets.c
-    input_options.c progress_bar.c time_sort.c spool/external_sort.c spool/spool.c spool/spooled_record.c
-    try.c try/arguments.c try/job.c try/last.c try/origins.c try/print.c try/results.c try/sample.c try/sample_topics.c
+    test/case_run.c test/case_steps.c
+    check/check.c topics/consume.c topics/csv_output.c check/compile.c check/describe.c admin/lag.c new.c check/operators.c run/outlets.c
+    topics/input_options.c progress_bar.c topics/time_sort.c spool/external_sort.c spool/spool.c spool/spooled_record.c
+    try/try.c try/arguments.c try/job.c try/last.c try/origins.c try/print.c try/results.c try/sample.c try/sample_topics.c
     try/save.c try/table.c try/workspace.c
     resume/child.c resume/file_position.c resume/rotated_name.c resume/succession.c
     resume/from_command.c resume/from_files.c resume/loader.c resume/resume.c
-    produce.c produce_input.c produce_target.c reset.c run.c schema.c schema_plugins.c state.c state_save.c state_tasks.c test.c topic_format.c topic_lists.c topics.c verify.c
-    admin_progress.c export.c import.c version.c when.c)
+    topics/produce.c topics/produce_input.c topics/produce_target.c admin/reset.c run/run.c check/schema.c check/schema_plugins.c stores/state.c stores/state_save.c stores/state_tasks.c test/test.c topics/topic_format.c topic_lists.c topics/topics.c admin/verify.c
+    admin/admin_progress.c admin/export.c admin/import.c version.c admin/when.c)
 target_link_libraries(topology PRIVATE leat_flags leat_admin leat_input leat_registry leat_testing leat_json leat_serve leat_outlet leat_engine leat_plugin leat_broker leat_state
     leat_topology leat_base Jansson::Jansson)
 set_source_files_properties(new.c PROPERTIES COMPILE_DEFINITIONS LEAT_DATADIR="${CMAKE_INSTALL_DATADIR}")

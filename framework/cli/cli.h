@@ -9,7 +9,7 @@
 #include "base/status.h"
 #include "base/value.h"
 #include "broker/broker.h"
-#include "cli/record_format.h"
+#include "cli/topics/record_format.h"
 #include "engine/setup/settings.h"
 #include "topology/config.h"
 

@@ -48,7 +48,7 @@ endfunction()
 
 leat_add_fuzz(changelog LINK leat_engine RUNS 200000)
 leat_add_fuzz(properties LINK leat_broker RUNS 1000)
-leat_add_fuzz(record_format SOURCES ${cli}/record_format.c ${cli}/text.c LINK leat_base Jansson::Jansson RUNS 50000)
+leat_add_fuzz(record_format SOURCES ${cli}/topics/record_format.c ${cli}/text.c LINK leat_base Jansson::Jansson RUNS 50000)
 leat_add_fuzz(produce_input LINK leat_input RUNS 50000)
 leat_add_fuzz(json LINK leat_base leat::json Jansson::Jansson RUNS 200000)
 leat_add_fuzz(config LINK leat_topology Jansson::Jansson RUNS 30000)
@@ -108,7 +108,7 @@ leat_add_planted(changelog IN engine/stores/changelog.c FROM "reader.left != 0 |
 leat_add_planted(properties IN broker/kafka/properties.c FROM "{\"check.crcs\", "
     TO "{\"request.required.acks\", ANYWHERE}, {\"check.crcs\", " LINK leat_broker)
 leat_add_planted(record_format IN record/utf8.c FROM "value <= 0xdfff" TO "false"
-    SOURCES ${cli}/record_format.c ${cli}/text.c LINK leat_base Jansson::Jansson)
+    SOURCES ${cli}/topics/record_format.c ${cli}/text.c LINK leat_base Jansson::Jansson)
 leat_add_planted(config IN topology/config/json.c FROM "reading->last = c;" TO ""
     LINK leat_topology Jansson::Jansson)
 leat_add_planted(local_rows IN broker/local/log.c FROM "row->start > row->end ||" TO ""

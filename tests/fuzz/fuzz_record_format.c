@@ -5,7 +5,7 @@
  * that are no UTF-8 and to the headers. The other way round too: a record made of any bytes comes
  * back from its line. The first byte chooses the format and the way.
  */
-#include "cli/record_format.h"
+#include "cli/topics/record_format.h"
 
 #include "fuzz_input.h"
 

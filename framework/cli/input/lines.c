@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/input/lines.h"
 
-#include "cli/record_format.h"
+#include "cli/topics/record_format.h"
 #include "leat/json.h"
 
 #include <stdlib.h>

@@ -4,7 +4,7 @@
 #define LEAT_CLI_INPUT_READER_H
 
 #include "cli/input/stream.h"
-#include "cli/record_format.h"
+#include "cli/topics/record_format.h"
 
 struct format;
 

@@ -7,7 +7,7 @@
 #ifndef LEAT_CLI_RESUME_FILE_POSITION_H
 #define LEAT_CLI_RESUME_FILE_POSITION_H
 
-#include "cli/produce_input.h"
+#include "cli/topics/produce_input.h"
 
 #include <jansson.h>
 

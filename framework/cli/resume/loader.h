@@ -6,7 +6,7 @@
 #ifndef LEAT_CLI_RESUME_LOADER_H
 #define LEAT_CLI_RESUME_LOADER_H
 
-#include "cli/produce_target.h"
+#include "cli/topics/produce_target.h"
 
 struct loader;
 

@@ -5,7 +5,7 @@
 
 #include "cli/cli.h"
 #include "cli/input/reader.h"
-#include "cli/produce_target.h"
+#include "cli/topics/produce_target.h"
 
 /** Checks --resume and --command against the rest of the line. Returns an exit code. */
 int resume_check_usage(const struct command_line *line, size_t first_input);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/resume/rotated_name.h"
 
-#include "cli/produce_input.h"
+#include "cli/topics/produce_input.h"
 
 #include <stdlib.h>
 #include <string.h>

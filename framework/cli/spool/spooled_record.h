@@ -3,7 +3,7 @@
 #ifndef LEAT_CLI_SPOOL_SPOOLED_RECORD_H
 #define LEAT_CLI_SPOOL_SPOOLED_RECORD_H
 
-#include "cli/record_format.h"
+#include "cli/topics/record_format.h"
 
 struct spooled_record {
     struct record_input record;

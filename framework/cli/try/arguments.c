@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/try/arguments.h"
 
-#include "cli/input_options.h"
+#include "cli/topics/input_options.h"
 #include "topology/patterns.h"
 
 #include <sys/stat.h>

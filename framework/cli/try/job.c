@@ -3,7 +3,7 @@
 
 #include "base/log.h"
 #include "broker/temporary.h"
-#include "cli/describe.h"
+#include "cli/check/describe.h"
 #include "engine/setup/settings.h"
 #include "record/extensions/notes.h"
 #include "topology/config/sql.h"

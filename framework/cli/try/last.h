@@ -6,7 +6,7 @@
 #ifndef LEAT_CLI_TRY_LAST_H
 #define LEAT_CLI_TRY_LAST_H
 
-#include "cli/time_sort.h"
+#include "cli/topics/time_sort.h"
 
 #define LAST_ALL INT64_MAX
 

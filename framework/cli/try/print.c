@@ -3,7 +3,7 @@
 
 #include "base/log.h"
 #include "base/text.h"
-#include "cli/csv_output.h"
+#include "cli/topics/csv_output.h"
 #include "cli/try/table.h"
 #include "record/json/json.h"
 

@@ -2,8 +2,8 @@
 #include "cli/try/save.h"
 
 #include "base/text.h"
-#include "cli/case_run.h"
 #include "cli/json_text.h"
+#include "cli/test/case_run.h"
 
 /* A case takes a JSON value in its compact form, so any other stays a string. */
 static void append_value(struct buffer *line, struct bytes value)

@@ -3,7 +3,7 @@
 #ifndef LEAT_CLI_TRY_TABLE_H
 #define LEAT_CLI_TRY_TABLE_H
 
-#include "cli/record_format.h"
+#include "cli/topics/record_format.h"
 
 struct table;
 

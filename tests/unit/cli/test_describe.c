@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/describe.h"
+#include "cli/check/describe.h"
 
 #include "tests/unit/support/config_case.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A record as a line of text, both ways. */
-#include "cli/record_format.h"
+#include "cli/topics/record_format.h"
 
 #include "base/random.h"
 

@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Command export: writes a stopped job to a directory (admin/export/export.h), and prints what. */
+#include "admin/export/export.h"
+
+#include "base/text.h"
+#include "cli/admin/admin_progress.h"
+#include "cli/progress_bar.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+static const struct option_spec options[] = {{0}};
+
+static void print_export(const struct command_line *line, const struct export *export)
+{
+    const struct manifest *manifest = &export->manifest;
+    AUTO(buffer_finish) struct buffer text = {0};
+    json_auto_t *states = json_array();
+    buffer_format(&text, "%s is exported to %s.\n", manifest->application, export->directory);
+    for (size_t i = 0; i < manifest->state_count; i++) {
+        const struct exported_state *state = &manifest->states[i];
+        int64_t entry_count = exported_state_count_entries(state);
+        buffer_format(&text, "  %-11s  %" PRId32 " partition%s, ", state->name, state->task_count,
+                      state->task_count == 1 ? "" : "s");
+        text_print_count(&text, entry_count);
+        buffer_format(&text, " entr%s of state\n", entry_count == 1 ? "y" : "ies");
+        (void)json_array_append_new(states, json_pack("{s:s, s:i, s:I}", "name", state->name,
+                                                      "partitions", (int)state->task_count,
+                                                      "entries", (json_int_t)entry_count));
+    }
+    if (command_json(line)) {
+        command_print_json(
+            json_pack("{s:s, s:O}", "application", manifest->application, "states", states));
+    } else {
+        (void)fputs(buffer_text(&text), stdout);
+    }
+}
+
+static int run_export(const struct command_line *line)
+{
+    struct command_job job;
+    struct error error;
+    enum status status = command_job_open(line, SETTINGS_WRITE, &job, &error);
+    if (status == STATUS_OK) {
+        struct admin_progress progress;
+        struct export export = {admin_progress_begin(&progress, "export", &job),
+                                command_argument(line, 1), store_lmdb_open};
+        status = export_run(&export, &error);
+        progress_bar_erase();
+        if (status == STATUS_OK) {
+            print_export(line, &export);
+        }
+        export_finish(&export);
+    }
+    command_job_close(&job);
+    return status == STATUS_OK ? EXIT_DONE : command_failed(&error);
+}
+
+const struct command command_export = {
+    .name = "export",
+    .arguments = "FILE DIRECTORY",
+    .summary = "Writes the state and the offsets of a stopped job to a new directory.",
+    .options = options,
+    .argument_min = 2,
+    .argument_max = 2,
+    .run = run_export,
+};

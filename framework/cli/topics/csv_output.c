@@ -1,0 +1,220 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/topics/csv_output.h"
+
+#include "base/log.h"
+#include "leat/json.h"
+#include "record/utf8.h"
+
+#include <inttypes.h>
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { OTHER_FIELDS_MOST = 20, NO_COLUMN = -1 };
+
+struct csv_output {
+    const char *name;
+    bool of_node;
+    json_t *indexes; /* the column of each name; NO_COLUMN for a name that was warned of */
+    leat_json_field *cells;
+    size_t column_count, other_count;
+    uint64_t skipped;
+    struct buffer scratch;
+};
+
+struct csv_output *csv_output_create(const char *name, enum csv_rows rows)
+{
+    struct csv_output *output = memory_allocate(sizeof *output);
+    output->name = name;
+    output->of_node = rows == CSV_OF_NODE;
+    output->indexes = json_object();
+    return output;
+}
+
+static const char *command_of(const struct csv_output *output)
+{
+    return output->of_node ? "try" : "consume";
+}
+
+static const char *cure_of(const struct csv_output *output)
+{
+    return output->of_node ? "--output json" : "--format value";
+}
+
+/* Free it. */
+static char *place_of(const struct csv_output *output, int32_t partition, int64_t offset)
+{
+    return output->of_node
+               ? memory_format("%s, record %" PRId64, output->name, offset)
+               : memory_format("%s[%d] offset %" PRId64, output->name, (int)partition, offset);
+}
+
+void csv_output_destroy(struct csv_output *output)
+{
+    if (output == NULL) {
+        return;
+    }
+    if (output->skipped > 1) {
+        log_warn(command_of(output), "%s: %" PRIu64 " records in all were left out of the CSV",
+                 output->name, output->skipped);
+    }
+    json_decref(output->indexes);
+    free(output->cells);
+    buffer_finish(&output->scratch);
+    free(output);
+}
+
+/* Valid until the next call. */
+static struct bytes text_of(struct csv_output *output, const leat_json_field *field)
+{
+    if (!field->escaped) {
+        return (struct bytes){field->text.data, field->text.size};
+    }
+    output->scratch.size = 0;
+    char *text = (char *)buffer_extend(&output->scratch, field->text.size);
+    return (struct bytes){text, leat_json_unescape(field->text, text)};
+}
+
+static bool is_among(char c, const char *set)
+{
+    return c != 0 && strchr(set, c) != NULL;
+}
+
+/* A spreadsheet runs a cell that begins with = + - or @ as a formula, unless a ' stands in front.
+ * Cells with other separators get quotes too, because readers guess the separator. */
+static void append_cell(struct csv_output *output, const leat_json_field *field,
+                        struct buffer *text)
+{
+    if (field->kind == LEAT_JSON_ABSENT || field->kind == LEAT_JSON_NULL) {
+        return;
+    }
+    struct bytes cell = text_of(output, field);
+    const char *at = cell.data;
+    bool quoted = false;
+    for (size_t i = 0; i < cell.size && !quoted; i++) {
+        quoted = is_among(at[i], ",\"\r\n;\t|");
+    }
+    bool formula = field->kind == LEAT_JSON_STRING && cell.size > 0 && is_among(*at, "=+-@");
+    buffer_append_text(text, quoted ? "\"" : "");
+    buffer_append_text(text, formula ? "'" : "");
+    for (const char *end = at + cell.size; at < end;) {
+        const char *quote = memchr(at, '"', (size_t)(end - at));
+        const char *next = quote == NULL ? end : quote + 1;
+        buffer_append(text, at, (size_t)(next - at));
+        buffer_append_text(text, quote == NULL ? "" : "\"");
+        at = next;
+    }
+    buffer_append_text(text, quoted ? "\"" : "");
+}
+
+static void append_row(struct csv_output *output, struct bytes key, struct buffer *text)
+{
+    size_t begin = text->size;
+    if (output->of_node) {
+        const leat_bytes cell = {key.data, key.size};
+        leat_json_kind kind = key.size == 0               ? LEAT_JSON_NULL
+                              : leat_json_is_number(cell) ? LEAT_JSON_NUMBER
+                                                          : LEAT_JSON_STRING;
+        append_cell(output, &(leat_json_field){.kind = kind, .text = cell}, text);
+        buffer_append_text(text, ",");
+    }
+    for (size_t i = 0; i < output->column_count; i++) {
+        buffer_append_text(text, i == 0 ? "" : ",");
+        append_cell(output, &output->cells[i], text);
+    }
+    /* Readers skip an empty line. */
+    buffer_append_text(text, text->size == begin ? "\"\"\n" : "\n");
+}
+
+static void set_index(struct csv_output *output, struct bytes name, json_int_t index)
+{
+    ensure(json_object_setn_new_nocheck(output->indexes, name.data, name.size,
+                                        json_integer(index)) == 0);
+}
+
+/* Leaves the names in the cells. */
+static void take_columns(struct csv_output *output, leat_bytes object)
+{
+    struct buffer cells = {0};
+    leat_json_field name;
+    leat_json_field value;
+    for (size_t at = 0; leat_json_next(object, &at, &name, &value);) {
+        struct bytes text = text_of(output, &name);
+        if (json_object_getn(output->indexes, text.data, text.size) == NULL) {
+            set_index(output, text, (json_int_t)output->column_count++);
+            buffer_append(&cells, &name, sizeof name);
+        }
+    }
+    output->cells = cells.size == 0 ? NULL : memory_copy(cells.data, cells.size);
+    buffer_finish(&cells);
+}
+
+static void warn_of_field(struct csv_output *output, int32_t partition, int64_t offset,
+                          struct bytes name)
+{
+    if (output->other_count == OTHER_FIELDS_MOST) {
+        return;
+    }
+    output->other_count++;
+    set_index(output, name, NO_COLUMN);
+    AUTO_FREE char *place = place_of(output, partition, offset);
+    log_warn(command_of(output),
+             "%s: the field \"%s\" is left out, because the first object "
+             "gave the columns; %s prints all fields%s",
+             place, leat_utf8_excerpt(name.data, name.size).text, cure_of(output),
+             output->other_count == OTHER_FIELDS_MOST ? "; further fields are not named" : "");
+}
+
+static bool is_object(leat_bytes value)
+{
+    size_t at = 0;
+    return value.data != NULL && leat_json_scan(value, NULL, 0, &at) == NULL &&
+           ((const char *)value.data)[strspn(value.data, " \t\r\n")] == '{';
+}
+
+static void skip(struct csv_output *output, int32_t partition, const struct broker_record *record)
+{
+    if (output->skipped++ > 0) {
+        return;
+    }
+    struct bytes value = record->value.data == NULL ? bytes_of("null") : record->value;
+    AUTO_FREE char *place = place_of(output, partition, record->offset);
+    log_warn(command_of(output),
+             "%s: the record is left out, because its value is not a JSON "
+             "object with fields; it begins with \"%s\"; %s prints all values",
+             place, leat_utf8_excerpt(value.data, value.size).text, cure_of(output));
+}
+
+void csv_output_print(struct csv_output *output, int32_t partition,
+                      const struct broker_record *record, struct buffer *text)
+{
+    leat_bytes object = {record->value.data, record->value.size};
+    bool good = is_object(object);
+    if (good && output->column_count == 0) {
+        take_columns(output, object);
+        good = output->column_count > 0;
+        if (good) {
+            append_row(output, bytes_of("key"), text);
+        }
+    }
+    if (!good) {
+        skip(output, partition, record);
+        return;
+    }
+    memset(output->cells, 0, output->column_count * sizeof *output->cells);
+    leat_json_field name;
+    leat_json_field value;
+    for (size_t at = 0; leat_json_next(object, &at, &name, &value);) {
+        struct bytes key = text_of(output, &name);
+        const json_t *known = json_object_getn(output->indexes, key.data, key.size);
+        json_int_t index = known == NULL ? NO_COLUMN : json_integer_value(known);
+        if (known == NULL) {
+            warn_of_field(output, partition, record->offset, key);
+        }
+        /* Of a name that occurs twice the first counts, as in the operators. */
+        if (index != NO_COLUMN && output->cells[index].kind == LEAT_JSON_ABSENT) {
+            output->cells[index] = value;
+        }
+    }
+    append_row(output, record->key, text);
+}

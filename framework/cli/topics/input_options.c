@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/topics/input_options.h"
+
+#include "cli/topics/produce_input.h"
+
+static int parse_separator(const struct command_line *line, char *separator)
+{
+    const char *text = command_option(line, "separator");
+    if (text == NULL) {
+        return EXIT_DONE;
+    }
+    text = strcmp(text, "tab") == 0 || strcmp(text, "\\t") == 0 ? "\t" : text;
+    if (strlen(text) != 1 || (unsigned char)*text >= 0x80 || strchr("\"\r\n", *text) != NULL) {
+        return command_usage(
+            line,
+            "--separator expects tab, or one ASCII character that is not a quote or "
+            "line end, found \"%s\"",
+            text);
+    }
+    *separator = *text;
+    return EXIT_DONE;
+}
+
+int input_options_parse(const struct command_line *line, struct input_options *options)
+{
+    struct reader_options *reading = &options->shared;
+    const char *encoding = command_option(line, "encoding");
+    reading->stream.encoding = encoding;
+    if (*reading->key_separator == 0) {
+        return command_usage(line, "--key-separator is empty");
+    }
+    if (encoding != NULL && !stream_knows_encoding(encoding)) {
+        return command_usage(line, "--encoding expects a name that iconv -l lists, found \"%s\"",
+                             encoding);
+    }
+    if (reading->stream.raw && encoding != NULL) {
+        return command_usage(line, "--raw and --encoding exclude each other");
+    }
+    if (reading->stream.raw &&
+        (reading->format == RECORD_CSV || reading->format == RECORD_OBJECTS)) {
+        return command_usage(line, "--raw keeps lines as they are, and --format %s rewrites them",
+                             command_option(line, "format"));
+    }
+    return parse_separator(line, &reading->separator);
+}
+
+struct reader_options input_options_for(struct input_options *options, const char *path)
+{
+    struct file_kind kind = file_kind_of(path == NULL ? "" : path);
+    struct reader_options reading = options->shared;
+    reading.name = path == NULL ? "stdin" : path;
+    reading.format = options->by_ending ? kind.format : reading.format;
+    reading.by_ending = options->by_ending;
+    reading.tabs_expected = kind.tabs;
+    reading.stream.gzip = kind.gzip || !reading.stream.raw;
+    reading.stream.text_only = path != NULL;
+    options->any_csv = options->any_csv || reading.format == RECORD_CSV;
+    return reading;
+}
+
+int input_options_check_use(const struct command_line *line, const struct input_options *options)
+{
+    return options->shared.separator != 0 && !options->any_csv
+               ? command_usage(line, "--separator is for --format csv")
+               : EXIT_DONE;
+}
