@@ -5,7 +5,8 @@
 
 #include "base/bytes.h"
 
-/** Appends `size` bytes for a function of record/json/print.h. text_end gives back what is unused. */
+/** Appends `size` bytes for a function of record/json/print.h. text_end gives back what is
+ *  unused. */
 static inline char *text_room(struct buffer *out, size_t size)
 {
     return (char *)buffer_extend(out, size);

@@ -7,18 +7,22 @@ leat_room(input
         input/stream.c json_text.c topics/record_format.c text.c
     LINK leat_codec leat_json leat_base Jansson::Jansson ZLIB::ZLIB)
 
-# `topology`: main and one file a command.
+# `topology`: main, and the commands in folders by subject.
 add_executable(topology
-    command_config.c command_help.c command_line.c commands.c main.c stop.c
-    test/case_run.c test/case_steps.c
-    check/check.c topics/consume.c topics/csv_output.c check/compile.c check/describe.c admin/lag.c new.c check/operators.c run/outlets.c
-    topics/input_options.c progress_bar.c topics/time_sort.c spool/external_sort.c spool/spool.c spool/spooled_record.c
-    try/try.c try/arguments.c try/job.c try/last.c try/origins.c try/print.c try/results.c try/sample.c try/sample_topics.c
-    try/save.c try/table.c try/workspace.c
-    resume/child.c resume/file_position.c resume/rotated_name.c resume/succession.c
-    resume/from_command.c resume/from_files.c resume/loader.c resume/resume.c
-    topics/produce.c topics/produce_input.c topics/produce_target.c admin/reset.c run/run.c check/schema.c check/schema_plugins.c stores/state.c stores/state_save.c stores/state_tasks.c test/test.c topics/topic_format.c topic_lists.c topics/topics.c admin/verify.c
-    admin/admin_progress.c admin/export.c admin/import.c version.c admin/when.c)
+    command_config.c command_help.c command_line.c commands.c main.c new.c progress_bar.c stop.c topic_lists.c
+        version.c
+    admin/admin_progress.c admin/export.c admin/import.c admin/lag.c admin/reset.c admin/verify.c admin/when.c
+    check/check.c check/compile.c check/describe.c check/operators.c check/schema.c check/schema_plugins.c
+    resume/child.c resume/file_position.c resume/from_command.c resume/from_files.c resume/loader.c resume/resume.c
+        resume/rotated_name.c resume/succession.c
+    run/outlets.c run/run.c
+    spool/external_sort.c spool/spool.c spool/spooled_record.c
+    stores/state.c stores/state_save.c stores/state_tasks.c
+    test/case_run.c test/case_steps.c test/test.c
+    topics/consume.c topics/csv_output.c topics/input_options.c topics/produce.c topics/produce_input.c
+        topics/produce_target.c topics/time_sort.c topics/topic_format.c topics/topics.c
+    try/arguments.c try/job.c try/last.c try/origins.c try/print.c try/results.c try/sample.c try/sample_topics.c
+        try/save.c try/table.c try/try.c try/workspace.c)
 target_link_libraries(topology PRIVATE leat_flags leat_admin leat_input leat_registry leat_testing leat_json leat_serve leat_outlet leat_engine leat_plugin leat_broker leat_state
     leat_topology leat_base Jansson::Jansson)
 set_source_files_properties(new.c PROPERTIES COMPILE_DEFINITIONS LEAT_DATADIR="${CMAKE_INSTALL_DATADIR}")

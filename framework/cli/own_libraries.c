@@ -54,7 +54,8 @@ static void find_certificates(const char *prefix)
     set_default("SSL_CERT_FILE", own_file);
 }
 
-/* Python gets the folder that record/time/zone_file.c reads, so that both compute the same times. */
+/* Python gets the folder that record/time/zone_file.c reads, so that both compute the same
+   times. */
 static void find_time_zones(const char *prefix)
 {
     if (access("/usr/share/zoneinfo/Europe/London", R_OK) != 0) { /* An image may have only UTC. */

@@ -84,9 +84,9 @@ static enum status add_first_end(const struct heirs *heirs, struct heirs_entry e
     return heirs_put(heirs, ALL_HEIRS, entry, error);
 }
 
-/* A single task has no mark of the key guard (engine/keys/key_watch.h). The heirs would take their state
-   for one from before the guard, and only warn of a key in two tasks. Parts share the mark of their
-   node. */
+/* A single task has no mark of the key guard (engine/keys/key_watch.h). The heirs would take their
+   state for one from before the guard, and only warn of a key in two tasks. Parts share the mark of
+   their node. */
 static enum status add_guard_marks(const struct heirs *heirs, struct error *error)
 {
     static const uint8_t mark[GUARD_MARK_SIZE] = {[GUARD_MARK_SIZE - 2] = 1}; /* generation 1 */

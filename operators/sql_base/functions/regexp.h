@@ -2,7 +2,8 @@
 /*
  * Regular expressions. PCRE2 matches them, with one exception: REGEXP and regexp_extract read a
  * pattern without Perl's syntax by POSIX. POSIX picks another match for `a|ab`, and stored keys may
- * hold that match. All patterns of a record share one limit of steps (record/regex/pattern_steps.h).
+ * hold that match. All patterns of a record share one limit of steps
+ * (record/regex/pattern_steps.h).
  */
 #ifndef LEAT_SQL_REGEXP_H
 #define LEAT_SQL_REGEXP_H
