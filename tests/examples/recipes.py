@@ -13,7 +13,7 @@ import re
 import sqlite3
 import sys
 
-from harness import ROOT, Job, out, text_of, to
+from harness import BUILD, ROOT, Job, out, text_of, to
 
 PAGE = (ROOT / "docs" / "guides" / "from-kafka-streams.md").read_text(encoding="utf-8")
 SHOWN = json.loads(re.search(r"^```json recipes\.json\n(.*?)^```", PAGE, re.S | re.M)[1])["operators"]
@@ -187,6 +187,11 @@ CASES = [
           to("orders", "k", {"region": "north", "n": 1}), out("north", {"orders": 1}, "regions"),
           to("orders", "k", {"region": "south"}), out("north", None, "regions"), out("south", {"orders": 1}, "regions"),
           to("orders", "k", None), out("south", None, "regions")]),
+    Case("a UDF", "[a function in C]", {"out": sql("a", "half(value.n) AS n")},
+         [to("a", "k", N2), out("k", N1)], {"functions": [str(BUILD / "tests/engine_operators/user_functions.so")]}),
+    Case("`LAG`", "[`over`]", {"out": node("over", "a", columns=["lag(n) AS before"])},
+         [to("a", "k", N1, 1000), out("k", {"n": 1, "before": None}), to("a", "j", N5, 2000), out("j", {"n": 5, "before": None}),
+          to("a", "k", N2, 3000), out("k", {"n": 2, "before": 1})]),
     Case("temporal joins", "`history` of `join_table`", {"out": node("join_table", BOTH, history="1s")},
          [to("b", "k", N1, 10), to("b", "k", N2, 20), to("a", "k", N5, 15), out("k", pair(N5, N1)),
           to("a", "k", N5, 20), out("k", pair(N5, N2))]),
