@@ -106,7 +106,45 @@ class Silent(Run):
         return (pathlib.Path(self.folder) / "log").read_text(encoding="utf-8")
 
 
+class Uncommitted(Run):
+    """An earlier run has stored some timers. This one commits at most once, so new timers stay out of the store."""
+    topology = job_of({"hourly": {"use": "aggregate", "from": "orders", "params": {"window": "tumbling", "size": "1h"}},
+                       "visits": {"use": "aggregate", "from": "orders", "params": {"window": "session", "gap": "1h"}}},
+                      ["hourly", "visits"])
+    partitions = 1
+
+    def __init__(self):
+        super().__init__("--set", "broker.transaction_timeout=10m", "--set", "commit.interval=5m",
+                         "--set", "commit.min_interval=5m")
+
+    def order(self, *shops, minute):
+        records = [{"key": shop, "value": f'{{"time":{NINE + minute * 60000}}}'} for shop in shops]
+        self.call("produce", "t.json", "orders", "--format", "json", given=harness.json_lines(records))
+
+    def fill(self):
+        self.order("a", "b", minute=0)
+        self.call("run", "t.json", "--until-end", "--log-level", "error")
+
+    def wait_for_windows(self, **expected):
+        """Each node has its open windows, and the minute in which the first closes."""
+        def shown():
+            return {node["name"]: (node.get("open_windows"), ((node.get("next_close_ms") or 0) - NINE) // 60000)
+                    for node in self.status()["nodes"] if node["name"] in expected}
+        self.wait(lambda: shown() == expected, shown)
+
+
 class WhileItRuns(unittest.TestCase):
+    def test_windows_of_the_open_transaction_count(self):
+        with Uncommitted() as run:
+            run.wait_for_windows(hourly=(2, 60), visits=(2, 60))
+            run.order("c", minute=30)
+            run.wait_for_windows(hourly=(3, 60), visits=(3, 60))
+            run.order("d", "e", minute=70)  # This closes all windows whose timers were stored.
+            run.wait_for_windows(hourly=(2, 120), visits=(3, 90))
+            metrics = run.ask("/metrics")[2]
+            self.assertIn('leat_open_windows{application="shop",node="visits"} 3\n', metrics)
+            self.assertRegex(metrics, r'leat_commit_duration_seconds_count{application="shop"} [01]\n')
+
     def test_the_log_the_summary_and_the_metrics_say_why(self):
         with Silent() as run:
             run.wait(lambda: "7 windows are open" in run.status()["summary"], "the reason in the summary")
