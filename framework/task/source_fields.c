@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "base/try.h"
+#include "record/json/similar.h"
 #include "record/utf8.h"
 #include "task/work.h"
 
@@ -17,12 +18,21 @@ struct kept_field {
     struct kept_field *children, *next;
 };
 
+/* A name in `fields` that no record has had yet. */
+struct awaited_field {
+    const char *name;
+    struct leat_similar similar;
+    bool described; /* Its warning has a text. */
+};
+
 struct source_reader {
     struct leat_picked_field time;
     struct kept_field root;
     uint64_t clear_count; /* `root` belongs to the shared tree that had this count, plus 1. */
     size_t lead_size;     /* See count_leads. */
-    struct arena arena;   /* It holds the fields below `root`. */
+    struct arena arena;   /* It holds the fields below `root`, and `awaited`. */
+    struct awaited_field *awaited;
+    size_t awaited_count;
 };
 
 struct source_fields {
@@ -118,9 +128,48 @@ static void make_tree(struct source_reader *reader, struct leat_picks *picks,
     arena_reset(&reader->arena);
     reader->root = (struct kept_field){&picks->root};
     reader->clear_count = picks->clear_count + 1;
+    reader->awaited = arena_take(&reader->arena, source->field_count * sizeof *reader->awaited);
+    reader->awaited_count = source->field_count;
     for (size_t i = 0; i < source->field_count; i++) {
         add_name(reader, picks, source->fields[i]);
+        reader->awaited[i] = (struct awaited_field){source->fields[i]};
     }
+}
+
+/* ---- Names that no record has ---- */
+
+/* Notes whether the value has the field. Returns false once a record had it, or it has warned. */
+static bool observe(struct warnings *warnings, const char *node, struct awaited_field *awaited,
+                    leat_bytes value)
+{
+    leat_json_field field = {.name = awaited->name, .path = true};
+    AUTO_FREE char *id = memory_format("field:%s", awaited->name);
+    (void)leat_json_find(value, &field, 1, &(size_t){0});
+    bool found = field.kind != LEAT_JSON_ABSENT;
+    if (!found &&
+        (leat_json_similar(value, awaited->name, &awaited->similar) || !awaited->described)) {
+        const char *similar = awaited->similar.path;
+        AUTO_FREE char *text =
+            memory_format("no record had the field \"%.200s\" of its \"fields\"%s%s", awaited->name,
+                          similar[0] != 0 ? "; the most similar name is " : "", similar);
+        warnings_expect_text(warnings, node, id, text);
+        awaited->described = true;
+    }
+    return warnings_expect(warnings, node, id, found);
+}
+
+/* A misspelt name drops the field that was meant, and no later node can see that field any more. */
+static void observe_awaited(struct task *task, uint32_t node, struct source_reader *reader,
+                            leat_bytes value)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < reader->awaited_count; i++) {
+        if (observe(task->program->warnings, source_of(task, node)->name, &reader->awaited[i],
+                    value)) {
+            reader->awaited[count++] = reader->awaited[i];
+        }
+    }
+    reader->awaited_count = count;
 }
 
 /* ---- Writing ---- */
@@ -180,6 +229,9 @@ const leat_record *source_fields_reduce(struct task *task, uint32_t node, const 
                         picks->wrong == NULL ? "" : picks->wrong,
                         leat_utf8_excerpt(record->value.data, record->value.size).text);
         return NULL;
+    }
+    if (reader->awaited_count > 0) {
+        observe_awaited(task, node, reader, record->value);
     }
     struct buffer *value = &task->source_fields->value;
     value->size = 0;

@@ -48,6 +48,15 @@ class Fields(harness.TestCase):
         self.assertEqual([record["value"] for record in dead], failing)
         self.assertIn("needs a JSON object, but the value is other JSON", json.dumps(dead[0]["headers"]))
 
+    def test_a_listed_field_that_no_record_has_is_named(self):
+        self.write(["id", "ammount", "items[*].sku", "items[0].sku", "rare.note"])
+        self.job.create_topics()
+        row = {"id": 1, "amount": 5, "items": [{"sku": 7}]}
+        self.job.produce("in", [{"key": "k", "value": value} for value in (row, None, {**row, "rare": {"note": None}})])
+        self.assertEqual(re.findall(r"level=warn component=node (.*)", self.job.run()), [
+            'node "in": no record had the field "ammount" of its "fields"; the most similar name is amount',
+            'node "in": no record had the field "items[*].sku" of its "fields"; the most similar name is items[0].sku'])
+
     def test_the_timestamp_need_not_be_listed(self):
         self.write(["shop", "id"], {"once": {"use": "distinct", "from": "in", "by": "shop", "params": {"field": "id"}}},
                    source={"timestamp": "at.ms"})
