@@ -8,6 +8,7 @@
 #include "base/try.h"
 #include "outlet/intent.h"
 #include "outlet/queue.h"
+#include "topology/field_filter.h"
 #include "topology/source_time.h"
 
 #include <inttypes.h>
@@ -422,8 +423,8 @@ static size_t smaller(size_t a, size_t b)
     return a < b ? a : b;
 }
 
-/* Makes the buffered record what the plugin gets. False: `why` says why its format or its
-   timestamp fails. */
+/* Makes the buffered record what the plugin gets. False: `why` says why its format, its
+   timestamp or `fields` fails. */
 static inline bool convert(struct input *input, size_t index, bool dated, struct arena *arena,
                            leat_record *record, struct error *why)
 {
@@ -443,6 +444,12 @@ static inline bool convert(struct input *input, size_t index, bool dated, struct
             input->first_timed = record->offset;
         }
     }
+    if (sink->filter != NULL && record->value.data != NULL) {
+        if (field_filter_apply(sink->filter, &record->value, why) != STATUS_OK) {
+            return false;
+        }
+        record->value.data = arena_copy(arena, record->value.data, record->value.size);
+    }
     return true;
 }
 
@@ -452,7 +459,7 @@ static bool is_dated(const struct sink *sink)
 }
 
 /* Fills `records` with those of the first `*covered` buffered ones that are to be written, and
-   returns their number. It ends before a record whose format or timestamp fails, and lowers
+   returns their number. It ends before a record that cannot be converted, and lowers
    `*covered` when the decoded records reach the size of a batch. */
 static size_t collect(struct input *input, size_t *covered, struct arena *arena,
                       leat_record *records)

@@ -11,6 +11,7 @@
 #include "policy/continuation.h"
 #include "record/extensions/sink_revision.h"
 #include "registry/registry.h"
+#include "topology/field_filter.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -85,6 +86,9 @@ void writer_create(const struct writer_options *options, struct writer **out)
             registry_create(&graph->config->registry, options->clock, options->registry_transport);
         sink->codec = codec_create(NULL);
     }
+    if (sink->source != NULL && sink->source->field_count > 0) {
+        sink->filter = field_filter_create(sink->source, options->warnings, NULL);
+    }
     writer->positions = positions_create(sink);
     *out = writer;
 }
@@ -98,6 +102,7 @@ void writer_destroy(struct writer *writer)
            writer->input_count == 0);
     registry_destroy(writer->sink.registry);
     codec_destroy(writer->sink.codec);
+    field_filter_destroy(writer->sink.filter);
     free(writer->sink.earlier_ends);
     free(writer->positions);
     free(writer->ends);

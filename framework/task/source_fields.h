@@ -19,13 +19,13 @@ static inline void source_fields_forget_scan(struct task *task)
     task->has_scan = false;
 }
 
-/** Returns the record as `fields` of a source leave it, which may be `reduced`. Its value lasts
+/** Returns `reduced`, which is the record as `fields` of a source leave it. Its value lasts
  *  until the next call. NULL: the value is not a JSON object, and the work item has failed. */
 const leat_record *source_fields_reduce(struct task *task, uint32_t node, const leat_record *record,
                                         leat_record *reduced);
 
 /** Begins the shared scan for a record from `node`, a source or a repartition, and returns the
- *  record as source_fields_reduce does. */
+ *  record, or for a source with `fields` the result of source_fields_reduce. */
 static inline const leat_record *source_fields_enter(struct task *task, uint32_t node,
                                                      const leat_record *record,
                                                      leat_record *reduced)

@@ -7,6 +7,7 @@
 #include "task/time/scheduler.h"
 #include "task/write_buffer.h"
 #include "testing/driver.h"
+#include "topology/field_filter.h"
 #include "topology/patterns.h"
 #include "topology/source_time.h"
 
@@ -300,9 +301,24 @@ static enum status run_record(leat_driver *driver, uint32_t index, const leat_re
 
 /* ---- Sinks that read a source by themselves, for their sink plugins ---- */
 
-/* What becomes of a record whose time is bad. Its dead letter has no headers that say why. */
-static enum status refuse_undated(leat_driver *driver, const struct config_sink *sink,
-                                  const leat_record *record, const struct error *why)
+/* Applies `fields` of the source. False: the value is not a JSON object. */
+static bool filter_fields(leat_driver *driver, const struct graph_node *source, leat_bytes *value,
+                          struct error *why)
+{
+    if (!source->reduces || value->data == NULL) {
+        return true;
+    }
+    struct field_filter *filter = field_filter_create(
+        &driver->config->sources[source->config_index], driver->program->warnings, NULL);
+    bool reduced = field_filter_apply(filter, value, why) == STATUS_OK;
+    value->data = arena_copy(&driver->arena, value->data, value->size);
+    field_filter_destroy(filter);
+    return reduced;
+}
+
+/* What becomes of a record that its source refuses. Its dead letter has no headers that say why. */
+static enum status refuse_record(leat_driver *driver, const struct config_sink *sink,
+                                 const leat_record *record, const struct error *why)
 {
     uint32_t letters = driver->program->graph->dead_letter;
     if (sink->on_error == CONFIG_ON_ERROR_DEAD_LETTER) {
@@ -325,12 +341,13 @@ static enum status give_outlets(leat_driver *driver, const char *topic, const le
             if (outlet->source == GRAPH_NONE || strcmp(graph->topics[t].name, topic) != 0) {
                 continue;
             }
-            if (date_record(driver, outlet->source, &record, &why)) {
+            if (date_record(driver, t, &record, &why) &&
+                filter_fields(driver, &graph->nodes[outlet->source], &record.value, &why)) {
                 keep_output(driver, t, node->name, &record);
             } else {
                 first = first_failure(
-                    first, refuse_undated(driver, &driver->config->sinks[node->config_index], given,
-                                          &why));
+                    first,
+                    refuse_record(driver, &driver->config->sinks[node->config_index], given, &why));
             }
         }
     }

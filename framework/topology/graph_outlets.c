@@ -5,7 +5,7 @@
 #include "topology/graph_build.h"
 
 /* The source that alone feeds the node, or GRAPH_NONE. The topics of a pattern change, which a
-   writer must not see, and only a task applies `fields`. */
+   writer must not see. */
 static uint32_t only_source(const struct graph *graph, uint32_t node)
 {
     uint32_t feeds = 0;
@@ -21,8 +21,7 @@ static uint32_t only_source(const struct graph *graph, uint32_t node)
         }
     }
     ensure(feeds > 0);
-    bool is_fixed = source != GRAPH_NONE && graph->config->sources[source].pattern.text == NULL &&
-                    graph->config->sources[source].field_count == 0;
+    bool is_fixed = source != GRAPH_NONE && graph->config->sources[source].pattern.text == NULL;
     return feeds == 1 && is_fixed ? source : GRAPH_NONE;
 }
 

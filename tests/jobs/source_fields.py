@@ -14,8 +14,9 @@ TIME_MS = 1_700_000_000_000
 
 class Fields(harness.TestCase):
     def write(self, fields, operators=None, sinks=None, source=None, **more):
+        listed = {} if fields is None else {"fields": fields}
         self.job.write({"application": "t", "broker": {"directory": "data"}, "state": {"directory": "state"},
-                        "sources": {"in": {"topic": "in", "fields": fields, **(source or {})}}, "operators": operators or {},
+                        "sources": {"in": {"topic": "in", **listed, **(source or {})}}, "operators": operators or {},
                         "sinks": sinks or {"out": {"topic": "out", "from": [*(operators or ["in"])][-1]}}, **more})
 
     def process(self, *values):
@@ -75,6 +76,39 @@ class Fields(harness.TestCase):
             self.job.produce("in", [{"key": "k", "value": {"n": 1, "m": 2}}])
             self.job.run()
             self.assertEqual(database.execute("SELECT CAST(value AS TEXT) FROM rows").fetchall(), [('{"n":1}',)])
+
+    def test_a_database_sink_goes_on_when_the_list_comes_and_goes(self):
+        sinks = {"db": {"use": "sqlite", "from": "in", "params": {"file": "t.db", "write": "INSERT INTO rows VALUES (:value)"}}}
+        with contextlib.closing(sqlite3.connect(self.job.folder / "t.db")) as database:
+            database.execute("CREATE TABLE rows (value)")
+            for n, fields in enumerate((None, ["n"], None)):
+                self.write(fields, sinks=sinks, source={"timestamp": "at"})
+                if n == 0:
+                    self.job.create_topics()
+                self.job.produce("in", [{"key": "k", "value": {"n": 2 * n + i, "at": TIME_MS}} for i in range(2)])
+                self.job.run()
+            self.assertEqual([json.loads(value) for value, in database.execute("SELECT value FROM rows")],
+                             [{"n": n} if n in (2, 3) else {"n": n, "at": TIME_MS} for n in range(6)])
+
+    def test_a_database_sink_rejects_a_value_that_is_no_object(self):
+        write = "INSERT INTO rows VALUES (:value)"
+        self.write(["n"], sinks={"db": {"use": "sqlite", "from": "in", "params": {"file": "t.db", "write": write}}},
+                   on_error="dead_letter", dead_letter="dead")
+        with contextlib.closing(sqlite3.connect(self.job.folder / "t.db")) as database:
+            database.execute("CREATE TABLE rows (value CHECK (CAST(value AS TEXT) != '{}'))")
+            self.job.create_topics()
+            self.job.produce("in", [{"key": "k", "value": value} for value in ("[1]", '{"m": 1}', '{"n": 1, "m": 2}')])
+            self.job.run()
+            self.assertEqual(database.execute("SELECT CAST(value AS TEXT) FROM rows").fetchall(), [('{"n":1}',)])
+        self.assertEqual([record["value"] for record in self.job.consume("dead")], ["[1]", '{"m": 1}'])
+
+    def test_a_case_gives_a_database_sink_the_fields_and_the_time_of_its_source(self):
+        sink = {"use": "sqlite", "from": "in", "params": {"file": "t.db", "write": "INSERT INTO rows VALUES (:value)"}}
+        self.job.write({"application": "t", "on_error": "skip",
+                        "sources": {"other": {"topics": ["a", "b"]}, "in": {"topic": "in", "fields": ["n"], "timestamp": "at"}},
+                        "sinks": {"copy": {"topic": "copy", "from": "other"}, "db": sink}})
+        self.job.test([harness.to("in", "k", {"n": 1, "at": TIME_MS}),
+                       harness.out("k", {"n": 1}, topic="db", timestamp_ms=TIME_MS), harness.to("in", "k", {"n": 2})])
 
     def test_check_names_a_field_that_is_read_and_not_listed(self):
         operators = {"sums": {"use": "aggregate", "from": "in", "by": "shop.id", "params": {"columns": ["sum(amount) AS total"]}}}
