@@ -10,6 +10,8 @@ import harness
 T = 1714554000000  # a full hour
 SECOND, MINUTE = 1000, 60000
 BEFORE = {"state": "v", "select": "SELECT before AS before, v FROM record"}
+SECONDS = {"use": "aggregate", "from": "in", "by": "device",
+           "params": {"window": "tumbling", "size": "1s", "columns": ["max(v) AS v", "max(d) AS d"]}}
 
 
 def reading(seconds, v, partition=0, device="a"):
@@ -86,6 +88,39 @@ class Order(Runs):
         self.assertEqual(self.pairs(), [(None, 1), (1, 2)])
         self.job.run("--close-windows", "--set", "state.directory=elsewhere")
         self.assertEqual(self.pairs(), [(None, 1), (1, 2), (2, 3), (3, 4)])
+
+    def write_moved(self, order, first=None):
+        """Writes a job that moves each record `d` seconds ahead after a repartition, where that moves no watermark."""
+        moved = {"use": "sql", "params": {"select": "SELECT v, timestamp + 1000 * d AS timestamp FROM record"}}
+        nodes = {"first": first, "moved": moved | {"from": "first"}} if first else {"moved": moved | {"from": "in", "by": "device"}}
+        self.write(nodes | {"step": {"use": "sql_keyed", "from": "moved", "order": order, "params": BEFORE}})
+        self.job.create_topics(partitions=3)
+
+    def produce_moved(self, seconds):
+        """Each four records are moved into the reverse order, by 7, 5, 3 and 1 s. `v` is the new time."""
+        moves = {at: 7 - 2 * (at % 4) for at in seconds}
+        self.job.produce("in", [reading(at, 0, at % 3) | {"value": {"device": "a", "v": at + d, "d": d}}
+                                for at, d in moves.items()])
+
+    def test_a_duration_sorts_timestamps_that_a_node_has_moved_ahead(self):
+        for first in None, SECONDS:
+            with self.subTest(first=first), harness.Job() as self.job:
+                self.write_moved("8s", first)
+                self.produce_moved(range(20))
+                log = self.job.run()
+                self.produce_moved(range(20, 40))
+                log += self.job.run("--close-windows", "--set", "state.directory=elsewhere")
+                self.assertEqual(self.pairs(), list(itertools.pairwise([None, *range(4, 44)])))
+                self.assertNotIn("out of order", log)
+
+    def test_timestamps_that_are_further_ahead_warn_with_the_duration_that_sorts_them(self):
+        for first, order in (None, "time"), (None, "1s"), (SECONDS, "1s"):
+            with self.subTest(first=first, order=order), harness.Job() as self.job:
+                self.write_moved(order, first)
+                self.produce_moved(range(40))
+                log = self.job.run("--close-windows")
+                self.assertRegex(log, r'came after \d+, because a node upstream has moved that one ahead of event time; set "order"')
+                self.assertRegex(log, '"order": "7s" would have put all records of this run in order')
 
     def test_a_node_that_loses_its_sorter_first_processes_what_waits(self):
         self.start([reading(2, 2), reading(1, 1)], node={"order": "1h"})

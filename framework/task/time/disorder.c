@@ -7,6 +7,7 @@
  *
  *   sorter       a buffer that puts a node's records in order of time (sorting.h)
  *   record time  the largest timestamp in a record's source partition, up to that record
+ *   lead         how far a timestamp is ahead of the time by which its record was sorted
  */
 #include "task/time/disorder.h"
 
@@ -25,6 +26,7 @@ enum { KEYS = 4096, PAUSE_MS = 2000 };
 struct last_record {
     uint64_t hash;
     int64_t timestamp_ms;
+    int64_t lead_ms; /* The timestamp is so far ahead of the time by which it was sorted. */
     struct sort_source source;
     uint32_t value_hash; /* The order of exact duplicates does not matter. */
 };
@@ -36,6 +38,7 @@ struct disorder {
     int64_t passed_ms;    /* Records up to this time were released before the check began. */
     const char *id_field; /* If set, only records that also agree in it are compared. */
     struct leat_picked_field picked_id;
+    bool has_leads; /* Some record had a lead, so the results of timers are compared too. */
     bool warned_out_of_order, warned_equal;
     struct last_record keys[KEYS];
 };
@@ -115,6 +118,20 @@ static void append_reason(const struct disorder *disorder, const char *source, i
     }
 }
 
+/* Appends that a record was `lead_ms` ahead of its place, and the setting that sorts it. */
+static void append_lead(const struct disorder *disorder, int64_t lead_ms, struct buffer *why)
+{
+    char duration[DURATION_TEXT_SIZE];
+    const char *setting = disorder->node->disorder.setting;
+    buffer_append_text(why, ", because a node upstream has moved that one ahead of event time; ");
+    if (setting != NULL) {
+        value_print_duration(smaller(lead_ms, INT64_MAX / 2) + disorder->node->waiting.order_ms,
+                             duration);
+        buffer_format(why, "set \"%s\": \"%s\" on this node, or ", setting, duration);
+    }
+    buffer_append_text(why, "let the source read that time by its \"timestamp\"");
+}
+
 /* Warns of a record that is older than the last one of its key. `missed_ms` is how far the node's
    sorter had already gone past the record, or -1. */
 static void warn_out_of_order(const struct disorder *disorder, const struct last_record *last,
@@ -124,13 +141,29 @@ static void warn_out_of_order(const struct disorder *disorder, const struct last
     uint32_t node = (uint32_t)(disorder->node - graph->nodes);
     int64_t behind_ms = larger(time_ms, last->timestamp_ms) - now->timestamp_ms;
     AUTO(buffer_finish) struct buffer why = {0};
-    if (!table_cause_is_likely(graph, disorder->warnings, node, larger(behind_ms, missed_ms))) {
+    if (last->lead_ms > 0) {
+        append_lead(disorder, last->lead_ms, &why);
+    } else if (!table_cause_is_likely(graph, disorder->warnings, node,
+                                      larger(behind_ms, missed_ms))) {
         append_reason(disorder, source_name(graph, now->source), behind_ms, missed_ms, &why);
     }
     table_cause_append(graph, disorder->warnings, node, &why);
     warnings_once(disorder->warnings, disorder->node->name, "out of order",
                   "records are out of order: timestamp %" PRId64 " came after %" PRId64 "%s",
                   now->timestamp_ms, last->timestamp_ms, buffer_text(&why));
+}
+
+/* Returns whether a record is older than the last one by more than the node tolerates. The first
+   such record gets a warning. */
+static bool goes_back(struct disorder *disorder, const struct last_record *last,
+                      const struct last_record *now, int64_t time_ms, int64_t missed_ms)
+{
+    bool back = last->timestamp_ms - now->timestamp_ms > disorder->node->disorder.tolerated_ms;
+    if (back && !disorder->warned_out_of_order) {
+        disorder->warned_out_of_order = true;
+        warn_out_of_order(disorder, last, now, time_ms, missed_ms);
+    }
+    return back;
 }
 
 /* Warns that two records of a key have one timestamp, and come from different partitions. */
@@ -150,10 +183,15 @@ bool disorder_take(struct disorder *disorder, struct leat_shared_picks *shared,
                    const leat_record *record, const struct sort_key *key, int64_t time_ms,
                    int64_t missed_ms)
 {
-    struct last_record now = {.timestamp_ms = record->timestamp_ms};
+    struct last_record now = {.timestamp_ms = record->timestamp_ms, .source = {GRAPH_NONE, 0}};
     /* A tombstone has Kafka's timestamp, which may be years after that of its row. */
-    if (record->key.data == NULL || record->value.data == NULL || record->timestamp_ms < 0 ||
-        !sort_key_source(key, &now.source)) {
+    if (record->key.data == NULL || record->value.data == NULL || record->timestamp_ms < 0) {
+        return false;
+    }
+    now.lead_ms = sort_key_lead(key, record->timestamp_ms);
+    disorder->has_leads |= now.lead_ms > 0;
+    bool has_source = sort_key_source(key, &now.source);
+    if (!has_source && !disorder->has_leads) {
         return false;
     }
     now.hash = hash_table(record->key.data, record->key.size) + record->input +
@@ -163,11 +201,16 @@ bool disorder_take(struct disorder *disorder, struct leat_shared_picks *shared,
     }
     struct last_record *slot = &disorder->keys[now.hash % KEYS];
     struct last_record last = *slot;
-    *slot = now;
+    *slot = has_source || now.lead_ms > 0 ? now : last;
+    if (!has_source) {
+        /* The plan warns of the delay of a timer's results, so only a lead is left to report. */
+        return last.hash == now.hash && last.lead_ms > 0 &&
+               goes_back(disorder, &last, &now, time_ms, missed_ms);
+    }
     if (last.hash != now.hash && key->time_ms < disorder->passed_ms) {
         /* The table does not cover records released before the check began. Assume that one of
            those had this key and a later time. */
-        last = (struct last_record){now.hash, disorder->passed_ms, {GRAPH_NONE, 0}};
+        last = (struct last_record){now.hash, disorder->passed_ms, .source = {GRAPH_NONE, 0}};
     }
     if (last.hash != now.hash || last.timestamp_ms < now.timestamp_ms) {
         return false;
@@ -181,11 +224,6 @@ bool disorder_take(struct disorder *disorder, struct leat_shared_picks *shared,
         }
         return false;
     }
-    bool back = (other_partition || disorder->node->disorder.in_partition) &&
-                last.timestamp_ms - now.timestamp_ms > disorder->node->disorder.tolerated_ms;
-    if (back && !disorder->warned_out_of_order) {
-        disorder->warned_out_of_order = true;
-        warn_out_of_order(disorder, &last, &now, time_ms, missed_ms);
-    }
-    return back;
+    return (other_partition || disorder->node->disorder.in_partition) &&
+           goes_back(disorder, &last, &now, time_ms, missed_ms);
 }

@@ -86,6 +86,15 @@ bool sort_key_source(const struct sort_key *key, struct sort_source *source)
     return true;
 }
 
+int64_t sort_key_lead(const struct sort_key *key, int64_t timestamp_ms)
+{
+    if (key->time_ms < 0 || timestamp_ms <= key->time_ms) {
+        return 0;
+    }
+    int64_t lead_ms = timestamp_ms - key->time_ms;
+    return lead_ms == 1 && key->origin[0] != OF_RECORD ? 0 : lead_ms;
+}
+
 struct bytes sort_key_encode(const struct sort_key *key, struct arena *arena)
 {
     if (key->time_ms < 0) {

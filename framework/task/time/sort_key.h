@@ -67,6 +67,10 @@ bool sort_key_is_before(const struct sort_key *key, const struct sort_key *other
 /** Finds the source partition in a record's key. Returns false for a timer's or a missing key. */
 bool sort_key_source(const struct sort_key *key, struct sort_source *source);
 
+/** Returns how far a timestamp is ahead of the key, as it is if a node has moved it. Returns 0 for
+ *  a missing key, and for a result with the time of its timer, which sorts just before that time. */
+int64_t sort_key_lead(const struct sort_key *key, int64_t timestamp_ms);
+
 /** Returns the sort time in 8 bytes and the origin, or null if there is no key. */
 struct bytes sort_key_encode(const struct sort_key *key, struct arena *arena);
 /** Reads an encoded key. Bytes that are null or malformed give a missing key. */

@@ -316,9 +316,11 @@ static void watch_order(struct instance *instance, const leat_record *record,
         meters_add(task->meters, sorter->disorder_slot, 1);
     }
     bool dated = record->value.data != NULL && record->timestamp_ms >= 0 && time_ms >= 0;
+    int64_t lead_ms = dated ? sort_key_lead(key, record->timestamp_ms) : 0;
     int64_t behind_ms = dated ? time_ms - record->timestamp_ms : 0;
-    if (back || behind_ms > sorter->order_ms) {
-        late_note_disorder(task->program->late, instance->node, behind_ms, back);
+    int64_t needed_ms = lead_ms > 0 ? add_capped(lead_ms, sorter->order_ms) : behind_ms;
+    if (back || needed_ms > sorter->order_ms) {
+        late_note_disorder(task->program->late, instance->node, needed_ms, back);
     }
 }
 
@@ -357,6 +359,9 @@ enum sort_outcome task_sort_record(struct instance *instance, const leat_record 
     int64_t time_ms = key->time_ms;
     if (record->value.data != NULL && record->timestamp_ms >= 0 && record->timestamp_ms < time_ms) {
         time_ms = larger(record->timestamp_ms, time_ms - sorter->order_ms);
+    } else if (record->value.data != NULL && sorter->order_ms > 0) {
+        int64_t lead_ms = sort_key_lead(key, record->timestamp_ms);
+        time_ms = add_capped(time_ms, smaller(lead_ms, sorter->order_ms));
     }
     struct sort_item item = {.time_ms = task->work->record_time.ms,
                              .counts = task->work->record_time.counts,
