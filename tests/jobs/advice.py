@@ -77,6 +77,8 @@ CASES = [
     Case("quiet_source", '"idle_advance" plus 4s', {"w": window("a", by="x"), "n": window(["w", "b"], by="x")},
          {"top": IDLE, "n": window(["w", "b"], {"grace": "64s"}, by="x")}),
     Case("quiet_source", 'set "idle_advance"', {"t": count("b", params=TTL, by="x"), "j": lookup("t", HISTORY)}, {"top": IDLE}),
+    setting("passed_rows", 'remove "wait"', {"t": window("b", by="x"), "j": lookup("t", HISTORY | {"wait": "1s"}, by=BOTH)}, "j",
+            params=HISTORY),
     Case("quiet_table", 'set "idle_advance"',
          {"t": window("a", by="x"), "j": lookup("t", HISTORY, by=BOTH), "n": window(["j", "a"], by="x")},
          {"top": IDLE}),

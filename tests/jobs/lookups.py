@@ -71,6 +71,21 @@ class Lookups(harness.TestCase):
         self.run_with([60], [])
         self.expect({50: 5})
 
+    def test_wait_warns_if_it_passes_the_rows_that_another_task_holds(self):
+        warning = 'takes "joined" past them, which then joins older rows or none; remove "wait" from "joined"'
+        cases = [({"wait": "1s"}, ["left", "right"], True, None), ({}, ["left", "right"], False, 5)]
+        for table, (params, by, warns, found) in itertools.product((PEAK, LATEST | {"order": "5s"}), cases):
+            with self.subTest(table=table, params=params), harness.Job() as self.job:
+                self.define({"history": "1h"} | params, by, table)
+                self.assertEqual(warning in self.run_with([5], [50, 90]), warns)
+                self.run_with([], [], "--close-windows")
+                self.expect({50: found, 90: 5})
+
+    def test_wait_takes_a_table_of_its_own_task_along(self):
+        self.define({"history": "1h", "wait": "1s"}, ["left"], PEAK)
+        self.assertNotIn("past them", self.run_with([5], [50, 90]))
+        self.expect({50: 5})
+
     def test_a_quiet_table_holds_records_only_from_its_first_open_window_on(self):
         prompt = PEAK | {"params": PEAK["params"] | {"grace": "0s"}}
         for by in [], ["left"], ["left", "right"]:

@@ -226,6 +226,43 @@ static void note_other_sources(struct planning *planning, uint32_t index,
     free(ways);
 }
 
+/* Whether a node looks up rows by time, holds its records by timers, and has a table that `index`
+   feeds from another task. It then goes on without the rows that `index` keeps back. */
+static bool passes_rows(const struct planning *planning, uint32_t index, uint32_t join)
+{
+    const struct graph *graph = planning->graph;
+    const struct graph_time_use *use = &graph->nodes[join].time_use;
+    return use->lookups != 0 && use->releases && flow_has_history(planning, join) &&
+           graph_reaches(graph, index, join, GRAPH_IN_TIME) &&
+           !graph_reaches(graph, index, join, GRAPH_IN_TASK) &&
+           flow_sides(planning, index, join) == FLOW_TO_TABLE;
+}
+
+/* Warns where a second source takes a join with `wait` past the rows that the node keeps back. */
+static void warn_of_passed_rows(struct planning *planning, uint32_t index,
+                                uint8_t *const *of_sources)
+{
+    const struct graph *graph = planning->graph;
+    for (uint32_t join = 0; join < graph->node_count; join++) {
+        for (uint32_t s = 0; s < graph->config->source_count; s++) {
+            if (of_sources[s][index] != 0 || of_sources[s][join] == 0 ||
+                !passes_rows(planning, index, join)) {
+                continue;
+            }
+            const char *name = findings_name(planning, join);
+            findings_add(planning, PLAN_WARNING, index, "passed_rows",
+                         "it keeps its rows back while its input is idle, but source \"%s\" takes "
+                         "\"%s\" past them, which then joins older rows or none; %s \"%s\"",
+                         findings_name(planning, s), name,
+                         graph->nodes[join].time_use.shipped
+                             ? "remove \"wait\" from"
+                             : "set \"idle_advance\", and let records wait that much longer in",
+                         name)
+                ->passes_strict = true;
+        }
+    }
+}
+
 /* Returns a node downstream that a second source takes past the node's results, or GRAPH_NONE. */
 static uint32_t find_overtaken(const struct planning *planning, uint32_t index,
                                uint8_t *const *of_sources)
@@ -313,6 +350,9 @@ void findings_on_quiet_partitions(struct planning *planning)
         if (holds_results(planning, i)) {
             check_node(planning, i, of_sources);
             note_other_sources(planning, i, of_sources);
+        }
+        if (holds_results(planning, i) && planning->graph->config->idle_advance_ms == 0) {
+            warn_of_passed_rows(planning, i, of_sources);
         }
         note_schedule(planning, i, of_sources);
         note_undeclared_timers(planning, i, of_sources);
