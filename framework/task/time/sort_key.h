@@ -68,7 +68,7 @@ bool sort_key_is_before(const struct sort_key *key, const struct sort_key *other
 bool sort_key_source(const struct sort_key *key, struct sort_source *source);
 
 /** Returns how far a timestamp is ahead of the key, as it is if a node has moved it. Returns 0 for
- *  a missing key, and for a result with the time of its timer, which sorts just before that time. */
+ *  a missing key, and for a result with the time of its timer, which sorts 1 ms before that. */
 int64_t sort_key_lead(const struct sort_key *key, int64_t timestamp_ms);
 
 /** Returns the sort time in 8 bytes and the origin, or null if there is no key. */
