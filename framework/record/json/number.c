@@ -155,25 +155,33 @@ static bool rounds_up(__int128 whole, struct number fraction)
     return first > 5 || (first == 5 && (more || whole % 2 != 0));
 }
 
-/* Most numbers are a few digits and nothing else. Then both factors fit 64 bits. */
+/* Most numbers are a few digits, of which at most `places` follow a point. Then both factors fit 64
+   bits. */
 static bool scale_digits(leat_bytes text, int places, __int128 *scaled)
 {
     const unsigned char *digits = text.data;
     uint64_t value = 0, scale = 1;
+    size_t point = 0;
     if (text.size == 0 || text.size > 18 || places < 0 || places > 18) {
         return false;
     }
     for (size_t i = 0; i < text.size; i++) {
-        if (digits[i] < '0' || digits[i] > '9') {
+        if (digits[i] >= '0' && digits[i] <= '9') {
+            value = value * 10 + (uint64_t)(digits[i] - '0');
+        } else if (digits[i] == '.' && point == 0 && i > 0 && i + 1 < text.size) {
+            point = i;
+            places -= (int)(text.size - 1 - point);
+        } else {
             return false;
         }
-        value = value * 10 + (uint64_t)(digits[i] - '0');
     }
     for (int i = 0; i < places; i++) {
         scale *= 10;
     }
-    *scaled = (__int128)value * scale;
-    return true;
+    if (places >= 0) {
+        *scaled = (__int128)value * scale;
+    }
+    return places >= 0;
 }
 
 enum leat_number_result leat_number_round(leat_bytes text, int places, __int128 *scaled)
@@ -225,13 +233,16 @@ bool leat_json_compare(leat_bytes a, leat_bytes b, int *order)
 
 bool leat_json_integer(leat_bytes text, int places, int64_t *integer, bool *exact)
 {
-    struct number number;
-    __int128 whole = 0;
-    if (!parse(text, &number) || !take_whole(&number, places, &whole)) {
-        return false;
+    __int128 value = 0;
+    bool fraction = false;
+    if (!scale_digits(text, places, &value)) {
+        struct number number;
+        if (!parse(text, &number) || !take_whole(&number, places, &value)) {
+            return false;
+        }
+        fraction = number.digits < number.end;
+        value = number.negative ? -value - fraction : value;
     }
-    bool fraction = number.digits < number.end;
-    __int128 value = number.negative ? -whole - fraction : whole;
     if (value < INT64_MIN || value > INT64_MAX) {
         return false;
     }
