@@ -333,7 +333,13 @@ leat_status arguments_bind(struct arguments *arguments, leat_context *ctx,
     if (arguments->count == 0 || !arguments->object) {
         return LEAT_OK;
     }
-    return leat_json_read(ctx, record->value, arguments->fields, arguments->count);
+    for (size_t i = 0; i < arguments->count; i++) {
+        if (!fields_find_shared(ctx, &arguments->list[i].watch, record->value,
+                                &arguments->fields[i])) {
+            return leat_json_read(ctx, record->value, arguments->fields, arguments->count);
+        }
+    }
+    return LEAT_OK;
 }
 
 leat_status arguments_get(struct arguments *arguments, leat_context *ctx, size_t index,

@@ -61,25 +61,24 @@ void fields_observe(leat_context *ctx, struct field_watch *watch, leat_bytes tex
     watch->settled = !leat_expect(ctx, id, found);
 }
 
-static bool find_in_shared_scan(leat_context *ctx, leat_bytes value, leat_json_field *fields,
-                                struct field_watch *watches, size_t count)
+bool fields_find_shared(leat_context *ctx, struct field_watch *watch, leat_bytes value,
+                        leat_json_field *field)
 {
-    bool found = count > 0;
-    for (size_t i = 0; i < count && found; i++) {
-        struct field_watch *watch = &watches[i];
-        if (!watch->asked_for_shared) {
-            watch->shared = (void *)(uintptr_t)leat_extension(ctx, LEAT_SHARED_PICKS);
-            watch->asked_for_shared = true;
-        }
-        found = leat_shared_find(watch->shared, &watch->picked, value, &fields[i]);
+    if (!watch->asked_for_shared) {
+        watch->shared = (void *)(uintptr_t)leat_extension(ctx, LEAT_SHARED_PICKS);
+        watch->asked_for_shared = true;
     }
-    return found;
+    return leat_shared_find(watch->shared, &watch->picked, value, field);
 }
 
 leat_status fields_require(leat_context *ctx, const leat_record *record, leat_bytes value,
                            leat_json_field *fields, struct field_watch *watches, size_t count)
 {
-    if (!find_in_shared_scan(ctx, value, fields, watches, count)) {
+    bool found = count > 0;
+    for (size_t i = 0; i < count && found; i++) {
+        found = fields_find_shared(ctx, &watches[i], value, &fields[i]);
+    }
+    if (!found) {
         TRY(leat_json_read(ctx, value, fields, count));
     }
     const char *missing = NULL;

@@ -14,7 +14,7 @@ struct field_watch {
     bool of_key;    /* The caller sets this for a field of the key. */
     bool of_result; /* The same for a field of the node's own results. */
     struct leat_similar similar;
-    /* fields_require reads the field from the scan that the nodes of the task share. */
+    /* These are for fields_find_shared. */
     struct leat_shared_picks *shared;
     struct leat_picked_field picked;
     bool asked_for_shared;
@@ -23,6 +23,9 @@ struct field_watch {
 /** Observes whether `text`, which leat_json_read has read, had the field. */
 void fields_observe(leat_context *ctx, struct field_watch *watch, leat_bytes text,
                     const leat_json_field *field);
+/** Reads a field from the scan that the nodes of the task share. False: ask leat_json_read. */
+bool fields_find_shared(leat_context *ctx, struct field_watch *watch, leat_bytes value,
+                        leat_json_field *field);
 /** Reads and observes fields of the record's key or value, each with its watch. A missing one is
  *  LEAT_ERR_RECORD. */
 leat_status fields_require(leat_context *ctx, const leat_record *record, leat_bytes value,

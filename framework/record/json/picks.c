@@ -99,7 +99,15 @@ bool leat_picks_find(struct leat_picks *picks, struct leat_picked_field *picked,
             return true;
         }
     }
-    return false;
+    /* A name without a dot has no other reading, so the scan of an object proves its absence. */
+    if (picked->picks[0] == NULL || picks->wrong != NULL || strchr(field->name, '.') != NULL ||
+        leat_json_root(text).kind != LEAT_JSON_OBJECT) {
+        return false;
+    }
+    field->kind = LEAT_JSON_ABSENT;
+    field->text = (leat_bytes){0};
+    field->escaped = false;
+    return true;
 }
 
 static bool add_twins(const struct leat_json_pick *own, struct leat_picks *shared,

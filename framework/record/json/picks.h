@@ -54,7 +54,7 @@ struct leat_picked_field {
 };
 
 /** Finds `field` as leat_json_find does, with the scan of `text` that the tree has or makes. False:
- *  ask leat_json_find, since the field is missing, the text is not JSON, or the name is unusual. */
+ *  ask leat_json_find, since a path is missing, the text is not JSON, or the name is unusual. */
 bool leat_picks_find(struct leat_picks *picks, struct leat_picked_field *picked, leat_bytes text,
                      leat_json_field *field);
 
