@@ -23,6 +23,8 @@ struct distinct {
     struct field_watch watch;
     leat_store *seen, *recent, *settings;
     bool note_ttl; /* The store `settings` does not have this ttl yet. */
+    /* No id lies in a bucket outside this range. It never shrinks, so an undo leaves it right. */
+    uint64_t first_bucket, last_bucket;
 };
 
 static const leat_bytes ttl_key = {"ttl", 3};
@@ -57,6 +59,37 @@ static leat_status check_ttl(struct distinct *distinct, leat_context *ctx)
     }
     distinct->note_ttl = before != distinct->ttl || (!noted && distinct->ttl > 0);
     return status;
+}
+
+static void include_bucket(struct distinct *distinct, uint64_t bucket)
+{
+    distinct->first_bucket = bucket < distinct->first_bucket ? bucket : distinct->first_bucket;
+    distinct->last_bucket = bucket > distinct->last_bucket ? bucket : distinct->last_bucket;
+}
+
+/* Includes the first bucket of the store, or with LEAT_REVERSE its last. */
+static leat_status include_stored_bucket(struct distinct *distinct, uint32_t flags)
+{
+    leat_cursor *cursor = NULL;
+    leat_bytes key, value;
+    uint64_t bucket = 0;
+    TRY(leat_scan(distinct->recent, (leat_bytes){0}, (leat_bytes){0}, flags, &cursor));
+    leat_status status = leat_next(cursor, &key, &value);
+    if (status == LEAT_OK && stored_take(&key, &bucket, TIME_SIZE)) {
+        include_bucket(distinct, bucket);
+    }
+    leat_cursor_close(cursor);
+    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+}
+
+static leat_status open_stores(struct distinct *distinct, leat_context *ctx)
+{
+    TRY(leat_store_open(ctx, "seen", &distinct->seen));
+    TRY(leat_store_open(ctx, "recent", &distinct->recent));
+    distinct->first_bucket = UINT64_MAX;
+    TRY(include_stored_bucket(distinct, 0));
+    TRY(include_stored_bucket(distinct, LEAT_REVERSE));
+    return check_ttl(distinct, ctx);
 }
 
 /* Forwards a record that is the first of its id. */
@@ -108,13 +141,7 @@ static leat_status distinct_init(leat_context *ctx, void **self)
     leat_declare_keys(ctx, distinct->ttl);
     leat_declare_split(ctx, distinct_find_key);
     leat_declare_state(ctx, 1, NULL, 0); /* Another `field` may well hold the same ids. */
-    leat_status status = leat_store_open(ctx, "seen", &distinct->seen);
-    if (status == LEAT_OK) {
-        status = leat_store_open(ctx, "recent", &distinct->recent);
-    }
-    if (status == LEAT_OK) {
-        status = check_ttl(distinct, ctx);
-    }
+    leat_status status = open_stores(distinct, ctx);
     if (status != LEAT_OK) {
         free(distinct);
         return status;
@@ -169,6 +196,9 @@ static leat_status find_recent(const struct distinct *distinct, uint64_t bucket,
     const uint64_t ttl = (uint64_t)distinct->ttl, buckets[] = {bucket - ttl, bucket + ttl, bucket};
     *found = false;
     for (int i = 0; i < 3 && !*found; i++) {
+        if (buckets[i] < distinct->first_bucket || buckets[i] > distinct->last_bucket) {
+            continue;
+        }
         leat_bytes value;
         uint64_t passed = 0;
         stored_put(key, buckets[i], TIME_SIZE);
@@ -209,6 +239,7 @@ static leat_status pass_recent(struct distinct *distinct, leat_context *ctx,
     }
     stored_put(key, bucket, TIME_SIZE);
     stored_put(value, now, TIME_SIZE);
+    include_bucket(distinct, bucket);
     TRY(leat_put(distinct->recent, (leat_bytes){key, size}, (leat_bytes){value, sizeof value}));
     TRY(set_timer(distinct, ctx, bucket));
     return pass(distinct, ctx, record);

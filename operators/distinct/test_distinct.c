@@ -99,9 +99,24 @@ Test(distinct, finds_an_id_that_a_partition_ahead_has_passed)
     leat_driver *driver = open_driver(PARAMS("ttl", "10ms"));
     put_ahead(driver, 'a');
     put_ahead(driver, 'b');
+    cr_assert_eq(leat_driver_restart(driver), LEAT_OK);
     send_at(driver, "a", "ten before", 21);
     send_at(driver, "b", "nine before", 22);
     expect_output(driver, "a", "ten before");
+    expect_nothing(driver);
+    leat_driver_destroy(driver);
+}
+
+Test(distinct, finds_the_first_and_the_last_bucket_after_a_restart)
+{
+    leat_driver *driver = open_driver(PARAMS("ttl", "10ms"));
+    send_at(driver, "a", "first bucket", 19);
+    send_at(driver, "b", "last bucket", 21);
+    expect_output(driver, "a", "first bucket");
+    expect_output(driver, "b", "last bucket");
+    cr_assert_eq(leat_driver_restart(driver), LEAT_OK);
+    send_at(driver, "a", "again", 22);
+    send_at(driver, "b", "again", 22);
     expect_nothing(driver);
     leat_driver_destroy(driver);
 }
