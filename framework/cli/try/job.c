@@ -10,6 +10,7 @@
 
 enum {
     PATIENCE_MS = 3600000,      /* A plugin may stand in a debugger. */
+    COMMIT_INTERVAL_MS = 400,   /* Only the progress bar waits for a commit. */
     TRANSACTION_SIZE = 24 << 20 /* The embedded broker holds a transaction in memory. */
 };
 
@@ -177,7 +178,10 @@ enum status try_job_load(struct try_job *job, const char *directory, struct erro
     config->state.fast = true;
     config->state.flush_interval_ms = 0; /* No changelog could fill a store that lags (tap.h). */
     config->state.flush_interval_given = true;
-    config->commit.size = TRANSACTION_SIZE / config->commit.growth;
+    config->commit.size = TRANSACTION_SIZE;
+    if (config->commit.growth > 1) { /* The file sets neither `interval` nor `records`. */
+        config->commit.interval_ms = COMMIT_INTERVAL_MS;
+    }
     for (size_t i = 0; i < config->source_count; i++) {
         config->sources[i].start = CONFIG_START_EARLIEST;
         config->sources[i].idle_ms = 0;
