@@ -2,6 +2,7 @@
 """`bench/run jobs`: the CPU time of ordinary jobs on payments, with the broker's. bench/README.md describes the jobs."""
 
 import collections
+import functools
 import json
 import shutil
 from collections.abc import Callable, Iterable, Iterator
@@ -39,6 +40,13 @@ def counted(rows: Iterable[payments.Row]) -> Rows:
     return collections.Counter(map(canonical, rows))
 
 
+@functools.cache
+def row_of(key: str, value: str) -> str:
+    """Returns the canonical text of a result. It is cached, since all runs of a job write the same results."""
+    row: str = canonical({"key": key, **json.loads(value)})
+    return row
+
+
 def compact(value: object) -> str:
     return json.dumps(value, separators=(",", ":"))
 
@@ -74,7 +82,7 @@ class Comparison:
     def rows(self, job: Job, topic: str) -> Rows:
         lines = output_lines(self.programs["leat"], "consume", FOLDER / job.file, topic, "--until-end", "--format", "json",
                              "--broker", self.broker.place)
-        return counted({"key": record["key"], **json.loads(record["value"])} for record in map(json.loads, lines))
+        return collections.Counter(row_of(record["key"], record["value"]) for record in map(json.loads, lines))
 
     def run(self, job: Job, system: str, records: int) -> tuple[Figures, Rows]:
         name = self.bench.fresh(system).replace("-", "_")
@@ -109,6 +117,7 @@ class Comparison:
                     self.bench.exact = False
                 if repetition >= 0:
                     figures.append(run)
+        row_of.cache_clear()
         for system, figures in runs.items():
             print(f"{name:13}{system:8}{median(figures, 'rate') / 1e3:12.1f}" +
                   "".join(f"{median(figures, figure):12.2f}" for figure in ("cpu", "broker_cpu", "total_cpu")) +

@@ -11,6 +11,7 @@
 
 import argparse
 import collections
+import functools
 import io
 import json
 import os
@@ -68,6 +69,12 @@ def canonical(value):
             return int(part) if part.is_integer() else round(part, 6)
         return part
     return json.dumps(plain(value), sort_keys=True)
+
+
+@functools.cache
+def canonical_text(text):
+    """The same for a row in JSON. The systems that take turns on a query write mostly the same texts."""
+    return canonical(json.loads(text))
 
 
 def expected_rows(file):
@@ -140,12 +147,12 @@ class Nexmark:
                                                "--format", "json", "--broker", self.place))
         if json.loads((FOLDER / f"{query}.json").read_text()).get("x-output") == "table":
             records = {record["key"]: record for record in records}.values()
-        return collections.Counter(canonical(json.loads(record["value"])) for record in records
-                                   if record["value"] is not None)
+        return collections.Counter(canonical_text(record["value"]) for record in records if record["value"] is not None)
 
     def difference(self, query, name, expected):
         """An empty text, or what is wrong with the query's rows."""
         found = self.rows(query, name)
+        canonical_text.cache_clear()
         missing, more = expected - found, found - expected
         if expected and not missing and not more:
             return ""

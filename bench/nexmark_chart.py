@@ -57,7 +57,7 @@ def with_table(page: str, table: Table) -> str:
     if missing:
         raise ValueError(f"it lacks figures of {', '.join(missing)}; give the whole output of bench/run nexmark --peers")
     rows = ""
-    for query, values in table.items():
+    for query, values in sorted(table.items(), key=lambda item: int(item[0][1:])):
         cells = [shown(figure, values[system, figure]) for system, figure in COLUMNS]
         rows += f"| {query} | {' | '.join(cells)} |\n"
     return TABLE_ROWS.sub(rows, page)

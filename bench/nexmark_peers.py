@@ -179,6 +179,7 @@ class Comparison:
                 runs[system].append(figures)
                 if found is not None:
                     rows[system] = found
+        nexmark.canonical_text.cache_clear()
         for system in systems:
             if not same_rows(query, system, rows[system], self.reference, rows[self.reference]):
                 self.bench.exact = False
