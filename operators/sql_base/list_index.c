@@ -194,7 +194,6 @@ void list_index_build(struct tree *tree, struct sql_context *context, struct nod
 /* ---- Searching ---- */
 
 enum {
-
     TIME_CLASSES = 1 << CLASS_TIME | 1 << CLASS_TIME_TEXT,
     ALL_CLASSES = (1 << CLASS_COUNT) - 1
 };
