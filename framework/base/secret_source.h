@@ -11,7 +11,8 @@ enum status secret_source_read(const char *path, struct buffer *text, struct err
 /** `command` is a program and its arguments, ended by NULL. */
 enum status secret_source_run(char *const *command, struct buffer *text, struct error *error);
 
-/** The same for record/extensions/secrets.h, which describes them. */
+/** The same with texts. They set `*text` to the secret without a last newline, or return false and
+ *  set it to the reason. Free it. */
 bool secret_source_file(const char *path, char **text);
 bool secret_source_shell(const char *directory, const char *command, char **text);
 

@@ -4,12 +4,9 @@
 #include "base/arena.h"
 #include "base/bytes.h"
 #include "base/log.h"
-#include "base/secret_source.h"
 #include "outlet/operator_calls.h"
-#include "record/extensions/secrets.h"
-#include "record/extensions/sink_appends.h"
+#include "plugin/secret_calls.h"
 #include "record/extensions/sink_pattern.h"
-#include "record/extensions/sink_probe.h"
 #include "record/extensions/sink_revision.h"
 #include "record/utf8.h"
 
@@ -34,7 +31,7 @@ struct leat_context {
     struct error refusal;
     int revision;
     bool has_revisions;
-    const struct leat_sink_advice *advice;
+    const leat_outlet_advice *advice;
     bool appends;
 };
 
@@ -167,7 +164,7 @@ static const char *host_node(leat_context *context)
 {
     return context->options->sink;
 }
-static void host_declare_advice(leat_context *context, const struct leat_sink_advice *advice)
+static void host_declare_advice(leat_context *context, const leat_outlet_advice *advice)
 {
     context->advice = advice;
 }
@@ -182,8 +179,16 @@ static int host_revision(leat_context *context)
     return context->revision;
 }
 
+static bool host_is_probing(leat_context *context)
+{
+    return context->options->unchecked != NULL;
+}
+
 static void host_skip_probe(leat_context *context, const char *why)
 {
+    if (!host_is_probing(context)) {
+        return;
+    }
     char text[sizeof context->text];
     (void)snprintf(text, sizeof text, "%s", why);
     log_clean(text);
@@ -191,38 +196,21 @@ static void host_skip_probe(leat_context *context, const char *why)
     context->options->unchecked(context->options->opaque, context->options->sink, text);
 }
 
-static const char *host_secret_file(leat_context *context, const char *name)
+static leat_status host_secret_read(leat_context *context, const char *name, const char **text)
 {
-    return parameters_secret_file(context->options->parameters, name);
+    return secret_calls_read(context, context->options->parameters, name, text);
 }
-static const char *host_directory(leat_context *context)
+static leat_status host_secret_run(leat_context *context, const char *command, const char **text)
 {
-    return context->options->directory;
+    return secret_calls_run(context, context->options->directory, command, text);
 }
 
 static const void *host_extension(leat_context *context, const char *id)
 {
-    static const struct leat_secrets secrets = {host_secret_file, host_directory,
-                                                secret_source_file, secret_source_shell};
-    if (strcmp(id, LEAT_SECRETS) == 0) {
-        return &secrets;
-    }
-    static const struct leat_sink_probe probe = {host_skip_probe};
-    if (strcmp(id, LEAT_SINK_PROBE) == 0) {
-        return context->options->unchecked == NULL ? NULL : &probe;
-    }
     static const struct leat_sink_revision revision = {host_revision};
     if (strcmp(id, LEAT_SINK_REVISION) == 0) {
         context->has_revisions = true;
         return &revision;
-    }
-    static const struct leat_sink_advice_extension advice = {host_declare_advice};
-    if (strcmp(id, LEAT_SINK_ADVICE) == 0) {
-        return &advice;
-    }
-    static const struct leat_sink_appends appends = {host_declare_appends};
-    if (strcmp(id, LEAT_SINK_APPENDS) == 0) {
-        return &appends;
     }
     static const struct leat_sink_pattern upstream = {false}, direct = {true};
     enum graph_pattern_feed feed = context->options->pattern_feed;
@@ -277,6 +265,12 @@ static const leat_host sink_calls = {
     .reject = host_reject,
     .param_path = host_param_path,
     .outlet_reject = host_outlet_reject,
+    .secret_read = host_secret_read,
+    .secret_run = host_secret_run,
+    .outlet_is_probing = host_is_probing,
+    .outlet_skip_probe = host_skip_probe,
+    .outlet_declare_appends = host_declare_appends,
+    .outlet_declare_advice = host_declare_advice,
 };
 
 /* ---- Its calls ---- */
@@ -355,7 +349,7 @@ enum status outlet_open(const struct outlet_options *options, struct outlet **ou
     return answered;
 }
 
-const struct leat_sink_advice *outlet_advice(const struct outlet *outlet)
+const leat_outlet_advice *outlet_advice(const struct outlet *outlet)
 {
     return outlet->context.advice;
 }

@@ -10,7 +10,6 @@
 #include "base/status.h"
 #include "base/warnings.h"
 #include "plugin/plugin.h"
-#include "record/extensions/sink_advice.h"
 #include "topology/graph.h"
 
 /** What an instance is made of; all of it outlives the instance. */
@@ -48,7 +47,7 @@ static inline bool outlet_keeps_positions(const struct plugin *plugin,
 /** Whether the plugin has a parameter of this name. */
 bool outlet_declares(const struct plugin *plugin, const char *name);
 /** Has the plugin check its parameters, if it can. Nothing is connected. `appends` is set as
- *  the plugin declares (record/extensions/sink_appends.h). */
+ *  the plugin declares with leat_outlet_declare_appends. */
 enum status outlet_check(const struct outlet_options *options, bool *appends, struct error *error);
 /** Connects. STATUS_RETRY: not now. STATUS_FATAL: for a reason that stays. */
 enum status outlet_open(const struct outlet_options *options, struct outlet **outlet,
@@ -56,7 +55,7 @@ enum status outlet_open(const struct outlet_options *options, struct outlet **ou
 /** Takes NULL. */
 void outlet_close(struct outlet *outlet);
 /** Returns the wording that the plugin has declared, or NULL. It outlives the sink plugin. */
-const struct leat_sink_advice *outlet_advice(const struct outlet *outlet);
+const leat_outlet_advice *outlet_advice(const struct outlet *outlet);
 
 /** Fills offset (-1 = none is stored) and hash. */
 enum status outlet_position(struct outlet *outlet, leat_position *position, struct error *error);

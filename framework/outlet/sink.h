@@ -43,8 +43,8 @@ struct sink {
     struct formats formats;             /* of the source */
     struct registry *registry;          /* This and the codec are NULL without formats. */
     struct codec *codec;
-    struct field_filter *filter;           /* It is NULL unless the source has `fields`. */
-    const struct leat_sink_advice *advice; /* NULL: messages give advice in SQL. */
+    struct field_filter *filter;      /* It is NULL unless the source has `fields`. */
+    const leat_outlet_advice *advice; /* NULL: messages give advice in SQL. */
     bool has_revisions; /* What the plugin writes depends on the revision of a batch. */
     int revision;       /* New batches get it. */
     /* Where each partition of the sink's own topic ended before this process wrote to it. */

@@ -12,8 +12,7 @@
  *   view         bytes read from a store, which are valid only within the callback (loans.c)
  */
 #include "base/log.h"
-#include "base/secret_source.h"
-#include "record/extensions/secrets.h"
+#include "plugin/secret_calls.h"
 #include "record/extensions/sightings.h"
 #include "task/call_limit.h"
 #include "task/continuation.h"
@@ -674,24 +673,20 @@ static unsigned host_sight(leat_context *context, const char *id, unsigned flags
     return warnings_sight(instance_of(context)->task->program->warnings, host_node(context), id,
                           flags);
 }
-static const char *host_secret_file(leat_context *context, const char *name)
+static leat_status host_secret_read(leat_context *context, const char *name, const char **text)
 {
-    return parameters_secret_file(instance_of(context)->parameters, name);
+    return secret_calls_read(context, instance_of(context)->parameters, name, text);
 }
-static const char *host_directory(leat_context *context)
+static leat_status host_secret_run(leat_context *context, const char *command, const char **text)
 {
-    return instance_of(context)->task->program->config->directory;
+    return secret_calls_run(context, instance_of(context)->task->program->config->directory,
+                            command, text);
 }
 
 /* Returns the table of further functions that has this id (record/extensions/), or NULL. */
 static const void *host_extension(leat_context *context, const char *id)
 {
-    static const struct leat_secrets secrets = {host_secret_file, host_directory,
-                                                secret_source_file, secret_source_shell};
-    if (strcmp(id, LEAT_SECRETS) == 0) {
-        return &secrets;
-    }
-    static const struct leat_sightings sightings = {host_sight};
+    static const struct leat_sightings sightings = {host_sight, input_end_report_empty_window};
     if (strcmp(id, LEAT_CALL_LIMIT) == 0) {
         return &call_limit_extension;
     }
@@ -715,9 +710,6 @@ static const void *host_extension(leat_context *context, const char *id)
     }
     if (strcmp(id, LEAT_WRITE_BUFFER) == 0) {
         return &write_buffer_extension;
-    }
-    if (strcmp(id, LEAT_EMPTY_WINDOWS) == 0) {
-        return &input_end_extension;
     }
     if (strcmp(id, LEAT_USER_FUNCTIONS) == 0) {
         return &instance_of(context)->task->program->functions;
@@ -829,6 +821,28 @@ static leat_status host_outlet_reject(leat_context *context, size_t index, const
                      "leat_outlet_reject is for sink plugins; an operator calls leat_reject");
 }
 
+static void refuse_outlet_call(leat_context *context)
+{
+    host_reject(context, LEAT_ERR_FATAL,
+                "the calls of leat/outlet.h are for sink plugins, and an operator cannot use them");
+}
+static bool host_outlet_is_probing(leat_context *context)
+{
+    refuse_outlet_call(context);
+    return false;
+}
+static void host_outlet_skip_probe(leat_context *context, const char *why)
+{
+    (void)why;
+    refuse_outlet_call(context);
+}
+static void host_outlet_declare_advice(leat_context *context,
+                                       const struct leat_outlet_advice *advice)
+{
+    (void)advice;
+    refuse_outlet_call(context);
+}
+
 static const leat_keyed_host *host_keyed(leat_context *context)
 {
     require_thread(context->instance, "a call of leat/keyed.h");
@@ -891,4 +905,10 @@ const leat_host context_host = {
     .keyed = host_keyed,
     .note_field = guards_note_field,
     .declare_split = declare_split,
+    .secret_read = host_secret_read,
+    .secret_run = host_secret_run,
+    .outlet_is_probing = host_outlet_is_probing,
+    .outlet_skip_probe = host_outlet_skip_probe,
+    .outlet_declare_appends = refuse_outlet_call,
+    .outlet_declare_advice = host_outlet_declare_advice,
 };

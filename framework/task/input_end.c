@@ -24,7 +24,7 @@ static void raise_to(atomic_llong *largest, int64_t value)
     }
 }
 
-static void report_empty_window(leat_context *context, int64_t start_ms)
+void input_end_report_empty_window(leat_context *context, int64_t start_ms)
 {
     const struct instance *instance = context->instance;
     struct input_end *ends = instance->task->program->input_ends;
@@ -32,8 +32,6 @@ static void report_empty_window(leat_context *context, int64_t start_ms)
         raise_to(&ends[instance->node].empty_start_ms, start_ms);
     }
 }
-
-const struct leat_empty_windows input_end_extension = {report_empty_window};
 
 /* Closing moves the watermark of a node, but not the clocks that the node follows. */
 void input_end_note(const struct task *task)

@@ -9,13 +9,12 @@
 #ifndef LEAT_TASK_INPUT_END_H
 #define LEAT_TASK_INPUT_END_H
 
-#include "record/extensions/empty_windows.h"
 #include "task/task.h"
-
-extern const struct leat_empty_windows input_end_extension;
 
 /** Returns an array by node for `input_ends` of the program. Free it with free. */
 struct input_end *input_end_create(const struct graph *graph);
+/** Implements leat_report_empty_window (record/extensions/sightings.h). */
+void input_end_report_empty_window(leat_context *context, int64_t start_ms);
 /** Notes how far the inputs of a task are. Call it while the task closes its windows. */
 void input_end_note(const struct task *task);
 /** Call it when all tasks have closed their windows. */

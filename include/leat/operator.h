@@ -187,7 +187,8 @@ typedef struct leat_stored {
 #define LEAT_ANY_INPUT UINT32_MAX
 typedef leat_status leat_find_key_fn(void *self, leat_context *, leat_stored *);
 
-struct leat_keyed_host; /* See leat/keyed.h. */
+struct leat_keyed_host;    /* See leat/keyed.h. */
+struct leat_outlet_advice; /* See leat/outlet.h. */
 
 /**
  * The host's table. Operators use the inline functions below; the table itself takes finished text
@@ -261,6 +262,12 @@ typedef struct leat_host {
     /** leat/json.h reports each use of a field, so that one which no record has gets a warning. */
     void (*note_field)(leat_context *, const char *name, bool found);
     void (*declare_split)(leat_context *, leat_find_key_fn *find_key);
+    leat_status (*secret_read)(leat_context *, const char *name, const char **text);
+    leat_status (*secret_run)(leat_context *, const char *command, const char **text);
+    bool (*outlet_is_probing)(leat_context *);
+    void (*outlet_skip_probe)(leat_context *, const char *why);
+    void (*outlet_declare_appends)(leat_context *);
+    void (*outlet_declare_advice)(leat_context *, const struct leat_outlet_advice *advice);
 } leat_host;
 
 /** The public beginning of every leat_context, leat_store and leat_cursor. */
@@ -642,6 +649,26 @@ static inline const void *leat_extension(leat_context *ctx, const char *id)
     return LEAT_HOST(ctx)->extension(ctx, id);
 }
 
+/* ---- Secrets that expire: where leat_scratch may be called ----------------------------------- */
+
+/* With LEAT_OK, `*text` is the secret without its last newline. With LEAT_ERR_RETRY it is the
+ * reason, which quotes no secret. It lives until the callback returns. A call takes at most 15 s
+ * and 64 KiB, and its failure does not fail the record. */
+
+/** Reads the file of a LEAT_PARAM_SECRET parameter again. Returns LEAT_NOT_FOUND and "" if the
+ *  parameter is not from a file. A missing or empty file gives LEAT_ERR_RETRY: it may be in the
+ *  midst of its renewal, so keep the old secret. */
+static inline leat_status leat_secret_read(leat_context *ctx, const char *name, const char **text)
+{
+    return LEAT_HOST(ctx)->secret_read(ctx, name, text);
+}
+/** Runs a shell command in the folder of the topology file, and gives what it prints, which may be
+ *  empty. An exit code other than 0 gives LEAT_ERR_RETRY. */
+static inline leat_status leat_secret_run(leat_context *ctx, const char *command, const char **text)
+{
+    return LEAT_HOST(ctx)->secret_run(ctx, command, text);
+}
+
 /* ---- Warnings: in any callback --------------------------------------------------------------- */
 
 /* A process gives each warning of a node once, over all its tasks: in the log, in a metric and on
@@ -840,5 +867,7 @@ static inline void leat_report_key(leat_context *ctx, leat_bytes key, leat_key_u
  *        to a store, unless it declares LEAT_NODE_NO_CACHE.
  *   0.5  leat/keyed.h and leat/function.h. A callback that returns LEAT_OK after leat_fail, or
  *        after a write that was refused, gives a warning. leat_declare_split, LEAT_PORT_ANY_KEY.
+ *        leat_secret_read, leat_secret_run. leat_outlet_is_probing, leat_outlet_skip_probe,
+ *        leat_outlet_declare_appends, leat_outlet_declare_advice.
  */
 #endif

@@ -32,11 +32,11 @@
  * LEAT_ERR_RECORD, with which `on_error` could drop every record.
  *
  * **What of leat/operator.h works here:** leat_param_* (in open only), leat_fail, leat_log,
- * leat_count, leat_warn_once, leat_expect, leat_expect_text, leat_scratch, leat_wall_time and
- * leat_node, which is the name of the sink. Four parameters come from the host: `application` (a
- * string), `directory` (a string: that of the topology file, where relative paths begin), `timeout`
- * (ms) and, since ABI 0.3, `delivery` (a string, as in the topology file). An instance is called by
- * one thread; instances run in parallel.
+ * leat_count, leat_warn_once, leat_expect, leat_expect_text, leat_scratch, leat_secret_read,
+ * leat_secret_run, leat_wall_time and leat_node, which is the name of the sink. Four parameters
+ * come from the host: `application` (a string), `directory` (a string: that of the topology file,
+ * where relative paths begin), `timeout` (ms) and, since ABI 0.3, `delivery` (a string, as in the
+ * topology file). An instance is called by one thread; instances run in parallel.
  *
  * leat_outlet_prove (leat/testing.h) tries an outlet on its real destination.
  */
@@ -116,6 +116,43 @@ static inline leat_status leat_outlet_reject(leat_context *ctx, size_t index, co
 {
     return LEAT_HOST(ctx)->outlet_reject(ctx, index, text);
 }
+
+/* ---- Checks and messages: in `open`, since ABI 0.5 ------------------------------------------- */
+
+/** Whether `topology check --online` has called `open`. If that succeeds, the destination counts as
+ *  checked. So an `open` that connects to nothing should now send a request without an effect. */
+static inline bool leat_outlet_is_probing(leat_context *ctx)
+{
+    return LEAT_HOST(ctx)->outlet_is_probing(ctx);
+}
+/** Makes `topology check --online` say that the destination is not checked, and why. In any other
+ *  command it does nothing. */
+static inline void leat_outlet_skip_probe(leat_context *ctx, const char *why)
+{
+    LEAT_HOST(ctx)->outlet_skip_probe(ctx, why);
+}
+/** Says that the outlet adds a row for each record and skips tombstones. The host then warns if the
+ *  sink gets the updates of a table. It counts only in the `open` of LEAT_OUTLET_CHECKS. */
+static inline void leat_outlet_declare_appends(leat_context *ctx)
+{
+    LEAT_HOST(ctx)->outlet_declare_appends(ctx);
+}
+
+/** What users do if the stored positions no longer fit the topic. Both members are required. */
+typedef struct leat_outlet_advice {
+    const char *clear; /**< how they remove what the sink wrote, such as "empty the tables" */
+    /** Writes the command that stores `position`, with a hash of 0, as snprintf does. */
+    void (*spell_move)(const char *application, const char *sink, const leat_position *position,
+                       char *text, size_t size);
+} leat_outlet_advice;
+
+/** Replaces the SQL in the host's messages about positions. `advice` must be static. */
+static inline void leat_outlet_declare_advice(leat_context *ctx, const leat_outlet_advice *advice)
+{
+    LEAT_HOST(ctx)->outlet_declare_advice(ctx, advice);
+}
+
+/* ---- The descriptor -------------------------------------------------------------------------- */
 
 /** The descriptor. Static: it and all it points to live as long as the plugin is loaded. */
 typedef struct leat_outlet {

@@ -4,8 +4,8 @@
 #include "base/decimal.h"
 #include "base/stored.h"
 #include "parameters.h"
-#include "record/extensions/empty_windows.h"
 #include "record/extensions/parts.h"
+#include "record/extensions/sightings.h"
 #include "result_fields.h"
 #include "sql_base/expressions.h"
 

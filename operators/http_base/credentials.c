@@ -59,14 +59,8 @@ struct web_credentials *credentials_create(leat_context *ctx, const char *user,
         return NULL;
     }
     const char *command = leat_param_string(ctx, "token_command");
-    const struct leat_secrets *host = credentials->host = leat_extension(ctx, LEAT_SECRETS);
     credentials->command = *command == 0 ? NULL : command;
     credentials->for_aws = session_token != NULL;
-    if (host != NULL) {
-        credentials->directory = host->directory(ctx);
-        credentials->password_file = host->file(ctx, "password");
-        credentials->token_file = credentials->for_aws ? host->file(ctx, "session_token") : NULL;
-    }
     return credentials;
 }
 
@@ -82,16 +76,13 @@ void credentials_destroy(struct web_credentials *credentials)
 /* ---- Files ---- */
 
 /* A file that is missing or empty may be in the midst of its renewal, so the old secret stays. */
-static const char *read_again(const struct web_credentials *credentials, leat_context *ctx,
-                              const char *path, const char *old)
+static const char *read_again(struct web_credentials *credentials, leat_context *ctx,
+                              const char *name, const char *old)
 {
-    char *text = NULL;
-    if (path != NULL && credentials->host->read(path, &text) && *text != 0 &&
-        strpbrk(text, "\r\n") == NULL) {
-        old = scratch_copy(ctx, text, strlen(text)).data;
-    }
-    free(text);
-    return old;
+    const char *text = NULL;
+    leat_status status = leat_secret_read(ctx, name, &text);
+    credentials->has_file = credentials->has_file || status != LEAT_NOT_FOUND;
+    return status == LEAT_OK && strpbrk(text, "\r\n") == NULL ? text : old;
 }
 
 /* ---- The command ---- */
@@ -131,17 +122,18 @@ static void plan_renewal(struct web_credentials *credentials, leat_context *ctx,
 
 /* The output is a token alone, the answer of an OAuth server, or the JSON of AWS's
    credential_process. */
-static bool take_output(struct web_credentials *credentials, leat_context *ctx, char *output)
+static bool take_output(struct web_credentials *credentials, leat_context *ctx, const char *printed)
 {
     enum { KEY_ID, SECRET_KEY, SESSION_TOKEN, EXPIRATION, ACCESS_TOKEN, EXPIRES_IN, FIELD_COUNT };
     leat_json_field fields[FIELD_COUNT] = {{.name = "AccessKeyId"},  {.name = "SecretAccessKey"},
                                            {.name = "SessionToken"}, {.name = "Expiration"},
                                            {.name = "access_token"}, {.name = "expires_in"}};
-    output += strspn(output, " \t\r\n");
-    size_t size = strlen(output), at = 0;
-    while (size > 0 && strchr(" \t\r\n", output[size - 1]) != NULL) {
-        output[--size] = 0;
+    printed += strspn(printed, " \t\r\n");
+    size_t size = strlen(printed), at = 0;
+    while (size > 0 && strchr(" \t\r\n", printed[size - 1]) != NULL) {
+        size--;
     }
+    const char *output = scratch_copy(ctx, printed, size).data;
     bool is_json = *output == '{';
     if (is_json && leat_json_scan((leat_bytes){output, size}, fields, FIELD_COUNT, &at) != NULL) {
         return fail(credentials, "\"token_command\": expected JSON, found an error at byte %zu",
@@ -171,14 +163,10 @@ static bool take_output(struct web_credentials *credentials, leat_context *ctx, 
 
 static bool run_command(struct web_credentials *credentials, leat_context *ctx)
 {
-    if (credentials->host == NULL) {
-        return fail(credentials, "\"token_command\" needs a newer version of Leat");
-    }
-    char *text = NULL;
-    bool good = credentials->host->run(credentials->directory, credentials->command, &text)
+    const char *text = NULL;
+    bool good = leat_secret_run(ctx, credentials->command, &text) == LEAT_OK
                     ? take_output(credentials, ctx, text)
                     : fail(credentials, "\"token_command\": %s", text);
-    free(text);
     if (!good) {
         credentials->renew_ms = network_now_ms() + AFTER_FAILURE_MS;
     }
@@ -205,12 +193,15 @@ bool credentials_update(struct web_credentials *credentials, leat_context *ctx)
 
 bool credentials_renew(struct web_credentials *credentials, leat_context *ctx)
 {
+    if (credentials->command != NULL) {
+        return run_command(credentials, ctx);
+    }
     const struct web_secrets *now = &credentials->now;
-    return credentials->command != NULL
-               ? run_command(credentials, ctx)
-               : take(credentials, now->user,
-                      read_again(credentials, ctx, credentials->password_file, now->password),
-                      read_again(credentials, ctx, credentials->token_file, now->session_token));
+    const char *password = read_again(credentials, ctx, "password", now->password);
+    const char *session_token =
+        credentials->for_aws ? read_again(credentials, ctx, "session_token", now->session_token)
+                             : now->session_token;
+    return take(credentials, now->user, password, session_token);
 }
 
 void credentials_note_accepted(struct web_credentials *credentials)
@@ -224,8 +215,7 @@ bool credentials_note_expired(struct web_credentials *credentials)
     if (credentials->refused_ms == 0) {
         credentials->refused_ms = network_now_ms();
     }
-    bool renewable = credentials->command != NULL || credentials->password_file != NULL ||
-                     credentials->token_file != NULL;
+    bool renewable = credentials->command != NULL || credentials->has_file;
     return renewable && credentials->have_worked &&
            network_now_ms() - credentials->refused_ms < PASSWORD_GRACE_MS;
 }

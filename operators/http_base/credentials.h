@@ -6,7 +6,7 @@
 #ifndef LEAT_WEB_CREDENTIALS_H
 #define LEAT_WEB_CREDENTIALS_H
 
-#include "record/extensions/secrets.h"
+#include "leat/operator.h"
 
 /** A text is "" if it is not used. */
 struct web_secrets {
@@ -21,8 +21,8 @@ struct web_credentials {
     int64_t changes;
     char failure[300]; /* why the last renewal has failed */
 
-    const struct leat_secrets *host;
-    const char *command, *directory, *password_file, *token_file; /* NULL: not given */
+    const char *command; /* NULL: not given */
+    bool has_file;       /* A renewal has found that a secret comes from a file. */
     bool for_aws;
     int64_t renew_ms;   /* when the command runs next, by network_now_ms */
     int64_t refused_ms; /* since when the service refuses them; 0: it does not */

@@ -2,7 +2,6 @@
 #include "outlets/password.h"
 
 #include "outlets/network.h"
-#include "record/extensions/secrets.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -12,28 +11,26 @@ static const char *current(const struct password *password, leat_context *ctx)
     return password->renewed != NULL ? password->renewed : leat_param_string(ctx, "password");
 }
 
-/* A file that is missing or empty may be in the midst of its renewal, so the old password stays. */
-static bool renew(struct password *password, leat_context *ctx, const struct leat_secrets *host,
-                  const char *file)
+/* Takes `text` as the password. Returns false if that changes nothing. */
+static bool renew(struct password *password, leat_context *ctx, const char *text)
 {
-    char *text = NULL;
-    if (!host->read(file, &text) || *text == 0 || strcmp(text, current(password, ctx)) == 0) {
-        free(text);
+    char *copy = strcmp(text, current(password, ctx)) == 0 ? NULL : strdup(text);
+    if (copy == NULL) {
         return false;
     }
     free(password->renewed);
-    password->renewed = text;
+    password->renewed = copy;
     return true;
 }
 
 leat_status password_log_in(struct password *password, leat_context *ctx, password_login *login,
                             void *self)
 {
-    const struct leat_secrets *host = leat_extension(ctx, LEAT_SECRETS);
-    const char *file = host == NULL ? NULL : host->file(ctx, "password");
     bool refused = false;
     leat_status status = login(self, ctx, current(password, ctx), &refused);
-    if (refused && file != NULL && renew(password, ctx, host, file)) {
+    const char *text = NULL;
+    leat_status reading = refused ? leat_secret_read(ctx, "password", &text) : LEAT_NOT_FOUND;
+    if (reading == LEAT_OK && renew(password, ctx, text)) {
         refused = false;
         status = login(self, ctx, password->renewed, &refused);
     }
@@ -41,7 +38,7 @@ leat_status password_log_in(struct password *password, leat_context *ctx, passwo
         password->has_worked = true;
         password->refused_ms = 0;
     }
-    if (!refused || file == NULL || !password->has_worked) {
+    if (!refused || reading == LEAT_NOT_FOUND || !password->has_worked) {
         return status;
     }
     if (password->refused_ms == 0) {

@@ -34,7 +34,8 @@ def rust_type(declaration):
     if callback := re.search(r"\(\*(\w+)\)|leat_(\w+)_fn", declaration):
         return (callback[1] or callback[2]).title().replace("_", "")
     const, base, stars = re.match(r"\s*(const )?(\w+)(?: leat_\w+)?\s*(\**)", declaration).groups()
-    return ("*const " if const else "*mut ") * len(stars) + TYPES[base]
+    innermost = ("*const " if const else "*mut ") if stars else ""
+    return "*mut " * (len(stars) - 1) + innermost + TYPES[base]
 
 
 def split(parameters):

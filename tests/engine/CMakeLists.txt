@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 # The engine through the `topology` program, on the embedded broker, with an operator that runs the
 # statements it is given (script.c), one that crashes, a careless one,
-# four for the plan, one with timers, one with many results, and one that looks ahead.
+# four for the plan, one with timers, one with many results, one that looks ahead, one that renews a
+# secret, and a sink plugin that gives advice.
 
-foreach(operator alarms script pure newer faulty declaring listing listing_first backdating multiplying natural older preparing preparing_keyed)
+foreach(operator advising alarms script pure newer faulty declaring listing listing_first backdating multiplying natural older preparing preparing_keyed renewing)
     add_library(engine_${operator} MODULE)
     target_link_libraries(engine_${operator} PRIVATE leat::operator leat_flags)
     set_target_properties(engine_${operator} PROPERTIES PREFIX "" OUTPUT_NAME ${operator} SUFFIX ".so"
@@ -14,6 +15,8 @@ target_sources(engine_pure PRIVATE script.c)
 target_sources(engine_newer PRIVATE script.c)
 target_sources(engine_faulty PRIVATE faulty.c)
 target_sources(engine_alarms PRIVATE alarms.c)
+target_sources(engine_advising PRIVATE advising.c)
+target_sources(engine_renewing PRIVATE renewing.c)
 target_sources(engine_declaring PRIVATE declaring.c)
 target_sources(engine_listing PRIVATE listing.c)
 target_sources(engine_listing_first PRIVATE listing.c)

@@ -98,6 +98,11 @@ static leat_status every_process(void *self, leat_context *ctx, const leat_recor
     if (!leat_expect(ctx, "value", record->value.data != NULL) && record->key.data == NULL) {
         leat_warn_once(ctx, "key", "%s has a null key", leat_node(ctx));
     }
+    const char *secret;
+    if (leat_secret_read(ctx, "secret", &secret) == LEAT_NOT_FOUND &&
+        leat_secret_run(ctx, "echo token", &secret) != LEAT_OK) {
+        return leat_fail(ctx, LEAT_ERR_RETRY, "%s", secret);
+    }
     if (leat_extension(ctx, "leat.none/1") != NULL || record->flags != 0) {
         return LEAT_ERR_RETRY;
     }

@@ -233,6 +233,12 @@ pub struct Host {
     pub keyed: unsafe extern "C" fn(*mut Context) -> *const c_void,
     pub note_field: unsafe extern "C" fn(*mut Context, *const c_char, bool),
     pub declare_split: unsafe extern "C" fn(*mut Context, FindKey),
+    pub secret_read: unsafe extern "C" fn(*mut Context, *const c_char, *mut *const c_char) -> Status,
+    pub secret_run: unsafe extern "C" fn(*mut Context, *const c_char, *mut *const c_char) -> Status,
+    pub outlet_is_probing: unsafe extern "C" fn(*mut Context) -> bool,
+    pub outlet_skip_probe: unsafe extern "C" fn(*mut Context, *const c_char),
+    pub outlet_declare_appends: unsafe extern "C" fn(*mut Context),
+    pub outlet_declare_advice: unsafe extern "C" fn(*mut Context, *const c_void),
 }
 
 #[repr(C)]

@@ -111,7 +111,7 @@ void plan_note_appending_sink(struct plan *plan, struct graph *graph, uint32_t s
     if (table != GRAPH_NONE) {
         findings_add(&planning, PLAN_WARNING, sink, "appends_updates",
                      "it writes each update of a row from \"%s\" as a new row and skips "
-                     "tombstones, so the files list the updates and are not the table; let readers "
+                     "tombstones, so its rows list the updates and are not the table; let readers "
                      "take the newest row of each key, or write the table into a database",
                      findings_name(&planning, table))
             ->passes_strict = true;

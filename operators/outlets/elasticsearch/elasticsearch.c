@@ -12,7 +12,6 @@
 #include "outlets/elasticsearch/answer.h"
 #include "outlets/elasticsearch/blame.h"
 #include "outlets/elasticsearch/names.h"
-#include "record/extensions/sink_probe.h"
 
 #include <poll.h>
 
@@ -103,7 +102,7 @@ static leat_status open_outlet(leat_context *ctx, void **self)
     if (status == LEAT_OK && self != NULL) {
         status = web_transfer_init(&outlet->transfer, &outlet->service, ctx);
     }
-    if (status == LEAT_OK && self != NULL && leat_is_probing(ctx)) {
+    if (status == LEAT_OK && self != NULL && leat_outlet_is_probing(ctx)) {
         const char *name =
             template_is_constant(outlet->rules.index) ? outlet->rules.index_text : NULL;
         status = names_probe(&outlet->names, ctx, &outlet->transfer, name,

@@ -3,7 +3,6 @@
 
 #include "base/try.h"
 #include "http_base/verdict.h"
-#include "record/extensions/sink_probe.h"
 #include "record/net/percent.h"
 
 #include <stdlib.h>
@@ -238,7 +237,7 @@ leat_status names_probe(const struct names *names, leat_context *ctx, struct web
     TRY(ask(ctx, transfer, text, deadline_ms));
     if (answer->status == 403 ||
         (answer->status == 404 && strstr(answer->body.data, "index_not_found") == NULL)) {
-        leat_skip_probe(ctx, verdict_quote(transfer, ctx, " to _resolve/index"));
+        leat_outlet_skip_probe(ctx, verdict_quote(transfer, ctx, " to _resolve/index"));
         return LEAT_OK;
     }
     struct resolution found;

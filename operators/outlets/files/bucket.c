@@ -4,7 +4,6 @@
 #include "base/try.h"
 #include "http_base/signature.h"
 #include "http_base/verdict.h"
-#include "record/extensions/sink_probe.h"
 #include "record/net/percent.h"
 
 #include <stdlib.h>
@@ -133,7 +132,7 @@ leat_status bucket_probe(struct bucket *bucket, leat_context *ctx, int64_t deadl
         return refuse(bucket, ctx);
     }
     if (answer->status / 100 != 2 && !web_has_code(answer, CODES("NoSuchKey"))) {
-        leat_skip_probe(
+        leat_outlet_skip_probe(
             ctx, verdict_quote(&bucket->transfer, ctx, " to a GET, which tells nothing of a PUT"));
     }
     return LEAT_OK;

@@ -7,9 +7,7 @@
 #include "outlets/files/bucket.h"
 #include "outlets/files/content.h"
 #include "outlets/files/folder.h"
-#include "record/extensions/sink_appends.h"
 #include "record/extensions/sink_pattern.h"
-#include "record/extensions/sink_probe.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -84,7 +82,7 @@ static leat_status open_outlet(leat_context *ctx, void **self)
     outlet->layout.suffix = outlet->content.suffix;
     outlet->layout.schema = &outlet->content.schema;
     if (outlet->content.schema.count > 0) {
-        leat_declare_sink_appends(ctx);
+        leat_outlet_declare_appends(ctx);
     }
     const struct leat_sink_pattern *pattern = leat_extension(ctx, LEAT_SINK_PATTERN);
     if (status == LEAT_OK && !outlet->content.values && pattern != NULL && pattern->is_direct) {
@@ -94,7 +92,7 @@ static leat_status open_outlet(leat_context *ctx, void **self)
     status = status == LEAT_OK ? layout_init(&outlet->layout, ctx) : status;
     if (status == LEAT_OK && self != NULL && outlet->folder != NULL) {
         status = folder_create(outlet->folder, ctx);
-    } else if (status == LEAT_OK && self != NULL && leat_is_probing(ctx)) {
+    } else if (status == LEAT_OK && self != NULL && leat_outlet_is_probing(ctx)) {
         status = bucket_probe(&outlet->bucket, ctx, network_now_ms() + outlet->timeout_ms);
     }
     if (status != LEAT_OK || self == NULL) {

@@ -7,7 +7,6 @@
 #include "http_base/multi_status.h"
 #include "http_base/record_id.h"
 #include "http_base/verdict.h"
-#include "record/extensions/sink_probe.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -89,7 +88,7 @@ static leat_status open_outlet(leat_context *ctx, void **self)
         close_outlet(outlet);
         return status;
     }
-    leat_skip_probe(ctx, "any request to its service could have an effect");
+    leat_outlet_skip_probe(ctx, "any request to its service could have an effect");
     *self = outlet;
     return LEAT_OK;
 }

@@ -7,7 +7,6 @@
 #include "http_base/line.h"
 #include "http_base/multi_status.h"
 #include "http_base/verdict.h"
-#include "record/extensions/sink_probe.h"
 
 #include <ctype.h>
 #include <inttypes.h>
@@ -146,7 +145,7 @@ static leat_status open_outlet(leat_context *ctx, void **self)
         close_outlet(outlet);
         return status;
     }
-    leat_skip_probe(ctx, "any request to its service could have an effect");
+    leat_outlet_skip_probe(ctx, "any request to its service could have an effect");
     *self = outlet;
     return LEAT_OK;
 }

@@ -18,7 +18,6 @@
 #include "base/try.h"
 #include "outlets/network.h"
 #include "outlets/password.h"
-#include "record/extensions/sink_advice.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -350,8 +349,8 @@ static void spell_move(const char *application, const char *sink, const leat_pos
 
 static leat_status open_outlet(leat_context *ctx, void **self)
 {
-    static const struct leat_sink_advice advice = {"delete your keys", spell_move};
-    leat_declare_sink_advice(ctx, &advice);
+    static const leat_outlet_advice advice = {"delete your keys", spell_move};
+    leat_outlet_declare_advice(ctx, &advice);
     if (self == NULL) {
         return check_outlet(ctx);
     }
