@@ -125,6 +125,11 @@ class Fields(harness.TestCase):
         self.write([])
         self.assertIn("expected at least one field", self.job.check(code=2))
 
+    def test_check_names_all_dropped_fields_of_a_node(self):
+        self.write(["shop"], {"sums": {"use": "aggregate", "from": "in", "where": "paid", "by": "shop",
+                                       "params": {"columns": ["sum(amount) AS total", "max(amount) AS top", "min(tax) AS tax"]}}})
+        self.assertRegex(self.job.check(), r'(?m)the field "amount" is always NULL.* that the node reads: "tax", "paid"$')
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -5,6 +5,9 @@
  */
 #include "topology/plan/findings.h"
 
+#include "base/bytes.h"
+#include "base/try.h"
+
 #include <string.h>
 
 #define ANY_INPUT UINT32_MAX
@@ -108,26 +111,63 @@ static bool has_fields(const struct graph *graph)
     return false;
 }
 
+/* The dropped paths that the parts of one node read. A node has only one warning of a kind. */
+struct dropped_paths {
+    const char *first;
+    uint32_t source;      /* It drops the first. */
+    struct buffer others; /* Each is quoted, and follows a comma. */
+};
+
+static void add_path(struct dropped_paths *dropped, const char *path, uint32_t source)
+{
+    AUTO_FREE char *item = memory_format(", \"%.200s\"", path);
+    if (dropped->first == NULL) {
+        dropped->first = path;
+        dropped->source = source;
+    } else if (strcmp(path, dropped->first) != 0 &&
+               strstr(buffer_text(&dropped->others), item) == NULL) {
+        buffer_append_text(&dropped->others, item);
+    }
+}
+
+static void collect_paths(const struct planning *planning, uint32_t node,
+                          struct dropped_paths *dropped)
+{
+    const struct declared *declared = planning_declared(planning, node);
+    for (size_t i = 0; declared != NULL && i < declared->field_count; i++) {
+        const struct declared_field *field = &declared->fields[i];
+        bool is_path =
+            lies_in(field->text, field->name) && strpbrk(field->text, "\"[ (:+-*/%|<>=") == NULL;
+        const char *path = is_path ? field->text : field->name;
+        uint32_t source = field->use == LEAT_FIELD_READ
+                              ? find_dropping_source(planning, node, ANY_INPUT, path)
+                              : GRAPH_NONE;
+        if (source != GRAPH_NONE) {
+            add_path(dropped, path, source);
+        }
+    }
+}
+
 void findings_on_kept_fields(struct planning *planning)
 {
-    uint32_t count = has_fields(planning->graph) ? planning->graph->node_count : 0;
-    for (uint32_t node = 0; node < count; node++) {
-        const struct declared *declared = planning_declared(planning, node);
-        for (size_t i = 0; declared != NULL && i < declared->field_count; i++) {
-            const struct declared_field *field = &declared->fields[i];
-            bool is_path = lies_in(field->text, field->name) &&
-                           strpbrk(field->text, "\"[ (:+-*/%|<>=") == NULL;
-            const char *path = is_path ? field->text : field->name;
-            uint32_t source = field->use == LEAT_FIELD_READ
-                                  ? find_dropping_source(planning, node, ANY_INPUT, path)
-                                  : GRAPH_NONE;
-            if (source != GRAPH_NONE) {
-                findings_add(
-                    planning, PLAN_WARNING, node, "dropped_field",
-                    "the field \"%.200s\" is always NULL, since source \"%s\" drops it; add "
-                    "it to \"fields\" of that source",
-                    path, findings_name(planning, source));
+    const struct graph *graph = planning->graph;
+    uint32_t count = has_fields(graph) ? graph->node_count : 0;
+    for (uint32_t owner = 0; owner < count; owner++) {
+        struct dropped_paths dropped = {0};
+        for (uint32_t node = 0; node < count; node++) {
+            if (graph->nodes[node].owner == owner) {
+                collect_paths(planning, node, &dropped);
             }
         }
+        if (dropped.first != NULL) {
+            bool has_others = dropped.others.size > 0;
+            findings_add(planning, PLAN_WARNING, owner, "dropped_field",
+                         "the field \"%.200s\" is always NULL, since source \"%s\" drops it; add "
+                         "it to \"fields\" of that source%s%s",
+                         dropped.first, findings_name(planning, dropped.source),
+                         has_others ? ". Other dropped fields that the node reads: " : "",
+                         has_others ? buffer_text(&dropped.others) + strlen(", ") : "");
+        }
+        buffer_finish(&dropped.others);
     }
 }
