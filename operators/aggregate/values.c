@@ -68,12 +68,21 @@ static leat_status open_readers(struct values *values)
 leat_status values_next(struct values *values)
 {
     leat_status status = values->heap == NULL ? open_readers(values) : LEAT_OK;
+    if (values->is_taken) {
+        values->is_taken = false;
+        status = advance(values, values->heap);
+    }
     if (status != LEAT_OK || values->heap_size == 0) {
         return status == LEAT_OK ? LEAT_NOT_FOUND : status;
     }
     values->copy.text.size = 0;
     total_append(values->ctx, &values->copy, values->heap->value);
     values->value = values->copy.text;
+    if (values->heap_size == 1) { /* No other pane has the value, and min or max reads no more. */
+        values->count = values_count_of(values->heap->stored);
+        values->is_taken = true;
+        return LEAT_OK;
+    }
     values->count = 0;
     do {
         values->count += values_count_of(values->heap->stored);

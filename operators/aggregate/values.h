@@ -18,6 +18,7 @@ struct values {
 
     struct values_reader *heap;
     size_t heap_size;
+    bool is_taken; /* The only reader still stands on `value`. */
     struct total copy;
 };
 

@@ -24,9 +24,26 @@ static size_t write_digits(char *digits, size_t end, uint64_t number)
     return end;
 }
 
+/* Most numbers are whole, and then their places need be neither written nor trimmed. */
+static bool is_small_whole(decimal number, int places, uint64_t *whole)
+{
+    if (number <= 0 || number >= half_limit || places > LEAT_POWER_LIMIT) {
+        return false;
+    }
+    uint64_t one = leat_power_of_ten(places);
+    *whole = places == 0 ? (uint64_t)number : (uint64_t)number / one;
+    return *whole * one == (uint64_t)number;
+}
+
 size_t decimal_write(decimal number, int places, char text[DECIMAL_SIZE])
 {
     char digits[2 * HALF_DIGITS];
+    uint64_t integer = 0;
+    if (is_small_whole(number, places, &integer)) {
+        size_t size = sizeof digits - write_digits(digits, sizeof digits, integer);
+        memcpy(text, digits + sizeof digits - size, size);
+        return size;
+    }
     decimal positive = number < 0 ? -number : number;
     memset(digits, '0', sizeof digits);
     bool small = positive < half_limit; /* A division of 128 bits is slow. */

@@ -160,9 +160,9 @@ static bool rounds_up(__int128 whole, struct number fraction)
 static bool scale_digits(leat_bytes text, int places, __int128 *scaled)
 {
     const unsigned char *digits = text.data;
-    uint64_t value = 0, scale = 1;
+    uint64_t value = 0;
     size_t point = 0;
-    if (text.size == 0 || text.size > 18 || places < 0 || places > 18) {
+    if (text.size == 0 || text.size > 18 || places < 0 || places > LEAT_POWER_LIMIT) {
         return false;
     }
     for (size_t i = 0; i < text.size; i++) {
@@ -175,11 +175,8 @@ static bool scale_digits(leat_bytes text, int places, __int128 *scaled)
             return false;
         }
     }
-    for (int i = 0; i < places; i++) {
-        scale *= 10;
-    }
     if (places >= 0) {
-        *scaled = (__int128)value * scale;
+        *scaled = (__int128)value * leat_power_of_ten(places);
     }
     return places >= 0;
 }

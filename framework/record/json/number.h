@@ -5,7 +5,15 @@
 
 #include "leat/json.h"
 
-enum { LEAT_NUMBER_DIGITS = 38 };
+enum { LEAT_NUMBER_DIGITS = 38, LEAT_POWER_LIMIT = 18 };
+
+/** Returns 10^exponent, for an exponent from 0 to LEAT_POWER_LIMIT. */
+static inline uint64_t leat_power_of_ten(int exponent)
+{
+    static const uint32_t powers[] = {1,      10,      100,      1000,      10000,
+                                      100000, 1000000, 10000000, 100000000, 1000000000};
+    return exponent <= 9 ? powers[exponent] : (uint64_t)powers[9] * powers[exponent - 9];
+}
 
 enum leat_number_result {
     LEAT_NUMBER_EXACT,
