@@ -15,10 +15,8 @@ static const char *move_to_scratch(leat_context *context, char *text)
     return copy;
 }
 
-leat_status secret_calls_read(leat_context *context, const struct parameters *parameters,
-                              const char *name, const char **text)
+leat_status secret_calls_read(leat_context *context, const char *file, const char **text)
 {
-    const char *file = parameters_secret_file(parameters, name);
     if (file == NULL) {
         *text = "";
         return LEAT_NOT_FOUND;

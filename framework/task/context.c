@@ -12,6 +12,7 @@
  *   view         bytes read from a store, which are valid only within the callback (loans.c)
  */
 #include "base/log.h"
+#include "base/secret_source.h"
 #include "plugin/secret_calls.h"
 #include "record/extensions/sightings.h"
 #include "task/call_limit.h"
@@ -673,19 +674,31 @@ static unsigned host_sight(leat_context *context, const char *id, unsigned flags
     return warnings_sight(instance_of(context)->task->program->warnings, host_node(context), id,
                           flags);
 }
+static const char *host_secret_file(leat_context *context, const char *name)
+{
+    return parameters_secret_file(instance_of(context)->parameters, name);
+}
+static const char *host_directory(leat_context *context)
+{
+    return instance_of(context)->task->program->config->directory;
+}
 static leat_status host_secret_read(leat_context *context, const char *name, const char **text)
 {
-    return secret_calls_read(context, instance_of(context)->parameters, name, text);
+    return secret_calls_read(context, host_secret_file(context, name), text);
 }
 static leat_status host_secret_run(leat_context *context, const char *command, const char **text)
 {
-    return secret_calls_run(context, instance_of(context)->task->program->config->directory,
-                            command, text);
+    return secret_calls_run(context, host_directory(context), command, text);
 }
 
 /* Returns the table of further functions that has this id (record/extensions/), or NULL. */
 static const void *host_extension(leat_context *context, const char *id)
 {
+    static const struct released_secrets secrets = {host_secret_file, host_directory,
+                                                    secret_source_file, secret_source_shell};
+    if (strcmp(id, RELEASED_SECRETS) == 0) {
+        return &secrets;
+    }
     static const struct leat_sightings sightings = {host_sight, input_end_report_empty_window};
     if (strcmp(id, LEAT_CALL_LIMIT) == 0) {
         return &call_limit_extension;

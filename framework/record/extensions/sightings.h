@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Sightings: what the tasks of a process have seen, for a warning that one task cannot give alone.
- * It is an extension, and no part of the ABI: raise the number when it changes.
+ * It is an extension, and no part of the ABI: it grows only at its end.
  */
 #ifndef LEAT_RECORD_SIGHTINGS_H
 #define LEAT_RECORD_SIGHTINGS_H
 
 #include "leat/operator.h"
 
-#define LEAT_SIGHTINGS "leat.sightings/2"
+#define LEAT_SIGHTINGS "leat.sightings/1"
 
 struct leat_sightings {
     /** Adds the flags to those of the node's warning `id`, and returns all of them. Returns 0 once
