@@ -193,22 +193,22 @@ static enum status check_silent_logs(struct worker *worker, struct error *error)
     return status;
 }
 
-static enum status handle_after_interruption(struct worker *worker, struct consumer_event *event,
-                                             struct error *error)
+/* Sets `*changed` if a log has changed. The event is then dropped. */
+static enum status check_after_interruption(struct worker *worker, struct consumer_event *event,
+                                            bool *changed, struct error *error)
 {
     if (event->kind == CONSUMER_NOTHING) {
         return check_silent_logs(worker, error);
     }
     const struct input *input =
         event->kind < CONSUMER_ASSIGNED ? inputs_of_slot(worker->inputs, event->slot) : NULL;
-    bool changed = false;
     enum status status =
         input == NULL ? STATUS_OK
-                      : check_logs(worker, (struct awaited_logs){.input = input}, &changed, error);
-    if (changed && event->kind == CONSUMER_RECORD) {
+                      : check_logs(worker, (struct awaited_logs){.input = input}, changed, error);
+    if (*changed && event->kind == CONSUMER_RECORD) {
         consumer_release(worker->consumer, &event->record);
     }
-    return changed ? status : handle_event(worker, event, error);
+    return status;
 }
 
 /* Handles one event. `idle` is set if none was waiting. */
@@ -247,9 +247,11 @@ static enum status poll(struct worker *worker, bool *idle, struct error *error)
         (void)transaction_commit(worker->transaction, &ignored);
     }
     TRY(status);
-    return worker->interruptions == worker->consumer->interruptions
-               ? handle_event(worker, &event, error)
-               : handle_after_interruption(worker, &event, error);
+    bool changed = false;
+    if (worker->interruptions != worker->consumer->interruptions) {
+        TRY(check_after_interruption(worker, &event, &changed, error));
+    }
+    return changed ? STATUS_OK : handle_event(worker, &event, error);
 }
 
 static enum status advance_tasks(struct worker *worker, struct error *error)
