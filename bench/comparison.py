@@ -20,6 +20,11 @@ def median(runs: list[Figures], name: str) -> float:
     return statistics.median(run[name] for run in runs)
 
 
+def in_turn(systems: list[str], repetition: int) -> list[str]:
+    """Reverses the order in every second repetition, so that no system always follows the clean-up of the same other one."""
+    return systems[::-1] if repetition % 2 else systems
+
+
 def print_ratio(results: dict[str, Runs], system: str, other: str, name: str) -> None:
     """Prints the ratio of one figure for each job that both systems ran, and the geometric mean of these ratios."""
     ratios = {job: median(runs[system], name) / median(runs[other], name)

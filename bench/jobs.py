@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import Any, NamedTuple
 
 import payments
-from comparison import Figures, Rows, Runs, delete_topics, median, print_ratio, same_rows
+from comparison import Figures, Rows, Runs, delete_topics, in_turn, median, print_ratio, same_rows
 from measure import ROOT, Failure, Process, command, output_lines
 from nexmark import canonical
 
@@ -111,12 +111,12 @@ class Comparison:
         expected = counted(job.expected(paid))
         runs: Runs = {system: [] for system in self.programs if system != "fields" or job.fields}
         for repetition in range(-options.warm_up, options.repetitions):
-            for system, figures in runs.items():
+            for system in in_turn(list(runs), repetition):
                 run, rows = self.run(job, system, len(paid) * len(job.topics))
                 if not same_rows(name, system, rows, "Python", expected):
                     self.bench.exact = False
                 if repetition >= 0:
-                    figures.append(run)
+                    runs[system].append(run)
         row_of.cache_clear()
         for system, figures in runs.items():
             print(f"{name:13}{system:8}{median(figures, 'rate') / 1e3:12.1f}" +

@@ -19,14 +19,13 @@ from pathlib import Path
 from typing import Any
 
 import nexmark
-from comparison import Figures, Rows, Runs, delete_topics, median, print_ratio, same_rows
+from comparison import Figures, Rows, Runs, delete_topics, in_turn, median, print_ratio, same_rows
 from measure import ROOT, Failure, memory_mib, now
 
 SCRIPTS = ROOT / "bench/flink/queries"
 QUERIES = nexmark.QUERIES
 # Earlier releases were compared on these nine queries alone, so their ratio is printed too.
 NINE_QUERIES = ("q1", "q2", "q3", "q5", "q7", "q8", "q11", "q17", "q20")
-SYSTEMS = ("leat", "flink", "leat-w2")
 # The system "fields" is Leat with this list as the source's `fields`.
 FIELDS = {"q4": ["Auction.id", "Auction.category", "Auction.expires", "Bid.auction", "Bid.price", "Bid.date_time"]}
 RATIOS = (("leat", "flink", "total_cpu"), ("leat", "flink", "cpu"), ("leat", "flink", "rate"), ("leat-w2", "flink", "rate"),
@@ -134,9 +133,9 @@ class Comparison:
         self.programs = {"leat": self.leat, "leat-w2": self.leat, "fields": self.leat}
         if bench.options.before:
             self.programs["before"] = earlier(self.leat, ROOT / bench.options.before)
-        self.systems = list(SYSTEMS) if bench.options.peers else ["leat"]
-        if bench.options.before:
-            self.systems.append("before")
+        peers = bench.options.peers
+        wanted = {"leat-w2": peers, "leat": True, "before": bench.options.before, "fields": True, "flink": peers}
+        self.systems = [system for system, is_wanted in wanted.items() if is_wanted]
         self.reference = "flink" if bench.options.peers else "before"
         self.flink = Flink(bench.work, self.broker.address, self.leat.events) if bench.options.peers else None
 
@@ -170,11 +169,11 @@ class Comparison:
 
     def compare(self, query: str, repetitions: int) -> Runs:
         """The rows of the first repetition are compared, since reading them takes longer than the runs."""
-        systems = [*self.systems, "fields"] if query in FIELDS else self.systems
+        systems = [system for system in self.systems if system != "fields" or query in FIELDS]
         runs: Runs = {system: [] for system in systems}
         rows = {}
         for repetition in range(repetitions):
-            for system in systems:
+            for system in in_turn(systems, repetition):
                 figures, found = self.run(query, system, read=repetition == 0)
                 runs[system].append(figures)
                 if found is not None:
