@@ -27,7 +27,7 @@ def printed():
 
     with contextlib.redirect_stdout(io.StringIO()) as output:
         for query in peers.QUERIES:
-            peers.Comparison.compare(types.SimpleNamespace(systems=peers.SYSTEMS, reference="flink", run=run), query, 1)
+            peers.Comparison.compare(types.SimpleNamespace(systems=list(chart.SYSTEMS), reference="flink", run=run), query, 1)
     return output.getvalue()
 
 

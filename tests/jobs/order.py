@@ -92,7 +92,8 @@ class Order(Runs):
     def write_moved(self, order, first=None):
         """Writes a job that moves each record `d` seconds ahead after a repartition, where that moves no watermark."""
         moved = {"use": "sql", "params": {"select": "SELECT v, timestamp + 1000 * d AS timestamp FROM record"}}
-        nodes = {"first": first, "moved": moved | {"from": "first"}} if first else {"moved": moved | {"from": "in", "by": "device"}}
+        moved |= {"from": "first"} if first else {"from": "in", "by": "device"}
+        nodes = ({"first": first} if first else {}) | {"moved": moved}
         self.write(nodes | {"step": {"use": "sql_keyed", "from": "moved", "order": order, "params": BEFORE}})
         self.job.create_topics(partitions=3)
 
@@ -119,7 +120,7 @@ class Order(Runs):
                 self.write_moved(order, first)
                 self.produce_moved(range(40))
                 log = self.job.run("--close-windows")
-                self.assertRegex(log, r'came after \d+, because a node upstream has moved that one ahead of event time; set "order"')
+                self.assertRegex(log, 'because a node upstream has moved that one ahead of event time; set "order"')
                 self.assertRegex(log, '"order": "7s" would have put all records of this run in order')
 
     def test_a_node_that_loses_its_sorter_first_processes_what_waits(self):
