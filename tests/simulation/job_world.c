@@ -39,7 +39,6 @@ static bool is_about_import(const struct error *error)
            strstr(error->text, "an import was interrupted") != NULL ||
            strstr(error->text, "another partition count") != NULL ||
            strstr(error->text, "If an import") != NULL ||
-           strstr(error->text, "was made anew while the application runs") != NULL ||
            strstr(error->text, " are needed: ") != NULL;
 }
 
