@@ -48,43 +48,57 @@ static void changes_grow(struct changes *changes)
     ensure(changes->count == changes->capacity);
     ensure((changes->slot_count & (changes->slot_count - 1)) == 0);
     size_t slot_count = changes->slot_count == 0 ? CHANGES_SLOTS_MIN : changes->slot_count * 2;
-    free(changes->slots);
-    changes->slots = memory_allocate(slot_count * sizeof *changes->slots);
-    changes->slot_count = slot_count;
-    for (size_t i = 0; i < changes->count; i++) {
-        size_t slot = changes->items[i].hash & (slot_count - 1);
-        while (changes->slots[slot] != 0) {
+    struct change_slot *slots = memory_allocate(slot_count * sizeof *slots);
+    for (size_t i = 0; i < changes->slot_count; i++) {
+        if (changes->slots[i].number == 0) {
+            continue;
+        }
+        size_t slot = changes->slots[i].hash & (slot_count - 1);
+        while (slots[slot].number != 0) {
             slot = (slot + 1) & (slot_count - 1);
         }
-        changes->slots[slot] = (uint32_t)i + 1;
+        slots[slot] = changes->slots[i];
     }
+    free(changes->slots);
+    changes->slots = slots;
+    changes->slot_count = slot_count;
     changes->capacity = slot_count / 2;
     changes->items = memory_resize(changes->items, changes->capacity * sizeof *changes->items);
 }
 
-/* Finds the slot of the key, or the free one that it would get. */
-static inline size_t find_slot(const struct changes *changes, uint32_t table, struct bytes key,
-                               uint64_t hash)
+static uint32_t hash_of(uint32_t table, struct bytes key)
 {
-    size_t slot = hash & (changes->slot_count - 1);
-    for (; changes->slots[slot] != 0; slot = (slot + 1) & (changes->slot_count - 1)) {
-        const struct change *found = &changes->items[changes->slots[slot] - 1];
-        if (found->hash == hash && found->table == table && bytes_equal(found->key, key)) {
-            break;
+    return (uint32_t)hash_table(key.data, key.size) ^ table;
+}
+
+/* Finds the slot of the key, or the free one that it would get. */
+static inline struct change_slot *find_slot(const struct changes *changes, uint32_t table,
+                                            struct bytes key, uint32_t hash)
+{
+    for (size_t at = hash;; at++) {
+        struct change_slot *slot = &changes->slots[at & (changes->slot_count - 1)];
+        if (slot->number == 0) {
+            return slot;
+        }
+        const struct change *found = &changes->items[slot->number - 1];
+        if (slot->hash == hash && found->table == table && bytes_equal(found->key, key)) {
+            return slot;
         }
     }
-    return slot;
+}
+
+const struct change *changes_find(const struct changes *changes, uint32_t table, struct bytes key)
+{
+    uint32_t number =
+        changes->count == 0 ? 0 : find_slot(changes, table, key, hash_of(table, key))->number;
+    return number != 0 && changes->items[number - 1].dirty ? &changes->items[number - 1] : NULL;
 }
 
 struct bytes changes_find_deferred(const struct changes *changes, uint32_t table, struct bytes key)
 {
-    if (changes->deferred_count == 0) {
-        return (struct bytes){0};
-    }
-    uint64_t hash = hash_table(key.data, key.size) ^ table;
-    uint32_t number = changes->slots[find_slot(changes, table, key, hash)];
-    return number != 0 && changes->items[number - 1].deferred ? changes->items[number - 1].value
-                                                              : (struct bytes){0};
+    const struct change *change =
+        changes->deferred_count == 0 ? NULL : changes_find(changes, table, key);
+    return change != NULL && change->deferred ? change->value : (struct bytes){0};
 }
 
 void changes_defer(struct changes *changes, size_t index, bool deferred)
@@ -99,18 +113,17 @@ size_t changes_at(struct changes *changes, uint32_t table, struct bytes key)
     if (changes->count == changes->capacity) {
         changes_grow(changes);
     }
-    uint64_t hash = hash_table(key.data, key.size) ^ table;
-    size_t slot = find_slot(changes, table, key, hash);
-    if (changes->slots[slot] != 0) {
-        return changes->slots[slot] - 1;
+    uint32_t hash = hash_of(table, key);
+    struct change_slot *slot = find_slot(changes, table, key, hash);
+    if (slot->number != 0) {
+        return slot->number - 1;
     }
     ensure(changes->count < UINT32_MAX);
     changes->items[changes->count] = (struct change){
         .key = {arena_copy(&changes->arena, key.data, key.size), key.size},
-        .hash = hash,
         .table = table,
     };
-    changes->slots[slot] = (uint32_t)changes->count + 1;
+    *slot = (struct change_slot){hash, (uint32_t)changes->count + 1};
     return changes->count++;
 }
 

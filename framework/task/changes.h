@@ -16,17 +16,22 @@ struct change {
     struct bytes key, value; /* Both are in the arena. A null value means a removed key. */
     struct bytes before;     /* An abort restores this value. It is set if task->unflushed > 0. */
     size_t capacity;         /* This many bytes are allocated for the value. */
-    uint64_t hash;
     uint32_t table;
     bool dirty;      /* The transaction has a write to the key that was not undone. */
     bool was_absent; /* The key had no value when the transaction began. */
     bool deferred;   /* The store gets the value at the commit. */
 };
 
+/** A search reads an entry only if its hash matches, which saves most cache misses. */
+struct change_slot {
+    uint32_t hash;
+    uint32_t number; /* It is an index into `items` plus 1, or 0 if the slot is free. */
+};
+
 struct changes {
     struct change *items; /* The entries are kept and sent in order of their first change. */
     size_t count, capacity;
-    uint32_t *slots; /* Each hash slot holds an index into `items` plus 1, or 0 if free. */
+    struct change_slot *slots;
     size_t slot_count;
     size_t deferred_count;
     struct arena arena;
@@ -44,6 +49,8 @@ size_t changes_at(struct changes *changes, uint32_t table, struct bytes key);
 void changes_set(struct changes *changes, size_t index, struct bytes value, bool dirty);
 /** Marks the value of an entry as deferred, or as written to the store. */
 void changes_defer(struct changes *changes, size_t index, bool deferred);
+/** Returns the entry of a key if it is dirty, or else NULL. */
+const struct change *changes_find(const struct changes *changes, uint32_t table, struct bytes key);
 /** Returns the value of a key whose entry is deferred. For any other key the result is null. */
 struct bytes changes_find_deferred(const struct changes *changes, uint32_t table, struct bytes key);
 

@@ -74,7 +74,10 @@ enum status task_read(struct task *task, uint32_t table, struct bytes key, struc
     if (task->tables[table].table == NULL) {
         return STATUS_NOT_FOUND;
     }
-    *value = changes_find_deferred(&task->changes, table, key);
+    /* A deferred value must come from `changes`. Any other that is found there saves a search. */
+    const struct change *change =
+        task->changes.deferred_count == 0 ? NULL : changes_find(&task->changes, table, key);
+    *value = change != NULL ? change->value : (struct bytes){0};
     enum status status =
         value->data != NULL ? STATUS_OK : store_get(task->tables[table].table, key, value, &error);
     return status == STATUS_OK || status == STATUS_NOT_FOUND ? status
