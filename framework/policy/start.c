@@ -36,6 +36,16 @@ enum status start_offset(const struct partition_reader *reader, struct broker *b
     return start_in_range(reader, first, end, offset, error);
 }
 
+static const char *explain_loss(const struct partition_reader *reader, bool is_beyond_end)
+{
+    if (is_beyond_end) {
+        return "the log is shorter than it was, as when a topic is created anew, so records may "
+               "be missing";
+    }
+    return reader->sink != NULL ? "records were deleted before they were written"
+                                : "records were deleted before they were processed";
+}
+
 enum status start_after_loss(const struct partition_reader *reader, int64_t start, int64_t end,
                              const char *remedy, int64_t *offset, struct error *error)
 {
@@ -44,10 +54,9 @@ enum status start_after_loss(const struct partition_reader *reader, int64_t star
     if (source == NULL || source->on_offset_lost == CONFIG_LOST_STOP) {
         error_set(error, STATUS_FATAL, ERROR_OFFSET_LOST,
                   "topic %s partition %" PRId32 ": the next offset %" PRId64
-                  " is not in the log (%" PRId64 " to %" PRId64
-                  "): records were deleted before they were %s. %s%s%s",
+                  " is not in the log (%" PRId64 " to %" PRId64 "): %s. %s%s%s",
                   reader->topic, reader->partition, *offset, start, end,
-                  sink ? "written" : "processed",
+                  explain_loss(reader, *offset > end),
                   source ? "To go on without them set \"on_offset_lost\" of source \"" : remedy,
                   source ? source->name : "", source ? "\" to \"earliest\" or \"latest\"" : "");
         return sink ? error_prefix(error, "sink \"%s\"", sink) : STATUS_FATAL;
