@@ -130,14 +130,28 @@ enum status admin_fence_workers(const struct admin *admin,
 
 /* A worker that died in its claim is named by no offset, but by its first record in a changelog.
    Any other open transaction ends with its timeout. */
-static void fence_blocker(const struct admin *admin, struct broker_position at)
+static enum status fence_blocker(const struct admin *admin, struct broker_position at,
+                                 struct error *error)
 {
     char id[TRANSACTIONAL_ID_SIZE];
-    struct error ignored;
-    if (broker_blocking_header(admin->broker, at.topic, at.partition, CHANGELOG_HEADER, id,
-                               sizeof id, &ignored) == STATUS_OK) {
-        (void)broker_take_over(admin->broker, id, &ignored);
+    enum status status = broker_blocking_header(admin->broker, at.topic, at.partition,
+                                                CHANGELOG_HEADER, id, sizeof id, error);
+    if (status != STATUS_OK) {
+        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
     }
+    return broker_take_over(admin->broker, id, error);
+}
+
+enum status admin_fence_writers(const struct admin *admin, const char *changelog,
+                                struct error *error)
+{
+    int32_t count = 0;
+    TRY(admin_count_partitions(admin, changelog, &count, error));
+    for (int32_t p = 0; p < count; p++) {
+        const struct broker_position at = {.topic = changelog, .partition = p};
+        TRY_PATIENTLY(admin, fence_blocker(admin, at, error));
+    }
+    return STATUS_OK;
 }
 
 /* ---- Reading ---- */
@@ -193,7 +207,8 @@ static enum status read_to_end(struct log_reading *reading, struct error *error)
                              reading->from.topic, reading->from.partition);
         }
         if (now_ms - larger(idle_since_ms, fenced_ms) > BLOCKED_MS) {
-            fence_blocker(admin, reading->from);
+            struct error ignored; /* The next round tries again. */
+            (void)fence_blocker(admin, reading->from, &ignored);
             fenced_ms = clock_monotonic_ms(admin->clock);
         }
     }

@@ -57,6 +57,11 @@ enum status admin_fence_workers(const struct admin *admin,
                                 const struct broker_group_offset *offsets, size_t count,
                                 struct error *error);
 
+/** Fences the worker whose open transaction blocks a partition of the changelog, for each partition.
+ *  The topic may be missing. Call it only while the group is empty. */
+enum status admin_fence_writers(const struct admin *admin, const char *changelog,
+                                struct error *error);
+
 struct log_visitor {
     const char *verb; /* It names the step in reports of progress. */
     /* STATUS_NOT_FOUND ends the reading without an error. */

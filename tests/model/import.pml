@@ -10,6 +10,7 @@
  *
  *   NOMARK   the offsets get no mark before the topics are deleted
  *   NOFENCE  the old transactional ids are not fenced
+ *   NOCLAIM  a zombie in its claim, which only the changelog names, is not fenced
  *   LOSEID   the mark does not keep the old id, so a second try cannot fence it
  *   NOCHECK  the import does not notice that its changelog was created anew
  *   SAMESEQ  each import numbers its commit markers from 1
@@ -18,13 +19,14 @@
 
 /* The group: the version that the offsets belong to, and the sequence and the id that they name. */
 byte version = OLD, sequence = 2;
-bool marked, names_zombie = true, member;
+bool marked, names_zombie, member;
 /* The changelog: the version of each half of the state, and its last commit marker. */
 byte half[2] = OLD;
 byte marker = 2;
 bool partial, torn;
-/* The zombie's transaction is open. `epoch` is that of the id APPLICATION/import. */
-bool open = true;
+/* The zombie's transaction is open. If that is its claim, no offset names it yet, but its record in
+   the changelog does. `epoch` is that of the id APPLICATION/import. */
+bool open, claims;
 byte epoch, kills, ended;
 
 #ifdef SAMESEQ
@@ -55,9 +57,12 @@ proctype importer(byte export)
     :: d_step { step == 3 -> step++;
 #ifndef NOFENCE
                 open = open && !mine;
+#ifndef NOCLAIM
+                open = open && !claims;
+#endif
 #endif
                 epoch++; mine = epoch }
-    :: d_step { step == 4 -> step++;
+    :: d_step { step == 4 -> step++; claims = false;
                 half[0] = 0; half[1] = 0; marker = 0; partial = false; torn = false }
     :: d_step { step == 5 && mine == epoch -> step++; half[0] = export; append(FIRST, true) }
     /* The offsets of the new records show whether the earlier ones are still there. */
@@ -85,14 +90,14 @@ end:
              sequence = (marked || version != OLD -> sequence : 3) }
 }
 
-active proctype worker()
+proctype worker()
 {
     bool runs;
 end:
     do
     :: d_step { !member -> member = true }
-    /* R4 and R8. The worker fences the zombie, since the offsets name it. */
-    :: d_step { member && !runs -> open = open && !(names_zombie && !marked);
+    /* R4 and R8. The worker fences the zombie, since the offsets or the changelog name it. */
+    :: d_step { member && !runs -> open = open && !((names_zombie || claims) && !marked);
                 runs = !marked && !partial && !torn && marker == sequence;
                 assert(!runs || (half[0] == version && half[1] == version));
 #ifndef TWO
@@ -105,6 +110,12 @@ end:
 
 init
 {
+    if
+    :: names_zombie = true
+    :: claims = true
+    fi;
+    open = true;
+    run worker();
     run importer(2);
 #ifdef TWO
     run importer(3)

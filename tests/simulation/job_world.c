@@ -32,13 +32,15 @@ static bool pause_start(void *self, int64_t ms)
     return true;
 }
 
-/* An instance that ran before an import may find its mark, or topics that have changed. */
+/* An instance that ran before an import may find its mark, or topics that have changed. One that
+   was paused before its first record had nothing to fence, and finds the new changelog. */
 static bool is_about_import(const struct error *error)
 {
     return error->code == ERROR_NO_TOPIC ||
            strstr(error->text, "an import was interrupted") != NULL ||
            strstr(error->text, "another partition count") != NULL ||
            strstr(error->text, "If an import") != NULL ||
+           strstr(error->text, "was made anew while") != NULL ||
            strstr(error->text, " are needed: ") != NULL;
 }
 

@@ -162,6 +162,16 @@ static void start_meanwhile(struct moved_job *job)
     }
 }
 
+/* A transaction whose offsets were accepted can commit without the group, so it must be fenced. */
+static void check_fence(struct moved_job *job)
+{
+    const char *id = sim_group_find_pending_writer(job->base.world->cluster, "app");
+    if (id != NULL) {
+        AUTO_FREE char *reason = memory_format("%s can still commit after the import", id);
+        job_world_fail(&job->base, reason);
+    }
+}
+
 static void import_job(struct moved_job *job)
 {
     struct world *world = job->base.world;
@@ -170,6 +180,7 @@ static void import_job(struct moved_job *job)
     for (int i = 0; i < TRY_LIMIT && !never(world); i++) {
         job->steps_left = (uint64_t)i < kills ? 1 + random_below(&job->random, 24) : 0;
         if (try_import(job, &error) == STATUS_OK) {
+            check_fence(job);
             return;
         }
         sim_note(world->sim, "the import fails: %s", error.text);

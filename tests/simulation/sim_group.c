@@ -415,6 +415,20 @@ bool sim_group_has_pending(struct sim_cluster *cluster, const char *group)
     return false;
 }
 
+const char *sim_group_find_pending_writer(struct sim_cluster *cluster, const char *group)
+{
+    const struct sim_group *found = sim_group_get(cluster, group);
+    for (size_t i = 0; i < found->offset_count; i++) {
+        for (size_t p = 0; p < found->offsets[i].pending_count; p++) {
+            const struct sim_transaction *owner = found->offsets[i].pending[p].owner;
+            if (owner->state == TRANSACTION_ONGOING && owner->place_count > 0) {
+                return owner->id;
+            }
+        }
+    }
+    return NULL;
+}
+
 void sim_group_forget_topic(struct sim_group *group, const char *topic)
 {
     for (size_t i = 0; i < group->offset_count; i++) {

@@ -68,7 +68,22 @@ enum status import_check_rewind(const struct import *import, struct error *error
     return rewind_check(import, error);
 }
 
-/* ---- X3: new topics ---- */
+/* ---- X3: fences and new topics ---- */
+
+/* Only its changelog names a worker in its claim. Once that is deleted, nobody could fence the
+   worker, and its pending offsets would block the imported job until the transaction's timeout. */
+static enum status fence_old_job(const struct import *import, struct error *error)
+{
+    const struct admin *admin = &import->admin;
+    const struct graph *graph = admin->program->graph;
+    TRY(admin_fence_workers(admin, import->present, import->present_count, error));
+    for (uint32_t t = 0; t < graph->topic_count; t++) {
+        if (graph->topics[t].role == TOPIC_CHANGELOG) {
+            TRY(admin_fence_writers(admin, graph->topics[t].name, error));
+        }
+    }
+    return STATUS_OK;
+}
 
 static enum status ask_deletion(struct broker *broker, const char *topic, struct error *error)
 {
@@ -160,7 +175,7 @@ static enum status replace_state(struct import *import, struct error *error)
     const struct admin *admin = &import->admin;
     const char *application = admin->program->config->application;
     TRY(admin_report(admin, "fencing", application, 0, 1, error));
-    TRY(admin_fence_workers(admin, import->present, import->present_count, error));
+    TRY(fence_old_job(import, error));
     for (int restarts = 0; write_topics(import, error) != STATUS_OK; restarts++) {
         if (restarts == RESTART_LIMIT || !may_pass(error)) {
             return error->status;
