@@ -1,6 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Records behind the open transaction of another producer count as lag, and keep `idle_advance` from closing their windows."""
+"""Open transactions of other producers.
+
+The records behind one count as lag, and keep `idle_advance` from closing their windows. An import ends one in a changelog.
+"""
 import json
 import os
 import socket
@@ -11,7 +14,7 @@ import urllib.request
 import uuid
 
 import harness
-from confluent_kafka import Producer
+from confluent_kafka import KafkaException, Producer
 
 KAFKA = {"bootstrap.servers": os.environ["LEAT_TEST_KAFKA"]}
 
@@ -60,6 +63,28 @@ class OpenTransaction(harness.TestCase):
         self.assertIn(f"an open transaction holds back topic {name} partition 0", ready)
         self.assertRegex(metrics, r"leat_lag_seconds\{.*\} [1-9]")
         self.assertEqual([(row["lag"], row["blocked"]) for row in harness.objects(lag)], [(151, 151)])
+
+    def test_an_import_fences_a_worker_that_only_its_changelog_names(self):
+        name = f"t{uuid.uuid4().hex}"
+        self.job.write({"application": name, "broker": {"kind": "kafka", "properties": KAFKA, "session_timeout": "6s"},
+                        "sources": {"in": {"topic": name}}, "operators": {"n": {"use": "aggregate", "from": "in"}},
+                        "sinks": {"out": {"topic": f"{name}_out", "from": "n"}}})
+        self.job.create_topics(partitions=2)
+        self.job.produce(name, [{"key": "k", "value": "{}"}])
+        self.job.run()
+        self.job.call("export", "monday")
+        zombie_id = f"{name}/zombie/0"
+        zombie = Producer({**KAFKA, "transactional.id": zombie_id})
+        zombie.init_transactions()
+        zombie.begin_transaction()
+        zombie.produce(f"{name}-in-changelog", "claim", "k", partition=1, headers={"leat.transactional_id": zombie_id})
+        self.assertEqual(zombie.flush(harness.HANG_SECONDS), 0)
+        self.job.call("import", "monday", "--execute")
+        with self.assertRaisesRegex(KafkaException, "(?i)fenced"):
+            zombie.commit_transaction()
+        self.job.produce(name, [{"key": "k", "value": "{}"}])
+        self.job.run()
+        self.assertEqual([record["value"] for record in self.job.consume(f"{name}_out")], ["1", "2"])
 
 
 if __name__ == "__main__":
