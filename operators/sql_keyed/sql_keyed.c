@@ -9,6 +9,7 @@
  */
 #include "base/stored.h"
 #include "base/try.h"
+#include "record/extensions/store_format.h"
 #include "record/extensions/timer_roles.h"
 #include "sql_base/statement.h"
 #include "state_text.h"
@@ -72,6 +73,7 @@ static leat_status keyed_read(void *self, leat_context *ctx, leat_bytes from, le
 
 static leat_status keyed_init(leat_context *ctx, void **self)
 {
+    leat_declare_older_formats(ctx);
     leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE);
     leat_declare_time(ctx,
                       is_given(ctx, "end")     ? LEAT_TIME_RELEASES
@@ -282,6 +284,11 @@ static leat_status put_state(struct keyed *keyed, leat_context *ctx, leat_bytes 
                              leat_bytes state, int64_t timer_ms)
 {
     int64_t end_ms;
+    uint8_t mark;
+    (void)state_text_read(state, &mark);
+    if (mark != STATE_UNMARKED) { /* A release without marks must stop at this store. */
+        TRY(leat_raise_format(ctx, keyed->store));
+    }
     TRY(leat_put(keyed->store, stored_key_of(key), state));
     TRY(find_end(keyed, ctx, state, &end_ms));
     if (keyed->has_open_fields && state.data != NULL) {
@@ -392,7 +399,7 @@ static const leat_param params[] = {
 };
 
 static const leat_store_spec stores[] = {
-    {"state", "the key -> its state as text", 0},
+    {"state", "the key -> its state as text", 1},
     {0},
 };
 

@@ -28,7 +28,8 @@ leat_add_script_test(engine_packs LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_D
 leat_add_script_test(engine_cleanup LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/cleanup.py")
 leat_add_script_test(engine_wide LABEL engine prove timed COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/wide.py")
 leat_add_script_test(engine_changes LABEL engine COMMAND env LEAT_EVERY=3 "${CMAKE_CURRENT_SOURCE_DIR}/changes.py")
-leat_add_script_test(engine_rollout LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/rollout.py" -k within -k waits_for)
+leat_add_script_test(engine_rollout LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/rollout.py" -k within -k waits_for
+    -k marked)
 leat_add_script_test(engine_changes_all LABEL engine prove TIMEOUT 900 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/changes.py")
 leat_add_script_test(engine_standby_stalled LABEL engine prove TIMEOUT 300
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/standby.py" Stalled)

@@ -237,6 +237,36 @@ class Rollout(harness.TestCase):
         self.feed()
         self.assert_exact()
 
+    def test_the_first_marked_state_of_sql_keyed_raises_its_format(self):
+        """A release before 0.5.0 would fail each record of such a key, and here skip it. The format makes it stop."""
+        def run(amount, build, code=0):
+            self.job.produce(f"{self.name}-orders", [{"key": "k", "value": f'{{"amount":{amount}}}'}])
+            self.job.program = build / "topology"
+            log = self.job.run(code=code)
+            self.job.program = harness.BUILD / "topology"
+            return log
+
+        def has_format():
+            keys = [record.get("key") for record in self.job.consume(f"{self.name}-orders-changelog")]
+            return ".formats\0last/state" in keys
+        job = self.topology()
+        job["operators"] = {"last": {"use": "sql_keyed", "from": "orders", "on_error": "skip",
+                                     "params": {"state": "amount", "select": "SELECT state || '' AS value FROM record"}}}
+        job["sinks"]["out"]["from"] = "last"
+        self.job.write(job)
+        amounts = ["1", "2", "12.50", "3"]
+        run(amounts[0], harness.BUILD)
+        run(amounts[1], OLD_BUILD)
+        self.assertFalse(has_format())
+        run(amounts[2], harness.BUILD)
+        self.assertTrue(has_format())
+        if OLD_BUILD != harness.BUILD:
+            self.assertIn("holds data of format 1", run(amounts[3], OLD_BUILD, code=2))
+            self.job.run()
+        else:
+            run(amounts[3], harness.BUILD)
+        self.assertEqual([float(record["value"]) for record in self.job.consume(f"{self.name}-out")], [1, 2, 12.5, 3])
+
     @unittest.skipIf(OLD_BUILD == harness.BUILD, "it needs the program of a release")
     def test_an_unchanged_file_rolls_from_a_release_and_back(self):
         self.job.write(self.topology(membership="dynamic"))

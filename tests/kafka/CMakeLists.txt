@@ -126,11 +126,13 @@ leat_add_script_test(kafka_join_upgrade LABEL kafka prove TIMEOUT 1200
 leat_needs_fixture(kafka_join_upgrade kafka)
 set_property(TEST kafka_packs kafka_join_upgrade APPEND PROPERTY RESOURCE_LOCK release_9a006e8)
 
-# A rolling upgrade from each release. The other cases need what only 0.2.0 has.
+# A rolling upgrade from each release. The other cases need what only one release has or lacks.
 foreach(release cdd1ed2 4d16479 9a006e8 55c1283 d6d3549)
     set(cases "-k any_release")
     if(release STREQUAL "9a006e8")
         set(cases "-k release -k upgrade")
+    elseif(release STREQUAL "d6d3549")
+        set(cases "-k any_release -k marked")
     endif()
     leat_add_script_test(kafka_upgrade_${release} LABEL kafka prove TIMEOUT 1200
         COMMAND sh -c "scripts/build-release ${release} \"$0\" && LEAT_OLD_BUILD=$0 LEAT_TEST_KAFKA=$1 tests/jobs/rollout.py ${cases}"
