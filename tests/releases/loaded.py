@@ -83,6 +83,7 @@ def record(release):
         for batch in BATCHES[1:-1]:
             visit(job, batch)
         job.run("--set", f"commit.records={BATCH_SIZE}", "--set", "state.flush_interval=0ms")
+        job.call("export", "exported")
         release.pack(job, "loaded")
 
 
@@ -110,7 +111,16 @@ def check_counts(job):
     assert [(row["key"], int(row["value"])) for row in rows] == sorted(counts.items()), "the store has other counts"
 
 
+def check_exported_positions(job):
+    job.call("topics", "delete", POSITIONS)
+    job.call("import", "exported", "--rewind", "--execute")
+    move_position(job)
+
+
 def check(release):
+    with release.job("loaded") as job:
+        if (job.folder / "exported").exists():  # Release 0.4.0 has no export.
+            check_exported_positions(job)
     with release.job("loaded") as job:
         assert entries_in_runs(job) >= BATCH_SIZE, "the store has no sorted runs"
         assert values(job, "copies") == [1, 2, 3], "nothing was read from the other cluster"

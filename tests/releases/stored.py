@@ -14,6 +14,7 @@ import sqlite3
 
 import grouped
 import ordered
+import typed
 from harness import objects, text_of, wait_until
 from recomputed import (ADVANCE, END, GAP, GRACE, KEYS, NEAR, SIZE, START, Record, columns, distinct, newest, pairs, sessions,
                         so_far, tables, windows)
@@ -59,6 +60,7 @@ def make_topology():
                 "operators": inner | nodes, "repartitions": repartitions, "sinks": sinks}
     grouped.add_nodes(topology)
     ordered.add_nodes(topology)
+    typed.add_nodes(topology)
     return topology
 
 
@@ -90,6 +92,7 @@ def make_input():
             add(3, topic, key, END, {"id": f"{key}-end", "owner": key, "group": "g0", "n": 0})
     grouped.add_input(add)
     ordered.add_input(add)
+    typed.add_input(add)
     return parts
 
 
@@ -103,7 +106,7 @@ def recompute(parts, abi):
     groups = [record._replace(key=record.value["group"]) for record in events]
     counts = [(key, len(records)) for key, records in so_far(events)]
     unchanged = [(record.key, record.value) for record in events]
-    return grouped.recompute(topics) | ordered.recompute(topics) | {
+    return grouped.recompute(topics) | ordered.recompute(topics) | typed.recompute(topics) | {
         "any": unchanged, "direct": unchanged, "count": counts, "computed": counts, "probe": counts,
         "sum": [(key, {"outputs": len(records), "last": columns(records)["sum"]})
                 for key, records in dict(so_far(groups)).items()],
@@ -219,9 +222,9 @@ def check(release, ending, keep_state=True, imports=False):
         parts = load(job, "input.json")
         feed(job, parts[3])
         log = job.run()
-        # The input leaves windows and the probe's timers open, with or without an upgrade.
+        # The input leaves windows and the probes' timers open, with or without an upgrade.
         harmless = (" level=info ", " are still open", " is still open", 'timers of node "probe" have not fired',
-                    'timer of node "probe" has not fired')
+                    'timer of node "probe" has not fired', 'timers of node "keyed" have not fired')
         assert all(any(text in line for text in harmless) for line in log.splitlines()), f"the upgrade warns:\n{log}"
         restored = any(" restored records=" in line and " records=0 " not in line for line in log.splitlines())
         assert keep_state or restored, f"nothing was restored from the changelogs:\n{log}"

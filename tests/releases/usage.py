@@ -33,6 +33,23 @@ def check_plugins(release):
         if has_sinks:
             written = (job.folder / "sink.txt").read_text(encoding="utf-8").splitlines()
             assert written == [f"in {value}" for value in given.values()], f"the sink plugin wrote {written}"
+    if (release.folder / "include/leat/function.h").exists():
+        check_functions(release)
+
+
+def check_functions(release):
+    select = "SELECT probe_twice(n) AS twice, probe_head(word, 2) AS head FROM record"
+    topology = {"application": "functions", "on_error": "skip", "sources": {"in": {"topic": "in"}},
+                "functions": [str(BUILD / "release_probes" / release.name / "probe_functions.so")],
+                "operators": {"called": {"use": "sql", "from": "in", "params": {"select": select}}},
+                "sinks": {"out": {"topic": "out", "from": "called"}}}
+    with release.job() as job:
+        create(job, topology, 1)
+        job.produce("in", [{"key": "k", "value": {"n": n, "word": word}} for n, word in ((2, "abc"), (-1, "d"), (None, None))])
+        log = job.run()
+        found = [record["value"] for record in job.consume("out")]
+        assert found == ['{"twice":4,"head":"ab"}', '{"twice":null,"head":"-"}'], f"the functions gave {found}"
+        assert "the probe takes no negative number" in log, f"no bad record:\n{log}"
 
 
 def run_shell(commands, folder, environment):
