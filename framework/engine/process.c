@@ -10,6 +10,7 @@
 #include "task/source_fields.h"
 #include "task/time/closing.h"
 #include "task/time/scheduler.h"
+#include "topology/config/sql.h"
 #include "topology/source_time.h"
 
 #include <inttypes.h>
@@ -116,6 +117,26 @@ static const char *other_policy(const struct config *config, const struct config
     return any ? "; that of an operator or a sink does not cover this" : "";
 }
 
+/* Adds the place and the cures to the error of a record that stops the run. A job in SQL casts each
+   use of a column to its declared type, so no expression in a query can prevent that failure. */
+static enum status explain_stop(const struct config *config, const struct config_operator *failed,
+                                const char *place, const struct error *why, struct error *error)
+{
+    if (config_is_sql(config->file) && config->on_error == CONFIG_ON_ERROR_FAIL && failed != NULL) {
+        return error_set(error, STATUS_FATAL, ERROR_OPERATOR,
+                         "%s: %.250s; if a value does not fit a source's column, first declare "
+                         "that column as TEXT; to go on without such records write SET on_error = "
+                         "'skip'",
+                         place, why->text);
+    }
+    return error_set(error, STATUS_FATAL, ERROR_OPERATOR,
+                     "%s: %.250s; to go on without such records set \"on_error\" to \"skip\" or "
+                     "\"dead_letter\" %s%s%s%s",
+                     place, why->text, failed == NULL ? "in the topology file" : "on operator \"",
+                     failed == NULL ? "" : failed->name, failed == NULL ? "" : "\"",
+                     other_policy(config, failed));
+}
+
 /* Applies `on_error` to a record, or to a timer if `record` is NULL. `refused` means that no
    operator is to blame (failures.h). STATUS_OK: processing goes on, and a dead letter is staged. */
 static enum status apply_error_policy(struct process *process, const struct origin *origin,
@@ -130,13 +151,7 @@ static enum status apply_error_policy(struct process *process, const struct orig
     if (on_error == CONFIG_ON_ERROR_FAIL) {
         const struct error why = *error;
         (void)commit_work(process, error); /* if this fails, the next run repeats that work */
-        return error_set(
-            error, STATUS_FATAL, ERROR_OPERATOR,
-            "%s: %.250s; to go on without such records set \"on_error\" to \"skip\" or "
-            "\"dead_letter\" %s%s%s%s",
-            place, why.text, failed == NULL ? "in the topology file" : "on operator \"",
-            failed == NULL ? "" : failed->name, failed == NULL ? "" : "\"",
-            other_policy(env->config, failed));
+        return explain_stop(env->config, failed, place, &why, error);
     }
     const struct input *input = origin->input != NULL ? origin->input : origin->assigned->inputs;
     error_policy_report(process->policy, on_error, refused ? input->node : task_failed_node(task),

@@ -252,6 +252,20 @@ class Failures(TryCase):
             self.assertEqual(done.stdout, "")
         self.assertIn("none.csv: No such file", self.call("none.csv", code=1).stderr)
 
+    def test_the_cures_for_a_value_that_does_not_fit_its_column_work_in_a_sql_job(self):
+        def total(declared, argument, setting="", **options):
+            self.job.file = self.job.write_file("t.sql", f"""{setting} CREATE SOURCE sales (shop TEXT, n {declared});
+                CREATE VIEW totals AS SELECT shop, sum({argument}) AS total FROM sales GROUP BY shop;
+                CREATE SINK report FROM totals;""")
+            return self.call("in.csv", "--output", "csv", **options)
+        self.job.write_file("in.csv", "shop,n\na,1\na,NA\na,2\n")
+        log = total("INT", "n", code=1).stderr
+        self.assertIn("declare that column as TEXT", log)
+        self.assertIn("write SET on_error = 'skip'", log)
+        rows = 'key,shop,total\n"{""shop"":""a""}",a,'
+        self.assertEqual(total("TEXT", "TRY_CAST(n AS DOUBLE)").stdout, rows + "3.0\n")
+        self.assertEqual(total("INT", "n", "SET on_error = 'skip';").stdout, rows + "3\n")
+
     def test_a_record_keeps_its_line_through_repartitions_and_sorters(self):
         def fail_at_12(policy):
             first = {"use": "distinct", "from": "in", "by": "t", "order": "5ms"}
