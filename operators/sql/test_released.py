@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """test_released.py SEED COUNT [OLD_PLUGIN]: random expressions of SQLite over values of all kinds.
 
-Each gives the same bytes and warnings alone and inside a subquery. With the plugin sql of release 0.3.0, each also gives
-that release's bytes as a value and as a key, and none newly fails, except in the corrections that the changelog lists.
+Each gives the same bytes and warnings alone and inside a subquery. With the plugin sql of release 0.4.0, each also gives
+that release's bytes as a value and as a key, and none newly fails, except in the corrections that the changelog lists since then.
 
 Expressions grow in rounds: the operands of one round are expressions of earlier ones on which both builds agree. So a
 difference belongs to the outermost operation, and the values of its operands decide whether it is a listed correction.
@@ -11,7 +11,6 @@ difference belongs to the outermost operation, and the values of its operands de
 
 import collections
 import json
-import math
 import random
 import re
 import subprocess
@@ -205,59 +204,69 @@ INFIXES = [
     "LIKE",
 ]
 
-Operand = collections.namedtuple("Operand", "sql value")
-
-
-def kind_of(value):
-    if not isinstance(value, str):
-        return "number" if isinstance(value, (int, float)) else "other"
-    if re.fullmatch(r"\s*[-+]?(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?\s*", value):
-        return "number in text"
-    if re.match(r"\s*\d{4}-\d\d-\d\d", value):
-        return "time"
-    return "boolean in text" if value.strip().lower() in ("true", "false") else "other"
-
-
+CHOICES = ["nullif(@, @)", "max(@, @)", "min(@, @, @)"]
+PASSING = [*CHOICES, "CASE WHEN @ THEN @ ELSE @ END", "iif(@, @, @)", "coalesce(@, @)", "ifnull(@, @)", "+@",
+           "(SELECT x FROM (SELECT @ AS x))"]
+TEXT_CASTS = ["CAST(@ AS TEXT)", "CAST(@ AS VARCHAR(2))"]
+BUILDERS = ["json_quote(@)", "json_array(@)", "json_object('a', @)"]
 HAS_FRACTION = r"NUMERIC|REAL|\d\.\d|\de\d|(round|mod|power|sqrt|julianday)\("
 HAS_PLACES = r"(round|floor|ceil|trunc|mod)\("
 
+# `json` is the value as a result spells it.
+Operand = collections.namedtuple("Operand", "sql value json")
 
-def correction(form, operands, old, new):
+
+def is_carried(form, operands, released, result, old_plugin):
+    """Returns whether the result has an operand's kind and digits, which the release had lost. Its key must be the same."""
+    if shown(released)[0] != shown(result)[0]:
+        return False
+    spellings = {operand.json for operand in operands}
+    spellings |= {{"0": "false", "1": "true"}[spelling] for spelling in spellings & {"0", "1"}}
+    if form in PASSING:
+        return json_of(result) in spellings
+    if form in BUILDERS:
+        return json_of(result) in {pattern % spelling for spelling in spellings for pattern in ("%s", "[%s]", '{"a":%s}')}
+    if form in TEXT_CASTS and "->" in operands[0].sql and value_of(result) == json_of(released):
+        return True
+    # Otherwise a number has become a text, and the release must give the same for its digits as a text.
+    count = 1 if form.startswith("substr") else len(operands)
+    texts = [f"'{operand.json}'" if index < count and has_own_digits(operand) else operand.sql
+             for index, operand in enumerate(operands)]
+    ((_, expected),) = probe(old_plugin, [f"SELECT ({fill(form, texts)}) AS r FROM record"])
+    return expected != "failed" and json_of(expected) == json_of(result)
+
+
+def has_own_digits(operand):
+    return isinstance(operand.value, float) or (isinstance(operand.value, int) and not -(2**63) <= operand.value < 2**63)
+
+
+def may_lack_warning(form, result):
+    """In a subquery SQLite chooses the value of these forms, so Leat does not see that a key loses its last digits."""
+    return form in CHOICES and result != "failed" and float_or_none(shown(result)[0]) not in (None, value_of(result))
+
+
+def float_or_none(text):
+    try:
+        return float(text)
+    except ValueError:
+        return None
+
+
+def correction(form, operands, released, result, old_plugin):
     """Returns the listed correction that explains a difference, or None."""
-    kinds = [kind_of(operand.value) for operand in operands]
-    # `->` and json_quote give the text of a number or boolean, which the result shows without quotes.
-    is_json = any(
-        kind == "number" and re.search(r"->[^>]|json_quote", operand.sql) for kind, operand in zip(kinds, operands, strict=True)
-    )
-    converts = is_json or bool({"number in text", "time", "boolean in text"} & set(kinds))
-    numbers = [float(operand.value) for kind, operand in zip(kinds, operands, strict=True) if kind.startswith("number")]
-    if form in COMPARISONS and (converts and "number" in kinds or kinds.count("time") > 1):
-        return "a text converts in a comparison"
-    if form in CONDITIONS + ARITHMETIC and "boolean in text" in kinds:
-        return "true and false convert"
-    if form in ("@ + @", "@ - @") and "time" in kinds:
-        return "arithmetic on times"
-    has_exponent = any(
-        (kind == "number in text" and "e" in o.value.lower())
-        or (is_json and isinstance(o.value, float) and "e" in f"{o.value:.15g}")
-        for kind, o in zip(kinds, operands, strict=True)
-    )
-    if form in [*WHOLE, "@ % @"] and has_exponent:
-        return "a whole number with an exponent"
-    if form in DATES and old is None and (numbers or "time" in kinds):
-        return "dates of milliseconds"
-    if isinstance(new, float) and form == "@ / @" and any(re.search(HAS_FRACTION, operand.sql) for operand in operands):
+    if is_carried(form, operands, released, result, old_plugin):
+        return "a value keeps its kind and digits"
+    if isinstance(value_of(result), float) and form == "@ / @" and any(re.search(HAS_FRACTION, o.sql) for o in operands):
         return "a division of a DECIMAL"
     if form not in ARITHMETIC and any(
         isinstance(o.value, float) and (0 < abs(o.value) < 1e-4 or re.search(HAS_PLACES, o.sql)) for o in operands
     ):
         return "a number as a text"
-    if isinstance(new, float) and isinstance(old, float) and form in [*ARITHMETIC, *ROUNDINGS, "power(@, @)"]:
-        slack = max(map(abs, numbers), default=0) * 1e-15 if form in ("@ + @", "@ - @", "mod(@, @)") else 0
-        wrapped = abs(old - new) - (abs(numbers[1]) if form == "mod(@, @)" and new == 0 else 0)
-        if old != new and (math.isclose(old, new, rel_tol=1.1e-14, abs_tol=slack) or abs(wrapped) <= slack):
-            return "exact decimals"
     return None
+
+
+def fill(form, texts):
+    return form.replace("@", "({})").format(*texts)
 
 
 def probe(plugin, statements):
@@ -278,15 +287,12 @@ def shown(result):
     return [bytes.fromhex(word[1:]).decode(errors="replace") if word[0] == "x" else word for word in result.split()]
 
 
+def json_of(result):
+    return shown(result)[1].removeprefix('{"r":').removesuffix("}")
+
+
 def value_of(result):
-    return json.loads(shown(result)[1])["r"]
-
-
-def is_too_large_for_key(case, text, released):
-    """Returns whether a listed correction gives a REAL of 2^63 or more, which has never been a valid key."""
-    ((_, result),) = probe(BUILD / "operators" / "sql.so", [f"SELECT ({text}) AS r FROM record"])
-    value = None if result == "failed" else value_of(result)
-    return isinstance(value, float) and abs(value) >= 2**63 and correction(*case, value_of(released), value) is not None
+    return json.loads(json_of(result))
 
 
 def draw(dice, pools):
@@ -299,7 +305,7 @@ def draw(dice, pools):
 
 def run_round(cases, old_plugin, counts):
     """Returns the expressions that can be operands."""
-    texts = [form.replace("@", "({})").format(*(operand.sql for operand in operands)) for form, operands in cases]
+    texts = [fill(form, [operand.sql for operand in operands]) for form, operands in cases]
     alone = [f"SELECT ({text}) AS key, ({text}) AS r FROM record" for text in texts]
     nested = [f"SELECT (SELECT {text} FROM record, (SELECT 1)) AS key, ({text}) AS r FROM record, (SELECT 1)" for text in texts]
     new, inside = (probe(BUILD / "operators" / "sql.so", statements) for statements in (alone, nested))
@@ -310,39 +316,33 @@ def run_round(cases, old_plugin, counts):
     ):
         stops = result in ("refused", "failed")
         verdict = "equal"
-        if result != inner or (warnings == "0") != (inner_warnings == "0"):
+        is_quiet = inner_warnings == "0"
+        warns_alike = (warnings == "0") == is_quiet or (is_quiet and may_lack_warning(case[0], result))
+        if result != inner or not warns_alike:
             verdict = f"WRONG in a subquery: {shown(inner)} with {inner_warnings} warnings, not {warnings}"
         elif result == "refused":
             verdict = "WRONG: refused"
         elif result != released and released == "failed":
             verdict = "failed before"
         elif result != released and stops:
-            verdict = is_too_large_for_key(case, text, released) and "corrected, and too large for a key"
+            verdict = None
         elif result != released:
-            verdict = correction(*case, value_of(released), value_of(result))
+            verdict = correction(*case, released, result, old_plugin)
         elif not stops and len(text) < 200 and "COLLATE" not in text:
-            agreed.append(Operand(text, value_of(result)))
+            agreed.append(Operand(text, value_of(result), json_of(result)))
         verdict = verdict or f"WRONG: released was {shown(released)}"
         counts[verdict[:5] if verdict.startswith("WRONG") else verdict] += 1
         if verdict.startswith("WRONG"):
             print(f"{text} of {[operand.value for operand in case[1]]} gives {shown(result)}; {verdict}")
-    return without_corrected_bits(agreed, old_plugin) if old_plugin else agreed
-
-
-def without_corrected_bits(operands, old_plugin):
-    """A REAL is written with 15 digits, so the builds may agree on its text although an exact decimal has corrected it."""
-    reals = [operand for operand in operands if isinstance(operand.value, float)]
-    statements = [f"SELECT quote({operand.sql}) AS value FROM record" for operand in reals]
-    results = zip(reals, probe(BUILD / "operators" / "sql.so", statements), probe(old_plugin, statements), strict=True)
-    corrected = {operand.sql for operand, new, old in results if new[1] != old[1]}
-    return [operand for operand in operands if operand.sql not in corrected]
+    return agreed
 
 
 def main():
     dice, count, old_plugin = random.Random(int(sys.argv[1])), int(sys.argv[2]), sys.argv[3] if len(sys.argv) > 3 else None
     counts = collections.Counter()
     values = probe(BUILD / "operators" / "sql.so", [f"SELECT ({leaf}) AS r FROM record" for leaf in LEAVES])
-    pools = [[Operand(BLOB, b"7"), *(Operand(leaf, value_of(result)) for leaf, (_, result) in zip(LEAVES, values, strict=True))]]
+    leaves = [Operand(leaf, value_of(result), json_of(result)) for leaf, (_, result) in zip(LEAVES, values, strict=True)]
+    pools = [[Operand(BLOB, b"7", '"7"'), *leaves]]
     for _ in range(4):
         pools.append(run_round([draw(dice, pools) for _ in range(count // 4)], old_plugin, counts))
     print(", ".join(f"{verdict}: {number}" for verdict, number in counts.most_common()))
