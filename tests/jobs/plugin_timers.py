@@ -313,6 +313,15 @@ class IdleInput(Case):
         harness.wait_until(lambda: len(self.results()) == 2, self.results)
         self.assertEqual([result[:2] for result in self.results()], [("a", 1), ("old", 1)])
 
+    def test_timers_fire_between_the_windows_that_one_step_of_the_clock_closes(self):
+        windows = {"use": "aggregate", "from": "in",
+                   "params": {"window": "hopping", "size": "3s", "advance": "1s", "grace": "0s", "columns": ["count(*) AS n"]}}
+        self.define({**USUAL, "timeout": 500}, windows, {"idle_advance": "1s"}, by=None)
+        steps = [{"to": "in", "key": "a", "value": {"at": 10_000}}, {"wait": "4s"}]
+        steps += [{"from": "out", "key": "a", "value": {"n": 1}, "timestamp_ms": time} for time in (11_499, 12_499)]
+        steps += [{"wait": "499ms"}, {"from": "out", "key": "a", "value": {"n": 1}, "timestamp_ms": 13_499}]
+        self.job.call("test", self.job.write_file("case.jsonl", harness.json_lines(steps)))
+
     def test_a_plugin_that_goes_by_the_wall_clock_waits_for_no_partition(self):
         self.define({"every": 50, "wall": True})
         self.job.write({**json.loads((self.job.folder / self.job.file).read_text()),

@@ -374,13 +374,39 @@ int64_t node_times_hold_of_inputs(const struct node_times *times, uint32_t node)
     return hold_ms;
 }
 
-/* Adds the wall time that has passed to the watermark, up to the holds and to the time of any busy
-   lookup table. This is no reason for a commit, so it leaves `moved` alone. */
-void node_times_follow_clock(struct node_times *times, uint32_t node, int64_t now_ms,
-                             int64_t wait_ms, int64_t hold_ms)
+/* Returns whether a node's earlier timers must fire before it gets a later record. Upstream of a
+   sorter, their results would otherwise take the sort key of that record (order.c). */
+static bool fires_in_order(const struct graph *graph, uint32_t node)
+{
+    return graph_orders_timers(&graph->nodes[node]) || graph->nodes[node].needs_order ||
+           graph_leads_to_sorter(graph, node);
+}
+
+static bool releases_by_time(const struct graph_node *node)
+{
+    return node->time_use.releases || graph_orders_timers(node);
+}
+
+/* Returns whether the reader of an edge relies on ordered input and has no sorter. Its earlier
+   timers must fire before a later result arrives, which a sorter would ensure. */
+static bool is_ordered_reader(const struct graph *graph, const struct graph_edge *edge)
+{
+    const struct graph_node *reader = &graph->nodes[edge->node];
+    return !edge->lookup && reader->has_ordered_input && !reader->waiting.sorter &&
+           (!releases_by_time(reader) || fires_in_order(graph, edge->node));
+}
+
+/* What the inputs of a node allow its clock. */
+struct clock_bounds {
+    int64_t start_ms; /* The clock runs after this wall time, which is INT64_MAX if one is busy. */
+    int64_t hold_ms;  /* This is the earliest hold upstream. */
+    int64_t limit;    /* The watermark stops before that hold, and at any busy lookup table. */
+};
+
+static struct clock_bounds find_clock_bounds(const struct node_times *times, uint32_t node,
+                                             int64_t now_ms, int64_t wait_ms, int64_t hold_ms)
 {
     const struct graph_node *planned = &times->graph->nodes[node];
-    struct time_node *own = &times->nodes[node];
     int64_t since_ms = 0;
     int64_t limit = INT64_MAX;
     for (uint32_t i = 0; i < planned->follow_count; i++) {
@@ -390,19 +416,62 @@ void node_times_follow_clock(struct node_times *times, uint32_t node, int64_t no
             limit = smaller(limit, clock_time(times, follow) - follow->lag_ms);
         } else {
             since_ms = larger(since_ms, quiet_since_ms);
-            hold_ms = smaller(hold_ms, hold_of_input(times, follow, own->watermark));
+            hold_ms = smaller(hold_ms, hold_of_input(times, follow, times->nodes[node].watermark));
         }
     }
     limit = smaller(limit, hold_ms - 1);
-    bool runs = own->watermark != NO_TIME && now_ms - since_ms > wait_ms;
-    if (runs && own->watermark < limit) {
-        int64_t ms = now_ms - larger(own->advanced_ms, since_ms + wait_ms);
-        own->watermark += smaller(ms, limit - own->watermark);
-        times->lagging = true;
+    return (struct clock_bounds){since_ms > INT64_MAX - wait_ms ? INT64_MAX : since_ms + wait_ms,
+                                 hold_ms, limit};
+}
+
+/* Takes the ordered readers of a node along to `time`. One step of the clock may pass several of
+   the node's results, and the readers' timers between these must be due too. The step counts
+   against a reader's own clock. */
+static void advance_ordered_readers(struct node_times *times, const struct graph_node *node,
+                                    int64_t time, int64_t now_ms, int64_t wait_ms)
+{
+    for (uint32_t o = 0; o < node->output_count; o++) {
+        for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
+            const struct graph_edge *edge = &node->outputs[o].edges[e];
+            const struct graph_node *reader = &times->graph->nodes[edge->node];
+            if (!is_ordered_reader(times->graph, edge)) {
+                continue;
+            }
+            struct time_node *own = &times->nodes[edge->node];
+            const struct clock_bounds bounds =
+                find_clock_bounds(times, edge->node, now_ms, wait_ms, INT64_MAX);
+            int64_t reached = smaller(time, bounds.limit);
+            if (releases_by_time(reader) && own->watermark != NO_TIME && now_ms > bounds.start_ms &&
+                own->watermark < reached) {
+                int64_t from_ms = larger(own->advanced_ms, bounds.start_ms);
+                own->advanced_ms = from_ms + smaller(reached - own->watermark, now_ms - from_ms);
+                own->watermark = reached;
+            }
+            advance_ordered_readers(times, reader, reached, now_ms, wait_ms);
+        }
     }
-    own->held = runs && own->watermark >= hold_ms - 1;
+}
+
+/* Adds the wall time that has passed to the watermark, up to the holds and to the time of any busy
+   lookup table. This is no reason for a commit, so it leaves `moved` alone. */
+void node_times_follow_clock(struct node_times *times, uint32_t node, int64_t now_ms,
+                             int64_t wait_ms, int64_t hold_ms)
+{
+    const struct graph_node *planned = &times->graph->nodes[node];
+    struct time_node *own = &times->nodes[node];
+    const struct clock_bounds bounds = find_clock_bounds(times, node, now_ms, wait_ms, hold_ms);
+    bool runs = own->watermark != NO_TIME && now_ms > bounds.start_ms;
+    if (runs && own->watermark < bounds.limit) {
+        int64_t ms = now_ms - larger(own->advanced_ms, bounds.start_ms);
+        own->watermark += smaller(ms, bounds.limit - own->watermark);
+        times->lagging = true;
+        if (graph_has_result_timers(planned)) {
+            advance_ordered_readers(times, planned, own->watermark, now_ms, wait_ms);
+        }
+    }
+    own->held = runs && own->watermark >= bounds.hold_ms - 1;
     /* Results of the clock upstream make an input busy for a moment, and that time still counts. */
-    own->advanced_ms = since_ms == INT64_MAX ? own->advanced_ms : now_ms;
+    own->advanced_ms = bounds.start_ms == INT64_MAX ? own->advanced_ms : now_ms;
 }
 
 bool node_times_is_held(const struct node_times *times, uint32_t node)
@@ -410,16 +479,7 @@ bool node_times_is_held(const struct node_times *times, uint32_t node)
     return times->nodes[node].held;
 }
 
-/* Returns whether a node's earlier timers must fire before it gets a later record. Upstream of a
-   sorter, their results would otherwise take the sort key of that record (order.c). */
-static bool fires_in_order(const struct graph *graph, uint32_t node)
-{
-    return graph_orders_timers(&graph->nodes[node]) || graph->nodes[node].needs_order ||
-           graph_leads_to_sorter(graph, node);
-}
-
-/* Raises the watermarks of downstream nodes that rely on ordered input and have no sorter. Their
-   earlier timers must fire before the results of `time` arrive, which a sorter would ensure. */
+/* Raises the watermarks of a node's ordered readers, before its results of `time` arrive. */
 static void close_ordered_readers(struct node_times *times, const struct graph_node *node,
                                   int64_t time)
 {
@@ -427,12 +487,10 @@ static void close_ordered_readers(struct node_times *times, const struct graph_n
         for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
             const struct graph_edge *edge = &node->outputs[o].edges[e];
             const struct graph_node *reader = &times->graph->nodes[edge->node];
-            bool releases = reader->time_use.releases || graph_orders_timers(reader);
-            if (edge->lookup || !reader->has_ordered_input || reader->waiting.sorter ||
-                (releases && !fires_in_order(times->graph, edge->node))) {
+            if (!is_ordered_reader(times->graph, edge)) {
                 continue;
             }
-            if (releases) {
+            if (releases_by_time(reader)) {
                 raise_watermark(times, edge->node, time);
             }
             close_ordered_readers(times, reader, time);

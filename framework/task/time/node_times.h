@@ -74,7 +74,8 @@ int64_t node_times_idle_since(const struct node_times *times, uint32_t node);
 int64_t node_times_hold_of_inputs(const struct node_times *times, uint32_t node);
 /** Moves the watermark on with the wall clock, once the node's inputs have had no record for
  *  `wait_ms`. It stops before the holds of its inputs, and before `hold_ms`, which is the earliest
- *  one upstream within the task. */
+ *  one upstream within the task. The downstream nodes that rely on the order of its results move
+ *  with it. */
 void node_times_follow_clock(struct node_times *times, uint32_t node, int64_t now_ms,
                              int64_t wait_ms, int64_t hold_ms);
 /** Returns whether a hold has stopped the clock in the last node_times_follow_clock. */
