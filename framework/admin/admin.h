@@ -57,8 +57,8 @@ enum status admin_fence_workers(const struct admin *admin,
                                 const struct broker_group_offset *offsets, size_t count,
                                 struct error *error);
 
-/** Fences the worker whose open transaction blocks a partition of the changelog, for each partition.
- *  The topic may be missing. Call it only while the group is empty. */
+/** Fences each worker whose open transaction blocks a partition of the changelog. The topic may be
+ *  missing. Call it only while the group is empty. */
 enum status admin_fence_writers(const struct admin *admin, const char *changelog,
                                 struct error *error);
 

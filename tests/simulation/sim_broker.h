@@ -108,7 +108,7 @@ int64_t sim_group_offset(struct sim_cluster *cluster, const char *group, const c
                          int32_t partition);
 /** Whether an open transaction has sent an offset of the group. */
 bool sim_group_has_pending(struct sim_cluster *cluster, const char *group);
-/** Returns the id of an open transaction that has sent records and offsets of the group, or NULL. */
+/** Returns the id of an open transaction with records and with offsets of the group, or NULL. */
 const char *sim_group_find_pending_writer(struct sim_cluster *cluster, const char *group);
 /** What was committed with it. */
 const char *sim_group_metadata(struct sim_cluster *cluster, const char *group, const char *topic,
