@@ -4,6 +4,7 @@
  * one, and then decides:
  *
  *   the log has another record there              changed
+ *   it has another id, and begins earlier         changed
  *   it has the record of the newest fingerprint   accepted, also as a copy with another topic id
  *   the topic has another id                      changed
  *   the log ends before the record                changed
@@ -379,12 +380,19 @@ static enum log_verdict prove(const struct search *search, const char *what, int
     return LOG_CHANGED;
 }
 
+/* Returns whether the log has offsets that retention had deleted at the last comparison. */
+static bool begins_earlier(const struct search *search)
+{
+    const struct fingerprint deleted = search->probe->note->checked;
+    return deleted.kind == FINGERPRINT_DELETED && search->ranged && search->start <= deleted.offset;
+}
+
 /* A log can also begin earlier after a broker has crashed, or under a new leader. */
 static void warn_of_earlier_start(const struct search *search)
 {
     const struct log_probe *probe = search->probe;
     const struct fingerprint deleted = probe->note->checked;
-    if (deleted.kind == FINGERPRINT_DELETED && search->ranged && search->start <= deleted.offset) {
+    if (begins_earlier(search)) {
         log_warn("consumer",
                  "topic %s may have been created anew (partition %" PRId32
                  " began at offset %" PRId64 ", and now at %" PRId64
@@ -434,7 +442,9 @@ static enum log_verdict decide(const struct log_check *check, const struct searc
     if (has_finding(search, UNREAD, &offset) || (needs_range(search) && !search->ranged)) {
         return LOG_UNANSWERED;
     }
-    if (!found && contradict(probe->note->identity.topic, search->identity.topic)) {
+    /* If the change went unnoticed, the newest record is already one of the new topic. */
+    bool is_copy = found && !begins_earlier(search);
+    if (!is_copy && contradict(probe->note->identity.topic, search->identity.topic)) {
         (void)snprintf(probe->proof, LOG_PROOF_SIZE,
                        "belongs to another topic id than offset %" PRId64 " does", probe->position);
         return LOG_CHANGED;
