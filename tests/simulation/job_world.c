@@ -3,6 +3,7 @@
 
 #include "base/log.h"
 #include "engine/change/shape_wait.h"
+#include "engine/offset_metadata.h"
 #include "workers.h"
 
 #include <stdio.h>
@@ -44,6 +45,15 @@ static bool is_about_import(const struct error *error)
            strstr(error->text, " are needed: ") != NULL;
 }
 
+/* An import deletes topics and their offsets. A task that a zombie opens just then finds no mark of
+   its own, and stops because its state has neither. */
+static bool is_during_import(struct world *world, const struct error *error)
+{
+    struct offset_metadata metadata;
+    metadata_read(&metadata, sim_group_metadata(world->cluster, "app", "in", 0), "app");
+    return metadata.importing && strstr(error->text, "are gone (were topics deleted?)") != NULL;
+}
+
 /* Does what `topology run` does, and returns whether the process has to start again. */
 static bool run_process(struct instance *instance)
 {
@@ -74,7 +84,8 @@ static bool run_process(struct instance *instance)
         status = workers_run(instance, options, &prepared, &error);
     }
     prepare_finish(&prepared);
-    if (status != STATUS_OK && job->ends_at_import && is_about_import(&error)) {
+    if (status != STATUS_OK && job->ends_at_import &&
+        (is_about_import(&error) || is_during_import(world, &error))) {
         sim_note(world->sim, "%s refuses to run: %s", instance->name, error.text);
         return false;
     }
