@@ -993,17 +993,46 @@ static bool needs_purge(const struct inputs *inputs, const struct input *input)
            inputs->env->now_us - input->private->purged_us >= REPEAT_US;
 }
 
+/* Each replica syncs a file for each partition of a purge, which holds up transactions. */
+enum { PURGE_LIMIT = 8 };
+
+/* Deletes no more than the group has committed. Nothing fences DeleteRecords, so a zombie would
+   otherwise apply its old offsets to a repartition that an import has created anew. */
+static enum status purge_committed(const struct environment *env, struct broker_position *positions,
+                                   size_t count, struct error *error)
+{
+    enum { ANSWER_MS = 1000 };
+    struct broker_offset offsets[PURGE_LIMIT];
+    for (size_t i = 0; i < count; i++) {
+        offsets[i] = (struct broker_offset){positions[i].topic, positions[i].partition,
+                                            BROKER_NO_OFFSET, ""};
+    }
+    enum status status = count == 0
+                             ? STATUS_OK
+                             : broker_committed_unstable(env->broker, env->config->application,
+                                                         offsets, count, ANSWER_MS, error);
+    if (status != STATUS_OK) {
+        return status == STATUS_RETRY ? STATUS_OK : status; /* A later purge makes up for it. */
+    }
+    size_t kept = 0;
+    for (size_t i = 0; i < count; i++) {
+        if (offsets[i].offset >= positions[i].offset) {
+            positions[kept++] = positions[i];
+        }
+    }
+    return broker_purge(env->broker, positions, kept, error);
+}
+
 size_t inputs_purge(struct inputs *inputs, size_t first)
 {
-    enum { MOST = 8 }; /* Each replica syncs a file for each, which holds up transactions. */
-    struct broker_position positions[MOST];
+    struct broker_position positions[PURGE_LIMIT];
     size_t count = 0;
     size_t total = 0;
     size_t passed = 0;
     FOR_EACH_TASK (assigned, inputs->assignment) {
         EACH_INPUT (input, assigned) {
             if (input->source == NULL && assigned->state == TASK_RUNNING && input->committed > 0 &&
-                total++ >= first && count < MOST && needs_purge(inputs, input)) {
+                total++ >= first && count < PURGE_LIMIT && needs_purge(inputs, input)) {
                 input->private->purged = input->committed;
                 input->private->purged_us = inputs->env->now_us;
                 passed = total;
@@ -1013,11 +1042,11 @@ size_t inputs_purge(struct inputs *inputs, size_t first)
         }
     }
     struct error error;
-    if (broker_purge(inputs->env->broker, positions, count, &error) != STATUS_OK) {
+    if (purge_committed(inputs->env, positions, count, &error) != STATUS_OK) {
         log_warn("task", "records of a repartition are not deleted: %s", error.text);
     }
     env_tick(inputs->env);
-    return count == MOST && passed < total ? passed : 0;
+    return count == PURGE_LIMIT && passed < total ? passed : 0;
 }
 
 /* ---- Changelogs ---- */
