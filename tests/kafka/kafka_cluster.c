@@ -2,6 +2,7 @@
 #include "kafka_cluster.h"
 
 #include "base/clock.h"
+#include "broker/kafka/shortcuts/table.h"
 #include "tests/unit/broker/await_leaders.h"
 
 #include <criterion/criterion.h>
@@ -12,6 +13,15 @@
 #include <unistd.h>
 
 static struct error error;
+
+/* The tests take the same shortcuts as the program does. */
+__attribute__((constructor)) static void start_shortcuts(void)
+{
+    if (shortcuts_start(getenv("LEAT_SHORTCUTS_OFF"), &error) != STATUS_OK) {
+        (void)fprintf(stderr, "%s\n", error.text);
+        exit(2);
+    }
+}
 
 int64_t cluster_now_ms(void)
 {
