@@ -5,6 +5,7 @@
 #include "record/utf8.h"
 #include "task/time/scheduler.h"
 #include "task/time/sorting.h"
+#include "task/time/timer.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -18,7 +19,6 @@ struct entry {
     int64_t offset;
     uint32_t number;
     struct buffer timer;
-    bool recurs;
     struct failure failure;
 };
 
@@ -135,9 +135,21 @@ static uint32_t index_of(const struct failures *failures, const struct origin *o
     return failures->count;
 }
 
+static struct origin schedule_of(const struct origin *tick)
+{
+    return (struct origin){.assigned = tick->assigned, .timer = timer_tick_schedule(tick->timer)};
+}
+
 const struct failure *failures_find(const struct failures *failures, const struct origin *origin)
 {
-    uint32_t index = failures->count == 0 ? 0 : index_of(failures, origin);
+    if (failures->count == 0) {
+        return NULL;
+    }
+    uint32_t index = index_of(failures, origin);
+    if (index == failures->count && origin->is_tick) {
+        const struct origin schedule = schedule_of(origin);
+        index = index_of(failures, &schedule);
+    }
     return index == failures->count ? NULL : &failures->entries[index].failure;
 }
 
@@ -175,10 +187,31 @@ static struct entry *find_or_add(struct failures *failures, const struct origin 
     return entry;
 }
 
-void failures_note_attempt(struct failures *failures, const struct origin *origin, bool recurs)
+static void remove_entry(struct failures *failures, struct entry *entry)
 {
+    struct entry *last = &failures->entries[--failures->count];
+    buffer_finish(&entry->timer);
+    *entry = *last;
+    last->timer = (struct buffer){0};
+}
+
+static void note_schedule(struct failures *failures, const struct origin *tick, bool slow)
+{
+    const struct origin schedule = schedule_of(tick);
+    uint32_t index = index_of(failures, &schedule);
+    if (slow) {
+        (void)find_or_add(failures, &schedule);
+    } else if (index < failures->count) {
+        remove_entry(failures, &failures->entries[index]);
+    }
+}
+
+void failures_note_attempt(struct failures *failures, const struct origin *origin, bool slow)
+{
+    if (origin->is_tick) {
+        note_schedule(failures, origin, slow);
+    }
     failures->attempted = find_or_add(failures, origin);
-    failures->attempted->recurs = recurs;
 }
 
 enum status failures_note_timeout(struct failures *failures, const struct task *task,
@@ -215,14 +248,8 @@ enum status failures_note_refusal(struct failures *failures, const struct origin
 
 void failures_end_transaction(struct failures *failures, bool committed)
 {
-    struct entry *entry = failures->attempted;
-    failures->attempted = NULL;
-    if (committed && entry != NULL && entry->recurs) {
-        entry->failure.losses = 0;
-    } else if (committed && entry != NULL) {
-        struct entry *last = &failures->entries[--failures->count];
-        buffer_finish(&entry->timer);
-        *entry = *last;
-        last->timer = (struct buffer){0};
+    if (committed && failures->attempted != NULL) {
+        remove_entry(failures, failures->attempted);
     }
+    failures->attempted = NULL;
 }

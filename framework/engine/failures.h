@@ -10,6 +10,9 @@
  *            transaction. It gets a transaction of its own.
  *   refused  the broker refused its output, or the callback timed out three times. It goes to the
  *            error policy without another call.
+ *
+ * After a slow tick, its whole schedule counts as slow until a tick is fast again. A refusal is
+ * always of one tick.
  */
 #ifndef LEAT_ENGINE_FAILURES_H
 #define LEAT_ENGINE_FAILURES_H
@@ -27,6 +30,7 @@ struct origin {
     int64_t offset;            /* of a record */
     struct bytes timer;        /* as task_last_timer gives it */
     uint32_t number;           /* of a record in its pack, or 0 */
+    bool is_tick;
 };
 
 enum { PLACE_SIZE = 512 };
@@ -53,16 +57,15 @@ struct failures;
 struct failures *failures_create(struct environment *env);
 void failures_destroy(struct failures *failures);
 
-/** NULL if the record or timer has not failed. */
+/** NULL if the record or timer has not failed, and is no tick of a slow schedule. */
 const struct failure *failures_find(const struct failures *failures, const struct origin *origin);
 /** Lists the timers of a task that are refused, and with `slow_too` the slow ones. NULL: none. */
 const struct failed_timer *failures_list_timers(const struct failures *failures,
                                                 const struct task *task, bool slow_too,
                                                 struct failed_timer list[FAILURE_LIMIT]);
 
-/** Notes an attempt that ends the open transaction. If that commits, the entry is dropped, unless
- * it `recurs`: the next tick of a slow schedule will be slow too. */
-void failures_note_attempt(struct failures *failures, const struct origin *origin, bool recurs);
+/** Notes an attempt that ends the open transaction. If that commits, the entry is dropped. */
+void failures_note_attempt(struct failures *failures, const struct origin *origin, bool slow);
 /** Notes that the last attempt has exceeded callback_timeout. Returns STATUS_RETRY. */
 enum status failures_note_timeout(struct failures *failures, const struct task *task,
                                   int64_t took_ms, struct error *error);

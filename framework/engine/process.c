@@ -193,7 +193,7 @@ static enum status check_unusual(struct process *process, const struct origin *o
                  config->broker.transaction_timeout_ms);
     }
     if (known || slow || later) {
-        failures_note_attempt(process->failures, origin, slow && task_last_timer(task).is_tick);
+        failures_note_attempt(process->failures, origin, slow);
         transaction_end_soon(process->transaction);
     }
     /* A failure counts too: the group has given the worker up, so the record comes again. */
@@ -276,7 +276,9 @@ static enum status run_timer(struct process *process, struct assigned_task *assi
     if (status == STATUS_NOT_FOUND) {
         return status;
     }
-    const struct origin origin = {assigned, NULL, 0, task_last_timer(task).identity};
+    const struct last_timer last = task_last_timer(task);
+    const struct origin origin = {
+        .assigned = assigned, .timer = last.identity, .is_tick = last.is_tick};
     const struct failure *failure = failures_find(process->failures, &origin);
     bool refused = failure != NULL && failure->refused;
     if (failure != NULL && !refused && has_work) {

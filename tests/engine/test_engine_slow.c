@@ -4,6 +4,7 @@
 
 #include <criterion/criterion.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* A callback of 800 ms outlives a transaction and a session. */
@@ -146,6 +147,19 @@ Test(engine_slow, schedules_end_one_transaction_in_all)
     cr_expect_leq(run_count_log(&run, "recovering: "), 1, "%s", run.log);
     cr_expect_leq(run_marks(&run, "calls"), count_outputs("t=stream") + 1);
     cr_expect_eq(count_outputs("k=fast\n"), 200);
+}
+
+Test(engine_slow, schedules_that_are_fast_again_share_transactions)
+{
+    say_timers("'init': 'every s 10 1', 'on_timer': 'slow calls 2 800;fired'");
+    for (int i = 0; i <= 200; i++) {
+        run_send(&run, "in", 0, 100 + 10 * i, "k", "fwd fast");
+    }
+    run_all(&run, SHORT);
+    cr_expect_eq(count_outputs("t=stream"), 200);
+    const char *commits = strstr(run.log, " commits=");
+    cr_assert_not_null(commits, "%s", run.log);
+    cr_expect_lt(strtol(commits + strlen(" commits="), NULL, 10), 50, "%s", run.log);
 }
 
 /* ---- Longer than callback_timeout ---- */

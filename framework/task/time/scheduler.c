@@ -292,18 +292,27 @@ void task_note_fired(struct task *task)
 
 /* ---- Running due work ---- */
 
-/* Returns whether the running timer is in `failed_timers`. If so, it records the earlier failure
-   again, and the caller does not call the operator. */
+static const struct failed_timer *find_failed(const struct failed_timer *list, struct bytes timer)
+{
+    while (list != NULL && !bytes_equal(list->timer, timer)) {
+        list = list->next;
+    }
+    return list;
+}
+
+/* Returns whether the running timer, or the schedule of a tick, is in `failed_timers`. If so, it
+   records the earlier failure again, and the caller does not call the operator. */
 static bool fails_again(struct task *task, const struct failed_timer *failed_timers)
 {
     ensure(!task->work->failed);
-    while (failed_timers != NULL && !bytes_equal(failed_timers->timer, task->work->timer)) {
-        failed_timers = failed_timers->next;
+    const struct failed_timer *failed = find_failed(failed_timers, task->work->timer);
+    if (failed == NULL && task->work->tick != NULL) {
+        failed = find_failed(failed_timers, timer_tick_schedule(task->work->timer));
     }
-    if (failed_timers == NULL) {
+    if (failed == NULL) {
         return false;
     }
-    task->work->failure = *failed_timers->why;
+    task->work->failure = *failed->why;
     task->work->failure.status = STATUS_BAD_RECORD;
     task->work->failed = true;
     return true;

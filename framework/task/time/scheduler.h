@@ -21,7 +21,7 @@
 
 /** A timer that has failed before and is not to be called again, and why. */
 struct failed_timer {
-    struct bytes timer; /* This is the `identity` from task_last_timer. */
+    struct bytes timer; /* This is the `identity` from task_last_timer, or its schedule. */
     const struct error *why;
     const struct failed_timer *next;
 };

@@ -648,9 +648,17 @@ void timer_drop(struct task *task)
     task_forget_timers(task);
 }
 
-/* Leaves out the time of a tick of the wall clock, which counts anew after an abort. */
+/* The time stands last, in place of a key, so that the rest names the schedule. It is 0 for a tick
+   of the wall clock, which counts anew after an abort. */
 struct bytes timer_tick_identity(struct instance *instance, const leat_timer *tick)
 {
-    return timer_key(instance, tick->kind | TIMER_TICK, tick->id,
-                     tick->kind == LEAT_STREAM_TIME ? tick->time_ms : 0, (leat_bytes){0});
+    uint8_t time[sizeof(uint64_t)];
+    put_u64(time, tick->kind == LEAT_STREAM_TIME ? (uint64_t)tick->time_ms : 0);
+    return timer_key(instance, tick->kind | TIMER_TICK, tick->id, 0,
+                     (leat_bytes){time, sizeof time});
+}
+
+struct bytes timer_tick_schedule(struct bytes identity)
+{
+    return (struct bytes){identity.data, identity.size - sizeof(uint64_t)};
 }

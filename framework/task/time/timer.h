@@ -80,5 +80,7 @@ void timer_drop(struct task *task);
 /** Makes an identity for a periodic timer, in the task's arena. It differs from those of all stored
  *  timers. */
 struct bytes timer_tick_identity(struct instance *instance, const leat_timer *tick);
+/** Returns the part of that identity which all ticks of one schedule share. */
+struct bytes timer_tick_schedule(struct bytes identity);
 
 #endif
