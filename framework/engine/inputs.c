@@ -1016,7 +1016,9 @@ static enum status purge_committed(const struct environment *env, struct broker_
     }
     size_t kept = 0;
     for (size_t i = 0; i < count; i++) {
-        if (offsets[i].offset >= positions[i].offset) {
+        /* Kafka may still show the offset from before the last commit. */
+        positions[i].offset = smaller(positions[i].offset, offsets[i].offset);
+        if (positions[i].offset > 0) {
             positions[kept++] = positions[i];
         }
     }

@@ -28,7 +28,8 @@ static struct {
     int64_t first_range_ms;
     int committed_records, single_commits;
     size_t largest_purge;
-    uint32_t purged; /* a bit for each partition */
+    uint32_t purged;                     /* a bit for each partition */
+    int64_t purged_offset, group_offset; /* the last ones */
 } seen;
 static struct {
     int after;          /* so many records, */
@@ -39,6 +40,7 @@ static struct {
     int64_t stores_us;     /* how long the stores take after each commit of the broker */
     int empty_polls;       /* after the first record; each takes 3 ms */
     int64_t lag;
+    int64_t offsets_behind; /* by how much the group's offsets lag behind its commits */
 } fault;
 
 static int64_t skipped_us, pending_us;
@@ -264,6 +266,19 @@ static enum status purge(struct broker *self, const struct broker_position *posi
     seen.largest_purge = count > seen.largest_purge ? count : seen.largest_purge;
     for (size_t i = 0; i < count; i++) {
         seen.purged |= UINT32_C(1) << positions[i].partition;
+        seen.purged_offset = positions[i].offset;
+    }
+    return STATUS_OK;
+}
+
+static enum status committed_unstable(struct broker *self, const char *group,
+                                      struct broker_offset *offsets, size_t count, int64_t ms,
+                                      struct error *why)
+{
+    TRY(forward_committed_unstable(self, group, offsets, count, ms, why));
+    for (size_t i = 0; i < count; i++) {
+        offsets[i].offset -= offsets[i].offset > 0 ? fault.offsets_behind : 0;
+        seen.group_offset = offsets[i].offset;
     }
     return STATUS_OK;
 }
@@ -319,7 +334,7 @@ static void create(const char *nodes, int32_t partitions)
                                           .log_ends = log_ends,
                                           .purge = purge,
                                           .topic_get = forward_topic_get,
-                                          .committed_unstable = forward_committed_unstable,
+                                          .committed_unstable = committed_unstable,
                                           .consumer_open = open_consumer,
                                           .producer_open = open_producer};
     static struct broker wrapper = {&ops};
@@ -484,6 +499,24 @@ Test(worker, purges_many_partitions_a_few_at_a_time)
     must(run());
     cr_expect_eq(seen.purged, 0xfff, "%x", seen.purged);
     cr_expect_eq(seen.largest_purge, 8);
+}
+
+/* Kafka answers a commit before the group shows its offsets. */
+Test(worker, purges_up_to_the_offsets_of_the_group_if_these_lag)
+{
+    create("'repartitions': {'r': {'from': ['a', 'b'], 'partition': 'all', 'partitions': 1}}, "
+           "'sinks': {'out': {'topic': 'out', 'from': 'r'}}",
+           1);
+    for (int i = 0; i < 2; i++) {
+        produce("a", 1, 1000);
+        must(run());
+    }
+    produce("a", 12, 1000);
+    fault.offsets_behind = 1;
+    slow_down_stores();
+    must(run());
+    cr_expect_gt(seen.purged_offset, 0);
+    cr_expect_eq(seen.purged_offset, seen.group_offset);
 }
 
 static void count_warning(void *opaque, const char *line)
