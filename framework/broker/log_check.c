@@ -4,7 +4,7 @@
  * one, and then decides:
  *
  *   the log has another record there              changed
- *   it has another id, and begins earlier         changed
+ *   it has another id, and deleted offsets again  changed
  *   it has the record of the newest fingerprint   accepted, also as a copy with another topic id
  *   the topic has another id                      changed
  *   the log ends before the record                changed
