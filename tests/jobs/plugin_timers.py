@@ -146,6 +146,24 @@ class Order(Case):
         self.run_in_parts(self.EVENTS, parts=3)
         self.assertEqual(self.results(), timeouts(self.EVENTS, HOUR))
 
+    def test_timers_keep_their_order_beside_a_table_that_the_job_computes(self):
+        """The windows of the table lose nothing either, although the records of the plugin are a day ahead of them."""
+        windows = {"use": "aggregate", "from": "rows", "by": "key",
+                   "params": {"window": "tumbling", "size": "1h", "grace": "0s", "columns": ["count(*) AS n"]}}
+        sinks = {"out": {"topic": "out", "from": "n"}, "table": {"topic": "table", "from": "up"}}
+        for declared in DECLARATIONS:
+            with self.subTest(declared=declared), harness.Job() as self.job:
+                self.define({**declared, "releases": True, "timeout": HOUR, "lookup": True}, windows, {"sinks": sinks},
+                            **{"from": {"in": "in", "table": "up"}})
+                self.job.create_topics(partitions=3)
+                self.job.produce("rows", [{"key": key, "value": {}, "timestamp_ms": at - 24 * HOUR} for key, at in self.EVENTS])
+                self.send(self.EVENTS, 3)
+                self.job.run("--close-windows")
+                self.assertEqual(self.results(), timeouts(self.EVENTS, HOUR))
+                counts = collections.Counter((key, at // HOUR) for key, at in self.EVENTS)
+                self.assertEqual(self.results(self.job.consume("table")),
+                                 sorted((key, count, (hour - 23) * HOUR - 1) for (key, hour), count in counts.items()))
+
     def test_arrival_order_turns_the_sorter_off(self):
         for order, has_sorter in (None, True), ("arrival", False):
             self.define({"flags": 0, "grace": 0, "timeout": HOUR}, order=order)
@@ -320,6 +338,19 @@ class IdleInput(Case):
         steps = [{"to": "in", "key": "a", "value": {"at": 10_000}}, {"wait": "4s"}]
         steps += [{"from": "out", "key": "a", "value": {"n": 1}, "timestamp_ms": time} for time in (11_499, 12_499)]
         steps += [{"wait": "499ms"}, {"from": "out", "key": "a", "value": {"n": 1}, "timestamp_ms": 13_499}]
+        self.job.call("test", self.job.write_file("case.jsonl", harness.json_lines(steps)))
+
+    def test_a_busy_lookup_table_holds_no_timer_back(self):
+        """The results of later windows would overtake the timer, and move it."""
+        windows = {"use": "aggregate", "from": "in",
+                   "params": {"window": "hopping", "size": "3s", "advance": "1s", "grace": "0s", "columns": ["count(*) AS n"]}}
+        self.define({**USUAL, "timeout": 500, "lookup": True}, windows, {"idle_advance": "1s"}, by=None,
+                    **{"from": {"in": "up", "table": "rows"}})
+        steps = [{"to": "in", "key": "a", "value": {"at": 10_000}}]
+        half_second = [{"to": "rows", "key": "a", "value": {}, "timestamp_ms": 5000}, {"wait": "500ms"}]
+        steps += half_second * 3
+        for time in 11_499, 12_499, 13_499:
+            steps += half_second * 2 + [{"from": "out", "key": "a", "value": {"n": 1}, "timestamp_ms": time}]
         self.job.call("test", self.job.write_file("case.jsonl", harness.json_lines(steps)))
 
     def test_a_plugin_that_goes_by_the_wall_clock_waits_for_no_partition(self):
