@@ -295,19 +295,6 @@ static inline bool graph_orders_timers(const struct graph_node *node)
 {
     return graph_has_event_timers(node) && !node->time_use.shipped;
 }
-/** Whether the node's timers of event time may give results, by what its operator has declared. */
-static inline bool graph_may_release(const struct graph_node *node)
-{
-    return graph_has_event_timers(node) && (node->time_use.releases || !node->time_use.expires);
-}
-/** Whether the node lets its records wait for rows by timers, as a join with `wait` does, so that
- *  it follows the time of its lookup tables. A user's plugin says so by a delay for output 0. In
- *  any other, a table would fire timers before their records, or let records overtake them. */
-static inline bool graph_follows_tables(const struct graph_node *node)
-{
-    return graph_may_release(node) && (!graph_orders_timers(node) ||
-                                       (node->output_count > 0 && node->outputs[0].delay_ms > 0));
-}
 /** Whether the node's timers of event time may give results, and so make a hold
  *  (task/time/holds.h). They may unless its operator has declared otherwise. */
 static inline bool graph_has_result_timers(const struct graph_node *node)

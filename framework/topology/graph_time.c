@@ -4,7 +4,7 @@
  *
  * A *clock* is the time of one input of a task, as the input has it or as it is after a node that
  * assigns time. A node *follows* the clocks whose records can reach it. A way through a lookup
- * table does not count, unless the node that looks up lets its records wait by timers: then it
+ * table does not count, unless the node that looks up has timers that may release results: then it
  * follows the table's clocks, and for the nodes after it they only *hold* the watermark back.
  * The clocks of a table that a sorter waits for hold back its node and all nodes downstream.
  */
@@ -93,7 +93,8 @@ static void find_reach(struct graph *graph)
                 struct graph_edge *edge = &node->outputs[o].edges[e];
                 const struct graph_node *reader = &graph->nodes[edge->node];
                 edge->lookup = has_port(reader->time_use.lookups, edge->input);
-                edge->counts = !edge->lookup || graph_follows_tables(reader);
+                bool releases = reader->time_use.releases || !reader->time_use.expires;
+                edge->counts = !edge->lookup || (reader->pulls && releases);
                 edge->awaited = edge->lookup && reader->waiting.table.waits;
                 node->limits |=
                     reader->limits || (edge->awaited && reader->waiting.table.while_idle);
@@ -163,16 +164,15 @@ bool graph_has_one_path(const struct graph *graph, uint32_t node, const int32_t 
     return false;
 }
 
-/* A node whose timers only expire rows looks them up by time, so a row must be there before a
-   record of the same timestamp. Other tables keep the order of the file. */
+/* A timed node that does not wait for its lookup table looks rows up by time, so a row must be
+   there before a record of the same timestamp. Other tables keep the order of the file. */
 static bool feeds_versions(const struct graph *graph, uint32_t index)
 {
     const struct graph_node *node = &graph->nodes[index];
     for (uint32_t o = 0; o < node->output_count; o++) {
         for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
             const struct graph_edge *edge = &node->outputs[o].edges[e];
-            const struct graph_node *reader = &graph->nodes[edge->node];
-            if (edge->lookup && reader->pulls && !graph_may_release(reader)) {
+            if (!edge->counts && graph->nodes[edge->node].pulls) {
                 return true;
             }
         }

@@ -58,7 +58,7 @@ static leat_status alarms_process(void *self, leat_context *ctx, const leat_reco
     }
     leat_load(alarms->store, record->key, &state, sizeof state);
     state.count += 1;
-    if (alarms->timeout_ms > 0) {
+    if (alarms->timeout_ms != 0) {
         leat_timer_move(ctx, LEAT_STREAM_TIME, 0, record->key, &state.due_ms,
                         record->timestamp_ms + alarms->timeout_ms);
     }

@@ -340,18 +340,30 @@ class IdleInput(Case):
         steps += [{"wait": "499ms"}, {"from": "out", "key": "a", "value": {"n": 1}, "timestamp_ms": 13_499}]
         self.job.call("test", self.job.write_file("case.jsonl", harness.json_lines(steps)))
 
-    def test_a_busy_lookup_table_holds_no_timer_back(self):
+    def test_records_wait_behind_the_timers_that_a_busy_lookup_table_holds_back(self):
         """The results of later windows would overtake the timer, and move it."""
         windows = {"use": "aggregate", "from": "in",
                    "params": {"window": "hopping", "size": "3s", "advance": "1s", "grace": "0s", "columns": ["count(*) AS n"]}}
         self.define({**USUAL, "timeout": 500, "lookup": True}, windows, {"idle_advance": "1s"}, by=None,
                     **{"from": {"in": "up", "table": "rows"}})
         steps = [{"to": "in", "key": "a", "value": {"at": 10_000}}]
-        half_second = [{"to": "rows", "key": "a", "value": {}, "timestamp_ms": 5000}, {"wait": "500ms"}]
-        steps += half_second * 3
-        for time in 11_499, 12_499, 13_499:
-            steps += half_second * 2 + [{"from": "out", "key": "a", "value": {"n": 1}, "timestamp_ms": time}]
+        busy = [{"to": "rows", "key": "a", "value": {}, "timestamp_ms": 5000}, {"wait": "500ms"}]
+        for before, time in (busy * 6, 11_499), (busy * 2, 12_499), (busy * 4 + [{"wait": "10s"}], 13_499):
+            steps += [*before, {"from": "out", "key": "a", "value": {"n": 1}, "timestamp_ms": time}]
         self.job.call("test", self.job.write_file("case.jsonl", harness.json_lines(steps)))
+
+    def test_the_last_record_does_not_wait_for_a_busy_lookup_table_that_has_passed_it(self):
+        """Its timer is due at once, so the result shows that it has left the sorter."""
+        self.define({**USUAL, "timeout": -1, "lookup": True}, by=None, **{"from": {"in": "in", "table": "rows"}})
+
+        def results_after_a_row():
+            self.job.produce("rows", [{"key": "a", "value": {}, "timestamp_ms": START + HOUR}])
+            return self.results()
+        self.job.create_topics()
+        self.send([("a", START)])
+        self.job.start("run", stderr=subprocess.DEVNULL)
+        harness.wait_until(results_after_a_row, self.results)
+        self.assertEqual(self.results(), [("a", 1, START - 1)])
 
     def test_a_plugin_that_goes_by_the_wall_clock_waits_for_no_partition(self):
         self.define({"every": 50, "wall": True})

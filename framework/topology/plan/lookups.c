@@ -82,6 +82,13 @@ static enum graph_table_time table_time_after(const struct planning *planning, u
 enum graph_table_time flow_table_time(const struct planning *planning, uint32_t node)
 {
     const struct graph *graph = planning->graph;
+    const struct graph_node *own = &graph->nodes[node];
+    /* A row would fire a plugin's timers before their records. One that declares a delay lets its
+       records wait for rows, as a join with `wait` does, and needs the table's time for that. */
+    if (own->time_use.lookups != 0 && graph_orders_timers(own) &&
+        (own->output_count == 0 || own->outputs[0].delay_ms == 0)) {
+        return GRAPH_TABLE_MOVES_NOTHING;
+    }
     if (graph->nodes[node].time_use.lookups == 0 || !graph->nodes[node].time_use.expires) {
         return GRAPH_TABLE_MOVES_NODE;
     }
@@ -131,7 +138,9 @@ struct graph_table_wait flow_table_wait(const struct planning *planning, uint32_
     const struct graph *graph = planning->graph;
     const struct graph_node *own = &graph->nodes[index];
     struct graph_table_wait wait = {0};
-    if (own->time_use.lookups == 0 || !own->has_store || graph_follows_tables(own)) {
+    bool follows_table =
+        graph_has_event_timers(own) && (own->time_use.releases || !own->time_use.expires);
+    if (own->time_use.lookups == 0 || !own->has_store || follows_table) {
         return wait;
     }
     bool history = flow_has_history(planning, index);
