@@ -147,6 +147,7 @@ struct graph_waiting {
     struct graph_table_wait table;
     bool only_for_table;  /* The node has its sorter for that wait alone, and needs no order. */
     bool only_for_timers; /* The same holds for a sorter that graph_orders_timers asks for. */
+    bool behind_timers;   /* It has no `sorter`, but no record may overtake its timers. */
 };
 
 /** When a node warns of records that are out of order (task/time/disorder.h). */
@@ -294,6 +295,25 @@ static inline bool graph_has_event_timers(const struct graph_node *node)
 static inline bool graph_orders_timers(const struct graph_node *node)
 {
     return graph_has_event_timers(node) && !node->time_use.shipped;
+}
+/** Whether a lookup table can hold the node's timers back while its records go on. */
+static inline bool graph_table_holds_timers(const struct graph_node *node)
+{
+    bool holds = false;
+    for (uint32_t i = 0; i < node->follow_count; i++) {
+        holds |= !node->follows[i].awaited && (node->follows[i].table || node->follows[i].holds);
+    }
+    return holds;
+}
+/** Whether the node's records are in order, and wait only behind the timers that are held so. */
+static inline bool graph_waits_behind_timers(const struct graph_node *node)
+{
+    return node->waiting.behind_timers && graph_table_holds_timers(node);
+}
+/** Whether records may wait in a sorter of the node. */
+static inline bool graph_sorts(const struct graph_node *node)
+{
+    return node->waiting.sorter || graph_waits_behind_timers(node);
 }
 /** Whether the node's timers of event time may give results, and so make a hold
  *  (task/time/holds.h). They may unless its operator has declared otherwise. */

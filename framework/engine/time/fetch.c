@@ -98,7 +98,7 @@ static bool waiting_in(const struct graph *graph, const char *metadata, uint32_t
     bool waiting = false;
     for (uint32_t i = 0; i < graph->node_count && !waiting; i++) {
         const struct graph_node *upstream = &graph->nodes[i];
-        waiting = upstream->waiting.sorter &&
+        waiting = graph_sorts(upstream) &&
                   (i == node || (graph_reaches(graph, i, node, GRAPH_IN_TASK) &&
                                  graph_reaches(graph, i, node, GRAPH_WAITED_FOR))) &&
                   (metadata_find(metadata, METADATA_WAITING, upstream->name_hash, 0) == 1 ||

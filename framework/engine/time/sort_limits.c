@@ -124,7 +124,7 @@ static void take_slowest(struct sort_limits *limits, struct fetch *fetch)
 
 static bool waits_for_watermark(const struct instance *instance)
 {
-    return instance->graph_node->waiting.sorter && instance->graph_node->waiting.order_ms == 0 &&
+    return graph_sorts(instance->graph_node) && instance->graph_node->waiting.order_ms == 0 &&
            task_view_sorter(instance).count > 0;
 }
 

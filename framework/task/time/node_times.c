@@ -566,10 +566,7 @@ bool node_times_idle_until(const struct node_times *times, uint32_t node, int64_
     const struct graph_node *planned = &times->graph->nodes[node];
     for (uint32_t i = 0; i < planned->follow_count; i++) {
         const struct graph_follow *follow = &planned->follows[i];
-        /* A row of a plugin's own table that only holds it back brings no record either. */
-        bool only_rows =
-            follow->awaited || (follow->table && follow->holds && graph_orders_timers(planned));
-        bool passed = only_rows && clock_time(times, follow) - follow->lag_ms > time;
+        bool passed = follow->awaited && clock_time(times, follow) - follow->lag_ms > time;
         if (!passed && !input_of(times, follow->clock)->idle) {
             return false;
         }

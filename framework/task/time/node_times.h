@@ -104,8 +104,7 @@ int64_t node_times_of_inputs(const struct node_times *times, uint32_t node);
 int64_t node_times_earliest(const struct node_times *times, uint32_t node);
 /** Returns whether every input that the node follows is idle. */
 bool node_times_idle(const struct node_times *times, uint32_t node);
-/** Works like node_times_idle, but a lookup table whose rows bring no records may be busy if it is
- *  past `time`. */
+/** Works like node_times_idle, but an awaited lookup table may be busy if it is past `time`. */
 bool node_times_idle_until(const struct node_times *times, uint32_t node, int64_t time);
 /** Returns whether a lookup table can hold the node back, and all its other inputs are idle. Only
  *  tables for which graph_may_ignore_table holds count as such. */

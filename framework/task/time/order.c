@@ -37,14 +37,15 @@ struct order {
     struct node_order nodes[];
 };
 
-/* Returns whether a lookup table can hold the node's timers back while its records go on. */
-static bool waits_for_table(const struct graph_node *node)
+/* Returns whether a sorter needs the keys of the node's results. */
+static bool needs_keys(const struct graph *graph, uint32_t node)
 {
-    bool waits = false;
-    for (uint32_t i = 0; i < node->follow_count; i++) {
-        waits |= !node->follows[i].awaited && (node->follows[i].table || node->follows[i].holds);
+    bool needs = graph_leads_to_sorter(graph, node);
+    for (uint32_t to = 0; to < graph->node_count && !needs; to++) {
+        needs = graph_waits_behind_timers(&graph->nodes[to]) &&
+                graph_reaches(graph, node, to, GRAPH_IN_TASK);
     }
-    return waits;
+    return needs;
 }
 
 struct order *order_create(const struct graph *graph, uint32_t sub_topology, int32_t partition)
@@ -60,10 +61,9 @@ struct order *order_create(const struct graph *graph, uint32_t sub_topology, int
         order->nodes[index] = (struct node_order){
             .rank = rank,
             .keeps_last = node->sub_topology == sub_topology &&
-                          (node->has_timers || node->waiting.sorter) &&
-                          graph_leads_to_sorter(graph, index),
-            .is_ordered =
-                node->waiting.sorter || (node->has_ordered_input && !waits_for_table(node)),
+                          (node->has_timers || node->waiting.sorter) && needs_keys(graph, index),
+            .is_ordered = node->waiting.sorter ||
+                          (node->has_ordered_input && !graph_table_holds_timers(node)),
             .last = no_key,
         };
     }

@@ -2,7 +2,9 @@
 /*
  * Gives a node its records in order of time, however the partitions were fetched, so that its
  * results are the same in every run. A record waits until the watermark shows that no earlier one
- * can come. One that arrives after its place has passed is processed at once.
+ * can come. One that arrives after its place has passed is processed at once. A plugin whose
+ * records are in order keeps only those that would overtake a timer which a lookup table holds
+ * back. If all waited, each would see the rows that come until the next one.
  *
  *   sorter       the buffer of one node. Its records are *items* of a durable queue (sort_queue.h).
  *   release      a record leaves the sorter and is processed. scheduler.c runs that like a timer.
@@ -40,8 +42,9 @@ struct sorter {
     int64_t order_ms; /* It also repairs this much disorder within a partition. */
     bool passes;      /* Records come in order anyway, so none waits. */
     bool is_optional; /* It serves only timers of event time, and none was set so far. */
-    bool is_off;   /* The operator uses the wall clock, so no record waits while `is_optional`. */
-    bool draining; /* All records are due, until none is left. */
+    bool is_off; /* The operator uses the wall clock, so no record waits while `is_optional`. */
+    bool behind_timers; /* A record waits only if it would overtake a timer, or one that waits. */
+    bool draining;      /* All records are due, until none is left. */
     struct disorder *disorder; /* NULL until it is needed. */
     uint32_t waiting_slot, disorder_slot;
     int64_t reported; /* This count was last reported to the metric sort_waiting. */
@@ -116,6 +119,18 @@ static bool passes_all(const struct sorter *sorter)
     return sorter->passes || sorter->is_off;
 }
 
+/* Returns whether a timer or tick that must fire before a record of this sort time is not due. */
+static bool would_overtake_timer(struct instance *instance, int64_t time_ms)
+{
+    if (time_ms <= node_times_watermark(instance->task->times, instance->node)) {
+        return false;
+    }
+    struct error ignored; /* The search for due timers reports the same failure. */
+    int64_t now_ms = instance_time(instance, time_ms);
+    return timer_search(instance, LEAT_STREAM_TIME, now_ms, &ignored) != STATUS_OK ||
+           smaller(timer_bound(instance, LEAT_STREAM_TIME), ticks_first(instance)) <= now_ms;
+}
+
 static void open_sorter(struct instance *instance)
 {
     struct task *task = instance->task;
@@ -128,7 +143,8 @@ static void open_sorter(struct instance *instance)
     bool in_turn = node->waiting.only_for_timers && task->takes_turns &&
                    task->program->graph->config->operator_count == 1 &&
                    !graph_follows_repartition(task->program->graph, instance->node);
-    sorter->passes = !node->waiting.sorter || in_turn ||
+    sorter->behind_timers = graph_waits_behind_timers(node);
+    sorter->passes = !graph_sorts(node) || in_turn ||
                      graph_sorter_passes(task->program->graph, instance->node, task->partitions);
     sorter->is_optional = may_need_no_sorter(instance);
     sorter->is_off = sorter->is_optional && ticks_have(instance->ticks, LEAT_WALL_TIME);
@@ -210,7 +226,7 @@ static enum status load_sorters(struct task *task, struct error *error)
    order. */
 static bool needs_sorter(const struct graph_node *node)
 {
-    return node->waiting.sorter || node->disorder.watched;
+    return graph_sorts(node) || node->disorder.watched;
 }
 
 /* Returns whether the task writes a repartition whose records are sorted downstream. */
@@ -324,7 +340,13 @@ static void watch_order(struct instance *instance, const leat_record *record,
     }
 }
 
-/* Returns whether the records come in order anyway, so that none needs to wait. */
+/* Returns whether the sorter only keeps records behind timers, and has none now. */
+static bool is_clear(const struct sorter *sorter)
+{
+    return sorter->behind_timers && sort_queue_count(sorter->queue) == 0;
+}
+
+/* Returns whether the running record is in order anyway, so that it need not wait. */
 static bool lets_records_pass(struct instance *instance)
 {
     struct sorter *sorter = instance->sorter;
@@ -333,13 +355,16 @@ static bool lets_records_pass(struct instance *instance)
         sort_key_source(order_key(instance->task->order), &source) && source.partition > 0) {
         sorter->passes = false; /* The source has grown since the run began. */
     }
+    if (is_clear(sorter)) {
+        return !would_overtake_timer(instance, order_key(instance->task->order)->time_ms);
+    }
     return passes_all(sorter);
 }
 
 bool task_sorter_takes(const struct instance *instance, const struct graph_edge *edge)
 {
     return instance->sorter != NULL && !passes_all(instance->sorter) &&
-           instance_sorts_input(instance, edge);
+           !is_clear(instance->sorter) && instance_sorts_input(instance, edge);
 }
 
 /* Decides whether a record waits in the sorter. If so, it is encoded now, but joins the queue only
@@ -439,6 +464,10 @@ bool task_release_is_due(struct instance *instance, bool upstream_may_send)
     struct node_times *times = instance->task->times;
     if (passes_all(sorter) || sorter->draining ||
         task_next_release(instance) <= node_times_watermark(times, instance->node)) {
+        return true;
+    }
+    if (sorter->behind_timers &&
+        !would_overtake_timer(instance, sort_queue_first_time(sorter->queue))) {
         return true;
     }
     if (sorter->order_ms > 0 || upstream_may_send ||

@@ -139,13 +139,6 @@ static bool may_pass_watermark(const struct graph *graph, uint32_t index)
     return source_count > 1;
 }
 
-/* Whether a busy lookup table holds the node's timers back. Even records that are in order would
-   then overtake them. */
-static bool timers_wait_for_rows(const struct graph_time_use *use)
-{
-    return use->lookups != 0 && (use->releases || !use->expires);
-}
-
 static void choose_sorter(struct planning *planning, uint32_t index)
 {
     struct flow_node *node = &planning->nodes[index];
@@ -174,10 +167,10 @@ static void choose_sorter(struct planning *planning, uint32_t index)
         waiting->only_for_table = !waiting->sorter;
         waiting->sorter = true;
     }
-    if (graph_orders_timers(&planning->graph->nodes[index]) && allowed && !waiting->sorter &&
-        (wanted || timers_wait_for_rows(&declared->time_use)) &&
-        may_pass_watermark(planning->graph, index)) {
-        waiting->sorter = waiting->only_for_timers = true;
+    if (graph_orders_timers(&planning->graph->nodes[index]) && allowed && !waiting->sorter) {
+        waiting->only_for_timers = wanted && may_pass_watermark(planning->graph, index);
+        waiting->sorter = waiting->only_for_timers;
+        waiting->behind_timers = !waiting->sorter;
     }
 }
 
