@@ -13,7 +13,7 @@ enum { RECORDS, TABLE };
 struct alarms {
     leat_store *store;
     int64_t timeout_ms, step_ms, steps, fatal_ms;
-    bool keeps;
+    bool keeps, shows_rows;
 };
 
 struct state {
@@ -44,17 +44,40 @@ static leat_status alarms_init(leat_context *ctx, void **self)
                               .step_ms = leat_param_int(ctx, "step"),
                               .steps = leat_param_int(ctx, "steps"),
                               .fatal_ms = leat_param_int(ctx, "fatal"),
-                              .keeps = leat_param_bool(ctx, "keeps")};
+                              .keeps = leat_param_bool(ctx, "keeps"),
+                              .shows_rows = leat_param_bool(ctx, "shows_rows")};
     *self = alarms;
     return leat_store_open(ctx, "state", &alarms->store);
+}
+
+static leat_status forward_number(leat_context *ctx, leat_bytes key, int64_t number)
+{
+    char text[40];
+    int size = snprintf(text, sizeof text, "{\"n\":%" PRId64 "}", number);
+    return leat_forward(ctx, 0, &(leat_record){key, {text, (size_t)size}});
+}
+
+/* Keeps the timestamp of the newest row, and forwards it for each record. */
+static leat_status show_row(const struct alarms *alarms, leat_context *ctx,
+                            const leat_record *record)
+{
+    const leat_bytes key = {"row", 3};
+    int64_t row_ms = record->timestamp_ms;
+    if (record->input == TABLE) {
+        leat_save(alarms->store, key, &row_ms, sizeof row_ms);
+        return LEAT_OK;
+    }
+    leat_load(alarms->store, key, &row_ms, sizeof row_ms);
+    return forward_number(ctx, record->key, row_ms);
 }
 
 static leat_status alarms_process(void *self, leat_context *ctx, const leat_record *record)
 {
     const struct alarms *alarms = self;
     struct state state;
-    if (record->input == TABLE) {
-        return LEAT_OK;
+    leat_status status = alarms->shows_rows ? show_row(alarms, ctx, record) : LEAT_OK;
+    if (record->input == TABLE || status != LEAT_OK) {
+        return status;
     }
     leat_load(alarms->store, record->key, &state, sizeof state);
     state.count += 1;
@@ -69,9 +92,7 @@ static leat_status alarms_process(void *self, leat_context *ctx, const leat_reco
 static leat_status flush(const struct alarms *alarms, leat_context *ctx, leat_bytes key,
                          int64_t count)
 {
-    char text[40];
-    int size = snprintf(text, sizeof text, "{\"n\":%" PRId64 "}", count);
-    leat_status status = leat_forward(ctx, 0, &(leat_record){key, {text, (size_t)size}});
+    leat_status status = alarms->shows_rows ? LEAT_OK : forward_number(ctx, key, count);
     return status == LEAT_OK && !alarms->keeps ? leat_remove(alarms->store, key) : status;
 }
 
@@ -117,6 +138,8 @@ static const leat_param params[] = {
     {"wall", LEAT_PARAM_BOOL, "false", "the schedule goes by the wall clock"},
     {"timeout", LEAT_PARAM_INT, "0", "a timer flushes a key so long after its last record"},
     {"keeps", LEAT_PARAM_BOOL, "false", "a flush keeps the count"},
+    {"shows_rows", LEAT_PARAM_BOOL, "false",
+     "only records have results: the time of the newest row"},
     {"fatal", LEAT_PARAM_INT, "0", "the timer or tick of this time stops the run"},
     {"steps", LEAT_PARAM_INT, "0", "that timer first sets itself so often; -1 is for ever"},
     {"step", LEAT_PARAM_INT, "0", "each time so much later"},

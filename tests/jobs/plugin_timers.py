@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The timers and schedules of a user's plugin keep the order of time, and come to an end. The operator is alarms.c."""
 import collections
+import itertools
 import json
 import random
 import subprocess
@@ -145,6 +146,36 @@ class Order(Case):
         self.job.produce("rows", [{"key": f"k{i}", "value": {}} for i in range(5)])
         self.run_in_parts(self.EVENTS, parts=3)
         self.assertEqual(self.results(), timeouts(self.EVENTS, HOUR))
+
+    def run_beside_rows(self, rows):
+        """A first run keeps the tables from being loaded ahead of the records. `rows` has the interval of each topic."""
+        self.job.create_topics()
+        self.job.run()
+        for topic, interval_ms in rows.items():
+            self.job.produce(topic, [{"key": "k", "value": {}, "timestamp_ms": at}
+                                     for at in range(START - 1, self.EVENTS[-1][1] + interval_ms, interval_ms)])
+        self.send(self.EVENTS)
+        self.job.run("--close-windows")
+
+    def test_records_overtake_no_timer_between_the_rows_of_a_lookup_table(self):
+        cases = [({"timeout": HOUR}, timeouts(self.EVENTS, HOUR)), ({"every": HOUR}, periods(self.EVENTS, HOUR))]
+        for (params, expected), by in itertools.product(cases, (None, {"table": "key"})):
+            with self.subTest(params=params, by=by), harness.Job() as self.job:
+                self.define({**USUAL, **params, "lookup": True}, by=by, **{"from": {"in": "in", "table": "rows"}})
+                self.run_beside_rows({"rows": 5 * HOUR})
+                self.assertEqual(self.results(), expected)
+
+    def test_a_record_between_the_rows_of_one_table_sees_no_later_row_of_another(self):
+        params = {"lookup": True, "shows_rows": True}
+        for by in None, {"table": "key"}:
+            with self.subTest(by=by), harness.Job() as self.job:
+                upstream = {"use": ALARMS, "from": {"in": "in", "table": "slow"}, "params": {**params, "timeout": HOUR}}
+                sources = {"in": {"topic": "in", "timestamp": "at", "timestamp_unit": "ms"},
+                           "slow": {"topic": "slow"}, "rows": {"topic": "rows"}}
+                self.define(params, {**upstream, **({"by": by} if by else {})}, {"sources": sources}, by=None,
+                            **{"from": {"in": "up", "table": "rows"}})
+                self.run_beside_rows({"slow": 5 * HOUR, "rows": HOUR})
+                self.assertEqual(self.results(), sorted((key, at - (at - START + 1) % HOUR, at) for key, at in self.EVENTS))
 
     def test_timers_keep_their_order_beside_a_table_that_the_job_computes(self):
         """The windows of the table lose nothing either, although the records of the plugin are a day ahead of them."""

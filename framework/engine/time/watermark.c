@@ -303,6 +303,24 @@ __attribute__((cold)) static void warn_ahead(const struct input *input, const le
     }
 }
 
+/* Tells the task which other inputs have nothing more before the record that it takes. Those are
+   the sources with a buffered record, and the tables that this one has waited for. */
+static void note_later_inputs(const struct input *input, int64_t time_ms)
+{
+    const struct assigned_task *assigned = input->assigned;
+    const struct graph *graph = assigned->task->program->graph;
+    FOR_EACH_INPUT (other, assigned) {
+        if (other != input && other->source != NULL && other->buffered > 0) {
+            node_times_raise_next(assigned->task->times, other->position,
+                                  smaller(time_ms, inputs_peek(other, 0)->time_ms));
+        } else if (assigned->task->sub->awaits && !inputs_read_first(assigned) &&
+                   graph_awaits(graph, &graph->topics[input->index],
+                                &graph->topics[other->index])) {
+            node_times_raise_next(assigned->task->times, other->position, time_ms);
+        }
+    }
+}
+
 void watermark_take_record(const struct input *input, leat_record *record)
 {
     struct assigned_task *assigned = input->assigned;
@@ -324,6 +342,9 @@ void watermark_take_record(const struct input *input, leat_record *record)
     if (assigned->input_count > 1) {
         if (assigned->task->sub->looped && !watch->repartition) {
             mark_busy_downstream(input);
+        }
+        if (assigned->task->order != NULL) { /* Only a task with a sorter needs it. */
+            note_later_inputs(input, record->timestamp_ms);
         }
         note_idle(assigned);
     }

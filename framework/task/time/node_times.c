@@ -33,6 +33,7 @@ struct time_input {
     int64_t disorder_ms; /* A record that is further behind is never its earliest. */
     int64_t quiet_since_ms;
     int64_t hold_ms; /* See node_times_set_hold. */
+    int64_t next_ms; /* See node_times_raise_next. */
 };
 
 struct time_clock {
@@ -80,6 +81,7 @@ struct node_times *node_times_create(const struct graph *graph, uint32_t sub_top
     for (uint32_t i = 0; i < sub->input_count; i++) {
         times->inputs[i].idle = true;
         times->inputs[i].hold_ms = INT64_MAX;
+        times->inputs[i].next_ms = NO_TIME;
         times->inputs[i].disorder_ms =
             graph_schedule_wait(graph, graph->topics[sub->inputs[i]].node);
         times->inputs[i].published = graph->topics[sub->inputs[i]].timed;
@@ -156,6 +158,11 @@ bool node_times_take_record(struct node_times *times, uint32_t input, struct rec
 void node_times_raise_input(struct node_times *times, uint32_t input, int64_t time)
 {
     times->clocks[input].time = larger(times->clocks[input].time, time);
+}
+
+void node_times_raise_next(struct node_times *times, uint32_t input, int64_t time)
+{
+    times->inputs[input].next_ms = larger(times->inputs[input].next_ms, time);
 }
 
 void node_times_lower_earliest(struct node_times *times, uint32_t clock, int64_t time)
@@ -254,6 +261,21 @@ bool node_times_set_tables_closed(struct node_times *times, uint32_t node, bool 
     return changes;
 }
 
+static bool is_table_clock(const struct graph_follow *follow)
+{
+    return follow->table || follow->holds;
+}
+
+/* Returns how far a busy clock at `time` lets a node go. A plugin's timers need not wait for a row
+   that is known to be later. Its records would wait with them, and see later rows of other tables. */
+static inline int64_t busy_time(const struct node_times *times, const struct graph_node *node,
+                                const struct graph_follow *follow, int64_t time)
+{
+    bool looks_ahead = node->waiting.behind_timers && is_table_clock(follow) && !follow->awaited &&
+                       times->sub->clocks[follow->clock].assigner == GRAPH_NONE;
+    return looks_ahead ? larger(time, input_of(times, follow->clock)->next_ms) : time;
+}
+
 /* Computes a node's watermark from the clocks that it follows. If `tables` is false, the clocks of
    lookup tables can hold the watermark back, but cannot advance it. */
 static inline int64_t time_of_clocks(const struct node_times *times, const struct graph_node *node,
@@ -265,7 +287,9 @@ static inline int64_t time_of_clocks(const struct node_times *times, const struc
     for (uint32_t i = 0; i < node->follow_count; i++) {
         uint32_t clock = node->follows[i].clock;
         int64_t time = cap_at_input(times, clock, times->clocks[clock].time);
-        int64_t busy = input_of(times, clock)->idle ? INT64_MAX : time;
+        int64_t busy = input_of(times, clock)->idle
+                           ? INT64_MAX
+                           : busy_time(times, node, &node->follows[i], time);
         if (node->follows[i].holds || (node->follows[i].table && !tables)) {
             hold = smaller(hold, busy - node->follows[i].lag_ms);
         } else {
@@ -333,11 +357,6 @@ void node_times_update(struct node_times *times)
             raise_watermark(times, index, time);
         }
     }
-}
-
-static bool is_table_clock(const struct graph_follow *follow)
-{
-    return follow->table || follow->holds;
 }
 
 int64_t node_times_idle_since(const struct node_times *times, uint32_t node)

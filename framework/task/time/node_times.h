@@ -50,6 +50,8 @@ void node_times_copy(struct node_times *to, const struct node_times *from);
 bool node_times_take_record(struct node_times *times, uint32_t input, struct record_time time);
 /** Raises the time of a timed repartition to the watermark of its writers. */
 void node_times_raise_input(struct node_times *times, uint32_t input, int64_t time);
+/** Notes that the input's next record is not before `time`. That does not move its clock. */
+void node_times_raise_next(struct node_times *times, uint32_t input, int64_t time);
 void node_times_set_idle(struct node_times *times, uint32_t input, bool idle);
 /** Sets the earliest hold (holds.h) upstream of an idle repartition, or INT64_MAX. */
 void node_times_set_hold(struct node_times *times, uint32_t input, int64_t hold_ms);
