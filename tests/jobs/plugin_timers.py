@@ -177,6 +177,23 @@ class Order(Case):
                 self.run_beside_rows({"slow": 5 * HOUR, "rows": HOUR})
                 self.assertEqual(self.results(), sorted((key, at - (at - START + 1) % HOUR, at) for key, at in self.EVENTS))
 
+    def test_the_timestamp_of_a_tombstone_makes_no_row_behind_it_late(self):
+        windows = {"use": "aggregate", "from": "rows", "where": "value IS NOT NULL",
+                   "params": {"window": "tumbling", "size": "20s", "grace": "0s", "columns": ["count(*) AS n"]}}
+        sources = {name: {"topic": name, "timestamp": "at", "timestamp_unit": "ms"} for name in ("in", "rows")}
+        sinks = {"out": {"topic": "out", "from": "n"}, "table": {"topic": "table", "from": "up"}}
+        self.define({**USUAL, "timeout": 1000, "lookup": True}, windows, {"sources": sources, "sinks": sinks}, by=None,
+                    **{"from": {"in": "in", "table": "up"}})
+        self.job.create_topics()
+        self.job.run()
+        times, events = range(0, 100_000, 20_000), [("a", at) for at in range(5000, 100_000, 20_000)]
+        rows = [{"key": "k", "value": {"at": at}} for at in times]
+        self.job.produce("rows", [rows[0], {"key": "k", "value": None}, *rows[1:]])
+        self.send(events)
+        self.job.run("--close-windows")
+        self.assertEqual(self.results(self.job.consume("table")), [("k", 1, at + 19_999) for at in times])
+        self.assertEqual(self.results(), timeouts(events, 1000))
+
     def test_timers_keep_their_order_beside_a_table_that_the_job_computes(self):
         """The windows of the table lose nothing either, although the records of the plugin are a day ahead of them."""
         windows = {"use": "aggregate", "from": "rows", "by": "key",

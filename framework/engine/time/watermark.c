@@ -303,6 +303,14 @@ __attribute__((cold)) static void warn_ahead(const struct input *input, const le
     }
 }
 
+/* Returns the event time of a source's first buffered record, or NO_TIME if it has none. */
+static int64_t first_buffered_time(const struct input *input)
+{
+    const struct buffered_record *first = inputs_peek(input, 0);
+    const leat_record record = record_view(&first->record, input->topic, input->partition);
+    return source_time_counts(input->source, &record) ? first->time_ms : NO_TIME;
+}
+
 /* Tells the task which other inputs have nothing more before the record that it takes. Those are
    the sources with a buffered record, and the tables that this one has waited for. */
 static void note_later_inputs(const struct input *input, int64_t time_ms)
@@ -312,7 +320,7 @@ static void note_later_inputs(const struct input *input, int64_t time_ms)
     FOR_EACH_INPUT (other, assigned) {
         if (other != input && other->source != NULL && other->buffered > 0) {
             node_times_raise_next(assigned->task->times, other->position,
-                                  smaller(time_ms, inputs_peek(other, 0)->time_ms));
+                                  smaller(time_ms, first_buffered_time(other)));
         } else if (assigned->task->sub->awaits && !inputs_read_first(assigned) &&
                    graph_awaits(graph, &graph->topics[input->index],
                                 &graph->topics[other->index])) {
@@ -343,7 +351,7 @@ void watermark_take_record(const struct input *input, leat_record *record)
         if (assigned->task->sub->looped && !watch->repartition) {
             mark_busy_downstream(input);
         }
-        if (assigned->task->order != NULL) { /* Only a task with a sorter needs it. */
+        if (assigned->task->order != NULL && time.counts) { /* Only sorters need it. */
             note_later_inputs(input, record->timestamp_ms);
         }
         note_idle(assigned);

@@ -267,7 +267,7 @@ static bool is_table_clock(const struct graph_follow *follow)
 }
 
 /* Returns how far a busy clock at `time` lets a node go. A plugin's timers need not wait for a row
-   that is known to be later. Its records would wait with them, and see later rows of other tables. */
+   that is known to be later. Its records would wait too, and see later rows of other tables. */
 static inline int64_t busy_time(const struct node_times *times, const struct graph_node *node,
                                 const struct graph_follow *follow, int64_t time)
 {
