@@ -94,3 +94,16 @@ class Data:
         """All its rows are there before the first run. They may be newer than all records, as after `produce`."""
         shift_ms = self.random.choice((-1, 1)) * (self.span + 30) * self.unit_ms
         return [record | {"arrival": 0, "timestamp_ms": record["timestamp_ms"] + shift_ms} for record in self.table()]
+
+    def refreshed_table(self):
+        """A loaded table whose final rows are written again among the records, seldom or often, and perhaps with old timestamps.
+
+        A record finds the same row whenever it looks, but the time of the table moves while the job runs.
+        """
+        shift_ms = (self.span + 30) * self.unit_ms
+        loaded = [record | {"arrival": 0, "timestamp_ms": record["timestamp_ms"] - 2 * shift_ms} for record in self.table()]
+        rows = list({record["key"]: record for record in loaded}.values())
+        lag_ms = self.random.choice((0, 0, self.duration_ms(10), shift_ms))
+        times = dict.fromkeys(arrival for arrival, _ in self.times(self.random.choice((2, 6, self.count)), 0))
+        return loaded + [self.random.choice(rows) | {"arrival": arrival, "timestamp_ms": arrival - lag_ms}
+                         for arrival in times if rows]

@@ -90,9 +90,10 @@ def timed_on_one_partition(drawing):
 
 
 def timed_with_table(drawing):
-    """The rows are older or newer than all records, and must not move the time."""
+    """The rows must not move the time, nor let a record overtake a timer."""
     left = drawing.stream()
-    right = drawing.source(drawing.data.loaded_table(), placement="hashed")
+    rows = drawing.data.refreshed_table() if drawing.chance(0.6) else drawing.data.loaded_table()
+    right = drawing.source(rows, placement="hashed")
     params, keys = draw_for(drawing, left, may_be_python=False)
     node, _ = join_node(drawing, "timed_with_table", left, right, params, {"left": join_key(drawing, left), "right": "key"})
     node |= keys
@@ -106,5 +107,5 @@ def rekeyed_in_python(drawing):
     return node, replace(flow, placement="scattered")
 
 
-WITH_STATE = {timed: 5, timed_on_one_partition: 0.5, timed_with_table: 0.8}
+WITH_STATE = {timed: 5, timed_on_one_partition: 0.5, timed_with_table: 1.5}
 WEIGHTS = WITH_STATE | {rekeyed_in_python: 0.5}
