@@ -22,9 +22,11 @@ struct input_private {
     int64_t purged, purged_us; /* the offset and time of the last purge */
     struct buffered_record *ring;
     size_t first, capacity;
-    int64_t size; /* of the buffered keys and values */
+    size_t timeless; /* So many records at the front are known to have no event time. */
+    int64_t size;    /* of the buffered keys and values */
     struct broker_record held;
     bool paused, throttled;
+    bool holds_timers;          /* of a plugin, as its lookup table (S12) */
     bool offset_gone;           /* The group has lost an offset that this worker knew. */
     uint32_t committed_done;    /* `done` as of `committed` */
     uint32_t processed, failed; /* records in the open transaction */
@@ -141,6 +143,7 @@ static void drop_buffer(struct inputs *inputs, struct input *input)
         input->assigned->put_back = NULL;
     }
     input->buffered = 0;
+    input->private->timeless = 0;
     input->private->size = 0;
     input->private->paused = input->private->throttled = false;
     answers_drop(input->assigned->task, input->position);
@@ -239,6 +242,19 @@ static void compare_logs(struct log_check *check, const struct assignment *assig
 
 /* ---- The inputs of a task ---- */
 
+static bool holds_timers(const struct task *task, uint32_t source)
+{
+    const struct graph *graph = task->program->graph;
+    bool holds = false;
+    for (uint32_t i = 0; i < task->sub->node_count; i++) {
+        uint32_t node = task->sub->nodes[i];
+        holds |= graph_waits_behind_timers(&graph->nodes[node]) &&
+                 graph_reaches(graph, source, node, GRAPH_IN_TASK) &&
+                 !graph_reaches(graph, source, node, GRAPH_AS_STREAM);
+    }
+    return holds;
+}
+
 void inputs_add(struct inputs *inputs, struct assigned_task *assigned, uint32_t topic)
 {
     const struct environment *env = inputs->env;
@@ -271,6 +287,7 @@ void inputs_add(struct inputs *inputs, struct assigned_task *assigned, uint32_t 
         .end = -1,
         .private = memory_allocate(sizeof *input->private),
     };
+    input->private->holds_timers = source != NULL && holds_timers(task, read->node);
     if (source != NULL && broker_log_may_change(env->broker, read->name)) {
         input->log = memory_allocate(sizeof *input->log);
     }
@@ -834,12 +851,27 @@ enum status inputs_push_pack(struct inputs *inputs, const struct input *input,
     return pause_if_full(inputs, input, error);
 }
 
+/* A tombstone in a table that holds timers back is due no later than the row behind it. */
+static int64_t due_time(const struct input *input)
+{
+    const struct buffered_record *row =
+        input->private->holds_timers ? inputs_peek_timed(input) : NULL;
+    return smaller(buffered(input, 0)->time_ms, row == NULL ? INT64_MAX : row->time_ms);
+}
+
 static bool comes_before(const struct input *input, const struct input *other)
 {
     const struct graph_topic *topics = input->assigned->task->program->graph->topics;
-    int64_t time_ms = buffered(input, 0)->time_ms, other_ms = buffered(other, 0)->time_ms;
+    int64_t time_ms = due_time(input), other_ms = due_time(other);
     return time_ms != other_ms ? time_ms < other_ms
                                : topics[input->index].wins_ties && !topics[other->index].wins_ties;
+}
+
+/* Whether a table that holds timers back has yet to show the row after its buffered tombstones. */
+static bool next_row_is_unknown(const struct input *input)
+{
+    return input->private->holds_timers && input->end < 0 && !input->private->paused &&
+           inputs_peek_timed(input) == NULL;
 }
 
 static struct input *earliest(const struct assigned_task *assigned, int64_t now_us)
@@ -850,7 +882,8 @@ static struct input *earliest(const struct assigned_task *assigned, int64_t now_
         if (read_first && input->next >= input->first_end) {
             continue;
         }
-        if (input->buffered == 0 && (input->end < 0 || now_us - input->end_us < input->idle_us)) {
+        if (input->buffered == 0 ? input->end < 0 || now_us - input->end_us < input->idle_us
+                                 : next_row_is_unknown(input)) {
             return NULL;
         }
         if (input->buffered > 0 && (best == NULL || comes_before(input, best))) {
@@ -904,10 +937,23 @@ const struct buffered_record *inputs_peek(const struct input *input, size_t inde
     return buffered(input, index);
 }
 
+const struct buffered_record *inputs_peek_timed(const struct input *input)
+{
+    for (size_t *index = &input->private->timeless; *index < input->buffered; *index += 1) {
+        const struct buffered_record *next = buffered(input, *index);
+        const leat_record record = record_view(&next->record, input->topic, input->partition);
+        if (source_time_counts(input->source, &record)) {
+            return next;
+        }
+    }
+    return NULL;
+}
+
 struct buffered_record inputs_pop(const struct input *input)
 {
     struct input_private *buffer = input->private;
     const struct buffered_record *record = &buffer->ring[buffer->first];
+    buffer->timeless -= buffer->timeless > 0;
     buffer->first = (buffer->first + 1) % buffer->capacity;
     buffer->size -= (int64_t)(record->record.key.size + record->record.value.size);
     writable(input)->buffered -= 1;
@@ -921,6 +967,7 @@ void inputs_put_back(const struct input *input, const struct buffered_record *re
     grow_if_full(input);
     buffer->first = (buffer->first + buffer->capacity - 1) % buffer->capacity;
     buffer->ring[buffer->first] = *record;
+    buffer->timeless = 0;
     buffer->size += (int64_t)(record->record.key.size + record->record.value.size);
     writable(input)->buffered += 1;
     input->assigned->put_back = input;

@@ -177,6 +177,26 @@ class Order(Case):
                 self.run_beside_rows({"slow": 5 * HOUR, "rows": HOUR})
                 self.assertEqual(self.results(), sorted((key, at - (at - START + 1) % HOUR, at) for key, at in self.EVENTS))
 
+    def test_tombstones_in_one_table_let_no_record_see_a_later_row_of_another(self):
+        """`kinds` has an r for each row and a t for each tombstone, which has only the broker's timestamp."""
+        params = {"lookup": True, "shows_rows": True}
+        upstream = {"use": ALARMS, "from": {"in": "in", "table": "slow"}, "params": {**params, "timeout": HOUR}}
+        sources = {name: {"topic": name, "timestamp": "at", "timestamp_unit": "ms"} for name in ("in", "slow")}
+        times = range(START - 1, self.EVENTS[-1][1] + HOUR, HOUR)
+        for kinds, ahead_ms in itertools.product(("rttrtrttr", "rrt"), (0, 1000 * HOUR)):
+            with self.subTest(kinds=kinds, ahead_ms=ahead_ms), harness.Job() as self.job:
+                self.define(params, upstream, {"sources": {**sources, "rows": {"topic": "rows"}}}, by=None,
+                            **{"from": {"in": "up", "table": "rows"}})
+                self.job.create_topics()
+                self.job.run()
+                rows = [{"key": "k", "value": {"at": at} if kind == "r" else None, "timestamp_ms": at + ahead_ms}
+                        for kind, at in zip(kinds, times[::24 // len(kinds)], strict=False)]
+                self.job.produce("slow", rows)
+                self.job.produce("rows", [{"key": "k", "value": {}, "timestamp_ms": at} for at in times])
+                self.send(self.EVENTS)
+                self.job.run("--close-windows")
+                self.assertEqual(self.results(), sorted((key, at - (at - START + 1) % HOUR, at) for key, at in self.EVENTS))
+
     def test_the_timestamp_of_a_tombstone_makes_no_row_behind_it_late(self):
         windows = {"use": "aggregate", "from": "rows", "where": "value IS NOT NULL",
                    "params": {"window": "tumbling", "size": "20s", "grace": "0s", "columns": ["count(*) AS n"]}}

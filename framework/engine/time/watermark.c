@@ -188,6 +188,15 @@ static bool is_idle(const struct input *input)
     return options->until_end || input->end == watch->idle_end;
 }
 
+/* Whether an input has been at its end for long enough to be idle. Only a task with several inputs
+   waits for one of them, and a sorter for its only one. */
+static bool may_be_idle(const struct input *input)
+{
+    const struct assigned_task *assigned = input->assigned;
+    return (assigned->input_count > 1 || assigned->task->order != NULL) &&
+           assigned->watermark->all->env->now_us - input->end_us >= larger(input->idle_us, IDLE_US);
+}
+
 static void note_idle(const struct assigned_task *assigned)
 {
     FOR_EACH_INPUT (input, assigned) {
@@ -303,12 +312,16 @@ __attribute__((cold)) static void warn_ahead(const struct input *input, const le
     }
 }
 
-/* Returns the event time of a source's first buffered record, or NO_TIME if it has none. */
+/* Returns the next event time in the buffer of a source. Tombstones may have none. If only such are
+   left, it is INT64_MAX once the source would be idle without them, and NO_TIME before. */
 static int64_t first_buffered_time(const struct input *input)
 {
-    const struct buffered_record *first = inputs_peek(input, 0);
-    const leat_record record = record_view(&first->record, input->topic, input->partition);
-    return source_time_counts(input->source, &record) ? first->time_ms : NO_TIME;
+    const struct buffered_record *next = inputs_peek_timed(input);
+    if (next != NULL) {
+        return next->time_ms;
+    }
+    bool until_end = input->assigned->watermark->all->options->until_end;
+    return input->end >= 0 && (until_end || may_be_idle(input)) ? INT64_MAX : NO_TIME;
 }
 
 /* Tells the task which other inputs have nothing more before the record that it takes. Those are
@@ -968,15 +981,6 @@ static bool needs_fetch(const struct input *input)
 {
     const struct input_watch *watch = watch_of(input);
     return (watch->timed || input->first_end == FIRST_END_UNKNOWN) && needs_time(input->assigned);
-}
-
-/* Whether an input has been at its end for long enough to be idle. Only a task with several inputs
-   waits for one of them, and a sorter for its only one. */
-static bool may_be_idle(const struct input *input)
-{
-    const struct assigned_task *assigned = input->assigned;
-    return (assigned->input_count > 1 || assigned->task->order != NULL) &&
-           assigned->watermark->all->env->now_us - input->end_us >= larger(input->idle_us, IDLE_US);
 }
 
 /* Whether to ask the broker where an input ends. The question is repeated for as long as the input
