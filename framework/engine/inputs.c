@@ -942,7 +942,7 @@ const struct buffered_record *inputs_peek_timed(const struct input *input)
     for (size_t *index = &input->private->timeless; *index < input->buffered; *index += 1) {
         const struct buffered_record *next = buffered(input, *index);
         const leat_record record = record_view(&next->record, input->topic, input->partition);
-        if (source_time_counts(input->source, &record)) {
+        if (next->time_ms >= 0 && source_time_counts(input->source, &record)) {
             return next;
         }
     }

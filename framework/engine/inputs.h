@@ -195,7 +195,7 @@ enum status inputs_push_pack(struct inputs *inputs, const struct input *input,
 /** The input whose first buffered record is the task's next. NULL while an earlier one may come. */
 const struct input *inputs_next(const struct inputs *inputs, const struct assigned_task *assigned);
 const struct buffered_record *inputs_peek(const struct input *input, size_t index);
-/** A source's first buffered record whose timestamp is event time, or NULL. */
+/** A source's first buffered record that has a valid event time, or NULL. */
 const struct buffered_record *inputs_peek_timed(const struct input *input);
 /** Takes the first record from the buffer. */
 struct buffered_record inputs_pop(const struct input *input);

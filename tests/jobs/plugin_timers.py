@@ -197,6 +197,19 @@ class Order(Case):
                 self.job.run("--close-windows")
                 self.assertEqual(self.results(), sorted((key, at - (at - START + 1) % HOUR, at) for key, at in self.EVENTS))
 
+    def test_a_row_without_a_valid_time_brings_no_tombstone_forward(self):
+        sources = {name: {"topic": name, "timestamp": "at", "timestamp_unit": "ms"} for name in ("in", "rows")}
+        self.define({"lookup": True, "shows_rows": True, "timeout": HOUR}, top={"sources": sources, "on_error": "skip"}, by=None,
+                    **{"from": {"in": "in", "table": "rows"}})
+        self.job.create_topics()
+        self.job.run()
+        rows = [({"at": START - 1}, START - 1), (None, START + 9 * HOUR), ({"at": "never"}, START + 9 * HOUR)]
+        self.job.produce("rows", [{"key": "k", "value": value, "timestamp_ms": at} for value, at in rows])
+        self.send(self.EVENTS)
+        self.job.run("--close-windows")
+        self.assertEqual(self.results(),
+                         sorted((key, START - 1 if at < START + 9 * HOUR else START + 9 * HOUR, at) for key, at in self.EVENTS))
+
     def test_the_timestamp_of_a_tombstone_makes_no_row_behind_it_late(self):
         windows = {"use": "aggregate", "from": "rows", "where": "value IS NOT NULL",
                    "params": {"window": "tumbling", "size": "20s", "grace": "0s", "columns": ["count(*) AS n"]}}
