@@ -18,6 +18,14 @@ enum {
     SHORT_RESTORE = 256 /* offsets */
 };
 
+struct scan {
+    bool active;    /* The consumer reads at `offset` and not at `fetched`. */
+    bool moving;    /* The consumer delivers from a former position until inputs_assign. */
+    bool found;     /* The record before `offset` is the next row. */
+    int64_t offset; /* No other record from `fetched` up to this has an event time. */
+    int64_t row_ms; /* if `found` */
+};
+
 struct input_private {
     int64_t purged, purged_us; /* the offset and time of the last purge */
     struct buffered_record *ring;
@@ -25,6 +33,7 @@ struct input_private {
     size_t timeless; /* So many records at the front are known to have no event time. */
     int64_t size;    /* of the buffered keys and values */
     struct broker_record held;
+    struct scan scan;
     bool paused, throttled;
     bool holds_timers;          /* of a plugin, as its lookup table (S12) */
     bool offset_gone;           /* The group has lost an offset that this worker knew. */
@@ -123,6 +132,12 @@ void inputs_release_record(struct inputs *inputs, struct broker_record *record)
     }
 }
 
+/* The offset from which the consumer reads. */
+static int64_t *read_offset(struct input *input)
+{
+    return input->private->scan.active ? &input->private->scan.offset : &input->fetched;
+}
+
 static void move_next(struct input *input, int64_t offset, uint32_t done)
 {
     input->next = offset;
@@ -144,6 +159,7 @@ static void drop_buffer(struct inputs *inputs, struct input *input)
     }
     input->buffered = 0;
     input->private->timeless = 0;
+    input->private->scan = (struct scan){0};
     input->private->size = 0;
     input->private->paused = input->private->throttled = false;
     answers_drop(input->assigned->task, input->position);
@@ -200,7 +216,7 @@ static bool is_in_doubt(const struct input *input, const struct consumer *consum
 /* Buffered records will be processed too, so the log must still have the last of them. */
 static struct fingerprint newest_received(const struct input *input)
 {
-    if (input->held != NULL) {
+    if (input->held != NULL && !input->private->scan.active) {
         return fingerprint_of(input->held);
     }
     return input->buffered == 0 ? (struct fingerprint){0}
@@ -252,7 +268,7 @@ static bool holds_timers(const struct task *task, uint32_t source)
                  graph_reaches(graph, source, node, GRAPH_IN_TASK) &&
                  !graph_reaches(graph, source, node, GRAPH_AS_STREAM);
     }
-    return holds;
+    return holds && task->sub->input_count > 1;
 }
 
 void inputs_add(struct inputs *inputs, struct assigned_task *assigned, uint32_t topic)
@@ -506,14 +522,20 @@ enum status inputs_assign(struct inputs *inputs, struct error *error)
                 input->slot = input->slot == NO_SLOT ? take_slot(inputs, input) : input->slot;
                 input->end = -1;
                 list[count++] = (struct consumer_assignment){input->topic, input->partition,
-                                                             input->slot,  input->fetched,
+                                                             input->slot,  *read_offset(input),
                                                              false,        input->private->paused};
             }
         }
     }
     enum status status = assignment_accept(inputs->assignment, list, count, error);
     env_tick(inputs->env);
-    return status;
+    TRY(status);
+    FOR_EACH_TASK (assigned, inputs->assignment) {
+        FOR_EACH_INPUT (input, assigned) {
+            input->private->scan.moving = false;
+        }
+    }
+    return STATUS_OK;
 }
 
 bool input_names_task(const struct input *input)
@@ -597,10 +619,10 @@ const struct input *inputs_of_slot(const struct inputs *inputs, uint32_t slot)
 const struct input *inputs_receive(struct inputs *inputs, const struct broker_record *record)
 {
     struct input *input = writable(inputs_of_slot(inputs, record->slot));
-    if (input == NULL || record->offset < input->fetched) {
+    if (input == NULL || input->private->scan.moving || record->offset < *read_offset(input)) {
         return NULL;
     }
-    input->fetched = record->offset + 1;
+    *read_offset(input) = record->offset + 1;
     input->end = -1;
     return input;
 }
@@ -610,7 +632,7 @@ const struct input *inputs_receive(struct inputs *inputs, const struct broker_re
 static void skip_to_end(struct input *input)
 {
     ensure(input->next <= input->fetched);
-    if (input->buffered == 0 && input->end > input->next) {
+    if (input->buffered == 0 && input->end > input->next && !input->private->scan.active) {
         move_next(input, input->end, 0);
         input->fetched = larger(input->fetched, input->end);
     }
@@ -618,6 +640,9 @@ static void skip_to_end(struct input *input)
 
 void inputs_reach_end(struct inputs *inputs, const struct input *input, int64_t offset)
 {
+    if (input->private->scan.moving) {
+        return;
+    }
     writable(input)->end = offset;
     writable(input)->end_us = inputs->env->now_us;
     skip_to_end(writable(input));
@@ -680,6 +705,9 @@ enum status inputs_handle_lost_offset(struct inputs *inputs, const struct input 
                                    &offset, error));
         TRY(go_on_at(inputs, writable(input), offset, end, error));
     }
+    /* The lost offset may be that of a scan. */
+    input->private->scan.offset = input->fetched;
+    input->private->scan.found = false;
     assignment_mark_stale(inputs->assignment); /* the consumer has stopped reading the partition */
     return STATUS_OK;
 }
@@ -760,7 +788,7 @@ void inputs_show_wait(const struct input *input, const char *awaited)
 enum status inputs_unhold(struct inputs *inputs, const struct input *input,
                           struct broker_record *record, struct error *error)
 {
-    if (has_room(input)) {
+    if (has_room(input) || input->private->scan.active) {
         TRY(set_paused(inputs, input, false, error));
     }
     *record = *input->held;
@@ -799,6 +827,67 @@ static inline void push(struct inputs *inputs, const struct input *input,
     buffer->size += (int64_t)(record->record.key.size + record->record.value.size);
 }
 
+static bool has_event_time(const struct input *input, const struct buffered_record *candidate)
+{
+    const leat_record record = record_view(&candidate->record, input->topic, input->partition);
+    return candidate->time_ms >= 0 && source_time_counts(input->source, &record);
+}
+
+int64_t inputs_next_time(const struct input *input)
+{
+    for (size_t *index = &input->private->timeless; *index < input->buffered; *index += 1) {
+        if (has_event_time(input, buffered(input, *index))) {
+            return buffered(input, *index)->time_ms;
+        }
+    }
+    const struct scan *scan = &input->private->scan;
+    return scan->found && input->fetched < scan->offset ? scan->row_ms : NO_TIME;
+}
+
+/* Recovery assigns the new position. To do it here could answer a rebalance too early. */
+static void move_consumer(struct inputs *inputs, const struct input *input)
+{
+    input->private->scan.moving = true;
+    writable(input)->end = -1;
+    assignment_mark_stale(inputs->assignment);
+}
+
+/* Begins a scan if a table that holds timers back would stay paused without a known next row. What
+   is read first needs none, since it waits for no other input. */
+static enum status scan_if_needed(struct inputs *inputs, const struct input *input,
+                                  struct error *error)
+{
+    struct scan *scan = &input->private->scan;
+    if (!input->private->holds_timers || !input->private->paused || input->held != NULL ||
+        input->fetched <= input->first_end || inputs_next_time(input) != NO_TIME) {
+        return STATUS_OK;
+    }
+    scan->active = true;
+    scan->found = false;
+    scan->offset = larger(scan->offset, input->fetched);
+    if (scan->offset > input->fetched) { /* An earlier scan has come so far. */
+        move_consumer(inputs, input);
+    }
+    return set_paused(inputs, input, false, error);
+}
+
+static enum status end_scan(struct inputs *inputs, const struct input *input, struct error *error)
+{
+    input->private->scan.active = false;
+    move_consumer(inputs, input);
+    return set_paused(inputs, input, !has_room(input), error);
+}
+
+static enum status scan_record(struct inputs *inputs, const struct input *input,
+                               struct buffered_record record, struct error *error)
+{
+    struct scan *scan = &input->private->scan;
+    scan->found = has_event_time(input, &record);
+    scan->row_ms = record.time_ms;
+    inputs_release_record(inputs, &record.record);
+    return scan->found ? end_scan(inputs, input, error) : STATUS_OK;
+}
+
 static enum status pause_if_full(struct inputs *inputs, const struct input *input,
                                  struct error *error)
 {
@@ -810,8 +899,12 @@ static enum status pause_if_full(struct inputs *inputs, const struct input *inpu
 enum status inputs_push(struct inputs *inputs, const struct input *input,
                         const struct buffered_record *record, struct error *error)
 {
+    if (input->private->scan.active) {
+        return scan_record(inputs, input, *record, error);
+    }
     push(inputs, input, record);
-    return pause_if_full(inputs, input, error);
+    TRY(pause_if_full(inputs, input, error));
+    return scan_if_needed(inputs, input, error);
 }
 
 /* `done` records are to be left out, so the record must be the pack that they were counted in. */
@@ -854,9 +947,8 @@ enum status inputs_push_pack(struct inputs *inputs, const struct input *input,
 /* A tombstone in a table that holds timers back is due no later than the row behind it. */
 static int64_t due_time(const struct input *input)
 {
-    const struct buffered_record *row =
-        input->private->holds_timers ? inputs_peek_timed(input) : NULL;
-    return smaller(buffered(input, 0)->time_ms, row == NULL ? INT64_MAX : row->time_ms);
+    int64_t row_ms = input->private->holds_timers ? inputs_next_time(input) : NO_TIME;
+    return smaller(buffered(input, 0)->time_ms, row_ms == NO_TIME ? INT64_MAX : row_ms);
 }
 
 static bool comes_before(const struct input *input, const struct input *other)
@@ -870,8 +962,8 @@ static bool comes_before(const struct input *input, const struct input *other)
 /* Whether a table that holds timers back has yet to show the row after its buffered tombstones. */
 static bool next_row_is_unknown(const struct input *input)
 {
-    return input->private->holds_timers && input->end < 0 && !input->private->paused &&
-           inputs_peek_timed(input) == NULL;
+    return input->private->holds_timers && input->end < 0 &&
+           (!input->private->paused || input->held != NULL) && inputs_next_time(input) == NO_TIME;
 }
 
 static struct input *earliest(const struct assigned_task *assigned, int64_t now_us)
@@ -937,18 +1029,6 @@ const struct buffered_record *inputs_peek(const struct input *input, size_t inde
     return buffered(input, index);
 }
 
-const struct buffered_record *inputs_peek_timed(const struct input *input)
-{
-    for (size_t *index = &input->private->timeless; *index < input->buffered; *index += 1) {
-        const struct buffered_record *next = buffered(input, *index);
-        const leat_record record = record_view(&next->record, input->topic, input->partition);
-        if (next->time_ms >= 0 && source_time_counts(input->source, &record)) {
-            return next;
-        }
-    }
-    return NULL;
-}
-
 struct buffered_record inputs_pop(const struct input *input)
 {
     struct input_private *buffer = input->private;
@@ -982,11 +1062,14 @@ bool inputs_are_pressing(const struct inputs *inputs, const struct input *input)
 enum status inputs_refill(struct inputs *inputs, const struct input *input, struct error *error)
 {
     const struct input_private *buffer = input->private;
+    if (buffer->scan.active && input->held == NULL && has_room(input)) {
+        TRY(end_scan(inputs, input, error));
+    }
     if (buffer->paused && !buffer->throttled && input->held == NULL && has_room(input)) {
         TRY(set_paused(inputs, input, false, error));
     }
     skip_to_end(writable(input));
-    return STATUS_OK;
+    return scan_if_needed(inputs, input, error);
 }
 
 enum status inputs_throttle(struct inputs *inputs, const struct input *input, bool paused,

@@ -17,6 +17,9 @@
  *               says nothing about the rows to come. A record of another input waits for a fetch of
  *               the table's watermark that began after the record had arrived, until that watermark
  *               is past the record's time and the table is buffered up to the fetched end.
+ *   scan        the search for the next row of a plugin's lookup table, behind a buffer that is
+ *               full of tombstones without event time. It drops what it reads and leaves `fetched`
+ *               as it is, so the buffer gets those records later.
  *
  * A task with several inputs takes the record with the earliest timestamp, and waits for an empty
  * input until that is known to be at its end (as in KIP-353 and KIP-695). A partition is never
@@ -180,7 +183,7 @@ static inline bool inputs_buffer(const struct assigned_task *assigned)
 {
     return assigned->input_count > 1 || assigned->task->prepares;
 }
-/** Buffers a record of such a task. A full buffer pauses the partition. */
+/** Buffers a record of such a task. A full buffer pauses the partition, or begins a scan. */
 enum status inputs_push(struct inputs *inputs, const struct input *input,
                         const struct buffered_record *record, struct error *error);
 /** Whether the record that inputs_receive has just taken must go through inputs_push_pack. */
@@ -195,8 +198,8 @@ enum status inputs_push_pack(struct inputs *inputs, const struct input *input,
 /** The input whose first buffered record is the task's next. NULL while an earlier one may come. */
 const struct input *inputs_next(const struct inputs *inputs, const struct assigned_task *assigned);
 const struct buffered_record *inputs_peek(const struct input *input, size_t index);
-/** A source's first buffered record that has a valid event time, or NULL. */
-const struct buffered_record *inputs_peek_timed(const struct input *input);
+/** The first valid event time in a source's buffer, or behind it after a scan; else NO_TIME. */
+int64_t inputs_next_time(const struct input *input);
 /** Takes the first record from the buffer. */
 struct buffered_record inputs_pop(const struct input *input);
 /** Keeps a record that has just been popped, or has passed an empty buffer. The task's `put_back`

@@ -197,6 +197,32 @@ class Order(Case):
                 self.job.run("--close-windows")
                 self.assertEqual(self.results(), sorted((key, at - (at - START + 1) % HOUR, at) for key, at in self.EVENTS))
 
+    def test_more_tombstones_than_a_buffer_takes_hide_no_row_behind_them(self):
+        """Tombstones follow the second and the third row, and are stamped before or long after the next.
+
+        A buffer takes 10,000 records or 1 MiB.
+        """
+        sources = {name: {"topic": name, "timestamp": "at", "timestamp_unit": "ms"} for name in ("in", "rows")}
+        rows = [{"key": "k", "value": {"at": at}} for at in range(START - 1, self.EVENTS[-1][1] + 5 * HOUR, 5 * HOUR)]
+        sinks = {"out": {"topic": "out", "from": "n"}, "copy": {"topic": "copy", "from": "rows"}}
+        cases = [(12000, 5, 1000, rows[2:]), (2500, 1000, 1000, rows[2:]), (2500, 1000, 6, rows[2:]), (2500, 1000, 6, [])]
+        for count, key_size, hours, behind in cases:
+            with self.subTest(count=count, hours=hours, behind=len(behind)), harness.Job() as self.job:
+                self.define({"lookup": True, "shows_rows": True, "timeout": HOUR}, top={"sources": sources, "sinks": sinks},
+                            by=None, **{"from": {"in": "in", "table": "rows"}})
+                self.job.create_topics()
+                self.job.run()
+                stamps = [START + hours * HOUR, START + (hours + 5) * HOUR]
+                first, second = ([{"key": f"{i:0{key_size}}", "value": None, "timestamp_ms": at} for i in range(count)]
+                                 for at in stamps)
+                table = rows[:2] + first + behind[:1] + second + behind[1:]
+                self.job.produce("rows", table)
+                self.send(self.EVENTS)
+                self.job.run("--close-windows")
+                times = [row["value"]["at"] for row in rows[:2] + behind] + stamps
+                self.assertEqual(self.results(), sorted((key, max(t for t in times if t <= at), at) for key, at in self.EVENTS))
+                self.assertEqual([record["key"] for record in self.job.consume("copy")], [row["key"] for row in table])
+
     def test_a_row_without_a_valid_time_brings_no_tombstone_forward(self):
         sources = {name: {"topic": name, "timestamp": "at", "timestamp_unit": "ms"} for name in ("in", "rows")}
         self.define({"lookup": True, "shows_rows": True, "timeout": HOUR}, top={"sources": sources, "on_error": "skip"}, by=None,

@@ -312,13 +312,13 @@ __attribute__((cold)) static void warn_ahead(const struct input *input, const le
     }
 }
 
-/* Returns the next event time in the buffer of a source. Tombstones may have none. If only such are
-   left, it is INT64_MAX once the source would be idle without them, and NO_TIME before. */
+/* Returns the next event time of a source with buffered records. Tombstones may have none. If only
+   such are left, it is INT64_MAX once the source would be idle without them, and NO_TIME before. */
 static int64_t first_buffered_time(const struct input *input)
 {
-    const struct buffered_record *next = inputs_peek_timed(input);
-    if (next != NULL) {
-        return next->time_ms;
+    int64_t time_ms = inputs_next_time(input);
+    if (time_ms != NO_TIME) {
+        return time_ms;
     }
     bool until_end = input->assigned->watermark->all->options->until_end;
     return input->end >= 0 && (until_end || may_be_idle(input)) ? INT64_MAX : NO_TIME;
