@@ -3,6 +3,7 @@
 
 #include "base/log.h"
 #include "engine/change/shape.h"
+#include "engine/time/fetch.h"
 #include "policy/start.h"
 #include "task/answers.h"
 #include "topology/source_time.h"
@@ -34,6 +35,8 @@ struct input_private {
     int64_t size;    /* of the buffered keys and values */
     struct broker_record held;
     struct scan scan;
+    int64_t quiet_us; /* `end_us`; if it holds timers, that of the first end after its last row */
+    bool keeps_quiet; /* It holds timers, and has got no row since `quiet_us`. */
     bool paused, throttled;
     bool holds_timers;          /* of a plugin, as its lookup table (S12) */
     bool offset_gone;           /* The group has lost an offset that this worker knew. */
@@ -160,6 +163,7 @@ static void drop_buffer(struct inputs *inputs, struct input *input)
     input->buffered = 0;
     input->private->timeless = 0;
     input->private->scan = (struct scan){0};
+    input->private->keeps_quiet = false;
     input->private->size = 0;
     input->private->paused = input->private->throttled = false;
     answers_drop(input->assigned->task, input->position);
@@ -268,7 +272,7 @@ static bool holds_timers(const struct task *task, uint32_t source)
                  graph_reaches(graph, source, node, GRAPH_IN_TASK) &&
                  !graph_reaches(graph, source, node, GRAPH_AS_STREAM);
     }
-    return holds && task->sub->input_count > 1;
+    return holds;
 }
 
 void inputs_add(struct inputs *inputs, struct assigned_task *assigned, uint32_t topic)
@@ -645,6 +649,10 @@ void inputs_reach_end(struct inputs *inputs, const struct input *input, int64_t 
     }
     writable(input)->end = offset;
     writable(input)->end_us = inputs->env->now_us;
+    if (!input->private->keeps_quiet) {
+        input->private->quiet_us = inputs->env->now_us;
+        input->private->keeps_quiet = input->private->holds_timers;
+    }
     skip_to_end(writable(input));
 }
 
@@ -833,7 +841,8 @@ static bool has_event_time(const struct input *input, const struct buffered_reco
     return candidate->time_ms >= 0 && source_time_counts(input->source, &record);
 }
 
-int64_t inputs_next_time(const struct input *input)
+/* Returns the first valid event time in the buffer, or behind it after a scan; else NO_TIME. */
+static int64_t next_row_time(const struct input *input)
 {
     for (size_t *index = &input->private->timeless; *index < input->buffered; *index += 1) {
         if (has_event_time(input, buffered(input, *index))) {
@@ -844,38 +853,43 @@ int64_t inputs_next_time(const struct input *input)
     return scan->found && input->fetched < scan->offset ? scan->row_ms : NO_TIME;
 }
 
-/* Recovery assigns the new position. To do it here could answer a rebalance too early. */
-static void move_consumer(struct inputs *inputs, const struct input *input)
+int64_t inputs_next_time(const struct input *input, int64_t now_us, bool until_end)
 {
-    input->private->scan.moving = true;
-    writable(input)->end = -1;
-    assignment_mark_stale(inputs->assignment);
+    int64_t time_ms = next_row_time(input);
+    if (time_ms != NO_TIME || input->end < 0) {
+        return time_ms;
+    }
+    bool idle = until_end || now_us - input->private->quiet_us >= larger(input->idle_us, IDLE_US);
+    return idle ? INT64_MAX : NO_TIME;
 }
 
-/* Begins a scan if a table that holds timers back would stay paused without a known next row. What
-   is read first needs none, since it waits for no other input. */
-static enum status scan_if_needed(struct inputs *inputs, const struct input *input,
-                                  struct error *error)
+/* Recovery assigns the new position, and applies `paused` then. To assign it here could answer a
+   rebalance too early. */
+static enum status move_consumer(struct inputs *inputs, const struct input *input, bool paused,
+                                 struct error *error)
+{
+    input->private->scan.moving = true;
+    input->private->paused = paused;
+    writable(input)->end = -1;
+    assignment_mark_stale(inputs->assignment);
+    return consumer_pause(assignment_consumer(inputs->assignment), input->slot, true, error);
+}
+
+/* A scan goes on where an earlier one has ended. */
+static enum status begin_scan(struct inputs *inputs, const struct input *input, struct error *error)
 {
     struct scan *scan = &input->private->scan;
-    if (!input->private->holds_timers || !input->private->paused || input->held != NULL ||
-        input->fetched <= input->first_end || inputs_next_time(input) != NO_TIME) {
-        return STATUS_OK;
-    }
     scan->active = true;
     scan->found = false;
     scan->offset = larger(scan->offset, input->fetched);
-    if (scan->offset > input->fetched) { /* An earlier scan has come so far. */
-        move_consumer(inputs, input);
-    }
-    return set_paused(inputs, input, false, error);
+    return scan->offset > input->fetched ? move_consumer(inputs, input, false, error)
+                                         : set_paused(inputs, input, false, error);
 }
 
 static enum status end_scan(struct inputs *inputs, const struct input *input, struct error *error)
 {
     input->private->scan.active = false;
-    move_consumer(inputs, input);
-    return set_paused(inputs, input, !has_room(input), error);
+    return move_consumer(inputs, input, !has_room(input), error);
 }
 
 static enum status scan_record(struct inputs *inputs, const struct input *input,
@@ -885,7 +899,7 @@ static enum status scan_record(struct inputs *inputs, const struct input *input,
     scan->found = has_event_time(input, &record);
     scan->row_ms = record.time_ms;
     inputs_release_record(inputs, &record.record);
-    return scan->found ? end_scan(inputs, input, error) : STATUS_OK;
+    return scan->found || has_room(input) ? end_scan(inputs, input, error) : STATUS_OK;
 }
 
 static enum status pause_if_full(struct inputs *inputs, const struct input *input,
@@ -899,12 +913,14 @@ static enum status pause_if_full(struct inputs *inputs, const struct input *inpu
 enum status inputs_push(struct inputs *inputs, const struct input *input,
                         const struct buffered_record *record, struct error *error)
 {
+    if (input->private->keeps_quiet && has_event_time(input, record)) {
+        input->private->keeps_quiet = false;
+    }
     if (input->private->scan.active) {
         return scan_record(inputs, input, *record, error);
     }
     push(inputs, input, record);
-    TRY(pause_if_full(inputs, input, error));
-    return scan_if_needed(inputs, input, error);
+    return pause_if_full(inputs, input, error);
 }
 
 /* `done` records are to be left out, so the record must be the pack that they were counted in. */
@@ -947,7 +963,7 @@ enum status inputs_push_pack(struct inputs *inputs, const struct input *input,
 /* A tombstone in a table that holds timers back is due no later than the row behind it. */
 static int64_t due_time(const struct input *input)
 {
-    int64_t row_ms = input->private->holds_timers ? inputs_next_time(input) : NO_TIME;
+    int64_t row_ms = input->private->holds_timers ? next_row_time(input) : NO_TIME;
     return smaller(buffered(input, 0)->time_ms, row_ms == NO_TIME ? INT64_MAX : row_ms);
 }
 
@@ -959,13 +975,6 @@ static bool comes_before(const struct input *input, const struct input *other)
                                : topics[input->index].wins_ties && !topics[other->index].wins_ties;
 }
 
-/* Whether a table that holds timers back has yet to show the row after its buffered tombstones. */
-static bool next_row_is_unknown(const struct input *input)
-{
-    return input->private->holds_timers && input->end < 0 &&
-           (!input->private->paused || input->held != NULL) && inputs_next_time(input) == NO_TIME;
-}
-
 static struct input *earliest(const struct assigned_task *assigned, int64_t now_us)
 {
     struct input *best = NULL;
@@ -974,8 +983,7 @@ static struct input *earliest(const struct assigned_task *assigned, int64_t now_
         if (read_first && input->next >= input->first_end) {
             continue;
         }
-        if (input->buffered == 0 ? input->end < 0 || now_us - input->end_us < input->idle_us
-                                 : next_row_is_unknown(input)) {
+        if (input->buffered == 0 && (input->end < 0 || now_us - input->end_us < input->idle_us)) {
             return NULL;
         }
         if (input->buffered > 0 && (best == NULL || comes_before(input, best))) {
@@ -983,6 +991,21 @@ static struct input *earliest(const struct assigned_task *assigned, int64_t now_
         }
     }
     return best;
+}
+
+/* Returns a table whose tombstones may be due before the earliest input's record, because it has
+   yet to show the row after them or to be idle. Returns NULL if there is none. */
+static const struct input *table_without_next_row(const struct environment *env,
+                                                  const struct input *first)
+{
+    FOR_EACH_INPUT (table, first->assigned) {
+        if (table->private->holds_timers && table != first && table->buffered > 0 &&
+            inputs_next_time(table, env->now_us, env->options.until_end) == NO_TIME &&
+            (table->next < table->first_end || !inputs_read_first(first->assigned))) {
+            return table;
+        }
+    }
+    return NULL;
 }
 
 static enum table_wait find_table_wait(const struct input *input, const struct input *table)
@@ -1017,10 +1040,27 @@ static struct input *await_tables(struct input *input)
 const struct input *inputs_next(const struct inputs *inputs, const struct assigned_task *assigned)
 {
     struct input *input = earliest(assigned, inputs->env->now_us);
+    if (input != NULL && table_without_next_row(inputs->env, input) != NULL) {
+        return NULL;
+    }
     if (input != NULL && assigned->task->sub->awaits && !inputs_read_first(assigned)) {
         input = await_tables(input);
     }
     return input;
+}
+
+enum status inputs_scan(struct inputs *inputs, const struct assigned_task *assigned,
+                        struct error *error)
+{
+    FOR_EACH_INPUT (table, assigned) {
+        if (table->private->holds_timers && table->private->paused && table->held == NULL) {
+            const struct input *first = earliest(assigned, inputs->env->now_us);
+            if (first != NULL && table_without_next_row(inputs->env, first) == table) {
+                return begin_scan(inputs, table, error);
+            }
+        }
+    }
+    return STATUS_OK;
 }
 
 const struct buffered_record *inputs_peek(const struct input *input, size_t index)
@@ -1069,7 +1109,7 @@ enum status inputs_refill(struct inputs *inputs, const struct input *input, stru
         TRY(set_paused(inputs, input, false, error));
     }
     skip_to_end(writable(input));
-    return scan_if_needed(inputs, input, error);
+    return STATUS_OK;
 }
 
 enum status inputs_throttle(struct inputs *inputs, const struct input *input, bool paused,

@@ -183,7 +183,7 @@ static inline bool inputs_buffer(const struct assigned_task *assigned)
 {
     return assigned->input_count > 1 || assigned->task->prepares;
 }
-/** Buffers a record of such a task. A full buffer pauses the partition, or begins a scan. */
+/** Buffers a record of such a task. A full buffer pauses the partition. */
 enum status inputs_push(struct inputs *inputs, const struct input *input,
                         const struct buffered_record *record, struct error *error);
 /** Whether the record that inputs_receive has just taken must go through inputs_push_pack. */
@@ -197,9 +197,13 @@ enum status inputs_push_pack(struct inputs *inputs, const struct input *input,
                              struct broker_record *record, struct error *error);
 /** The input whose first buffered record is the task's next. NULL while an earlier one may come. */
 const struct input *inputs_next(const struct inputs *inputs, const struct assigned_task *assigned);
+/** Begins a scan if inputs_next gives NULL for lack of the next row of a paused table. */
+enum status inputs_scan(struct inputs *inputs, const struct assigned_task *assigned,
+                        struct error *error);
 const struct buffered_record *inputs_peek(const struct input *input, size_t index);
-/** The first valid event time in a source's buffer, or behind it after a scan; else NO_TIME. */
-int64_t inputs_next_time(const struct input *input);
+/** The next event time of a source with buffered records. Tombstones may have none. If only such
+ * are left, it is INT64_MAX once the source would be idle without them, and NO_TIME before. */
+int64_t inputs_next_time(const struct input *input, int64_t now_us, bool until_end);
 /** Takes the first record from the buffer. */
 struct buffered_record inputs_pop(const struct input *input);
 /** Keeps a record that has just been popped, or has passed an empty buffer. The task's `put_back`

@@ -526,7 +526,9 @@ static enum status run_buffered(struct process *process, struct assigned_task *a
             break;
         }
     }
-    return STATUS_OK;
+    return input == NULL && assigned->input_count > 1
+               ? inputs_scan(process->inputs, assigned, error)
+               : STATUS_OK;
 }
 
 /* A record without a valid timestamp will fail anyway, so it is ordered before all others. */

@@ -223,6 +223,18 @@ class Order(Case):
                 self.assertEqual(self.results(), sorted((key, max(t for t in times if t <= at), at) for key, at in self.EVENTS))
                 self.assertEqual([record["key"] for record in self.job.consume("copy")], [row["key"] for row in table])
 
+    def test_a_running_job_takes_the_last_tombstone_of_a_table_after_earlier_records(self):
+        sources = {name: {"topic": name, "timestamp": "at", "timestamp_unit": "ms"} for name in ("in", "rows")}
+        self.define({"lookup": True, "shows_rows": True, "timeout": HOUR}, top={"sources": sources}, by=None,
+                    **{"from": {"in": "in", "table": "rows"}})
+        self.job.create_topics()
+        self.job.run()
+        self.job.produce("rows", [{"key": "k", "value": {"at": START - 1}}, {"key": "k", "value": None}])
+        self.send(self.EVENTS)
+        self.job.start("run", stderr=subprocess.DEVNULL)
+        harness.wait_until(lambda: len(self.results()) >= len(self.EVENTS), self.results)
+        self.assertEqual(self.results(), sorted((key, START - 1, at) for key, at in self.EVENTS))
+
     def test_a_row_without_a_valid_time_brings_no_tombstone_forward(self):
         sources = {name: {"topic": name, "timestamp": "at", "timestamp_unit": "ms"} for name in ("in", "rows")}
         self.define({"lookup": True, "shows_rows": True, "timeout": HOUR}, top={"sources": sources, "on_error": "skip"}, by=None,

@@ -312,28 +312,18 @@ __attribute__((cold)) static void warn_ahead(const struct input *input, const le
     }
 }
 
-/* Returns the next event time of a source with buffered records. Tombstones may have none. If only
-   such are left, it is INT64_MAX once the source would be idle without them, and NO_TIME before. */
-static int64_t first_buffered_time(const struct input *input)
-{
-    int64_t time_ms = inputs_next_time(input);
-    if (time_ms != NO_TIME) {
-        return time_ms;
-    }
-    bool until_end = input->assigned->watermark->all->options->until_end;
-    return input->end >= 0 && (until_end || may_be_idle(input)) ? INT64_MAX : NO_TIME;
-}
-
 /* Tells the task which other inputs have nothing more before the record that it takes. Those are
    the sources with a buffered record, and the tables that this one has waited for. */
 static void note_later_inputs(const struct input *input, int64_t time_ms)
 {
     const struct assigned_task *assigned = input->assigned;
     const struct graph *graph = assigned->task->program->graph;
+    const struct watermarks *all = assigned->watermark->all;
     FOR_EACH_INPUT (other, assigned) {
         if (other != input && other->source != NULL && other->buffered > 0) {
+            int64_t next_ms = inputs_next_time(other, all->env->now_us, all->options->until_end);
             node_times_raise_next(assigned->task->times, other->position,
-                                  smaller(time_ms, first_buffered_time(other)));
+                                  smaller(time_ms, next_ms));
         } else if (assigned->task->sub->awaits && !inputs_read_first(assigned) &&
                    graph_awaits(graph, &graph->topics[input->index],
                                 &graph->topics[other->index])) {
