@@ -127,7 +127,7 @@ leat_needs_fixture(kafka_join_upgrade kafka)
 set_property(TEST kafka_packs kafka_join_upgrade APPEND PROPERTY RESOURCE_LOCK release_9a006e8)
 
 # A rolling upgrade from each release. The other cases need what only one release has or lacks.
-foreach(release cdd1ed2 4d16479 9a006e8 55c1283 d6d3549 11a6a22)
+foreach(release cdd1ed2 4d16479 9a006e8 55c1283 d6d3549 264f446)
     set(cases "-k any_release")
     if(release STREQUAL "9a006e8")
         set(cases "-k release -k upgrade")
