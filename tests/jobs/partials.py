@@ -125,6 +125,9 @@ def letters_of(app):
 def warnings_of(log):
     """What the nodes warn of, but for what depends on timing. A number that is rounded warns even if it is then late."""
     lines = re.findall(r'(?m)level=warn component=\w+ (node "\w+": .*?)(?:; the latest came.*)?$', log)
+    # An expression warns once, of the first doubtful value. With several partitions, timing decides which that is.
+    lines = [re.sub(r'^(node "\w+_(?:many|mixed)": columns: ".*?": in .*?), the (?:number|text) .*', r"\1", line)
+             for line in lines]
     return {line for line in lines if " so far" not in line and "which counts as" not in line}
 
 
