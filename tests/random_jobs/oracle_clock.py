@@ -9,7 +9,6 @@ Step = collections.namedtuple("Step", "name node side")
 Path = collections.namedtuple("Path", "source steps")
 Clock = collections.namedtuple("Clock", [
     "times",  # The timestamps of all sources upstream, apart from lookup tables.
-    "source_count",
     "is_shared",  # All records come through a repartition, so all tasks have one watermark.
     "is_one_partition",  # All records are in one partition.
     "is_direct",  # The node reads one source itself, and has no duration in `order`.
@@ -61,5 +60,5 @@ def clock_of(job, name, is_pulled):
     is_direct = len(paths) == len(paths[0].steps) == 1 and paths[0].steps[0].node.get("order", "time") == "time"
     by_records = not any(table_moves_time(step.node) for path in paths for step in path.steps)
     closed = {step.name for path in paths for step in path.steps[:-1] if may_be_closed(step.node)}
-    return Clock([record["timestamp_ms"] for record in records], len(sources), is_shared, is_one_partition, is_direct, closed,
+    return Clock([record["timestamp_ms"] for record in records], is_shared, is_one_partition, is_direct, closed,
                  has_known_start=by_records, has_known_end=by_records and not is_pulled and (is_shared or is_one_partition))

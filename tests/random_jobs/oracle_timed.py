@@ -77,7 +77,7 @@ def tick_times(params, clock, end_ms):
     ticks = range(first_ms + every_ms, end_ms + every_ms + 1, every_ms)
     if not clock.has_known_start:
         raise Undetermined("a table may begin the schedule")
-    if clock.is_shared or clock.source_count > 1:
+    if clock.is_shared:
         return ticks
     if not (clock.is_direct and clock.is_one_partition and times == sorted(times)):
         raise Undetermined("each partition has its own schedule")
