@@ -50,8 +50,10 @@ if(TARGET leat_engine AND TARGET leat_topology AND TARGET leat_plugin AND TARGET
         add_test(NAME simulate_more COMMAND simulate --seeds 21..400)
         add_test(NAME simulate_twice COMMAND simulate --twice 1..20)
         add_test(NAME simulate_rollout COMMAND simulate --seeds 24..24)
-        set_tests_properties(simulate simulate_rollout simulate_more simulate_twice PROPERTIES LABELS simulation TIMEOUT 900
-            ENVIRONMENT "ASAN_OPTIONS=abort_on_error=1:detect_leaks=1")
+        # An import deletes a topic while an assignment with it is on the way.
+        add_test(NAME simulate_import COMMAND simulate --seeds 207..207)
+        set_tests_properties(simulate simulate_rollout simulate_import simulate_more simulate_twice
+            PROPERTIES LABELS simulation TIMEOUT 900 ENVIRONMENT "ASAN_OPTIONS=abort_on_error=1:detect_leaks=1")
         leat_prove_only(simulate_more)
         set_property(TEST simulate_twice APPEND PROPERTY LABELS history)
     endif()

@@ -62,6 +62,10 @@ void sim_cluster_destroy(struct sim_cluster *cluster)
     for (size_t i = 0; i < cluster->group_count; i++) {
         sim_group_free(cluster->groups[i]);
     }
+    for (size_t i = 0; i < cluster->topic_name_count; i++) {
+        free(cluster->topic_names[i]);
+    }
+    free(cluster->topic_names);
     free(cluster->topics);
     free(cluster->transactions);
     free(cluster->groups);

@@ -60,7 +60,7 @@ struct sim_partition {
 };
 
 struct sim_topic {
-    char *name;
+    const char *name; /* in the cluster's `topic_names` */
     uint32_t id;
     struct broker_topic facts;
     struct sim_partition *partitions;
@@ -298,6 +298,8 @@ struct sim_cluster {
     struct sim_statistics statistics;
     struct sim_topic **topics;
     size_t topic_count;
+    char **topic_names; /* They outlive their topics, since assignments on the way point to them. */
+    size_t topic_name_count;
     struct sim_transaction **transactions;
     size_t transaction_count;
     struct sim_group **groups;

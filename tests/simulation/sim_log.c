@@ -23,7 +23,9 @@ struct sim_topic *sim_topic_add(struct sim_cluster *cluster, const char *name, i
 {
     ensure(sim_topic_find(cluster, name) == NULL && partitions > 0);
     struct sim_topic *topic = memory_allocate(sizeof *topic);
-    topic->name = memory_text(name);
+    cluster->topic_names =
+        memory_resize(cluster->topic_names, (cluster->topic_name_count + 1) * sizeof(char *));
+    topic->name = cluster->topic_names[cluster->topic_name_count++] = memory_text(name);
     topic->id = ++cluster->last_topic_id;
     topic->facts = (struct broker_topic){.partition_count = partitions,
                                          .compacted = compacted,
@@ -61,7 +63,6 @@ void sim_topic_free(struct sim_topic *topic)
         free(partition->epochs);
     }
     free(topic->partitions);
-    free(topic->name);
     free(topic);
 }
 
