@@ -133,7 +133,9 @@ def check_restoring_and_behind(browser, run):
     forget_refusals(browser, run, "Restoring")
     look(browser, "restoring", "warn", r"Restoring state of \d+ tasks: \d+ %", r"-\d+\s+restoring \d+ %")
     threading.Thread(target=list, args=[lines], daemon=True).start()
-    look(browser, "behind", "warn", r"Running, \d\dk records behind", r"orders-3\s+running\s+\S+\s+[\d.]+k, 3 h", "lag 3 h")
+    # The repartitions fall behind too, and the page names their packs once it has counted them.
+    look(browser, "behind", "warn", r"Running, \d\dk records (and \S+ packs? of records )?behind",
+         r"orders-3\s+running\s+\S+\s+[\d.]+k, 3 h", "lag 3 h")
     expect(not browser.console, f"the console has {browser.console}")
 
 
