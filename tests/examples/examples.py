@@ -359,14 +359,15 @@ def check_order_book(work, binary):
 
 
 def check_cc_lines(page, work, binary):
-    """The page's lines build a plugin with leat/json.h, with the installation and in a tree that looks like a clone."""
+    """The page's lines build a plugin with leat/json.h, with the installation, an archive's layout and a clone's."""
     clone = work / "clone"
     (clone / "build").mkdir(parents=True)
     (clone / "include").symlink_to(ROOT / "include")
     (clone / "build" / "release").symlink_to(BUILD)
     shutil.copy(ROOT / "examples" / "fraud" / "fraud.c", clone / "mine.c")
-    installed, cloned = re.findall(r"`(cc -shared .*?)`", page.split("## Building\n")[1].split("\n#")[0])
-    for line, program in (installed, binary), (cloned, BUILD):
+    (clone / "leat").symlink_to(binary.parent)
+    installed, unpacked, cloned = re.findall(r"`(cc -shared .*?)`", page.split("## Building\n")[1].split("\n#")[0])
+    for line, program in (installed, binary), (f"HOME={clone}; {unpacked}", binary), (cloned, BUILD):
         assert "fraud" in run_shell(f"{line} && topology operators ./mine.so && rm mine.so", clone, program)
 
 
