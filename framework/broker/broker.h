@@ -166,6 +166,7 @@ struct log_identity {
 struct broker_settings {
     const char *directory; /* local */
     bool read_only;        /* local: nothing will be written, so no writer is waited for */
+    bool transactional;    /* kafka: the properties must also suit a transactional producer */
     int64_t connect_timeout_ms, session_timeout_ms, transaction_timeout_ms, callback_timeout_ms;
     int64_t prefetch_size;                                      /* bytes, per consumer */
     const struct broker_property *common, *consumer, *producer; /* kafka; checked before */

@@ -678,6 +678,9 @@ static enum status maintain(struct writer *writer, struct error *error)
             (error->code == ERROR_NO_TOPIC || error->code == ERROR_OFFSET_LOST)) {
             return status; /* The topic was recreated, and no rebalance need follow. */
         }
+        if (status == STATUS_FATAL && error->code == ERROR_LIMIT) {
+            return status;
+        }
     }
     if (writer->now_us - writer->purged_us >= PURGE_US) {
         purge(writer);

@@ -60,6 +60,8 @@ leat_add_script_test(kafka_joins LABEL kafka prove
     COMMAND "${PROJECT_SOURCE_DIR}/tests/crash/joins.py" --records 8000 --kills 5 --broker "kafka:127.0.0.1:${kafka_port}")
 set_tests_properties(kills_kafka kafka_drain_windows kafka_joins PROPERTIES FIXTURES_REQUIRED kafka)
 
+leat_add_script_test(kafka_refused_settings LABEL kafka COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/refused_settings.py")
+
 leat_add_script_test(kafka_standby LABEL kafka prove
     COMMAND env "LEAT_TEST_KAFKA=127.0.0.1:${kafka_port}" "${PROJECT_SOURCE_DIR}/tests/jobs/standby.py")
 leat_needs_fixture(kafka_standby kafka)
@@ -178,6 +180,7 @@ leat_needs_fixture(kafka_hangs kafka)
 
 leat_add_script_test(kafka_restarts LABEL kafka prove TIMEOUT 900 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/restarts.py")
 leat_add_script_test(kafka_consume_restart LABEL kafka prove TIMEOUT 600 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/consume_restart.py")
+leat_add_script_test(kafka_offset_limit LABEL kafka prove TIMEOUT 600 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/offset_limit.py")
 leat_add_script_test(kafka_try LABEL kafka prove TIMEOUT 600 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/try_command.py")
 leat_add_script_test(kafka_clock_under_kills LABEL kafka prove TIMEOUT 600 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/clock_under_kills.py")
 leat_add_script_test(kafka_operations LABEL kafka prove TIMEOUT 900 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/operations.py")

@@ -12,6 +12,7 @@
 #include "broker/kafka/counts.h"
 #include "broker/kafka/error.h"
 #include "broker/kafka/handle.h"
+#include "broker/kafka/refusal.h"
 #include "broker/kafka/shared.h"
 #include "broker/kafka/token.h"
 
@@ -195,6 +196,39 @@ static enum status check_settings(struct broker_kafka *broker, struct error *err
     return check_sasl(broker, error);
 }
 
+/* Only rd_kafka_new checks a producer's properties against each other. This one has no address and
+   no credentials, so it connects to nothing and reads no file. */
+static enum status check_producer(struct broker_kafka *broker, struct error *error)
+{
+    static const char *const offline[][2] = {{"bootstrap.servers", NULL},
+                                             {"security.protocol", "plaintext"},
+                                             {"sasl.mechanism", "PLAIN"},
+                                             {"ssl.keystore.location", NULL},
+                                             {"https.ca.location", NULL}};
+    if (broker->common.count + broker->producer.count == 1) {
+        return STATUS_OK; /* The file gives only the address. */
+    }
+    const struct kafka_use use = {KAFKA_PRODUCER, .transactional_id = "check"};
+    rd_kafka_conf_t *conf = kafka_conf(broker, use, error);
+    if (conf == NULL) {
+        return error->status;
+    }
+    char words[256];
+    for (size_t i = 0; i < sizeof offline / sizeof *offline; i++) {
+        (void)rd_kafka_conf_set(conf, offline[i][0], offline[i][1], words, sizeof words);
+    }
+    rd_kafka_conf_set_log_cb(conf, NULL);
+    rd_kafka_t *rk = rd_kafka_new(RD_KAFKA_PRODUCER, conf, words, sizeof words);
+    if (rk == NULL) {
+        rd_kafka_conf_destroy(conf); /* That is safe, since it has no interceptors. */
+        const struct kafka_refusal refusal = {words, RD_KAFKA_PRODUCER, &broker->common,
+                                              &broker->producer};
+        return kafka_refusal_at_creation(&refusal, error);
+    }
+    rd_kafka_destroy_flags(rk, 0);
+    return STATUS_OK;
+}
+
 /* ---- Connecting ---- */
 
 /* OpenSSL has verified the certificate already. Its verdict is noted and passed on unchanged. */
@@ -215,8 +249,14 @@ static int on_certificate(rd_kafka_t *rk, const char *node, int32_t id, int *x50
    handshake, as a port forwarder does while its broker starts. */
 static void on_probe_error(rd_kafka_t *rk, int code, const char *reason, void *opaque)
 {
-    (void)rk, (void)reason;
+    (void)rk;
     struct broker_kafka *broker = ((struct kafka_handle *)opaque)->broker;
+    if (kafka_refusal_at_connection(&broker->common, reason, &broker->failure) == STATUS_OK &&
+        strstr(reason, "Failed to acquire SASL OAUTHBEARER token") != NULL) {
+        (void)error_set(&broker->failure, STATUS_FATAL, ERROR_DENIED,
+                        "%s; check sasl.oauthbearer.* and https.ca.location in broker.properties",
+                        reason);
+    }
     broker->denied = broker->denied || kafka_error_denied(code) ||
                      (code == RD_KAFKA_RESP_ERR__SSL && atomic_load(&broker->bad_certificate));
 }
@@ -274,6 +314,10 @@ static enum status wait_connected(struct broker_kafka *broker, struct error *err
             return STATUS_OK;
         }
         (void)rd_kafka_poll(broker->probe.rk, 0); /* It calls on_probe_error. */
+        if (broker->failure.status != STATUS_OK) {
+            *error = broker->failure;
+            return error->status;
+        }
         ensure(pthread_mutex_lock(&broker->lock) == 0);
         char trouble[sizeof broker->trouble];
         memcpy(trouble, broker->trouble, sizeof trouble);
@@ -290,6 +334,7 @@ static enum status connect_probe(struct broker_kafka *broker,
                                  const struct broker_settings *settings, struct error *error)
 {
     TRY(check_settings(broker, error));
+    TRY(settings->transactional ? check_producer(broker, error) : STATUS_OK);
     if (broker->supplies_token) {
         const char *extensions =
             kafka_property(broker, KAFKA_PROBE, "sasl.oauthbearer.extensions", NULL);
@@ -297,6 +342,10 @@ static enum status connect_probe(struct broker_kafka *broker,
     }
     const struct kafka_use use = {KAFKA_PROBE, .set_callbacks = set_probe_callbacks};
     TRY(kafka_handle_open(&broker->probe, broker, use, error));
+    if (broker->token != NULL) {
+        TRY(kafka_token_supply(broker->token, broker->probe.rk, error));
+    }
+    kafka_refusal_warn(&broker->common);
     broker->purged = rd_kafka_queue_new(broker->probe.rk);
     return wait_connected(broker, error);
 }
@@ -326,6 +375,9 @@ enum status broker_kafka_check(const struct broker_settings *settings, struct er
     if (status == STATUS_OK && settings->transaction_timeout_ms < 1000) {
         status = error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
                            "broker.transaction_timeout: librdkafka needs at least 1s");
+    }
+    if (status == STATUS_OK && settings->transactional) {
+        status = check_producer(broker, error);
     }
     kafka_close(&broker->base);
     return status;

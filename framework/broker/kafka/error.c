@@ -45,6 +45,11 @@ static const struct meaning {
      "and group.max.session.timeout.ms of the broker"},
     {RD_KAFKA_RESP_ERR_GROUP_MAX_SIZE_REACHED, STATUS_FATAL, ERROR_LIMIT,
      "raise group.max.size of the broker or use fewer workers"},
+    {RD_KAFKA_RESP_ERR_OFFSET_METADATA_TOO_LARGE, STATUS_FATAL, ERROR_LIMIT,
+     "raise offset.metadata.max.bytes of the broker to 4096, or split the job so that a task has "
+     "fewer nodes with state"},
+    {RD_KAFKA_RESP_ERR_INVALID_COMMIT_OFFSET_SIZE, STATUS_FATAL, ERROR_LIMIT,
+     "raise max.message.bytes of the topic __consumer_offsets, or use more workers"},
     {RD_KAFKA_RESP_ERR_POLICY_VIOLATION, STATUS_FATAL, ERROR_LIMIT},
     /* Permissions, epochs and generations. */
     {RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED, STATUS_FATAL, ERROR_DENIED, settings_remedy},

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "broker/kafka/refusal.h"
 #include "broker/kafka/shortcuts/pool.h"
 #include "broker/kafka/shortcuts/table.h"
 #include "broker/kafka/shortcuts/timing.h"
@@ -10,7 +11,9 @@
 
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 enum {
     FETCH_SIZE_MAX = 52428800,
@@ -38,19 +41,9 @@ int kafka_patience(struct broker_kafka *broker, int64_t ms, int round_trips)
 const char *kafka_property(const struct broker_kafka *broker, enum kafka_role role,
                            const char *name, const char *alias)
 {
-    const struct kafka_property_list *lists[] = {
-        &broker->common, role == KAFKA_PRODUCER ? &broker->producer : &broker->consumer};
-    const char *value = NULL;
-    for (size_t l = 0; l < 2; l++) {
-        for (size_t i = 0; i < lists[l]->count; i++) {
-            const struct broker_property *item = &lists[l]->items[i];
-            if (strcmp(item->name, name) == 0 ||
-                (alias != NULL && strcmp(item->name, alias) == 0)) {
-                value = item->value;
-            }
-        }
-    }
-    return value;
+    const char *value = kafka_property_find(
+        role == KAFKA_PRODUCER ? &broker->producer : &broker->consumer, name, alias);
+    return value != NULL ? value : kafka_property_find(&broker->common, name, alias);
 }
 
 enum { ON_READERS = 1, ON_MEMBER = 2, ON_PRODUCER = 4, ON_ALL = 7 };
@@ -217,6 +210,21 @@ static int64_t partition_fetch_size(const struct broker_kafka *broker, int64_t p
     return clamp(share, PARTITION_FETCH_SIZE_MIN, PARTITION_FETCH_SIZE_MAX);
 }
 
+/* librdkafka asks an OIDC server through libcurl, which ignores SSL_CERT_FILE. In the portable
+   build, libcurl's own default names a file that does not exist. */
+static enum status set_oidc_authorities(rd_kafka_conf_t *conf, const struct broker_kafka *broker,
+                                        struct error *error)
+{
+    enum { HTTPS_CA_VERSION = 0x020b00ff };
+    const char *file = getenv("SSL_CERT_FILE");
+    bool applies =
+        rd_kafka_version() >= HTTPS_CA_VERSION && file != NULL &&
+        kafka_property(broker, KAFKA_PROBE, "sasl.oauthbearer.token.endpoint.url", NULL) != NULL &&
+        kafka_property(broker, KAFKA_PROBE, "https.ca.location", "https.ca.pem") == NULL &&
+        access(file, R_OK) == 0;
+    return applies ? kafka_conf_set(conf, "https.ca.location", file, error) : STATUS_OK;
+}
+
 static enum status fill_conf(rd_kafka_conf_t *conf, struct broker_kafka *broker,
                              struct kafka_use use, struct error *error)
 {
@@ -235,6 +243,7 @@ static enum status fill_conf(rd_kafka_conf_t *conf, struct broker_kafka *broker,
     TRY(set_properties(conf, broker->supplies_token, "properties", &broker->common, error));
     TRY(set_properties(conf, false, producer ? "producer" : "consumer",
                        producer ? &broker->producer : &broker->consumer, error));
+    TRY(set_oidc_authorities(conf, broker, error));
     TRY(set_table(conf, fixed, sizeof fixed / sizeof *fixed, use.role, error));
     if (use.transactional_id != NULL) {
         TRY(kafka_conf_set(conf, "transactional.id", use.transactional_id, error));
@@ -340,7 +349,12 @@ static void on_throttle(rd_kafka_t *rk, const char *node, int32_t id, int ms, vo
 static void on_token(rd_kafka_t *rk, const char *config, void *opaque)
 {
     (void)config;
-    kafka_token_supply(((struct kafka_handle *)opaque)->broker->token, rk);
+    struct kafka_handle *handle = opaque;
+    struct error error;
+    if (kafka_token_supply(handle->broker->token, rk, &error) != STATUS_OK) {
+        log_warn("broker", "%s", error.text);
+        (void)rd_kafka_oauthbearer_set_token_failure(rk, error.text);
+    }
 }
 
 /* ---- Answers to requests ---- */
@@ -469,6 +483,20 @@ static rd_kafka_resp_err_t on_new(rd_kafka_t *rk, const rd_kafka_conf_t *conf, v
 
 /* ---- Life ---- */
 
+/* Before 2.13.0, a failed rd_kafka_new frees the interceptors of the configuration, and destroying
+   it would free them again. So it is kept until the process ends, which follows a refusal. */
+static void keep_refused(rd_kafka_conf_t *conf)
+{
+    struct refused {
+        rd_kafka_conf_t *conf;
+        struct refused *next;
+    };
+    __attribute__((used)) static _Atomic(struct refused *) list;
+    struct refused *item = memory_allocate(sizeof *item);
+    item->conf = conf;
+    item->next = atomic_exchange(&list, item);
+}
+
 enum status kafka_handle_open(struct kafka_handle *handle, struct broker_kafka *broker,
                               struct kafka_use use, struct error *error)
 {
@@ -501,10 +529,12 @@ enum status kafka_handle_open(struct kafka_handle *handle, struct broker_kafka *
     rd_kafka_type_t type = role == KAFKA_PRODUCER ? RD_KAFKA_PRODUCER : RD_KAFKA_CONSUMER;
     handle->rk = rd_kafka_new(type, conf, words, sizeof words);
     if (handle->rk == NULL) {
-        rd_kafka_conf_destroy(conf);
-        return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
-                         "librdkafka %s refuses the settings together: %s", rd_kafka_version_str(),
-                         words);
+        keep_refused(conf);
+        const struct kafka_refusal refusal = {words, type, &broker->common,
+                                              role == KAFKA_PRODUCER ? &broker->producer
+                                                                     : &broker->consumer,
+                                              .files_have_worked = broker->probe.rk != NULL};
+        return kafka_refusal_at_creation(&refusal, error);
     }
     /* In librdkafka's background thread, so that no worker waits for the token's command. */
     rd_kafka_error_t *refusal =

@@ -13,6 +13,7 @@
 #include "broker/kafka/interruptions.h"
 #include "broker/kafka/library.h"
 #include "broker/kafka/login.h"
+#include "broker/kafka/properties.h"
 #include "broker/kafka/shortcuts/fetch_queues.h"
 #include "broker/kafka/shortcuts/fetch_wait.h"
 
@@ -61,11 +62,6 @@ struct kafka_handle {
     struct kafka_interruptions interruptions;
 };
 
-struct kafka_property_list {
-    struct broker_property *items;
-    size_t count;
-};
-
 struct broker_kafka {
     struct broker base;
     int64_t connect_timeout_ms, session_timeout_ms, transaction_timeout_ms, callback_timeout_ms;
@@ -77,6 +73,7 @@ struct broker_kafka {
     struct kafka_login logins[KAFKA_PRODUCER + 1]; /* by role */
     atomic_bool bad_certificate; /* The probe was shown one that it could not verify. */
     bool denied;                 /* A broker has refused the probe while it connected. */
+    struct error failure;        /* Why the probe cannot connect, if no broker is the cause. */
     atomic_llong round_trip_us;  /* the shortest seen; 0 = none yet */
     atomic_llong throttled_ms;   /* when a quota was last logged */
     atomic_uint open_producers;  /* One that was closed during a call counts until that returns. */

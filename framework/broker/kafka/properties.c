@@ -4,8 +4,9 @@
  * a newer librdkafka brings is refused until somebody has thought about it. For refused properties
  * that people try, it has the reason and the key to use instead.
  */
+#include "broker/kafka/properties.h"
+
 #include "base/status.h"
-#include "broker/broker.h"
 
 #include <string.h>
 #include <strings.h>
@@ -38,6 +39,8 @@ static const struct allowed allowed[] = {
     {"sasl.oauthbearer.scope", IN_PROPERTIES},
     {"sasl.oauthbearer.extensions", IN_PROPERTIES},
     {"sasl.oauthbearer.token.endpoint.url", IN_PROPERTIES},
+    {"https.ca.location", IN_PROPERTIES},
+    {"https.ca.pem", IN_PROPERTIES},
     {"ssl.ca.location", IN_PROPERTIES},
     {"ssl.ca.pem", IN_PROPERTIES},
     {"ssl.certificate.location", IN_PROPERTIES},
@@ -205,4 +208,16 @@ const char *kafka_property_refusal(const char *scope, const char *name)
         }
     }
     return "is not in the list of properties that may be set (docs/operate/kafka.md)";
+}
+
+const char *kafka_property_find(const struct kafka_property_list *list, const char *name,
+                                const char *alias)
+{
+    for (size_t i = list->count; i-- > 0;) {
+        const struct broker_property *item = &list->items[i];
+        if (strcmp(item->name, name) == 0 || (alias != NULL && strcmp(item->name, alias) == 0)) {
+            return item->value;
+        }
+    }
+    return NULL;
 }

@@ -120,26 +120,29 @@ static enum status renew(struct kafka_token *token, struct error *error)
 
 /* ---- The interface ---- */
 
-void kafka_token_supply(struct kafka_token *token, rd_kafka_t *rk)
+enum status kafka_token_supply(struct kafka_token *token, rd_kafka_t *rk, struct error *error)
 {
-    struct error error;
     ensure(pthread_mutex_lock(&token->lock) == 0);
-    if (now_ms() >= token->renew_ms && renew(token, &error) != STATUS_OK &&
+    if (now_ms() >= token->renew_ms && renew(token, error) != STATUS_OK &&
         now_ms() - token->warned_ms >= WARN_AGAIN_MS) {
         token->warned_ms = now_ms();
-        log_warn("broker", "the token is not renewed, so the last one is used: %s", error.text);
+        log_warn("broker", "the token is not renewed, so the last one is used: %s", error->text);
     }
     /* librdkafka uses the lifetime only to ask again, when 80 % of it have passed. */
     int64_t rest_ms = token->renew_ms - now_ms();
     int64_t until_ms = clock_wall_ms(clock_system()) + (rest_ms < SOON_MS ? SOON_MS : rest_ms);
     char words[256];
-    if (rd_kafka_oauthbearer_set_token(rk, token->value, until_ms, "leat", token->extensions,
-                                       token->extension_count, words,
-                                       sizeof words) != RD_KAFKA_RESP_ERR_NO_ERROR) {
-        log_warn("broker", "librdkafka refuses the token or its extensions: %s", words);
-        (void)rd_kafka_oauthbearer_set_token_failure(rk, words);
-    }
+    rd_kafka_resp_err_t code =
+        rd_kafka_oauthbearer_set_token(rk, token->value, until_ms, "leat", token->extensions,
+                                       token->extension_count, words, sizeof words);
     ensure(pthread_mutex_unlock(&token->lock) == 0);
+    if (code == RD_KAFKA_RESP_ERR_NO_ERROR) {
+        return STATUS_OK;
+    }
+    return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+                     "broker.properties: librdkafka refuses the token or "
+                     "\"sasl.oauthbearer.extensions\": %s",
+                     words);
 }
 
 static void split_extensions(struct kafka_token *token)

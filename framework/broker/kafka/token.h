@@ -20,7 +20,8 @@ enum status kafka_token_open(const struct broker_settings *settings, const char 
 void kafka_token_close(struct kafka_token *token);
 
 /** Renews the token if that is due, and hands it to `rk`, which asks again in time. If the renewal
- *  fails, the failure is logged and the old token is used. May wait for the command. */
-void kafka_token_supply(struct kafka_token *token, rd_kafka_t *rk);
+ *  fails, the failure is logged and the old token is used. May wait for the command.
+ *  STATUS_BAD_CONFIG if librdkafka refuses the extensions. */
+enum status kafka_token_supply(struct kafka_token *token, rd_kafka_t *rk, struct error *error);
 
 #endif

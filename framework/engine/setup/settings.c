@@ -100,6 +100,7 @@ static enum status apply(const struct config *config, const struct config_cluste
     struct broker_settings settings = {
         .directory = given->directory,
         .read_only = use == SETTINGS_READ || cluster != NULL,
+        .transactional = cluster == NULL && (use == SETTINGS_RUN || broker == NULL),
         .connect_timeout_ms = settings_connect_timeout(config, use),
         .session_timeout_ms = config->broker.session_timeout_ms,
         .transaction_timeout_ms = config->broker.transaction_timeout_ms,

@@ -142,10 +142,10 @@ const char *config_secret_file(const struct config_reader *reader, const struct 
 /* Files that librdkafka opens: relative to the topology file like every path in it. */
 static bool is_path(const char *name, const char *value)
 {
-    static const char *const names[] = {"ssl.ca.location",     "ssl.certificate.location",
-                                        "ssl.crl.location",    "ssl.engine.location",
-                                        "ssl.key.location",    "ssl.keystore.location",
-                                        "sasl.kerberos.keytab"};
+    static const char *const names[] = {"ssl.ca.location",      "ssl.certificate.location",
+                                        "ssl.crl.location",     "ssl.engine.location",
+                                        "ssl.key.location",     "ssl.keystore.location",
+                                        "sasl.kerberos.keytab", "https.ca.location"};
     ensure(name != NULL && value != NULL);
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         if (strcmp(name, names[i]) == 0) {

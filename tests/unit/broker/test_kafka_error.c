@@ -40,6 +40,7 @@ Test(kafka_error, a_dead_producer_is_replaced_unless_the_next_one_would_fail_too
     ends(RD_KAFKA_RESP_ERR__TIMED_OUT, STATUS_REOPEN, ERROR_TIMED_OUT);
     ends(RD_KAFKA_RESP_ERR_TRANSACTIONAL_ID_AUTHORIZATION_FAILED, STATUS_FATAL, ERROR_DENIED);
     ends(RD_KAFKA_RESP_ERR_INVALID_TRANSACTION_TIMEOUT, STATUS_FATAL, ERROR_LIMIT);
+    ends(RD_KAFKA_RESP_ERR_OFFSET_METADATA_TOO_LARGE, STATUS_FATAL, ERROR_LIMIT);
 }
 
 Test(kafka_error, a_refused_login_is_tried_again_but_denies_the_first_connection)
