@@ -180,7 +180,6 @@ class Tables(Case):
         sources = json.loads(self.job.call("reset", "--to", "end", "--json").stdout)["sources"]
         self.assertEqual({source["node"]: source["table"] for source in sources}, {"sales": False, "shops": True})
 
-    @unittest.skipUnless(PLUGIN.exists(), "a build with a sanitizer has no random jobs")
     def test_the_table_of_a_plugin_starts_at_its_beginning(self):
         self.create({"use": str(PLUGIN), "from": JOIN["from"], "params": {"field": "n"}})
         sources = json.loads(self.job.call("reset", "--to", "end", "--json").stdout)["sources"]

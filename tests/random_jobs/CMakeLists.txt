@@ -1,8 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
-# An instrumented build would get through a tenth of the jobs in the same time.
-if(LEAT_SANITIZE)
-    return()
-endif()
 foreach(plugin timed timed_with_table keyed keyed_pair)
     string(REGEX REPLACE "_.*" "" source ${plugin})
     add_library(random_${plugin} MODULE plugins/${source}.c)
@@ -13,6 +9,10 @@ endforeach()
 target_compile_definitions(random_timed_with_table PRIVATE WITH_TABLE)
 target_compile_definitions(random_keyed_pair PRIVATE TWO_INPUTS)
 
+# An instrumented build would get through a tenth of the jobs in the same time. tests/jobs uses the plugins too.
+if(LEAT_SANITIZE)
+    return()
+endif()
 set(tester "${CMAKE_CURRENT_SOURCE_DIR}/random_jobs.py")
 leat_add_script_test(random_jobs LABEL random_jobs TIMEOUT 900 COMMAND "${tester}" --seeds 1..80 --parallel 6)
 leat_add_script_test(random_graphs LABEL random_jobs TIMEOUT 900 COMMAND "${tester}" --kind graphs --seeds 1..12 --parallel 6)

@@ -20,7 +20,14 @@ class Gate(Tree):
         self.commit()
 
     def test_it_passes_if_all_do(self):
-        self.assertIn("16 passed, 0 failed", self.execute("scripts/test", "--full"))
+        self.assertIn("16 passed, 0 failed, 0 skipped", self.execute("scripts/test", "--full"))
+
+    def test_the_summary_counts_what_tests_have_skipped(self):
+        self.write("build/dev/Testing/Temporary/LastTest.log",
+                   "1/3 Test: some\nOK (skipped=12)\n2/3 Test: whole\nOK\n3/3 Test: crash\ncrash: SKIPPED network cuts\n")
+        left_out, _, totals = self.execute("scripts/test", "--quick").split("\n\n")[1:]
+        self.assertEqual(left_out.splitlines()[1:], ["crash: SKIPPED network cuts", "some: SKIPPED 12 of its tests"])
+        self.assertEqual(totals, "4 passed, 0 failed, 13 skipped\n")
 
     def test_it_fails_in_the_step_whose_program_fails(self):
         for step, failing in (("style", "check-includes*"), ("ASan build", "cmake --build build/asan*"),

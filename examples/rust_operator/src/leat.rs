@@ -442,7 +442,7 @@ fn set_panic_hook() {
             is_reported = place.is_empty(); // A second panic, in a drop, ends the process.
             *place = format!(" at {}:{}", at.file(), at.line());
         }
-        if !is_reported || cfg!(panic = "abort") || std::env::var_os("RUST_BACKTRACE").map_or(false, |on| on != "0") {
+        if !is_reported || cfg!(panic = "abort") || matches!(std::env::var_os("RUST_BACKTRACE"), Some(on) if on != "0") {
             print(info);
         }
         if cfg!(panic = "abort") {
