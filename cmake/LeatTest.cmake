@@ -6,6 +6,14 @@
 # TIMED is for a program with checks that a busy machine can fail: the bounds of tests/unit/support/time_bound.h,
 # and suites named timed_*. The test NAME runs without these, and NAME_timed, for scripts/prove, with them.
 
+# Builds with tests use ccache where it is installed. -D CMAKE_C_COMPILER_LAUNCHER= turns that off.
+if(LEAT_TESTS AND NOT DEFINED CMAKE_C_COMPILER_LAUNCHER)
+    find_program(leat_ccache ccache NO_CACHE)
+    if(leat_ccache)
+        set(CMAKE_C_COMPILER_LAUNCHER "${leat_ccache}")
+    endif()
+endif()
+
 # A limit only ends a hang, so it leaves room for a sanitizer on a busy machine.
 set(LEAT_TEST_TIMEOUT 600)
 

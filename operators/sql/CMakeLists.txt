@@ -17,7 +17,7 @@ if(LEAT_TESTS)
     leat_add_script_test(sql_subqueries LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_released.py" 1 400)
     leat_add_script_test(sql_released LABEL prove TIMEOUT 1500
         COMMAND sh -c "scripts/build-release d6d35497 \"$0\" && operators/sql/test_released.py 1 100000 \"$0/operators/sql.so\""
-            "${CMAKE_BINARY_DIR}/release_d6d3549")
+            "${PROJECT_SOURCE_DIR}/build/releases/d6d3549")
     find_program(LEAT_VALGRIND valgrind)
     if(LEAT_VALGRIND AND NOT LEAT_SANITIZE AND NOT LEAT_COVERAGE AND NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
         leat_add_script_test(sql_cost LABEL prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_cost.py")

@@ -25,7 +25,6 @@ leat_add_script_test(joins_killed LABEL crash prove TIMEOUT 600 COMMAND "${CMAKE
 set(jobs "${CMAKE_CURRENT_SOURCE_DIR}/jobs.py")
 leat_add_script_test(kills_jobs LABEL kills COMMAND ${jobs} --records 600 --kills 2 --instances a --session 2)
 leat_add_script_test(jobs_local LABEL crash prove TIMEOUT 600 COMMAND ${jobs})
-leat_add_script_test(jobs_kafka LABEL crash prove TIMEOUT 900 COMMAND ${jobs} --broker kafka --records 5000 --kills 6)
 leat_add_script_test(crash_local LABEL crash prove TIMEOUT 1200
     COMMAND ${crash} --kills 500 --zombies 26 --parallel 4)
 leat_add_script_test(crash_kafka LABEL crash prove TIMEOUT 1200

@@ -15,6 +15,7 @@ import harness
 sys.path.insert(0, str(harness.ROOT / "tests" / "crash"))
 from application import Kafka
 
+DATABASES, CONNECT = harness.ROOT / "scripts/databases", harness.ROOT / "scripts/connect"
 KILLS, CUSTOMERS = 3, 8
 LARGE = "repeat(md5(random()::text), 300)"
 # Each type has the values that a column draws from, beside NULL. Debezium loses the zeros at the start of a varbit.
@@ -129,8 +130,7 @@ def differences(connection):
 
 
 @contextlib.contextmanager
-def server(script, names, *options):
-    program = harness.ROOT / "scripts" / script
+def server(program, names, *options):
     try:
         yield subprocess.run([program, "up", *names, *map(str, options)],
                              stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
@@ -155,12 +155,12 @@ def main(kafka, changes="1500", seed=None):
     with contextlib.ExitStack() as stack:
         folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="leat-debezium.")))
         folder.chmod(0o755)  # PostgreSQL may run as another user.
-        connection = stack.enter_context(server("databases", ["postgresql"], "--port", port, "--directory", folder))
+        connection = stack.enter_context(server(DATABASES, ["postgresql"], "--port", port, "--directory", folder))
         psql(connection, SCHEMA + "\n" + "".join(insert(rng, table, i) for table in TABLES for i in range(CUSTOMERS)))
         job = stack.enter_context(harness.Job(topology(name, kafka, connection)))
         job.create_topics(partitions=2)
         (folder / "shop.properties").write_text(connector(name, port))
-        stack.enter_context(server("connect", [folder / "shop.properties"], "--kafka", kafka,
+        stack.enter_context(server(CONNECT, [folder / "shop.properties"], "--kafka", kafka,
                                    "--port", port + 1, "--directory", folder))
         process = job.start("run")
         await_equality(connection, process)  # The snapshot has arrived, so what follows comes from the log.

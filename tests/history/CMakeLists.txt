@@ -22,6 +22,4 @@ endif()
 if(TARGET topology)
     leat_add_script_test(history_from_local LABEL history
         COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_from_kafka.py" local)
-    leat_add_script_test(history_from_kafka LABEL kafka prove TIMEOUT 300
-        COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_from_kafka.py" kafka)
 endif()

@@ -58,7 +58,11 @@ leat_add_script_test(kafka_drain_windows LABEL kafka prove
     COMMAND "${PROJECT_SOURCE_DIR}/tests/crash/drain.py" --kills 5 --broker "kafka:127.0.0.1:${kafka_port}")
 leat_add_script_test(kafka_joins LABEL kafka prove
     COMMAND "${PROJECT_SOURCE_DIR}/tests/crash/joins.py" --records 8000 --kills 5 --broker "kafka:127.0.0.1:${kafka_port}")
-set_tests_properties(kills_kafka kafka_drain_windows kafka_joins PROPERTIES FIXTURES_REQUIRED kafka)
+leat_add_script_test(jobs_kafka LABEL crash prove TIMEOUT 900
+    COMMAND "${PROJECT_SOURCE_DIR}/tests/crash/jobs.py" --records 5000 --kills 6 --broker "kafka:127.0.0.1:${kafka_port}")
+leat_add_script_test(history_from_kafka LABEL kafka prove
+    COMMAND "${PROJECT_SOURCE_DIR}/tests/history/test_from_kafka.py" "kafka:127.0.0.1:${kafka_port}")
+set_tests_properties(kills_kafka kafka_drain_windows kafka_joins jobs_kafka history_from_kafka PROPERTIES FIXTURES_REQUIRED kafka)
 
 leat_add_script_test(kafka_refused_settings LABEL kafka COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/refused_settings.py")
 
@@ -117,7 +121,7 @@ leat_needs_fixture(kafka_moving_state kafka)
 leat_add_script_test(kafka_moving_job LABEL kafka prove TIMEOUT 1200 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/moving_job.py")
 
 # A rolling upgrade from the real program of release 0.2.0.
-set(old_build "${CMAKE_BINARY_DIR}/release_9a006e8")
+set(old_build "${PROJECT_SOURCE_DIR}/build/releases/9a006e8")
 leat_add_script_test(kafka_packs LABEL kafka prove TIMEOUT 1200
     COMMAND sh -c "scripts/build-release 9a006e8 \"$0\" && LEAT_OLD_BUILD=$0 LEAT_TEST_KAFKA=$1 tests/jobs/packs.py"
     "${old_build}" "127.0.0.1:${kafka_port}")
@@ -126,7 +130,6 @@ leat_add_script_test(kafka_join_upgrade LABEL kafka prove TIMEOUT 1200
     COMMAND sh -c "scripts/build-release 9a006e8 \"$0\" && LEAT_OLD_BUILD=$0 LEAT_TEST_KAFKA=$1 tests/jobs/join_upgrade.py"
     "${old_build}" "127.0.0.1:${kafka_port}")
 leat_needs_fixture(kafka_join_upgrade kafka)
-set_property(TEST kafka_packs kafka_join_upgrade APPEND PROPERTY RESOURCE_LOCK release_9a006e8)
 
 # A rolling upgrade from each release. The other cases need what only one release has or lacks.
 foreach(release cdd1ed2 4d16479 9a006e8 55c1283 d6d3549 264f446)
@@ -138,9 +141,8 @@ foreach(release cdd1ed2 4d16479 9a006e8 55c1283 d6d3549 264f446)
     endif()
     leat_add_script_test(kafka_upgrade_${release} LABEL kafka prove TIMEOUT 1200
         COMMAND sh -c "scripts/build-release ${release} \"$0\" && LEAT_OLD_BUILD=$0 LEAT_TEST_KAFKA=$1 tests/jobs/rollout.py ${cases}"
-        "${CMAKE_BINARY_DIR}/release_${release}" "127.0.0.1:${kafka_port}")
+        "${PROJECT_SOURCE_DIR}/build/releases/${release}" "127.0.0.1:${kafka_port}")
     leat_needs_fixture(kafka_upgrade_${release} kafka)
-    set_property(TEST kafka_upgrade_${release} APPEND PROPERTY RESOURCE_LOCK release_${release})
 endforeach()
 
 leat_add_script_test(kafka_example_jumps LABEL kafka prove

@@ -101,7 +101,8 @@ def main():
                 if name == "advice":
                     advice(kafka)
                 else:
-                    done = subprocess.run([build_directory() / "tests" / f"test_{name}"], check=False,
+                    program = build_directory() / "tests" / f"test_kafka_{name.removeprefix('kafka_')}"
+                    done = subprocess.run([program], check=False,
                                           env={**os.environ, "LEAT_KAFKA": f"{kafka.directory}/admin.json"})
                     expect(done.returncode == 0, f"exit code {done.returncode}")
                 print(f"passed  {name}", flush=True)
