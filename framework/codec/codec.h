@@ -57,11 +57,6 @@ struct codec {
     bool warned_of_keyless;
 };
 
-static inline const char *schema_id_header(bool key)
-{
-    return key ? "__key_schema_id" : "__value_schema_id";
-}
-
 /** Begins a walk, and refuses an input past the limit. */
 bool codec_begin(struct codec *codec, leat_bytes input);
 /** Moves the walk's output into `kept`. */

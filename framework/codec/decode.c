@@ -2,6 +2,7 @@
 /* Decodes the key and the value of a record: the frame, the format, and Debezium's envelope. */
 #include "base/log.h"
 #include "codec/codec.h"
+#include "record/schema_header.h"
 #include "record/utf8.h"
 
 #include <inttypes.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Makes formats and codecs. See format.h. */
 #include "codec/codec.h"
+#include "record/schema_header.h"
 
 #include <stdlib.h>
 

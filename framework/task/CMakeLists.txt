@@ -5,6 +5,6 @@ leat_room(task
         write_buffer.c writes.c time/closing.c time/disorder.c time/grace.c time/holds.c time/late.c
         time/node_times.c time/order.c time/scheduler.c time/sort_key.c time/sort_queue.c time/sorting.c time/ticks.c time/timer.c
         time/timer_chains.c time/timer_heap.c guards.c
-        transfer.c split/heirs.c split/key_finder.c split/placement.c split/waiting.c
+        schema_headers.c transfer.c split/heirs.c split/key_finder.c split/placement.c split/waiting.c
         keyed/calls.c keyed/fired_timers.c keyed/items.c keyed/key_state.c keyed/keyed.c keyed/timers.c
     LINK leat_policy leat_metrics leat_json leat_topology leat_plugin leat_state leat_base)

@@ -24,6 +24,7 @@
 #include "task/keyed/calls.h"
 #include "task/look_ahead.h"
 #include "task/record_limits.h"
+#include "task/schema_headers.h"
 #include "task/shared.h"
 #include "task/split/key_finder.h"
 #include "task/store_format.h"
@@ -357,6 +358,9 @@ static leat_status host_forward(leat_context *context, uint32_t output, const le
         }
     } else if (record->timestamp_ms == 0) {
         passed.timestamp_ms = instance->time_ms;
+    }
+    if (passed.header_count > 0 && task->work->input != NULL) {
+        schema_headers_update(task, instance->node, task->work->input, &passed);
     }
     passed.flags = 0;
     passed.topic = NULL;

@@ -287,12 +287,15 @@ static inline enum status call_process(struct instance *instance, const leat_rec
     if (instance->ticks != NULL && !lookup) {
         ticks_note_record(instance->ticks);
     }
+    const leat_record *outer = task->work->input;
+    task->work->input = record;
     task_enter(instance, record->timestamp_ms);
     leat_status returned = lookup ? process_row(instance, record)
                            : record->value.data == NULL
                                ? process_tombstone(instance, record)
                                : instance->process(instance->self, &instance->context, record);
     enum status status = task_leave(instance, returned);
+    task->work->input = outer;
     if (instance->filters_record) {
         meters_add(task->meters, meter_slot(instance->node, METER_FILTERED), 1);
     }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "task/source_fields.h"
 
+#include "task/schema_headers.h"
 #include "task/work.h"
 #include "topology/field_filter.h"
 
@@ -63,6 +64,7 @@ const leat_record *source_fields_reduce(struct task *task, uint32_t node, const 
         (void)task_fail(task, node, error.status, error.code, "%s", error.text);
         return NULL;
     }
+    schema_headers_update(task, node, record, reduced);
     task->shared.value = reduced->value;
     return reduced;
 }

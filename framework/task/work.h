@@ -32,6 +32,7 @@ struct result_memory {
 struct work {
     /* The record: delivery.c, or time/sorting.c for one that a sorter releases. */
     const leat_record *origin;      /* The record that was read from a topic; NULL for a timer. */
+    const leat_record *input;       /* The running `process` has got this record; else NULL. */
     struct record_time record_time; /* This applies to the node whose callback runs. */
     struct look *look;              /* This is set while look_ahead.c previews a record. */
 

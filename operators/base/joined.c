@@ -2,6 +2,7 @@
 #include "joined.h"
 
 #include "base/try.h"
+#include "record/schema_header.h"
 #include "record/utf8.h"
 
 #include <inttypes.h>
@@ -155,6 +156,20 @@ static inline leat_bytes pair(leat_context *ctx, leat_bytes left, leat_bytes rig
     return (leat_bytes){made, size};
 }
 
+/* The host does this for a node's input, but a join also forwards the headers of stored records. */
+static void remove_schema_header(leat_context *ctx, leat_record *record)
+{
+    leat_header *headers = leat_scratch(ctx, record->header_count * sizeof *headers);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < record->header_count; i++) {
+        if (strcmp(record->headers[i].name, schema_id_header(false)) != 0) {
+            headers[count++] = record->headers[i];
+        }
+    }
+    record->headers = headers;
+    record->header_count = count;
+}
+
 leat_status joined_forward(leat_context *ctx, const leat_record *record, leat_bytes left,
                            leat_bytes right)
 {
@@ -164,6 +179,9 @@ leat_status joined_forward(leat_context *ctx, const leat_record *record, leat_by
         unchanged_set_note(ctx, &out, pair(ctx, of_left, of_right));
     } else if (unchanged_note(record).data != NULL) {
         unchanged_set_note(ctx, &out, (leat_bytes){0});
+    }
+    if (out.header_count > 0) {
+        remove_schema_header(ctx, &out);
     }
     out.value = pair(ctx, left, right);
     return leat_forward(ctx, 0, &out);

@@ -24,6 +24,7 @@ foreach(cases Frames Lines Sinks Outages Mistakes)
     string(TOLOWER ${cases} name)
     leat_add_script_test(formats_${name} LABEL engine COMMAND "${here}/application_cases.py" ${cases})
 endforeach()
+leat_add_script_test(formats_schema_headers LABEL engine COMMAND "${here}/schema_headers.py")
 leat_add_script_test(formats_registry LABEL engine COMMAND "${here}/registry_cases.py")
 leat_add_script_test(formats_cells LABEL engine COMMAND "${here}/cell_cases.py")
 
