@@ -111,6 +111,15 @@ static PyObject *find_function(const struct script *script, const char *name)
     return function;
 }
 
+static void log_warning(const struct script *script, leat_context *ctx)
+{
+    PyObject *text = PyObject_GetAttrString(script->object, "warning");
+    if (text != NULL && PyBytes_Size(text) > 0) {
+        leat_log(ctx, LEAT_LOG_WARN, "%s", PyBytes_AsString(text));
+    }
+    Py_XDECREF(text);
+}
+
 static bool run_file(struct script *script, leat_context *ctx)
 {
     if (record_ready() && context_ready() && digits_ready()) {
@@ -128,9 +137,11 @@ static bool run_file(struct script *script, leat_context *ctx)
                                          list_args(ctx));
     if (done == NULL) {
         const leat_answer failure = script_take_exception(script, ctx, Py_None);
+        log_warning(script, ctx);
         (void)leat_fail(ctx, LEAT_ERR_FATAL, "%s", (const char *)failure.bytes.data);
         return false;
     }
+    log_warning(script, ctx);
     script->ignores_args = done == Py_True;
     Py_DECREF(done);
     script->process = find_function(script, "process");

@@ -80,12 +80,24 @@ def read_settings(folder: str, origin: str) -> dict[str, str]:
         raise Mistake(f"venv: {origin} is not a virtual environment: {error.filename}: {error.strerror}; {cure}") from None
 
 
+def check_venv(folder: str, origin: str) -> dict[str, str]:
+    """Returns its settings if its packages suit the embedded Python."""
+    settings = read_settings(folder, origin)
+    version = settings.get("version") or settings.get("version_info") or VERSION
+    if version.split(".")[:2] != VERSION.split("."):
+        raise Mistake(f"venv: {origin} is {folder}, which is for Python {version}, but Leat embeds Python {VERSION}; "
+                      f"make one with {sys.executable} -m venv")
+    return settings
+
+
 class Packages:
     """Where the process finds installed packages."""
 
     def __init__(self) -> None:
         self.venv = ""
         self.has_system = False
+        # This says why the active environment is not used.
+        self.warning = ""
 
     def use_system(self) -> None:
         if not self.has_system and not self.venv:
@@ -98,11 +110,7 @@ class Packages:
             return
         if self.venv:
             raise Mistake(f"venv: {origin} is {folder}, but another node uses {self.venv}; a process has one virtual environment")
-        settings = read_settings(folder, origin)
-        version = settings.get("version") or settings.get("version_info") or VERSION
-        if version.split(".")[:2] != VERSION.split("."):
-            raise Mistake(f"venv: {origin} is {folder}, which is for Python {version}, but Leat embeds Python {VERSION}; "
-                          f"make it with {sys.executable} -m venv")
+        settings = check_venv(folder, origin)
         self.venv = sys.prefix = sys.exec_prefix = os.path.realpath(folder)
         if os.access(program := os.path.join(self.venv, "bin", "python"), os.X_OK):
             sys.executable = program
@@ -114,10 +122,21 @@ class Packages:
             site.addsitepackages(set(sys.path), [sys.base_prefix])
         site.setquit()
 
+    def use_active(self, folder: str) -> None:
+        """Ignores an environment that does not suit, such as that of another Python into which pip has put Leat."""
+        try:
+            check_venv(folder, "$VIRTUAL_ENV")
+        except Mistake as unfit:
+            self.warning = "the packages of the active environment are not used: " + str(unfit).removeprefix("venv: ")
+        else:
+            self.use_venv(folder, "$VIRTUAL_ENV")
+
     def cure(self) -> str:
         """What to do about a module that is missing."""
         if self.venv:
             return f"install it with {self.venv}/bin/python -m pip"
+        if self.warning:
+            return f'$VIRTUAL_ENV is not used, so name an environment of Python {VERSION} that has it in "venv"'
         return f'install it for {sys.executable}, or name a virtual environment that has it in "venv"'
 
 
@@ -155,12 +174,17 @@ class Script:
         self.variables = contextvars.Context()
         # By record, how often `prepare` got a Timeout for it alone since its last success.
         self.overdue: dict[str, int] = {}
+        # script.c logs this after `run`.
+        self.warning = b""
 
     def run(self, venv: str, items: list[str]) -> bool:
         """Returns whether there are args that no init has taken."""
         args = read_args(items)
-        if venv or os.environ.get("VIRTUAL_ENV"):
-            packages.use_venv(venv or os.environ["VIRTUAL_ENV"], '"venv"' if venv else "$VIRTUAL_ENV")
+        if venv:
+            packages.use_venv(venv, '"venv"')
+        elif os.environ.get("VIRTUAL_ENV") and not packages.warning:
+            packages.use_active(os.environ["VIRTUAL_ENV"])
+            self.warning = packages.warning.encode(errors="backslashreplace")
         packages.use_system()
         try:
             with open(self.path, "rb") as file:

@@ -465,6 +465,20 @@ class Loading(Case):
         (records / "python-3.2.1-0.json").rename(records / f"python-{version}.1-0.json")
         self.assertIn("env/bin/python\n", self.job.check())
 
+    def test_an_active_environment_that_does_not_suit_is_ignored_with_a_warning(self):
+        (self.job.folder / "env").mkdir()
+        self.job.write_file("env/pyvenv.cfg", "version = 3.2.1\n")
+        self.job.write_file("in.jsonl", '{"x": 21}\n')
+        self.write("def process(record, ctx): ctx.emit({'y': 2 * record.value['x']})")
+        for folder, reason in ("absent", "not a virtual environment"), ("env", "for Python 3.2.1"):
+            self.job.environment["VIRTUAL_ENV"] = str(self.job.folder / folder)
+            done = self.job.call("try", "in.jsonl", "--output", "csv")
+            self.assertEqual(done.stdout, "key,y\n,42\n")
+            self.assertEqual(done.stderr.count(reason), 1, done.stderr)
+        self.assertIn("for Python 3.2.1", self.job.check("--set", "operators.f.params.venv=env", code=2))
+        self.write("import absent")
+        self.assertIn("$VIRTUAL_ENV is not used", self.job.check(code=2))
+
     def test_two_nodes_share_one_interpreter_and_one_virtual_environment(self):
         self.write("""
             import _decimal, helper, os, sys
@@ -487,7 +501,7 @@ class Loading(Case):
         topology["sinks"]["out"]["from"] = "g"
         self.job.write(topology)
         self.job.environment["VIRTUAL_ENV"] = str(self.job.folder / "env")
-        self.assertIn(f"for Python 3.2.1, but Leat embeds Python {version}", self.job.check(code=2))
+        self.assertIn(f"for Python 3.2.1, but Leat embeds Python {version}", self.job.check())
         self.job.write_file("env/pyvenv.cfg", f"version = {version}.0\n")
         self.job.create_topics(partitions=3)
         self.job.produce("in", [{"key": "k", "value": "x"}])
