@@ -35,7 +35,8 @@ static void set_default(const char *variable, const char *value)
     }
 }
 
-/* OpenSSL reads these variables, and record/net/curl_tls.h hands the file to libcurl. */
+/* OpenSSL reads these variables, and record/net/curl_tls.h hands the file to libcurl.
+   scripts/package.d/sitecustomize.py has the same list for a Python that is started alone. */
 static void find_certificates(const char *prefix)
 {
     static const char *const system_files[] = {
@@ -54,15 +55,30 @@ static void find_certificates(const char *prefix)
     set_default("SSL_CERT_FILE", own_file);
 }
 
-/* Python gets the folder that record/time/zone_file.c reads, so that both compute the same
-   times. */
+/* A zone that the system lacks comes from Leat's own copy. Python gets the folders that
+   record/time/zone_file.c reads, so that both compute the same times. */
 static void find_time_zones(const char *prefix)
 {
+    AUTO_FREE char *own_folder = memory_format("%s/share/zoneinfo", prefix);
     if (access("/usr/share/zoneinfo/Europe/London", R_OK) != 0) { /* An image may have only UTC. */
-        AUTO_FREE char *own_folder = memory_format("%s/share/zoneinfo", prefix);
         set_default("TZDIR", own_folder);
     }
-    set_default("PYTHONTZPATH", is_set("TZDIR") ? getenv("TZDIR") : "/usr/share/zoneinfo");
+    set_default("LEAT_TZDIR_FALLBACK", own_folder);
+    AUTO_FREE char *folders = memory_format(
+        "%s:%s", is_set("TZDIR") ? getenv("TZDIR") : "/usr/share/zoneinfo", own_folder);
+    set_default("PYTHONTZPATH", folders);
+}
+
+/* libpq reads the definitions for "service=" there. */
+static void find_postgresql_services(void)
+{
+    static const char *const folders[] = {"/etc/postgresql-common", "/etc/sysconfig/pgsql", "/etc"};
+    for (size_t i = 0; i < sizeof folders / sizeof *folders; i++) {
+        AUTO_FREE char *file = memory_format("%s/pg_service.conf", folders[i]);
+        if (access(file, R_OK) == 0) {
+            set_default("PGSYSCONFDIR", folders[i]);
+        }
+    }
 }
 
 /* librdkafka needs them for Kerberos. The variable SASL_PATH would also reach child processes,
@@ -88,5 +104,6 @@ __attribute__((constructor)) static void set_up_own_libraries(void)
     const char *prefix = dirname(dirname(path));
     find_certificates(prefix);
     find_time_zones(prefix);
+    find_postgresql_services();
     find_sasl_plugins(prefix);
 }

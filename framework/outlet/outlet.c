@@ -9,6 +9,7 @@
 #include "plugin/secret_calls.h"
 #include "record/extensions/sink_pattern.h"
 #include "record/extensions/sink_revision.h"
+#include "record/extensions/sink_settings.h"
 #include "record/utf8.h"
 
 #include <inttypes.h>
@@ -34,6 +35,7 @@ struct leat_context {
     bool has_revisions;
     const leat_outlet_advice *advice;
     bool appends;
+    bool refuses_setting;
 };
 
 struct outlet {
@@ -180,6 +182,11 @@ static int host_revision(leat_context *context)
     return context->revision;
 }
 
+static void host_refuse_setting(leat_context *context)
+{
+    context->refuses_setting = true;
+}
+
 static bool host_is_probing(leat_context *context)
 {
     return context->options->unchecked != NULL;
@@ -225,6 +232,10 @@ static const void *host_extension(leat_context *context, const char *id)
     if (strcmp(id, LEAT_SINK_REVISION) == 0) {
         context->has_revisions = true;
         return &revision;
+    }
+    static const struct leat_sink_settings settings = {host_refuse_setting};
+    if (strcmp(id, LEAT_SINK_SETTINGS) == 0) {
+        return &settings;
     }
     static const struct leat_sink_pattern upstream = {false}, direct = {true};
     enum graph_pattern_feed feed = context->options->pattern_feed;
@@ -355,6 +366,9 @@ enum status outlet_open(const struct outlet_options *options, struct outlet **ou
     leat_status status = options->plugin->outlet.open(begin(outlet), &outlet->self);
     outlet->open = status == LEAT_OK;
     enum status answered = answer(outlet, status, "open", NULL, error);
+    if (answered == STATUS_FATAL && outlet->context.refuses_setting) {
+        error->code = ERROR_CONFIG;
+    }
     if (answered != STATUS_OK) {
         outlet_close(outlet);
         outlet = NULL;

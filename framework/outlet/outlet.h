@@ -49,7 +49,8 @@ bool outlet_declares(const struct plugin *plugin, const char *name);
 /** Has the plugin check its parameters, if it can. Nothing is connected. `appends` is set as
  *  the plugin declares with leat_outlet_declare_appends. */
 enum status outlet_check(const struct outlet_options *options, bool *appends, struct error *error);
-/** Connects. STATUS_RETRY: not now. STATUS_FATAL: for a reason that stays. */
+/** Connects. STATUS_RETRY: not now. STATUS_FATAL: for a reason that stays, with ERROR_CONFIG if
+ *  that is a parameter. */
 enum status outlet_open(const struct outlet_options *options, struct outlet **outlet,
                         struct error *error);
 /** Takes NULL. */

@@ -433,6 +433,9 @@ static enum status start_reading(struct writer *writer, struct error *error)
     };
     enum status status =
         sink->outlet == NULL ? outlet_open(&options, &sink->outlet, error) : STATUS_OK;
+    if (status == STATUS_FATAL && error->code == ERROR_CONFIG) {
+        return error->status = STATUS_BAD_CONFIG;
+    }
     if (status == STATUS_OK) {
         sink->advice = outlet_advice(sink->outlet);
         sink->has_revisions = outlet_has_revisions(sink->outlet);

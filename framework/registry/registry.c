@@ -2,6 +2,7 @@
 #include "registry/registry.h"
 
 #include "base/log.h"
+#include "base/try.h"
 #include "record/topic_name.h"
 #include "registry/lookup.h"
 
@@ -58,13 +59,16 @@ void registry_destroy(struct registry *registry)
     free(registry);
 }
 
-static struct lookup *ask(struct registry *registry, const struct question *question)
+static enum status ask(struct registry *registry, const struct question *question,
+                       struct lookup **lookup, struct error *error)
 {
     if (registry->transport == NULL) {
+        TRY(transport_check_curl(registry->settings, error));
         registry->transport = transport_open_curl(registry->settings);
         registry->owns_transport = true;
     }
-    return lookup_start(registry->transport, registry->clock, registry->settings->url, question);
+    *lookup = lookup_start(registry->transport, registry->clock, registry->settings->url, question);
+    return STATUS_OK;
 }
 
 static void name_subject(char subject[SUBJECT_SIZE], const char *topic, bool key)
@@ -118,7 +122,8 @@ static enum status find_schema(struct registry *registry, const struct format *f
         char subject[SUBJECT_SIZE];
         name_subject(subject, topic, key);
         enum schema_language language = format_language(format_type(format));
-        entry->lookup = ask(registry, &(struct question){LOOKUP_ID, language, subject, id});
+        const struct question question = {LOOKUP_ID, language, subject, id};
+        TRY(ask(registry, &question, &entry->lookup, error));
     }
     struct lookup_result result = {0};
     enum status status = lookup_poll(entry->lookup, &result, error);
@@ -192,7 +197,8 @@ static enum status await(struct registry *registry, struct registry_patience pat
                          const struct question *question, struct lookup_result *result,
                          struct error *error)
 {
-    struct lookup *lookup = ask(registry, question);
+    struct lookup *lookup = NULL;
+    TRY(ask(registry, question, &lookup, error));
     int64_t since_ms = clock_monotonic_ms(registry->clock);
     enum status status = STATUS_RETRY;
     while (status == STATUS_RETRY) {
@@ -351,9 +357,23 @@ static enum status bind_sink(struct registry *registry, struct registry_patience
     return STATUS_OK;
 }
 
+static bool has_framed_source(const struct config *config)
+{
+    for (size_t i = 0; i < config->source_count; i++) {
+        if (format_is_framed(&config->sources[i].formats.key.options) ||
+            format_is_framed(&config->sources[i].formats.value.options)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 enum status registry_bind_sinks(const struct config *config, struct registry_patience patience,
                                 bool may_register, struct error *error)
 {
+    if (config->registry.url != NULL && has_framed_source(config)) {
+        TRY(transport_check_curl(&config->registry, error)); /* A source asks only at a record. */
+    }
     struct registry *registry = registry_create(&config->registry, clock_system(), NULL);
     enum status status = STATUS_OK;
     for (size_t i = 0; i < config->sink_count && status == STATUS_OK; i++) {

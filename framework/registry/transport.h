@@ -36,6 +36,8 @@ struct transport {
     void (*release)(struct transport *transport, struct transport_request *request);
 };
 
+/** STATUS_BAD_CONFIG for a URL or a file that libcurl would refuse. Connects to nothing. */
+enum status transport_check_curl(const struct config_registry *settings, struct error *error);
 /** The settings must outlive the transport. Each request is released before it is closed. */
 struct transport *transport_open_curl(const struct config_registry *settings);
 void transport_close_curl(struct transport *transport);

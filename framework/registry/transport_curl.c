@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/secret_source.h"
 #include "record/net/curl_tls.h"
+#include "record/net/pem_files.h"
 #include "record/net/user_agent.h"
 
 #include <curl/curl.h>
@@ -212,6 +213,25 @@ static void release(struct transport *transport, struct transport_request *reque
     curl_easy_cleanup(request->easy);
     buffer_finish(&request->body);
     free(request);
+}
+
+enum status transport_check_curl(const struct config_registry *settings, struct error *error)
+{
+    const struct leat_pem_fault fault =
+        leat_pem_check(settings->ca, settings->certificate, settings->key);
+    if (fault.setting != NULL) {
+        return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+                         "registry.%s: expected %s, found none in %s", fault.setting,
+                         fault.expected, fault.path);
+    }
+    CURLU *parts = curl_url();
+    ensure(parts != NULL);
+    CURLUcode code = curl_url_set(parts, CURLUPART_URL, settings->url, 0);
+    curl_url_cleanup(parts);
+    return code == CURLUE_OK
+               ? STATUS_OK
+               : error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+                           "registry.url: %s; write https://HOST:PORT", curl_url_strerror(code));
 }
 
 struct transport *transport_open_curl(const struct config_registry *settings)

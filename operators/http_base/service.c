@@ -4,7 +4,9 @@
 #include "base/try.h"
 #include "http_base/secret.h"
 #include "record/base64.h"
+#include "record/extensions/sink_settings.h"
 #include "record/net/loopback.h"
+#include "record/net/pem_files.h"
 #include "record/net/url_token.h"
 
 #include <errno.h>
@@ -256,9 +258,15 @@ static leat_status read_files(struct web_service *service, leat_context *ctx,
                              names[i], *paths[i], strerror(errno));
         }
     }
-    return (service->certificate == NULL) == (service->key == NULL)
+    if ((service->certificate == NULL) != (service->key == NULL)) {
+        return leat_fail(ctx, LEAT_ERR_FATAL, "\"certificate\" and \"key\" need each other");
+    }
+    const struct leat_pem_fault fault =
+        leat_pem_check(service->ca, service->certificate, service->key);
+    return fault.setting == NULL
                ? LEAT_OK
-               : leat_fail(ctx, LEAT_ERR_FATAL, "\"certificate\" and \"key\" need each other");
+               : leat_fail(ctx, LEAT_ERR_FATAL, "\"%s\": expected %s, found none in %s",
+                           fault.setting, fault.expected, fault.path);
 }
 
 leat_status web_service_init(struct web_service *service, leat_context *ctx,
@@ -267,7 +275,7 @@ leat_status web_service_init(struct web_service *service, leat_context *ctx,
     *service = (struct web_service){0};
     struct given given;
     bool local = false;
-    TRY(read_url(service, ctx, options, &local));
+    TRY(leat_sink_setting_status(ctx, read_url(service, ctx, options, &local)));
     TRY(read_headers(service, ctx, options->templates));
     TRY(read_credentials(service, ctx, &given));
     if (options->aws_service != NULL) {

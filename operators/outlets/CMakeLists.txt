@@ -13,6 +13,9 @@ add_library(outlets_network STATIC network.c password.c)
 set_target_properties(outlets_network PROPERTIES POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden)
 target_include_directories(outlets_network PUBLIC "${PROJECT_SOURCE_DIR}/operators")
 target_link_libraries(outlets_network PUBLIC operators_base PRIVATE leat_flags)
+if(LEAT_RUNTIME)
+    target_compile_definitions(outlets_network INTERFACE LEAT_OWN_LIBRARIES=1)
+endif()
 # The client libraries allocate once per process and never free, so they must stay loaded.
 target_link_options(outlets_network INTERFACE -Wl,-z,nodelete)
 

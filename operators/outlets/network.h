@@ -10,6 +10,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/** It is 1 if the clients come from scripts/conda, and so do not know the system's sockets. */
+#ifndef LEAT_OWN_LIBRARIES
+#define LEAT_OWN_LIBRARIES 0
+#endif
+
 /** A monotonic clock. */
 int64_t network_now_ms(void);
 /** Waits until one of the events of poll() is there, and returns those that are. 0: the deadline

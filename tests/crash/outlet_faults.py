@@ -257,10 +257,10 @@ def served(test, kind):
         yield shop
 
 
-def expect_stop(shop, text, **params):
+def expect_stop(shop, text, code=1, **params):
     """A run with these params of one sink ends by itself, and says why."""
     settings = [word for name, value in params.items() for word in ("--set", f"sinks.written.params.{name}={value}")]
-    expect_text(shop.application.run_to_failure(1, *settings), 'topology: sink "', text)
+    expect_text(shop.application.run_to_failure(code, *settings), 'topology: sink "', text)
 
 
 def expect_told(shop, password, away, bad, value='{"id":100,"amount":[]}'):
@@ -289,7 +289,7 @@ def troubles_of_postgresql_are_told(test):
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=other", "-keyout",
                         other.with_suffix(".key"), "-out", other], capture_output=True, check=True)
         expect_stop(shop, "SSL error: certificate verify failed", connection=f"{tls}{other}")
-        expect_stop(shop, "root certificate file", connection=f"{tls}{other}.missing")
+        expect_stop(shop, "root certificate file", code=2, connection=f"{tls}{other}.missing")
         expect_stop(shop, 'does not match host name "other"',
                     connection=f"{tls}{shop.database.directory}/postgresql/certificate.pem host=other hostaddr=127.0.0.1")
         expect_stop(shop, 'column "cents" does not exist', write="UPDATE account SET balance = cents")

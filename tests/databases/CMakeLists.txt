@@ -23,3 +23,7 @@ leat_add_script_test(passwords_renewed LABEL database COMMAND ${passwords} Renew
 leat_add_script_test(passwords_late LABEL database prove timed COMMAND ${passwords} Late)
 leat_needs_fixture(passwords_renewed databases)
 leat_needs_fixture(passwords_late databases)
+
+leat_add_script_test(databases_refused_settings LABEL database
+    COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/refused_settings.py" ${LEAT_DATABASES_PORT})
+leat_needs_fixture(databases_refused_settings databases)

@@ -125,6 +125,8 @@ static enum status visit_database(const struct import *import, const struct grap
     enum status status = outlet_open(&options, &database, error);
     if (status == STATUS_OK) {
         status = visit_positions(import, database, outlet->topic, writes, error);
+    } else if (error->code == ERROR_CONFIG) {
+        status = error->status = STATUS_BAD_CONFIG;
     }
     outlet_close(database);
     return status;

@@ -247,13 +247,10 @@ const char *leat_zone_parse(leat_bytes file, leat_zone **zone)
 
 /* ---- Finding the file ---- */
 
-static FILE *open_file(const char *name)
+static FILE *open_in(const char *directory, const char *name)
 {
-    const char *directory = getenv("TZDIR");
     char path[PATH_SIZE];
-    int size =
-        snprintf(path, sizeof path, "%s/%s",
-                 directory != NULL && *directory != 0 ? directory : "/usr/share/zoneinfo", name);
+    int size = snprintf(path, sizeof path, "%s/%s", directory, name);
     if (size < 0 || size >= PATH_SIZE) {
         errno = ENOENT;
         return NULL;
@@ -261,16 +258,56 @@ static FILE *open_file(const char *name)
     return fopen(path, "rbe");
 }
 
+/* Newer systems keep the files of old names such as US/Eastern in tzdata-legacy. But tzdata.zi
+   still has a line "L TARGET NAME" for each. */
+static FILE *open_link(const char *directory, const char *name)
+{
+    FILE *list = open_in(directory, "tzdata.zi");
+    char line[256], target[64], alias[64];
+    bool found = false;
+    while (list != NULL && !found && fgets(line, sizeof line, list) != NULL) {
+        found = *line == 'L' && sscanf(line, "L %63s %63s", target, alias) == 2 &&
+                strcmp(alias, name) == 0;
+    }
+    if (list != NULL) {
+        (void)fclose(list);
+    }
+    errno = ENOENT;
+    return found ? open_in(directory, target) : NULL;
+}
+
+/* The portable build names its own copy of tzdata in LEAT_TZDIR_FALLBACK (cli/own_libraries.c). */
+static FILE *open_file(const char *name)
+{
+    const char *directory = getenv("TZDIR");
+    directory = directory != NULL && *directory != 0 ? directory : "/usr/share/zoneinfo";
+    FILE *file = open_in(directory, name);
+    if (file == NULL && errno == ENOENT) {
+        file = open_link(directory, name);
+    }
+    if (file != NULL || errno != ENOENT) {
+        return file;
+    }
+    const char *fallback = getenv("LEAT_TZDIR_FALLBACK");
+    return fallback == NULL ? NULL : open_in(fallback, name);
+}
+
+static bool has_zone(const char *name)
+{
+    FILE *file = open_file(name);
+    return file != NULL && fclose(file) == 0;
+}
+
 /* Tells a misspelt name from missing tzdata by a zone that every edition has. */
 static const char *why_missing(void)
 {
-    FILE *known = open_file("Etc/UTC");
-    if (known == NULL) {
+    if (!has_zone("Etc/UTC")) {
         return "there are no time zones in $TZDIR or /usr/share/zoneinfo; install the package "
                "tzdata";
     }
-    (void)fclose(known);
-    return "tzdata has no zone of that name";
+    return has_zone("US/Eastern")
+               ? "tzdata has no zone of that name"
+               : "tzdata has no zone of that name; old names need the package tzdata-legacy";
 }
 
 /* Names have no dot, so they cannot leave the directory. They begin with a capital, which excludes

@@ -92,7 +92,8 @@ class Https(harness.TestCase):
         self.serve(context)
         self.expect_stop('certificate required.*"certificate"', ca="server.pem")
         self.expect_stop("unknown ca", ca="server.pem", certificate="stranger.pem", key="stranger.key")
-        self.expect_stop('"key"', ca="server.pem", certificate="client.pem", key="stranger.key")
+        self.set_params(url="https://" + self.address, ca="server.pem", certificate="client.pem", key="stranger.key")
+        self.assertIn('"key": expected the key that belongs to', self.job.run(code=2))
         context.maximum_version = ssl.TLSVersion.TLSv1_2
         self.expect_stop('handshake failure.*"certificate"', ca="server.pem")
         self.expect_all(ca="server.pem", certificate="client.pem", key="client.key")

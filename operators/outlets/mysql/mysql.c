@@ -6,6 +6,7 @@
 #include "base/try.h"
 #include "outlets/sql/position.h"
 #include "outlets/sql/statements.h"
+#include "record/extensions/sink_settings.h"
 #include "records.h"
 
 #include <stdlib.h>
@@ -62,7 +63,7 @@ static leat_status open_outlet(leat_context *ctx, void **self)
     outlet->application = leat_param_string(ctx, "application");
     outlet->sink = leat_node(ctx);
     outlet->table = leat_param_string(ctx, "table");
-    leat_status status = session_init(&outlet->session, ctx);
+    leat_status status = leat_sink_setting_status(ctx, session_init(&outlet->session, ctx));
     status = status == LEAT_OK ? records_read(ctx, &outlet->records) : status;
     status = status == LEAT_OK ? connect_again(outlet, ctx) : status;
     if (status != LEAT_OK) {

@@ -212,6 +212,24 @@ static void set_plugin_folder(MYSQL *server)
     }
 }
 
+/* For "localhost", the library of the portable build seeks its socket only in /tmp. Returns that of
+   Debian, RHEL or SUSE if it is only there, and else NULL. */
+static const char *find_socket(void)
+{
+    static const char *const paths[] = {"/run/mysqld/mysqld.sock", "/var/lib/mysql/mysql.sock",
+                                        "/run/mysql/mysql.sock"};
+    if (!LEAT_OWN_LIBRARIES || getenv("MYSQL_UNIX_PORT") != NULL ||
+        access(MARIADB_UNIX_ADDR, F_OK) == 0) {
+        return NULL;
+    }
+    for (size_t i = 0; i < sizeof paths / sizeof *paths; i++) {
+        if (access(paths[i], F_OK) == 0) {
+            return paths[i];
+        }
+    }
+    return NULL;
+}
+
 static void set_options(const struct session *session)
 {
     size_t stack = STACK_SIZE;
@@ -274,10 +292,10 @@ static leat_status log_in(void *self, leat_context *ctx, const char *password, b
     }
     set_options(session);
     MYSQL *connected = NULL;
-    for (int events = mysql_real_connect_start(&connected, session->server,
-                                               path ? NULL : session->host, session->user, password,
-                                               session->database, path ? 0 : session->port,
-                                               path ? session->host : NULL, CLIENT_FOUND_ROWS);
+    for (int events = mysql_real_connect_start(
+             &connected, session->server, path ? NULL : session->host, session->user, password,
+             session->database, path ? 0 : session->port, path ? session->host : find_socket(),
+             CLIENT_FOUND_ROWS);
          events != 0;) {
         events = mysql_real_connect_cont(&connected, session->server, wait_for(session, events));
     }

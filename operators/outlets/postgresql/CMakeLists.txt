@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME postgresql) # the package leat-postgresql
-set(sources commands.c inference.c objects.c postgresql.c session.c types.c)
+set(sources commands.c inference.c objects.c postgresql.c refusal.c session.c types.c)
 leat_add_operator(postgresql ${sources})
 target_link_libraries(postgresql PRIVATE outlets_sql outlets_network PostgreSQL::PostgreSQL)
 if(LEAT_TESTS)

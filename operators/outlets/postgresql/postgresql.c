@@ -7,6 +7,7 @@
 #include "commands.h"
 #include "outlets/sql/position.h"
 #include "outlets/sql/statements.h"
+#include "record/extensions/sink_settings.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -70,7 +71,7 @@ static leat_status open_outlet(leat_context *ctx, void **self)
     session->timeout_ms = leat_param_int(ctx, "timeout");
     (void)snprintf(session->name, sizeof session->name, "leat/%s/%s", outlet->application,
                    outlet->sink);
-    leat_status status = session_check(session, ctx);
+    leat_status status = leat_sink_setting_status(ctx, session_check(session, ctx));
     status = status == LEAT_OK ? commands_read(ctx, &outlet->commands) : status;
     status = status == LEAT_OK ? connect_again(outlet, ctx) : status;
     if (status != LEAT_OK) {

@@ -3,12 +3,15 @@
 
 #include "base/scratch.h"
 #include "outlets/network.h"
+#include "record/extensions/sink_settings.h"
+#include "refusal.h"
 
 #include <netinet/tcp.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 enum { STATE_SIZE = 5, CHUNK_SIZE = 64 * 1024, COMMAND_SIZE = 64 };
 
@@ -160,6 +163,17 @@ static bool is_tls_refused(const char *text)
     return strstr(text, " certificate ") != NULL || strstr(text, "does not support SSL") != NULL;
 }
 
+/* libpq ignores an sslcert that does not exist, and then the server refuses the login. */
+static const char *find_fix(PGconn *server, const char *state)
+{
+    PQconninfoOption *options = strcmp(state, "28000") == 0 ? PQconninfo(server) : NULL;
+    const char *certificate = options == NULL ? "" : option(options, "sslcert");
+    bool is_missing = *certificate != 0 && access(certificate, F_OK) != 0;
+    PQconninfoFree(options);
+    return is_missing ? "the file of sslcert does not exist"
+                      : refusal_fix(PQerrorMessage(server), state);
+}
+
 static leat_status refused(struct session *session, leat_context *ctx)
 {
     const char *text = PQerrorMessage(session->server);
@@ -172,6 +186,12 @@ static leat_status refused(struct session *session, leat_context *ctx)
         status = LEAT_ERR_RETRY;
     }
     int size = place == NULL ? (int)strlen(text) : (int)(place - text);
+    /* Files that have worked may be in the midst of their renewal. */
+    const char *fix = session->password.has_worked ? NULL : find_fix(session->server, state);
+    if (fix != NULL) {
+        return leat_sink_setting_status(
+            ctx, leat_fail(ctx, LEAT_ERR_FATAL, "\"connection\": %s: %.*s", fix, size, text));
+    }
     return leat_fail(ctx, status == LEAT_ERR_RECORD ? LEAT_ERR_FATAL : status, "%.*s", size, text);
 }
 
@@ -235,6 +255,42 @@ static int64_t host_deadline(const struct session *session, leat_context *ctx, s
                      : now_ms + (given_ms > 0 && given_ms < share_ms ? given_ms : share_ms);
 }
 
+/* Without a terminal, OpenSSL would wait for a key's password on the standard input. */
+__attribute__((constructor)) static void ask_only_terminals(void)
+{
+    if (!isatty(STDIN_FILENO)) {
+        PQsetSSLKeyPassHook_OpenSSL(PQdefaultSSLKeyPassHook_OpenSSL);
+    }
+}
+
+static bool has_socket(const char *folder, const char *port)
+{
+    char path[COMMAND_SIZE];
+    (void)snprintf(path, sizeof path, "%s/.s.PGSQL.%s", folder, port);
+    return access(path, F_OK) == 0;
+}
+
+/* Without a host, the libpq of the portable build seeks its socket only in /tmp. Returns the folder
+   that Linux distributions use if the socket is only there, and else NULL. */
+static const char *find_socket_folder(const struct session *session)
+{
+    static const char folder[] = "/var/run/postgresql";
+    static const char *const places[] = {"host", "hostaddr", "service"};
+    PQconninfoOption *said = PQconninfoParse(session->connection, NULL);
+    PQconninfoOption *usual = PQconndefaults();
+    bool applies = said != NULL && usual != NULL;
+    for (size_t i = 0; applies && i < sizeof places / sizeof *places; i++) {
+        applies = *option(said, places[i]) == 0 && *option(usual, places[i]) == 0;
+    }
+    if (applies) {
+        const char *port = option(*option(said, "port") != 0 ? said : usual, "port");
+        applies = !has_socket("/tmp", port) && has_socket(folder, port);
+    }
+    PQconninfoFree(said);
+    PQconninfoFree(usual);
+    return applies ? folder : NULL;
+}
+
 static PGconn *start(const struct session *session, const char *password, struct hosts hosts)
 {
     char silence[24]; /* An address that does not answer leaves time for the host's next one. */
@@ -295,7 +351,7 @@ static bool is_login_refused(const PGconn *server)
 static leat_status log_in(void *self, leat_context *ctx, const char *password, bool *is_refused)
 {
     struct session *session = self;
-    struct hosts hosts = {0};
+    struct hosts hosts = {LEAT_OWN_LIBRARIES ? find_socket_folder(session) : NULL};
     leat_status status = LEAT_OK;
     for (bool again = true; again;) {
         again = false;

@@ -18,6 +18,7 @@
 #include "base/try.h"
 #include "outlets/network.h"
 #include "outlets/password.h"
+#include "record/extensions/sink_settings.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -364,7 +365,8 @@ static leat_status open_outlet(leat_context *ctx, void **self)
     outlet->application = leat_param_string(ctx, "application");
     outlet->sink = leat_node(ctx);
     outlet->timeout_ms = leat_param_int(ctx, "timeout");
-    leat_status status = wire_address_read(&outlet->node->address, ctx);
+    leat_status status =
+        leat_sink_setting_status(ctx, wire_address_read(&outlet->node->address, ctx));
     status = status == LEAT_OK ? script_read(ctx, &outlet->script) : status;
     status = status == LEAT_OK ? connect_again(outlet, ctx) : status;
     if (status != LEAT_OK) {
