@@ -7,7 +7,8 @@ RUN /leat/scripts/package && mkdir /runtime && cp /leat/build/package/*.deb /run
 
 FROM debian:13-slim
 COPY --from=build /runtime/*.deb /tmp/
-RUN apt-get update && apt-get install -y --no-install-recommends /tmp/*.deb ca-certificates && rm -rf /tmp/* /var/lib/apt/lists/*
+# The packages bring tzdata and tzdata-legacy. The last two names are for Kerberos.
+RUN apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends /tmp/*.deb ca-certificates krb5-user libsasl2-modules-gssapi-mit && rm -rf /tmp/* /var/lib/apt/lists/*
 RUN install -d -o 65532 -g 65532 -m 700 /var/lib/leat
 USER 65532:65532
 CMD ["topology", "run", "/etc/leat/topology.json", "--http", "*:8080", \

@@ -17,7 +17,11 @@ set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_LEAT_PACKAGE_NAME leat)
 set(CPACK_DEBIAN_LEAT_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_LEAT_PACKAGE_DEPENDS tzdata)
-set(CPACK_DEBIAN_LEAT_PACKAGE_SUGGESTS "leat-dev, leat-mysql, leat-postgresql, leat-python, leat-redis")
+if(NOT debian STREQUAL "12") # Later releases keep names such as US/Eastern apart, and Python needs their files.
+    string(APPEND CPACK_DEBIAN_LEAT_PACKAGE_DEPENDS ", tzdata-legacy")
+endif()
+set(CPACK_DEBIAN_LEAT_PACKAGE_SUGGESTS
+    "leat-dev, leat-mysql, leat-postgresql, leat-python, leat-redis, krb5-user, libsasl2-modules-gssapi-mit")
 set(CPACK_COMPONENT_LEAT_DESCRIPTION
 "The program topology runs streams of Kafka records through operators. Each
 record counts exactly once in results, state and offsets, whenever the program

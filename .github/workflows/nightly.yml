@@ -21,13 +21,13 @@ jobs:
       GIT_CONFIG_KEY_0: safe.directory
       GIT_CONFIG_VALUE_0: "*"
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           persist-credentials: false
           fetch-depth: 0 # The test of a rolling upgrade builds the last release.
       # Each night takes other seeds, and another third of the rare parts.
       - run: scripts/prove --all --turn "$GITHUB_RUN_NUMBER" --minutes 60 --first-seed "${GITHUB_RUN_NUMBER}00000"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: always()
         with:
           name: logs

@@ -22,11 +22,11 @@ jobs:
       GIT_CONFIG_KEY_0: safe.directory
       GIT_CONFIG_VALUE_0: "*"
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           persist-credentials: false
       - run: scripts/release packages "$GITHUB_REF_NAME"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: packages-${{ matrix.debian }}-${{ matrix.runner }}
           path: build/dist/
@@ -38,16 +38,18 @@ jobs:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 40
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           persist-credentials: false
       - run: scripts/release portable "$GITHUB_REF_NAME"
-      - name: Install the wheel, and start the program
+      - name: Install the wheel into an active environment, and test an operator in Python
         run: |
           python3 -m venv build/wheel
-          build/wheel/bin/pip install build/dist/*.whl
-          build/wheel/bin/topology version
-      - uses: actions/upload-artifact@v4
+          source build/wheel/bin/activate
+          pip install build/dist/*.whl
+          cd build && topology new first --python
+          topology test first/topology.json first/cases/*
+      - uses: actions/upload-artifact@v7
         with:
           name: portable-${{ matrix.runner }}
           path: build/dist/
@@ -59,11 +61,11 @@ jobs:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           persist-credentials: false
       - run: scripts/release image "$GITHUB_REF_NAME"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: image-${{ matrix.runner }}
           path: build/dist/
@@ -71,17 +73,18 @@ jobs:
   publish:
     needs: [packages, portable, image]
     runs-on: ubuntu-24.04
-    timeout-minutes: 10
+    timeout-minutes: 20
     permissions:
       contents: write
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with:
           path: build/dist/
           merge-multiple: true
+      - run: scripts/release sources "$GITHUB_REF_NAME"
       - run: scripts/release publish "$GITHUB_REF_NAME"
         env:
           GH_TOKEN: ${{ github.token }}

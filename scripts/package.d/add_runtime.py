@@ -17,6 +17,8 @@ import sys
 from pathlib import Path
 from typing import Any
 
+import licenses
+
 SOURCE = Path(__file__).resolve().parents[2]
 PYTHON = "python{}.{}".format(*sys.version_info)
 # The libraries look for configuration and modules where they were installed. The builder's folder could belong to
@@ -111,33 +113,13 @@ class Runtime:
         return [record for record in records if any(self.conda / name in self.originals for name in record["files"])]
 
     def add_licenses(self) -> None:
-        folder = self.tree / "share/doc/leat/licenses"
-        folder.mkdir()
         pins = (SOURCE / "scripts/conda.d/packages.txt").read_text(encoding="utf-8")
-        rows = []
-        for package in self.packages():
-            name, info = package["name"], Path(package["extracted_package_dir"], "info")
-            if f"\n{name}=" not in pins:
+        packages = self.packages()
+        for package in packages:
+            if f"\n{(name := package['name'])}=" not in pins:
                 sys.exit(f"the archive needs {name}; add {name}={package['version']} to scripts/conda.d/packages.txt")
-            self.copy_license(package, info, folder / name)
-            home = json.loads((info / "about.json").read_bytes()).get("home", "")
-            rows.append(f"| {name} | {package['version']} | {package['build']} | {package['license']} | {home} |\n")
-        (folder / "README.md").write_text(
-            "# Licences\n\n"
-            "`lib/leat/runtime` has files of these packages of conda-forge. Only their search paths were changed, and\n"
-            "their symbols removed. You may replace each library with your own build. The folders here have the licence texts,\n"
-            "and `nettle/COPYINGv3` is the GPL 3, to which some of them refer.\n"
-            "The folder `info/recipe` of each package names its exact source and has its patches.\n\n"
-            "| package | version | build | licence | project |\n|---|---|---|---|---|\n" + "".join(rows), encoding="utf-8")
+        licenses.write(packages, self.conda, self.tree / "share/doc/leat/licenses")
         shutil.copy(SOURCE / "LICENSE", self.tree)
-
-    def copy_license(self, package: dict[str, Any], info: Path, folder: Path) -> None:
-        if (info / "licenses").is_dir():
-            shutil.copytree(info / "licenses", folder)
-        elif package["license"] == "GPL-3.0-only WITH GCC-exception-3.1":  # GCC's libraries have only the exception.
-            shutil.copytree(self.conda / "share/licenses/gcc", folder)
-        elif package["license"] != "blessing":  # SQLite is in the public domain.
-            sys.exit(f"the package {package['name']} has no licence text")
 
 
 def main(conda: Path, tree: Path) -> None:
@@ -148,8 +130,10 @@ def main(conda: Path, tree: Path) -> None:
     for binary in (tree / "bin/topology", *plugins.glob("*.so")):
         runtime.link(binary)
     runtime.add_wanted()
+    shutil.copy(SOURCE / "scripts/package.d/sitecustomize.py", runtime.folder / "lib" / PYTHON)
     runtime.compile_python()
     runtime.add_licenses()
+    shutil.copy(SOURCE / "scripts/package.d/archive-readme.md", tree / "README.md")
 
 
 if __name__ == "__main__":

@@ -15,6 +15,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 MOST_ARCHIVE_SIZE = 50_000_000
+LICENSES = "share/doc/leat/licenses"
 SUMMARY = "Transactional exactly-once stream processing in C: the program topology"
 
 
@@ -30,19 +31,29 @@ def write_archive(tree: Path, archive: Path, top: str) -> None:
         sys.exit(f"the archive has {size} bytes, but may have {MOST_ARCHIVE_SIZE}")
 
 
+def metadata(tree: Path, version: str) -> bytes:
+    """The licence is that of Leat and of all bundled libraries (PEP 639)."""
+    expression = (tree / LICENSES / "spdx.txt").read_text(encoding="utf-8").strip()
+    fields = (f"Metadata-Version: 2.4\nName: leat\nVersion: {version}\nSummary: {SUMMARY}\nLicense-Expression: {expression}\n"
+              "License-File: LICENSE\nLicense-File: LIBRARIES.md\nDescription-Content-Type: text/markdown\n\n")
+    return fields.encode() + (tree / "README.md").read_bytes()
+
+
 def wheel_files(tree: Path, version: str, tag: str) -> Iterator[tuple[str, bytes, bool]]:
     """Yields name, content and whether it is executable.
 
     pip puts `scripts` into bin/ of its environment and `data` into the top, so the program finds the archive's layout there.
     """
     data, info = f"leat-{version}.data", f"leat-{version}.dist-info"
-    places = {"bin": f"{data}/scripts", "LICENSE": f"{info}/licenses/LICENSE"}
+    places = {"bin": f"{data}/scripts", "LICENSE": f"{info}/licenses/LICENSE",
+              "README.md": f"{data}/data/share/doc/leat/README.md"}
     for file in sorted(tree.rglob("*")):
         top, *below = file.relative_to(tree).parts
         if file.is_file() and below[:1] not in (["systemd"], ["sysusers.d"]):  # The service is for /opt/leat.
             name = "/".join([places.get(top, f"{data}/data/{top}"), *below])
             yield name, file.read_bytes(), bool(file.stat().st_mode & stat.S_IXUSR)
-    yield f"{info}/METADATA", f"Metadata-Version: 2.1\nName: leat\nVersion: {version}\nSummary: {SUMMARY}\n".encode(), False
+    yield f"{info}/licenses/LIBRARIES.md", (tree / LICENSES / "README.md").read_bytes(), False
+    yield f"{info}/METADATA", metadata(tree, version), False
     yield f"{info}/WHEEL", f"Wheel-Version: 1.0\nGenerator: leat\nRoot-Is-Purelib: false\nTag: {tag}\n".encode(), False
 
 

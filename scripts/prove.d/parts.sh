@@ -81,7 +81,7 @@ load=busy part sweep dev 'every point, call and allocation' "${forking[@]}" "$te
 rare=yes load=alone suite valgrind 'the engine under Valgrind' -j "$cores" -L '^valgrind$'
 group timed 'bounds on elapsed time, and races' -L '^timed$'
 suite browser 'the page in Chromium' -L '^browser$'
-packaged='docs examples LICENSE README.md CHANGELOG.md SECURITY.md operators/*.md framework/record/README.md'
+packaged='scripts/package.d docs examples LICENSE README.md CHANGELOG.md SECURITY.md operators/*.md framework/record/README.md'
 reads=$packaged suite packages 'the Debian packages' -L '^package$'
 rare=yes load=alone part arm64 dev 'a build for arm64, and a job under qemu-user' tests/package/cross-arm64
 rare=yes reads=$packaged load=alone part portable/archive dev 'the archive and the wheel in a bare Debian 11' \
@@ -97,7 +97,7 @@ each_test kafka 'on a real Kafka' '_(random_jobs|rollout_more|queries|operations
 libraries() {
     local with=(scripts/prove.d/with-libraries "$1" "$2") name=librdkafka-$1 what="librdkafka $1 and LMDB $2" test
     local run=("${with[@]}" "${ctest[@]}" --test-dir build/dev)
-    local core='^(kafka_(shortcuts|restarts|recreated|replaced|contract|quiet)|kills_kafka|shortcuts)$'
+    local core='^(kafka_(shortcuts|restarts|recreated|replaced|contract|quiet|refused_settings)|kills_kafka|shortcuts)$'
     local left_out='_(upgrade.*|packs|newer_library|hangs|example_.*|random_jobs|rollout_more|queries)$'
     part "$name/core" dev "$what" "${run[@]}" -R "$core"
     local product=framework/broker/kafka

@@ -1,7 +1,11 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """A setting that librdkafka refuses gives exit code 2 and its name. A port that refuses connections stands for Kafka."""
+import contextlib
 import socket
+import socketserver
+import struct
+import threading
 import unittest
 
 import harness
@@ -11,6 +15,18 @@ SSL = {"security.protocol": "SSL"}
 CLIENT = {**SSL, "ssl.certificate.location": "a.pem"}
 SASL = {"security.protocol": "SASL_SSL"}
 MISTYPED = {**SSL, "ssl.ca.location": "absent"}
+
+
+class OffersKerberos(socketserver.StreamRequestHandler):
+    """Answers ApiVersions 3 and SaslHandshake 1, which come before a login."""
+
+    def handle(self):
+        versions = b"".join(struct.pack(">hhhx", key, 0, 1) for key in (3, 11, 17, 18, 36))
+        answers = {18: b"\0\0\6" + versions + bytes(5), 17: struct.pack(">hih", 0, 1, 6) + b"GSSAPI"}
+        with contextlib.suppress(ConnectionError):
+            while request := self.rfile.read(int.from_bytes(self.rfile.read(4), "big")):
+                answer = request[4:8] + answers[request[1]]
+                self.wfile.write(struct.pack(">i", len(answer)) + answer)
 
 
 class Refused(harness.TestCase):
@@ -65,6 +81,16 @@ class Refused(harness.TestCase):
         self.expect("sasl.oauthbearer", {**oauth, "sasl.oauthbearer.method": "oidc"})
         self.expect("sasl.oauthbearer.extensions", {**oauth, "sasl.oauthbearer.extensions": "pool_1=a"}, token_command="echo a")
         self.expect("ssl.ca.location", {**MISTYPED, **oauth}, token_command="echo a")
+
+    def test_kerberos_without_its_module(self):
+        server = self.enterContext(socketserver.TCPServer(("127.0.0.1", 0), OffersKerberos))
+        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+        self.addCleanup(server.shutdown)
+        self.address = f"127.0.0.1:{server.server_address[1]}"
+        self.job.environment["SASL_PATH"] = str(self.job.folder)
+        # Confluent's build of librdkafka has no GSSAPI at all.
+        self.expect('(install the package libsasl2-modules-gssapi-mit|has no sasl.mechanism "GSSAPI")',
+                    {"security.protocol": "SASL_PLAINTEXT", "sasl.kerberos.min.time.before.relogin": 0})
 
     def test_settings_that_contradict_each_other(self):
         self.expect("bootstrap.servers", {**SSL, "bootstrap.servers": f"https://{self.address}"})

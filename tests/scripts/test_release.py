@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """scripts/release, in a small tree where scripts stand in for scripts/package, podman and gh."""
+import hashlib
 import os
 import pathlib
 import shutil
 import subprocess
+import tarfile
 import tempfile
 import unittest
 
@@ -18,8 +20,12 @@ class Release(unittest.TestCase):
         self.write("CHANGELOG.md", "# Changelog\n\n## 1.2.0\n\n- New.\n\n## 1.1.0\n\n- Old.\n")
         self.write("scripts/package", """#!/bin/sh
             mkdir -p build/package && cd build/package
-            if [ "$1" = --portable ]; then touch leat-1.2.0-arch.tar.xz leat-1.2.0-arch.whl; else touch leat_1.2.0_arch.deb; fi
+            [ "$1" = --portable ] || exec touch leat_1.2.0-1~deb12_arch.deb
+            tar -cJ -f leat-1.2.0-arch.tar.xz -C ../.. top && touch leat-1.2.0-arch.whl
             """)
+        self.write("mirror/v1.tgz", "code")
+        self.write("top/share/doc/leat/licenses/sources.txt",
+                   f"gmp {hashlib.sha256(b'code').hexdigest()} file://{self.tree}/v1.tgz file://{self.tree}/mirror/v1.tgz\n")
         for name in "podman", "gh":
             self.write(f"bin/{name}", f'#!/bin/sh\necho "{name} $*" | tee -a calls\n')
         shutil.copy(ROOT / "scripts" / "release", self.tree / "scripts")
@@ -37,15 +43,24 @@ class Release(unittest.TestCase):
         return done.stderr
 
     def test_a_draft_gets_the_packages_the_image_their_checksums_and_the_notes(self):
-        for step in "packages", "portable", "image", "publish":
+        for step in "packages", "portable", "sources", "image", "publish":
             self.release(step, "v1.2.0")
         published = (self.tree / "calls").read_text(encoding="utf-8").splitlines()[-1]
         self.assertRegex(published, r"^gh release create v1\.2\.0 --draft ")
-        for name in (r"SHA256SUMS", r"leat-image_1\.2\.0_\w+\.tar\.gz", r"leat_1\.2\.0_arch_[a-z]+\.deb",
-                     r"leat-1\.2\.0-arch\.tar\.xz", r"leat-1\.2\.0-arch\.whl"):
+        for name in (r"SHA256SUMS", r"leat-image_1\.2\.0_\w+\.tar\.gz", r"leat_1\.2\.0-1\.deb12_arch_[a-z]+\.deb",
+                     r"leat-1\.2\.0-arch\.tar\.xz", r"leat-1\.2\.0-arch\.whl", r"leat-1\.2\.0-library-sources\.tar"):
             self.assertRegex(published, f" build/dist/{name}")
         self.assertEqual((self.tree / "build" / "notes.md").read_text(encoding="utf-8"), "\n- New.\n\n")
         subprocess.run(["sha256sum", "--check", "--quiet", "SHA256SUMS"], cwd=self.tree / "build" / "dist", check=True)
+
+    def test_a_source_is_taken_only_with_its_checksum(self):
+        self.write("v1.tgz", "other code")
+        for step in "portable", "sources":
+            self.release(step, "v1.2.0")
+        with tarfile.open(self.tree / "build/dist/leat-1.2.0-library-sources.tar") as sources:
+            self.assertEqual(sources.extractfile("leat-1.2.0-library-sources/gmp_v1.tgz").read(), b"code")
+        (self.tree / "mirror/v1.tgz").unlink()
+        self.assertIn("no file with the SHA-256", self.release("sources", "v1.2.0", code=2))
 
     def test_a_tag_of_another_version_is_refused(self):
         self.assertIn("tag the commit as v1.2.0", self.release("packages", "v1.3.0", code=2))

@@ -15,6 +15,6 @@ def has_kerberos():
 
 
 def process(record, ctx):
-    time = datetime.datetime.fromtimestamp(record.timestamp / 1000, zoneinfo.ZoneInfo("America/New_York"))
+    time = datetime.datetime.fromtimestamp(record.timestamp / 1000, zoneinfo.ZoneInfo("US/Eastern"))
     authorities = ssl.create_default_context().get_ca_certs()
     ctx.emit({"new_york": time.isoformat(), "trusts": bool(authorities), "kerberos": has_kerberos()})
