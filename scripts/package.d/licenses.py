@@ -46,7 +46,7 @@ def write(packages: list[dict[str, Any]], conda: Path, folder: Path) -> None:
             sources += "".join(f"{name} {line}\n" for line in sources_of(info / "recipe"))
         home = json.loads((info / "about.json").read_bytes()).get("home", "")
         notice += f"| {name} | {package['version']} | {package['build']} | {package['license']} | {home} |\n"
-    terms = sorted({"Apache-2.0", *(package["license"] for package in packages)})
+    terms = ["Apache-2.0", *sorted({package["license"] for package in packages} - {"Apache-2.0"})]
     expression = " AND ".join(f"({term})" if " OR " in term else term for term in terms)
     for name, text in ("README.md", notice), ("sources.txt", sources), ("spdx.txt", expression + "\n"):
         (folder / name).write_text(text, encoding="utf-8")

@@ -81,6 +81,10 @@ class Refused(harness.TestCase):
         self.expect("sasl.oauthbearer", {**oauth, "sasl.oauthbearer.method": "oidc"})
         self.expect("sasl.oauthbearer.extensions", {**oauth, "sasl.oauthbearer.extensions": "pool_1=a"}, token_command="echo a")
         self.expect("ssl.ca.location", {**MISTYPED, **oauth}, token_command="echo a")
+        oidc = {"method": "oidc", "client.id": "ann", "client.secret": "a-secret",
+                "token.endpoint.url": f"https://{self.address}"}
+        self.expect("(ssl.ca.location|built without OIDC)",
+                    {**MISTYPED, **oauth, **{f"sasl.oauthbearer.{name}": value for name, value in oidc.items()}})
 
     def test_kerberos_without_its_module(self):
         server = self.enterContext(socketserver.TCPServer(("127.0.0.1", 0), OffersKerberos))

@@ -153,9 +153,7 @@ static enum status check_sasl(const struct broker_kafka *broker, struct error *e
                          "serves AWS MSK IAM), if it was built with them",
                          rd_kafka_version_str(), mechanism);
     }
-    const char *method = kafka_property(broker, KAFKA_PROBE, "sasl.oauthbearer.method", NULL);
-    bool oidc = method != NULL && strcasecmp(method, "oidc") == 0;
-    bool needs_token = strcmp(mechanism, "OAUTHBEARER") == 0 && !oidc;
+    bool needs_token = strcmp(mechanism, "OAUTHBEARER") == 0 && !kafka_uses_oidc(broker);
     if (needs_token && !broker->supplies_token) {
         return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
                          "broker.properties: OAUTHBEARER needs a token: set broker.token_file or "
@@ -196,37 +194,12 @@ static enum status check_settings(struct broker_kafka *broker, struct error *err
     return check_sasl(broker, error);
 }
 
-/* Only rd_kafka_new checks a producer's properties against each other. This one has no address and
-   no credentials, so it connects to nothing and reads no file. */
+/* Only rd_kafka_new checks a producer's properties against each other. */
 static enum status check_producer(struct broker_kafka *broker, struct error *error)
 {
-    static const char *const offline[][2] = {{"bootstrap.servers", NULL},
-                                             {"security.protocol", "plaintext"},
-                                             {"sasl.mechanism", "PLAIN"},
-                                             {"ssl.keystore.location", NULL},
-                                             {"https.ca.location", NULL}};
-    if (broker->common.count + broker->producer.count == 1) {
-        return STATUS_OK; /* The file gives only the address. */
-    }
     const struct kafka_use use = {KAFKA_PRODUCER, .transactional_id = "check"};
-    rd_kafka_conf_t *conf = kafka_conf(broker, use, error);
-    if (conf == NULL) {
-        return error->status;
-    }
-    char words[256];
-    for (size_t i = 0; i < sizeof offline / sizeof *offline; i++) {
-        (void)rd_kafka_conf_set(conf, offline[i][0], offline[i][1], words, sizeof words);
-    }
-    rd_kafka_conf_set_log_cb(conf, NULL);
-    rd_kafka_t *rk = rd_kafka_new(RD_KAFKA_PRODUCER, conf, words, sizeof words);
-    if (rk == NULL) {
-        rd_kafka_conf_destroy(conf); /* That is safe, since it has no interceptors. */
-        const struct kafka_refusal refusal = {words, RD_KAFKA_PRODUCER, &broker->common,
-                                              &broker->producer};
-        return kafka_refusal_at_creation(&refusal, error);
-    }
-    rd_kafka_destroy_flags(rk, 0);
-    return STATUS_OK;
+    bool has_only_address = broker->common.count + broker->producer.count == 1;
+    return has_only_address ? STATUS_OK : kafka_handle_check(broker, use, false, error);
 }
 
 /* ---- Connecting ---- */

@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
 enum {
@@ -44,6 +45,12 @@ const char *kafka_property(const struct broker_kafka *broker, enum kafka_role ro
     const char *value = kafka_property_find(
         role == KAFKA_PRODUCER ? &broker->producer : &broker->consumer, name, alias);
     return value != NULL ? value : kafka_property_find(&broker->common, name, alias);
+}
+
+bool kafka_uses_oidc(const struct broker_kafka *broker)
+{
+    const char *method = kafka_property_find(&broker->common, "sasl.oauthbearer.method", NULL);
+    return method != NULL && strcasecmp(method, "oidc") == 0;
 }
 
 enum { ON_READERS = 1, ON_MEMBER = 2, ON_PRODUCER = 4, ON_ALL = 7 };
@@ -218,8 +225,7 @@ static enum status set_oidc_authorities(rd_kafka_conf_t *conf, const struct brok
     enum { HTTPS_CA_VERSION = 0x020b00ff };
     const char *file = getenv("SSL_CERT_FILE");
     bool applies =
-        rd_kafka_version() >= HTTPS_CA_VERSION && file != NULL &&
-        kafka_property(broker, KAFKA_PROBE, "sasl.oauthbearer.token.endpoint.url", NULL) != NULL &&
+        rd_kafka_version() >= HTTPS_CA_VERSION && file != NULL && kafka_uses_oidc(broker) &&
         kafka_property(broker, KAFKA_PROBE, "https.ca.location", "https.ca.pem") == NULL &&
         access(file, R_OK) == 0;
     return applies ? kafka_conf_set(conf, "https.ca.location", file, error) : STATUS_OK;
@@ -497,10 +503,65 @@ static void keep_refused(rd_kafka_conf_t *conf)
     item->next = atomic_exchange(&list, item);
 }
 
+static rd_kafka_type_t type_of(enum kafka_role role)
+{
+    return role == KAFKA_PRODUCER ? RD_KAFKA_PRODUCER : RD_KAFKA_CONSUMER;
+}
+
+static enum status explain_refusal(const struct broker_kafka *broker, enum kafka_role role,
+                                   const char *words, struct error *error)
+{
+    const struct kafka_refusal refusal = {words, type_of(role), &broker->common,
+                                          role == KAFKA_PRODUCER ? &broker->producer
+                                                                 : &broker->consumer,
+                                          .files_have_worked = broker->probe.rk != NULL};
+    return kafka_refusal_at_creation(&refusal, error);
+}
+
+enum status kafka_handle_check(struct broker_kafka *broker, struct kafka_use use, bool with_tls,
+                               struct error *error)
+{
+    const char *const offline[][2] = {{"bootstrap.servers", NULL},
+                                      {"security.protocol", with_tls ? "ssl" : "plaintext"},
+                                      {"sasl.mechanism", "PLAIN"},
+                                      {"https.ca.location", NULL}};
+    rd_kafka_conf_t *conf = kafka_conf(broker, use, error);
+    if (conf == NULL) {
+        return error->status;
+    }
+    char words[256];
+    for (size_t i = 0; i < sizeof offline / sizeof *offline; i++) {
+        (void)rd_kafka_conf_set(conf, offline[i][0], offline[i][1], words, sizeof words);
+    }
+    if (!with_tls) {
+        (void)rd_kafka_conf_set(conf, "ssl.keystore.location", NULL, words, sizeof words);
+    }
+    rd_kafka_conf_set_log_cb(conf, NULL);
+    rd_kafka_t *rk = rd_kafka_new(type_of(use.role), conf, words, sizeof words);
+    if (rk == NULL) {
+        rd_kafka_conf_destroy(conf); /* That is safe, since it has no interceptors. */
+        return explain_refusal(broker, use.role, words, error);
+    }
+    rd_kafka_destroy_flags(rk, 0);
+    return STATUS_OK;
+}
+
+/* With OIDC, rd_kafka_new starts a thread before it sets up TLS. If that then fails, it destroys
+   the thread's queue twice, and aborts. */
+static enum status check_tls_before_oidc(struct broker_kafka *broker, struct error *error)
+{
+    const char *protocol = kafka_property_find(&broker->common, "security.protocol", NULL);
+    bool applies =
+        kafka_uses_oidc(broker) && protocol != NULL && strcasecmp(protocol, "sasl_ssl") == 0;
+    return applies ? kafka_handle_check(broker, (struct kafka_use){KAFKA_PROBE}, true, error)
+                   : STATUS_OK;
+}
+
 enum status kafka_handle_open(struct kafka_handle *handle, struct broker_kafka *broker,
                               struct kafka_use use, struct error *error)
 {
     ensure(handle->rk == NULL);
+    TRY(check_tls_before_oidc(broker, error));
     enum kafka_role role = use.role;
     rd_kafka_conf_t *conf = kafka_conf(broker, use, error);
     if (conf == NULL) {
@@ -526,15 +587,10 @@ enum status kafka_handle_open(struct kafka_handle *handle, struct broker_kafka *
         rd_kafka_conf_enable_sasl_queue(conf, 1);
     }
     char words[256];
-    rd_kafka_type_t type = role == KAFKA_PRODUCER ? RD_KAFKA_PRODUCER : RD_KAFKA_CONSUMER;
-    handle->rk = rd_kafka_new(type, conf, words, sizeof words);
+    handle->rk = rd_kafka_new(type_of(role), conf, words, sizeof words);
     if (handle->rk == NULL) {
         keep_refused(conf);
-        const struct kafka_refusal refusal = {words, type, &broker->common,
-                                              role == KAFKA_PRODUCER ? &broker->producer
-                                                                     : &broker->consumer,
-                                              .files_have_worked = broker->probe.rk != NULL};
-        return kafka_refusal_at_creation(&refusal, error);
+        return explain_refusal(broker, role, words, error);
     }
     /* In librdkafka's background thread, so that no worker waits for the token's command. */
     rd_kafka_error_t *refusal =

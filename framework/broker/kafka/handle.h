@@ -121,6 +121,13 @@ bool kafka_has_feature(const char *feature);
 enum status kafka_conf_set(rd_kafka_conf_t *conf, const char *name, const char *value,
                            struct error *error);
 
+/** Whether librdkafka itself asks a login server for tokens. */
+bool kafka_uses_oidc(const struct broker_kafka *broker);
+
+/** Creates and destroys a client without an address or a login, to learn what librdkafka refuses.
+ *  It connects to nothing, and reads files only `with_tls`. */
+enum status kafka_handle_check(struct broker_kafka *broker, struct kafka_use use, bool with_tls,
+                               struct error *error);
 enum status kafka_handle_open(struct kafka_handle *handle, struct broker_kafka *broker,
                               struct kafka_use use, struct error *error);
 /** Destroys it, without leaving a group; nothing on a closed one. The watchdog bounds it. */
