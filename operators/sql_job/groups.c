@@ -408,7 +408,10 @@ static void add_node(struct grouping *grouping)
                                       .delay_ms = larger(relation->delay_ms, relation->disorder_ms),
                                       .is_held = true, .late_node = node->key};
     } else {
+        const struct updating_node updater = {
+            node, relation->is_table ? 0 : relation->disorder_ms, {relation->updater}};
         *relation = (struct relation){node->key, .is_table = true, .has_own_key = true};
+        relation_set_updater(job, relation, updater);
     }
     for (int i = 0; relation->is_table && i < grouping->key.count; i++) {
         const struct key_field *field = &grouping->key.items[i];

@@ -122,8 +122,10 @@ static void store_row(const struct ranking *ranking, struct entry *node, const c
 static void keep_last(const struct ranking *ranking)
 {
     struct relation *relation = &ranking->selection->relation;
-    relation->last_node = add_node(ranking, "last", "aggregate");
-    store_row(ranking, relation->last_node, "last((record.value))");
+    struct entry *node = add_node(ranking, "last", "aggregate");
+    store_row(ranking, node, "last((record.value))");
+    relation_set_updater(ranking->job, relation,
+                         (struct updating_node){node, relation->disorder_ms});
     relation->has_own_key = true;
     const struct scope scope = selection_scope(ranking->selection);
     for (int i = 0; i < ranking->key.count; i++) {

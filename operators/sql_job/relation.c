@@ -259,3 +259,10 @@ const char *key_sql(struct job *job, struct key_fields fields)
     text_format(job->tree, &sql, ")");
     return text_string(&sql);
 }
+
+void relation_set_updater(struct job *job, struct relation *relation, struct updating_node updater)
+{
+    struct updating_node *kept = tree_allocate(job->tree, sizeof *kept);
+    *kept = updater;
+    relation->updater = kept;
+}

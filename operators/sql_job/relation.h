@@ -48,6 +48,13 @@ struct columns {
     int count;
 };
 
+/** A node that updates a row for each record, and the disorder of those records. */
+struct updating_node {
+    struct entry *node;
+    int64_t disorder_ms;
+    const struct updating_node *inputs[2]; /* The nodes that update its input tables, or NULL. */
+};
+
 struct relation {
     const char *from;   /* This is the node. */
     const char *filter; /* The next node must apply this condition. It may be NULL. */
@@ -58,7 +65,7 @@ struct relation {
     bool is_held;              /* They keep records back until later input comes. */
     LIST(struct key_part) key; /* It is empty if no columns name the rows of a table. */
     bool has_own_key;          /* The compiler made the key, so it is in the form of key_sql. */
-    struct entry *last_node;   /* This node gives the newest row of each key, and is upstream. */
+    const struct updating_node *updater; /* The nearest such node upstream of a table, or NULL. */
     /* The records come from a source or an operator, so they may have more than these columns. */
     bool has_other_fields;
     struct columns declared;
@@ -154,5 +161,7 @@ struct key_fields {
 bool key_has_field(struct key_fields fields, const char *name);
 /** Returns the SQL of a key: a JSON object whose bytes are equal for equal values, or `all`. */
 const char *key_sql(struct job *job, struct key_fields fields);
+/** Notes that a node updates the rows of the relation. */
+void relation_set_updater(struct job *job, struct relation *relation, struct updating_node updater);
 
 #endif

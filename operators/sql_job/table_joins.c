@@ -57,6 +57,21 @@ static void set_keys(struct job *job, struct entry *node, const char *left, cons
 
 /* ---- A stream and a table ---- */
 
+/* Each update has the time of its record, so only sorted records give the versions of a row. */
+static void sort_updates(struct job *job, const struct updating_node *updater)
+{
+    if (updater == NULL || entry_find(updater->node, "order") != NULL) {
+        return;
+    }
+    if (updater->disorder_ms > 0) {
+        entry_set_duration(job->tree, updater->node, "order", updater->disorder_ms);
+    } else {
+        (void)entry_set_text(job->tree, updater->node, "order", "time");
+    }
+    sort_updates(job, updater->inputs[0]);
+    sort_updates(job, updater->inputs[1]);
+}
+
 static void look_up(struct join *join, const struct equality *const *parts)
 {
     struct job *job = join->job;
@@ -82,17 +97,12 @@ static void look_up(struct join *join, const struct equality *const *parts)
         entry_set_duration(job->tree, params, "history", history_ms > 0 ? history_ms : 1);
         join->result.late_node = node->key;
     }
-    /* Each update of `last` has the time of its record, so only sorted records give versions. */
-    if (has_history && join->right.last_node != NULL) {
-        if (right_ms > 0) {
-            entry_set_duration(job->tree, join->right.last_node, "order", right_ms);
-        } else {
-            (void)entry_set_text(job->tree, join->right.last_node, "order", "time");
-        }
+    if (has_history) {
+        sort_updates(job, join->right.updater);
     }
     /* The plan lets records wait for a table that is sorted upstream, also while its source is
      * idle. `wait` would end once another source has moved the stream on. */
-    if (right_ms > 0 && !(has_history && join->right.last_node != NULL)) {
+    if (right_ms > 0 && !(has_history && join->right.updater != NULL)) {
         entry_set_duration(job->tree, params, "wait", right_ms);
     }
     join->result.disorder_ms = left_ms;
@@ -121,6 +131,15 @@ static const int *match_both_keys(const struct join *join, const struct equality
     return partners;
 }
 
+static struct entry *add_join_of_tables(struct join *join)
+{
+    struct entry *node = join_add_node(join, "join_tables");
+    relation_set_updater(
+        join->job, &join->result,
+        (struct updating_node){node, 0, {join->left.updater, join->right.updater}});
+    return node;
+}
+
 /* NULL matches nothing, so the right rows with NULL in their key are left out. */
 static void join_by_key(struct join *join, const int *partners)
 {
@@ -135,7 +154,7 @@ static void join_by_key(struct join *join, const int *partners)
                                 tree_format(job->tree, "%s IS NOT NULL", field.sql));
         }
     }
-    set_keys(job, join_add_node(join, "join_tables"), table_key_sql(job, &join->left),
+    set_keys(job, add_join_of_tables(join), table_key_sql(job, &join->left),
              table_key_of_parts(job, fields));
     join->result.has_own_key = true;
 }
@@ -158,7 +177,7 @@ static void join_by_foreign_key(struct join *join, const struct equality *const 
     (void)entry_set_text(job->tree, copies, "from", join->right.from);
     (void)entry_set_text(job->tree, copies, "partition", "all");
     join->right.from = copies->key;
-    struct entry *node = join_add_node(join, "join_tables");
+    struct entry *node = add_join_of_tables(join);
     set_keys(job, node, join->left.key.count > 0 ? table_key_sql(job, &join->left) : "key", NULL);
     (void)entry_set_text(job->tree, entry_member(job->tree, node, "params"), "key", "leat_partner");
     join->result.has_own_key = true;
