@@ -134,6 +134,17 @@ static bool read_operation(struct walk *walk, const leat_json_field *op, bool ha
     return true;
 }
 
+/* The event's own `ts_ms` says only when the connector saw the change. */
+static int64_t find_database_time(leat_bytes event)
+{
+    leat_json_field field = {.name = "source.ts_ms", .path = true};
+    size_t at = 0;
+    int64_t ms = 0;
+    bool found = leat_json_find(event, &field, 1, &at) == NULL &&
+                 leat_json_time(&field, &(leat_time_options){LEAT_TIME_MS}, &ms) >= 0;
+    return found ? ms : 0;
+}
+
 bool debezium_unwrap(struct walk *walk, leat_bytes event, struct change *change)
 {
     enum { OP, BEFORE, AFTER, TYPE, PAYLOAD, MEMBERS };
@@ -152,6 +163,7 @@ bool debezium_unwrap(struct walk *walk, leat_bytes event, struct change *change)
         json_compact(&change->before, &members[BEFORE]);
     }
     if (change->operation == 'd') {
+        change->deleted_ms = find_database_time(event);
         put_text(walk, "null");
         return true;
     }

@@ -217,6 +217,10 @@ enum status codec_decode(struct codec *codec, struct formats formats, struct wri
     }
     record->key = key;
     record->value = value;
+    if (codec->change.operation == 'd' && codec->change.deleted_ms > 0 && formats.value != NULL &&
+        formats.value->options.dates_deletions) {
+        record->timestamp_ms = codec->change.deleted_ms;
+    }
     if (codec->change.operation != 0 && codec->change.keyless) {
         warn_of_keyless(codec, record->topic);
     }

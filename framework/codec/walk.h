@@ -235,6 +235,7 @@ bool connect_encode(struct walk *walk, const struct type *type, const leat_json_
 struct change {
     bool keyless; /* The caller sets this. */
     char operation;
+    int64_t deleted_ms;      /* The database's time of a delete, or 0. */
     struct buffer unchanged; /* An object with true for each column that the row lacks. */
     struct buffer before;    /* The old row of an event without a key. */
 };

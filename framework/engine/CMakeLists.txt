@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 leat_room(engine
     SOURCES
-        assignment.c batches.c environment.c failures.c inputs.c offset_metadata.c process.c runtime.c transaction.c
-            worker.c
+        assignment.c batches.c environment.c failures.c inputs.c merge.c offset_metadata.c process.c runtime.c
+            transaction.c turns.c worker.c
         change/compatibility.c change/former_members.c change/groupings.c change/growth.c change/shape.c
             change/shape_wait.c change/task_shape.c
         keys/key_guard.c keys/key_watch.c
@@ -13,6 +13,6 @@ leat_room(engine
         setup/partitioners.c setup/past_sources.c setup/prepare.c setup/retention.c setup/settings.c setup/stand_ins.c
         stores/audit.c stores/changelog.c stores/checkpoint.c stores/flush_delay.c stores/open_stores.c
             stores/page_budget.c stores/state_page.c
-        time/fetch.c time/kept_results.c time/open_timers.c time/request.c time/sort_limits.c time/until_end.c
+        time/fetch.c time/headers.c time/kept_results.c time/open_timers.c time/request.c time/sort_limits.c time/until_end.c
             time/watermark.c
     LINK leat_registry leat_task leat_policy leat_metrics leat_topology leat_plugin leat_broker leat_state leat_base)

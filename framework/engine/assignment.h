@@ -14,6 +14,7 @@
 #define LEAT_ENGINE_ASSIGNMENT_H
 
 #include "engine/environment.h"
+#include "engine/turns.h"
 #include "task/task.h"
 
 enum membership {
@@ -55,8 +56,11 @@ struct assigned_task {
     /* inputs.c */
     const struct input *inputs;
     size_t input_count;
-    const struct input *put_back; /* Its first buffered record is the task's next; or NULL. */
     const struct changelog_reader *changelog; /* NULL unless the task restores */
+    /* merge.c */
+    const struct input *put_back; /* Its first buffered record is the task's next; or NULL. */
+    /* turns.c */
+    struct task_pace pace;
     /* process.c */
     bool interrupted; /* It has left timers due, which come before all its other work. */
     /* transaction.c */

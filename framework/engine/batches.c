@@ -2,7 +2,7 @@
 #include "engine/batches.h"
 
 #include "base/log.h"
-#include "engine/time/watermark.h"
+#include "engine/time/headers.h"
 #include "task/look_ahead.h"
 
 #include <inttypes.h>
@@ -92,7 +92,7 @@ static enum status commit_before_abort(struct batches *batches, struct instance 
 
 static struct turn turn_of(const struct input *input, size_t index)
 {
-    const struct broker_record *record = &inputs_peek(input, index)->record;
+    const struct broker_record *record = &merge_peek(input, index)->record;
     return (struct turn){input->position, answers_turn_id(record->offset, record->number)};
 }
 
@@ -100,7 +100,7 @@ static struct turn turn_of(const struct input *input, size_t index)
 static bool view_record(struct batches *batches, const struct input *input, size_t index,
                         leat_record *record)
 {
-    const struct buffered_record *buffered = inputs_peek(input, index);
+    const struct buffered_record *buffered = merge_peek(input, index);
     *record = record_view(&buffered->record, input->topic, input->partition);
     if (formats_used(input->formats)) {
         struct error ignored;
@@ -111,7 +111,9 @@ static bool view_record(struct batches *batches, const struct input *input, size
         }
     }
     record->timestamp_ms = input->extracts_time ? buffered->time_ms : record->timestamp_ms;
-    watermark_strip_headers(input, record);
+    if (input->source == NULL) {
+        (void)headers_take(record, &(struct bytes){0});
+    }
     return record->timestamp_ms != NOT_EXTRACTED;
 }
 

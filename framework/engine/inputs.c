@@ -3,7 +3,7 @@
 
 #include "base/log.h"
 #include "engine/change/shape.h"
-#include "engine/time/fetch.h"
+#include "engine/time/headers.h"
 #include "policy/start.h"
 #include "task/answers.h"
 #include "topology/source_time.h"
@@ -12,8 +12,6 @@
 #include <stdlib.h>
 
 enum {
-    BUFFER_RECORDS = 10000,
-    BUFFER_SIZE = 1 << 20,
     LOG_PATIENCE_MS = 10000,
     RESTORES = 2,       /* long changelogs that are read at a time; each needs memory for sorting */
     SHORT_RESTORE = 256 /* offsets */
@@ -22,31 +20,27 @@ enum {
 struct scan {
     bool active;    /* The consumer reads at `offset` and not at `fetched`. */
     bool moving;    /* The consumer delivers from a former position until inputs_assign. */
-    bool found;     /* The record before `offset` is the next row. */
-    int64_t offset; /* No other record from `fetched` up to this has an event time. */
-    int64_t row_ms; /* if `found` */
+    int64_t offset; /* No record from `fetched` up to this is a row, except for the last. */
+};
+
+struct deletions {
+    struct last_deletion received, processed;
+    int64_t others; /* So many other records were received since the last end. */
+    bool any;       /* A deletion was received since `end_us`. */
+    int64_t from;   /* The records from here to `next` are deletions; or BROKER_NO_OFFSET. */
 };
 
 struct input_private {
     int64_t purged, purged_us; /* the offset and time of the last purge */
-    struct buffered_record *ring;
-    size_t first, capacity;
-    size_t timeless; /* So many records at the front are known to have no event time. */
-    int64_t size;    /* of the buffered keys and values */
     struct broker_record held;
     struct scan scan;
-    int64_t quiet_us; /* `end_us`; if it holds timers, that of the first end after its last row */
-    bool keeps_quiet; /* It holds timers, and has got no row since `quiet_us`. */
-    bool paused, throttled;
-    bool holds_timers;          /* of a plugin, as its lookup table (S12) */
+    struct deletions deletions;
+    bool throttled;
     bool offset_gone;           /* The group has lost an offset that this worker knew. */
     uint32_t committed_done;    /* `done` as of `committed` */
     uint32_t processed, failed; /* records in the open transaction */
     int64_t time_ms;            /* timestamp of the record before `next`; < 0: unknown */
     struct partition_metrics *metrics;
-    int64_t table_time_ms, table_end; /* of an awaited table: see inputs_set_table_time */
-    int64_t covered_end; /* the tables' times count for the records below this offset */
-    int64_t log_end;     /* see inputs_set_log_end */
 };
 
 struct slot {
@@ -59,7 +53,7 @@ struct inputs {
     struct assignment *assignment;
     struct slot *slots;
     uint32_t slot_count;
-    uint64_t pushed;
+    uint32_t pushed;
     struct log_check *log_check;
     uint32_t disconnections; /* of the consumer, when the logs were last compared */
 };
@@ -119,11 +113,6 @@ static void free_slot(struct inputs *inputs, uint32_t *slot)
     }
 }
 
-static struct buffered_record *buffered(const struct input *input, size_t index)
-{
-    return &input->private->ring[(input->private->first + index) % input->private->capacity];
-}
-
 void inputs_release_record(struct inputs *inputs, struct broker_record *record)
 {
     if (record->number == 0) {
@@ -150,25 +139,19 @@ static void move_next(struct input *input, int64_t offset, uint32_t done)
 static void drop_buffer(struct inputs *inputs, struct input *input)
 {
     for (size_t i = 0; i < input->buffered; i++) {
-        inputs_release_record(inputs, &buffered(input, i)->record);
+        struct broker_record record = merge_peek(input, i)->record;
+        inputs_release_record(inputs, &record);
     }
     if (input->held != NULL) {
         consumer_release(assignment_consumer(inputs->assignment), &input->private->held);
         input->held = NULL;
         inputs_show_wait(input, NULL);
     }
-    if (input->assigned->put_back == input) {
-        input->assigned->put_back = NULL;
-    }
-    input->buffered = 0;
-    input->private->timeless = 0;
+    merge_clear(input);
     input->private->scan = (struct scan){0};
-    input->private->keeps_quiet = false;
-    input->private->size = 0;
-    input->private->paused = input->private->throttled = false;
+    input->private->deletions.others = 1; /* The next end begins a new pause. */
+    input->paused = input->private->throttled = false;
     answers_drop(input->assigned->task, input->position);
-    input->private->covered_end = input->private->log_end = 0;
-    input->table_wait = TABLE_NOT_WAITED_FOR;
     input->end = -1;
 }
 
@@ -224,7 +207,7 @@ static struct fingerprint newest_received(const struct input *input)
         return fingerprint_of(input->held);
     }
     return input->buffered == 0 ? (struct fingerprint){0}
-                                : fingerprint_of(&inputs_peek(input, input->buffered - 1)->record);
+                                : fingerprint_of(&merge_peek(input, input->buffered - 1)->record);
 }
 
 static bool is_compared(const struct input *input, const struct consumer *consumer)
@@ -262,19 +245,6 @@ static void compare_logs(struct log_check *check, const struct assignment *assig
 
 /* ---- The inputs of a task ---- */
 
-static bool holds_timers(const struct task *task, uint32_t source)
-{
-    const struct graph *graph = task->program->graph;
-    bool holds = false;
-    for (uint32_t i = 0; i < task->sub->node_count; i++) {
-        uint32_t node = task->sub->nodes[i];
-        holds |= graph_waits_behind_timers(&graph->nodes[node]) &&
-                 graph_reaches(graph, source, node, GRAPH_IN_TASK) &&
-                 !graph_reaches(graph, source, node, GRAPH_AS_STREAM);
-    }
-    return holds;
-}
-
 void inputs_add(struct inputs *inputs, struct assigned_task *assigned, uint32_t topic)
 {
     const struct environment *env = inputs->env;
@@ -307,7 +277,8 @@ void inputs_add(struct inputs *inputs, struct assigned_task *assigned, uint32_t 
         .end = -1,
         .private = memory_allocate(sizeof *input->private),
     };
-    input->private->holds_timers = source != NULL && holds_timers(task, read->node);
+    input->private->deletions.from = BROKER_NO_OFFSET;
+    merge_open(input);
     if (source != NULL && broker_log_may_change(env->broker, read->name)) {
         input->log = memory_allocate(sizeof *input->log);
     }
@@ -330,7 +301,7 @@ void inputs_remove(struct assigned_task *assigned)
     EACH_INPUT (input, assigned) {
         gauge_set(&input->private->metrics->assigned, 0);
         free(input->log);
-        free(input->private->ring);
+        merge_close(input);
         free(input->private);
     }
     free(writable(assigned->inputs));
@@ -354,6 +325,33 @@ static void set_committed(struct input *input, int64_t offset)
     gauge_set(&input->private->metrics->committed, offset);
 }
 
+static struct deletions read_deletions(const struct broker_offset *fetched)
+{
+    const char *text = fetched->metadata;
+    struct last_deletion last = {0};
+    if (metadata_next(&text, METADATA_DELETED, &last.key_hash, &last.time_ms)) {
+        last.next_offset = fetched->offset;
+    }
+    return (struct deletions){
+        .received = last,
+        .processed = last,
+        .others = 1,
+        .from = metadata_find(fetched->metadata, METADATA_DELETIONS, 0, BROKER_NO_OFFSET)};
+}
+
+void inputs_publish_deletions(const struct input *input, char metadata[BROKER_METADATA_SIZE])
+{
+    const struct deletions *deletions = &input->private->deletions;
+    if (deletions->from == BROKER_NO_OFFSET) {
+        return;
+    }
+    (void)metadata_add(metadata, METADATA_DELETIONS, 0, deletions->from);
+    if (deletions->processed.next_offset == input->next) {
+        (void)metadata_add(metadata, METADATA_DELETED, deletions->processed.key_hash,
+                           deletions->processed.time_ms);
+    }
+}
+
 void inputs_rewind(struct inputs *inputs, struct assigned_task *assigned,
                    const struct broker_offset *offsets)
 {
@@ -367,6 +365,7 @@ void inputs_rewind(struct inputs *inputs, struct assigned_task *assigned,
         set_committed(input, fetched->offset);
         input->next = input->fetched = input->committed;
         input->done = input->private->committed_done = input->metadata.done;
+        input->private->deletions = read_deletions(fetched);
         input->end = -1;
         if (input->log != NULL) {
             *input->log = (struct input_log){.note = log_note_read(fetched)};
@@ -459,23 +458,6 @@ void inputs_set_first_end(const struct input *input, int64_t end)
     writable(input)->first_end = end;
 }
 
-void inputs_set_log_end(const struct input *input, int64_t end)
-{
-    input->private->log_end = larger(input->private->log_end, end);
-}
-
-void inputs_set_table_time(const struct input *table, int64_t time_ms, int64_t end)
-{
-    table->private->table_time_ms = time_ms;
-    table->private->table_end = end;
-    EACH_INPUT (input, table->assigned) {
-        input->private->covered_end = input->private->log_end;
-        if (input->table_wait == TABLE_FETCH_NOW) {
-            input->table_wait = TABLE_FETCH_SOON;
-        }
-    }
-}
-
 static bool goes_before(const struct changelog_reader *one, const struct changelog_reader *other)
 {
     return one->target - one->next < other->target - other->next;
@@ -527,7 +509,7 @@ enum status inputs_assign(struct inputs *inputs, struct error *error)
                 input->end = -1;
                 list[count++] = (struct consumer_assignment){input->topic, input->partition,
                                                              input->slot,  *read_offset(input),
-                                                             false,        input->private->paused};
+                                                             false,        input->paused};
             }
         }
     }
@@ -563,16 +545,6 @@ bool inputs_were_reset(const struct assigned_task *assigned)
 {
     EACH_INPUT (input, assigned) {
         if (input->metadata.reset && !has_committed_since(assigned, input->metadata.shape)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-bool inputs_read_first(const struct assigned_task *assigned)
-{
-    EACH_INPUT (input, assigned) {
-        if (input->next < input->first_end) {
             return true;
         }
     }
@@ -628,7 +600,18 @@ const struct input *inputs_receive(struct inputs *inputs, const struct broker_re
     }
     *read_offset(input) = record->offset + 1;
     input->end = -1;
+    input->private->deletions.others += 1;
     return input;
+}
+
+void inputs_receive_deletion(const struct input *input, leat_record *record)
+{
+    struct deletions *deletions = &input->private->deletions;
+    deletions->others -= 1;
+    deletions->any = true;
+    if (!input->private->scan.active) {
+        source_time_of_deletion(input->source, &deletions->received, record);
+    }
 }
 
 /* Control records and aborted records have offsets too, but a read_committed consumer delivers
@@ -648,11 +631,13 @@ void inputs_reach_end(struct inputs *inputs, const struct input *input, int64_t 
         return;
     }
     writable(input)->end = offset;
-    writable(input)->end_us = inputs->env->now_us;
-    if (!input->private->keeps_quiet) {
-        input->private->quiet_us = inputs->env->now_us;
-        input->private->keeps_quiet = input->private->holds_timers;
+    struct deletions *deletions = &input->private->deletions;
+    writable(input)->only_deletions = deletions->any && deletions->others == 0;
+    if (!input->only_deletions) {
+        writable(input)->end_us = inputs->env->now_us;
+        deletions->any = false;
     }
+    deletions->others = 0;
     skip_to_end(writable(input));
 }
 
@@ -715,7 +700,6 @@ enum status inputs_handle_lost_offset(struct inputs *inputs, const struct input 
     }
     /* The lost offset may be that of a scan. */
     input->private->scan.offset = input->fetched;
-    input->private->scan.found = false;
     assignment_mark_stale(inputs->assignment); /* the consumer has stopped reading the partition */
     return STATUS_OK;
 }
@@ -761,23 +745,8 @@ bool inputs_doubt_read_logs(struct inputs *inputs)
 static enum status set_paused(struct inputs *inputs, const struct input *input, bool paused,
                               struct error *error)
 {
-    input->private->paused = paused;
+    writable(input)->paused = paused;
     return consumer_pause(assignment_consumer(inputs->assignment), input->slot, paused, error);
-}
-
-/* The rows of several writers are mixed. Those in front of the newest one are taken no later than
-   that one is due, so the first row's time is the smallest in the buffer. */
-static void hurry_rows_before(const struct input *table)
-{
-    int64_t time_ms = buffered(table, table->buffered - 1)->time_ms;
-    for (size_t i = table->buffered - 1; i > 0 && buffered(table, i - 1)->time_ms > time_ms; i--) {
-        buffered(table, i - 1)->time_ms = time_ms;
-    }
-}
-
-static bool has_room(const struct input *input)
-{
-    return input->buffered <= BUFFER_RECORDS / 2 && input->private->size <= BUFFER_SIZE / 2;
 }
 
 enum status inputs_hold(struct inputs *inputs, const struct input *input,
@@ -796,7 +765,7 @@ void inputs_show_wait(const struct input *input, const char *awaited)
 enum status inputs_unhold(struct inputs *inputs, const struct input *input,
                           struct broker_record *record, struct error *error)
 {
-    if (has_room(input) || input->private->scan.active) {
+    if (merge_has_room(input) || input->private->scan.active) {
         TRY(set_paused(inputs, input, false, error));
     }
     *record = *input->held;
@@ -805,71 +774,13 @@ enum status inputs_unhold(struct inputs *inputs, const struct input *input,
     return STATUS_OK;
 }
 
-static inline void grow_if_full(const struct input *input)
-{
-    struct input_private *buffer = input->private;
-    if (input->buffered == buffer->capacity) {
-        size_t capacity = buffer->capacity == 0 ? 64 : buffer->capacity * 2;
-        struct buffered_record *ring = memory_allocate(capacity * sizeof *ring);
-        for (size_t i = 0; i < input->buffered; i++) {
-            ring[i] = *buffered(input, i);
-        }
-        free(buffer->ring);
-        buffer->ring = ring;
-        buffer->capacity = capacity;
-        buffer->first = 0;
-    }
-}
-
-static inline void push(struct inputs *inputs, const struct input *input,
-                        const struct buffered_record *record)
-{
-    struct input_private *buffer = input->private;
-    grow_if_full(input);
-    struct buffered_record *kept = buffered(input, writable(input)->buffered++);
-    *kept = *record;
-    kept->number = inputs->pushed++;
-    if (inputs->env->graph->topics[input->index].awaited) {
-        hurry_rows_before(input);
-    }
-    buffer->size += (int64_t)(record->record.key.size + record->record.value.size);
-}
-
-static bool has_event_time(const struct input *input, const struct buffered_record *candidate)
-{
-    const leat_record record = record_view(&candidate->record, input->topic, input->partition);
-    return candidate->time_ms >= 0 && source_time_counts(input->source, &record);
-}
-
-/* Returns the first valid event time in the buffer, or behind it after a scan; else NO_TIME. */
-static int64_t next_row_time(const struct input *input)
-{
-    for (size_t *index = &input->private->timeless; *index < input->buffered; *index += 1) {
-        if (has_event_time(input, buffered(input, *index))) {
-            return buffered(input, *index)->time_ms;
-        }
-    }
-    const struct scan *scan = &input->private->scan;
-    return scan->found && input->fetched < scan->offset ? scan->row_ms : NO_TIME;
-}
-
-int64_t inputs_next_time(const struct input *input, int64_t now_us, bool until_end)
-{
-    int64_t time_ms = next_row_time(input);
-    if (time_ms != NO_TIME || input->end < 0) {
-        return time_ms;
-    }
-    bool idle = until_end || now_us - input->private->quiet_us >= larger(input->idle_us, IDLE_US);
-    return idle ? INT64_MAX : NO_TIME;
-}
-
 /* Recovery assigns the new position, and applies `paused` then. To assign it here could answer a
    rebalance too early. */
 static enum status move_consumer(struct inputs *inputs, const struct input *input, bool paused,
                                  struct error *error)
 {
     input->private->scan.moving = true;
-    input->private->paused = paused;
+    writable(input)->paused = paused;
     writable(input)->end = -1;
     assignment_mark_stale(inputs->assignment);
     return consumer_pause(assignment_consumer(inputs->assignment), input->slot, true, error);
@@ -880,7 +791,6 @@ static enum status begin_scan(struct inputs *inputs, const struct input *input, 
 {
     struct scan *scan = &input->private->scan;
     scan->active = true;
-    scan->found = false;
     scan->offset = larger(scan->offset, input->fetched);
     return scan->offset > input->fetched ? move_consumer(inputs, input, false, error)
                                          : set_paused(inputs, input, false, error);
@@ -889,37 +799,31 @@ static enum status begin_scan(struct inputs *inputs, const struct input *input, 
 static enum status end_scan(struct inputs *inputs, const struct input *input, struct error *error)
 {
     input->private->scan.active = false;
-    return move_consumer(inputs, input, !has_room(input), error);
+    return move_consumer(inputs, input, !merge_has_room(input), error);
 }
 
 static enum status scan_record(struct inputs *inputs, const struct input *input,
                                struct buffered_record record, struct error *error)
 {
-    struct scan *scan = &input->private->scan;
-    scan->found = has_event_time(input, &record);
-    scan->row_ms = record.time_ms;
+    bool found = merge_look_ahead(input, &record);
     inputs_release_record(inputs, &record.record);
-    return scan->found || has_room(input) ? end_scan(inputs, input, error) : STATUS_OK;
+    return found || merge_has_room(input) ? end_scan(inputs, input, error) : STATUS_OK;
 }
 
 static enum status pause_if_full(struct inputs *inputs, const struct input *input,
                                  struct error *error)
 {
-    const struct input_private *buffer = input->private;
-    bool full = input->buffered >= BUFFER_RECORDS || buffer->size >= BUFFER_SIZE;
-    return full && !buffer->paused ? set_paused(inputs, input, true, error) : STATUS_OK;
+    return merge_is_full(input) && !input->paused ? set_paused(inputs, input, true, error)
+                                                  : STATUS_OK;
 }
 
 enum status inputs_push(struct inputs *inputs, const struct input *input,
                         const struct buffered_record *record, struct error *error)
 {
-    if (input->private->keeps_quiet && has_event_time(input, record)) {
-        input->private->keeps_quiet = false;
-    }
     if (input->private->scan.active) {
         return scan_record(inputs, input, *record, error);
     }
-    push(inputs, input, record);
+    merge_push(input, record, inputs->pushed++);
     return pause_if_full(inputs, input, error);
 }
 
@@ -954,158 +858,39 @@ enum status inputs_push_pack(struct inputs *inputs, const struct input *input,
     }
     ensure(pack != NULL);
     for (uint32_t i = done; i < pack->count; i++) {
-        push(inputs, input,
-             &(struct buffered_record){pack->records[i], pack->records[i].timestamp_ms});
+        const struct buffered_record packed = {pack->records[i], pack->records[i].timestamp_ms,
+                                               .is_deletion =
+                                                   headers_mark_deletion(&pack->records[i])};
+        merge_push(input, &packed, inputs->pushed++);
     }
     return pause_if_full(inputs, input, error);
-}
-
-/* A tombstone in a table that holds timers back is due no later than the row behind it. */
-static int64_t due_time(const struct input *input)
-{
-    int64_t row_ms = input->private->holds_timers ? next_row_time(input) : NO_TIME;
-    return smaller(buffered(input, 0)->time_ms, row_ms == NO_TIME ? INT64_MAX : row_ms);
-}
-
-static bool comes_before(const struct input *input, const struct input *other)
-{
-    const struct graph_topic *topics = input->assigned->task->program->graph->topics;
-    int64_t time_ms = due_time(input), other_ms = due_time(other);
-    return time_ms != other_ms ? time_ms < other_ms
-                               : topics[input->index].wins_ties && !topics[other->index].wins_ties;
-}
-
-static struct input *earliest(const struct assigned_task *assigned, int64_t now_us)
-{
-    struct input *best = NULL;
-    bool read_first = inputs_read_first(assigned);
-    EACH_INPUT (input, assigned) {
-        if (read_first && input->next >= input->first_end) {
-            continue;
-        }
-        if (input->buffered == 0 && (input->end < 0 || now_us - input->end_us < input->idle_us)) {
-            return NULL;
-        }
-        if (input->buffered > 0 && (best == NULL || comes_before(input, best))) {
-            best = input;
-        }
-    }
-    return best;
-}
-
-/* Returns a table whose tombstones may be due before the earliest input's record, because it has
-   yet to show the row after them or to be idle. Returns NULL if there is none. */
-static const struct input *table_without_next_row(const struct environment *env,
-                                                  const struct input *first)
-{
-    FOR_EACH_INPUT (table, first->assigned) {
-        if (table->private->holds_timers && table != first && table->buffered > 0 &&
-            inputs_next_time(table, env->now_us, env->options.until_end) == NO_TIME &&
-            (table->next < table->first_end || !inputs_read_first(first->assigned))) {
-            return table;
-        }
-    }
-    return NULL;
-}
-
-static enum table_wait find_table_wait(const struct input *input, const struct input *table)
-{
-    const struct buffered_record *next = buffered(input, 0);
-    if (next->record.offset >= input->private->covered_end) {
-        /* Pausing a partition costs more than a fetch does. */
-        bool fills = input->buffered > BUFFER_RECORDS / 4 || input->private->size > BUFFER_SIZE / 4;
-        return fills ? TABLE_FETCH_NOW : TABLE_FETCH_SOON;
-    }
-    return table->private->table_time_ms > next->time_ms ? TABLE_NOT_WAITED_FOR : TABLE_FETCH_SOON;
-}
-
-/* The input whose record runs in place of the earliest one: that input, or none. Later rows stay in
-   the buffer while there is room, so that the record finds the row of its time. */
-static struct input *await_tables(struct input *input)
-{
-    const struct graph *graph = input->assigned->task->program->graph;
-    EACH_INPUT (table, input->assigned) {
-        if (!graph_awaits(graph, &graph->topics[input->index], &graph->topics[table->index])) {
-            continue;
-        }
-        input->table_wait = find_table_wait(input, table);
-        if (input->table_wait != TABLE_NOT_WAITED_FOR ||
-            larger(table->fetched, table->end) < table->private->table_end) {
-            return table->private->paused ? table : NULL;
-        }
-    }
-    return input;
-}
-
-const struct input *inputs_next(const struct inputs *inputs, const struct assigned_task *assigned)
-{
-    struct input *input = earliest(assigned, inputs->env->now_us);
-    if (input != NULL && table_without_next_row(inputs->env, input) != NULL) {
-        return NULL;
-    }
-    if (input != NULL && assigned->task->sub->awaits && !inputs_read_first(assigned)) {
-        input = await_tables(input);
-    }
-    return input;
 }
 
 enum status inputs_scan(struct inputs *inputs, const struct assigned_task *assigned,
                         struct error *error)
 {
-    FOR_EACH_INPUT (table, assigned) {
-        if (table->private->holds_timers && table->private->paused && table->held == NULL) {
-            const struct input *first = earliest(assigned, inputs->env->now_us);
-            if (first != NULL && table_without_next_row(inputs->env, first) == table) {
-                return begin_scan(inputs, table, error);
-            }
+    FOR_EACH_INPUT (input, assigned) {
+        if (input->paused && input->source != NULL && input->held == NULL &&
+            merge_awaits_row(assigned, inputs->env->now_us) == input) {
+            return begin_scan(inputs, input, error);
         }
     }
     return STATUS_OK;
 }
 
-const struct buffered_record *inputs_peek(const struct input *input, size_t index)
-{
-    ensure(index < input->buffered);
-    return buffered(input, index);
-}
-
-struct buffered_record inputs_pop(const struct input *input)
-{
-    struct input_private *buffer = input->private;
-    const struct buffered_record *record = &buffer->ring[buffer->first];
-    buffer->timeless -= buffer->timeless > 0;
-    buffer->first = (buffer->first + 1) % buffer->capacity;
-    buffer->size -= (int64_t)(record->record.key.size + record->record.value.size);
-    writable(input)->buffered -= 1;
-    input->assigned->put_back = NULL;
-    return *record;
-}
-
-void inputs_put_back(const struct input *input, const struct buffered_record *record)
-{
-    struct input_private *buffer = input->private;
-    grow_if_full(input);
-    buffer->first = (buffer->first + buffer->capacity - 1) % buffer->capacity;
-    buffer->ring[buffer->first] = *record;
-    buffer->timeless = 0;
-    buffer->size += (int64_t)(record->record.key.size + record->record.value.size);
-    writable(input)->buffered += 1;
-    input->assigned->put_back = input;
-}
-
 bool inputs_are_pressing(const struct inputs *inputs, const struct input *input)
 {
-    return !has_room(input) ||
-           (input->buffered > 0 && inputs->pushed - buffered(input, 0)->number > BUFFER_RECORDS);
+    return !merge_has_room(input) ||
+           (input->buffered > 0 && inputs->pushed - merge_peek(input, 0)->number > BUFFER_RECORDS);
 }
 
 enum status inputs_refill(struct inputs *inputs, const struct input *input, struct error *error)
 {
     const struct input_private *buffer = input->private;
-    if (buffer->scan.active && input->held == NULL && has_room(input)) {
+    if (buffer->scan.active && input->held == NULL && merge_has_room(input)) {
         TRY(end_scan(inputs, input, error));
     }
-    if (buffer->paused && !buffer->throttled && input->held == NULL && has_room(input)) {
+    if (input->paused && !buffer->throttled && input->held == NULL && merge_has_room(input)) {
         TRY(set_paused(inputs, input, false, error));
     }
     skip_to_end(writable(input));
@@ -1117,12 +902,29 @@ enum status inputs_throttle(struct inputs *inputs, const struct input *input, bo
 {
     input->private->throttled = paused;
     bool changes =
-        input->held == NULL && input->private->paused != paused && (paused || has_room(input));
+        input->held == NULL && input->paused != paused && (paused || merge_has_room(input));
     return changes ? set_paused(inputs, input, paused, error) : STATUS_OK;
 }
 
-void inputs_advance(const struct input *input, const struct broker_record *record, bool failed)
+static void pass_deletion(const struct input *input, leat_record record)
 {
+    struct deletions *deletions = &input->private->deletions;
+    if (deletions->from == BROKER_NO_OFFSET) {
+        deletions->from = input->next + (input->done > 0);
+    }
+    if (input->source != NULL) {
+        source_time_of_deletion(input->source, &deletions->processed, &record);
+    }
+}
+
+void inputs_advance(const struct input *input, const struct broker_record *record,
+                    const leat_record *deletion, bool failed)
+{
+    if (deletion != NULL) {
+        pass_deletion(input, *deletion);
+    } else {
+        input->private->deletions.from = BROKER_NO_OFFSET;
+    }
     bool passes = pack_ends_with(record);
     move_next(writable(input), record->offset + passes, passes ? 0 : record->number);
     input->private->time_ms = record->timestamp_ms;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Inputs: where each task stands in its partitions, and which record it processes next. This is
- * the only module that changes an offset. Others get `const` pointers.
+ * Inputs: where each task stands in its partitions, and what the consumer reads for it. This is
+ * the only module that changes an offset. Others get `const` pointers. merge.h has the buffers.
  *
  *   input       one partition that a task reads. It has three offsets:
  *               committed <= next <= fetched. The open transaction holds the records from
@@ -11,92 +11,22 @@
  *   held        a record whose schema the registry has not delivered yet. Its partition is paused,
  *               so it is the last one fetched, and the input is neither at its end nor idle.
  *   slot        the small number by which the consumer names a partition in its events
- *   read first  an input, usually a lookup table, that a new task reads up to `first_end` before it
- *               takes a record of another input
- *   awaited     a table that `by` regroups. Its rows take a detour through other tasks, so its end
- *               says nothing about the rows to come. A record of another input waits for a fetch of
- *               the table's watermark that began after the record had arrived, until that watermark
- *               is past the record's time and the table is buffered up to the fetched end.
- *   scan        the search for the next row of a plugin's lookup table, behind a buffer that is
- *               full of tombstones without event time. It drops what it reads and leaves `fetched`
- *               as it is, so the buffer gets those records later.
+ *   scan        the search for the next row behind a buffer that is full of deletions (merge.h).
+ *               It drops what it reads and leaves `fetched` as it is, so the buffer gets those
+ *               records later.
  *
- * A task with several inputs takes the record with the earliest timestamp, and waits for an empty
- * input until that is known to be at its end (as in KIP-353 and KIP-695). A partition is never
- * reordered. Records of a task that does not run are dropped; its next assignment fetches them
- * again.
+ * Records of a task that does not run are dropped; its next assignment fetches them again.
  */
 #ifndef LEAT_ENGINE_INPUTS_H
 #define LEAT_ENGINE_INPUTS_H
 
-#include "broker/log_check.h"
 #include "broker/pack.h"
-#include "engine/assignment.h"
-#include "engine/offset_metadata.h"
-
-#define NO_SLOT UINT32_MAX
-#define NOT_EXTRACTED INT64_MIN /* in place of a record's timestamp */
-enum { SLOT_LIMIT = 0xffff };
-
-/** What the next record of an input needs of an awaited table. */
-enum table_wait {
-    TABLE_NOT_WAITED_FOR,
-    TABLE_FETCH_SOON, /* a newer watermark */
-    TABLE_FETCH_NOW   /* the same, for many records that no fetch has covered yet */
-};
-
-/** What an input knows about its log. Only those have it whose log may change. */
-struct input_log {
-    struct log_note note;       /* for `next` */
-    uint32_t interruptions;     /* The consumer had so many when the log was last compared. */
-    bool sought;                /* A fingerprint was sought, if the note lacked one. */
-    char proof[LOG_PROOF_SIZE]; /* Unless it is empty, the log has changed. */
-};
+#include "engine/merge.h"
 
 /** The logs whose comparison is waited for. The others stay in doubt unless they answer soon. */
 struct awaited_logs {
     const struct input *input; /* may be NULL */
     bool all;
-};
-
-struct input {
-    struct assigned_task *assigned;
-    const char *topic;
-    int32_t partition;
-    uint32_t index;    /* of the topic in the graph */
-    uint32_t position; /* among the inputs of the sub-topology */
-    uint32_t node, slot;
-    const struct config_source *source; /* NULL for a repartition */
-    struct formats formats;             /* of the source */
-    bool extracts_time;                 /* the source sets or checks the timestamps */
-    int64_t idle_us;                    /* how long the task waits for it at its end */
-
-    int64_t committed, next, fetched; /* or BROKER_NO_OFFSET */
-    uint32_t done;
-    struct offset_metadata metadata; /* of `committed`, when that was fetched from the group */
-    struct input_log *log;           /* NULL unless it is a source whose log may change */
-    int64_t first_end;
-    int64_t end;    /* the last stable offset if the consumer has reached it, else -1 */
-    int64_t end_us; /* when it reported that */
-    size_t buffered;
-    enum table_wait table_wait;
-    const struct broker_record *held; /* or NULL */
-
-    struct input_private *private;
-};
-
-/* NOLINTBEGIN(bugprone-macro-parentheses): the argument is declared here */
-#define FOR_EACH_INPUT(name, assigned)                                                             \
-    for (const struct input *name = (assigned)->inputs;                                            \
-         name != NULL && name < (assigned)->inputs + (assigned)->input_count; name++)
-/* NOLINTEND(bugprone-macro-parentheses) */
-
-/** A record in the buffer of an input, and the time by which it is ordered. */
-struct buffered_record {
-    struct broker_record record;
-    int64_t time_ms;
-    struct writer_schemas schemas;
-    uint64_t number; /* inputs_push counts the records of all inputs. */
 };
 
 struct changelog_reader {
@@ -130,12 +60,6 @@ void inputs_seek(const struct input *input, int64_t offset, uint32_t done);
 /** Decides where each ready task begins to read (R9). `started` is as in recovery/reconcile.h. */
 enum status inputs_begin(struct inputs *inputs, bool started, struct error *error);
 void inputs_set_first_end(const struct input *input, int64_t end);
-/** Takes the fetched watermark of an awaited table, INT64_MAX if its writers are idle. It holds for
- * the rows from offset `end` on, and counts for the records that existed before the fetch. */
-void inputs_set_table_time(const struct input *table, int64_t time_ms, int64_t end);
-/** Notes that the log of an input reaches at least to `end`. Later calls of inputs_set_table_time
- * count for the records below that, so a backlog needs no new fetch for each buffer. */
-void inputs_set_log_end(const struct input *input, int64_t end);
 /** Gives the consumer the partitions of all tasks that are ready, and some changelogs. */
 enum status inputs_assign(struct inputs *inputs, struct error *error);
 
@@ -143,8 +67,6 @@ enum status inputs_assign(struct inputs *inputs, struct error *error);
 bool input_names_task(const struct input *input);
 /** Whether `topology reset` has set an offset, and the task has not been claimed since. */
 bool inputs_were_reset(const struct assigned_task *assigned);
-/** Whether some input is still below its `first_end`. */
-bool inputs_read_first(const struct assigned_task *assigned);
 /** Whether the task has processed all of its lookup tables, or without any, all of its inputs. */
 bool inputs_caught_up(const struct assigned_task *assigned);
 /** Whether the broker has many more records for a running task, even if none is fetched yet. */
@@ -156,6 +78,9 @@ bool inputs_have_backlog(const struct inputs *inputs);
 const struct input *inputs_of_slot(const struct inputs *inputs, uint32_t slot);
 /** Takes a record from the consumer. NULL: the record is to be dropped. */
 const struct input *inputs_receive(struct inputs *inputs, const struct broker_record *record);
+/** Notes that the record which inputs_receive has just taken is a deletion, and sets its time if it
+ * is Debezium's tombstone for the previous one (D1). The record must be decoded. */
+void inputs_receive_deletion(const struct input *input, leat_record *record);
 /** Takes CONSUMER_END. */
 void inputs_reach_end(struct inputs *inputs, const struct input *input, int64_t offset);
 /** Applies `on_offset_lost` after CONSUMER_OFFSET_LOST, or to a log that has changed. `proof` says
@@ -195,33 +120,26 @@ static inline bool inputs_expect_pack(const struct input *input, const struct br
 /** Buffers the records of a pack that are not done, in any task. It takes the pack in any case. */
 enum status inputs_push_pack(struct inputs *inputs, const struct input *input,
                              struct broker_record *record, struct error *error);
-/** The input whose first buffered record is the task's next. NULL while an earlier one may come. */
-const struct input *inputs_next(const struct inputs *inputs, const struct assigned_task *assigned);
-/** Begins a scan if inputs_next gives NULL for lack of the next row of a paused table. */
+/** Begins a scan if merge_next gives NULL for lack of the next row of a paused input. */
 enum status inputs_scan(struct inputs *inputs, const struct assigned_task *assigned,
                         struct error *error);
-const struct buffered_record *inputs_peek(const struct input *input, size_t index);
-/** The next event time of a source with buffered records. Tombstones may have none. If only such
- * are left, it is INT64_MAX once the source would be idle without them, and NO_TIME before. */
-int64_t inputs_next_time(const struct input *input, int64_t now_us, bool until_end);
-/** Takes the first record from the buffer. */
-struct buffered_record inputs_pop(const struct input *input);
-/** Keeps a record that has just been popped, or has passed an empty buffer. The task's `put_back`
- * names the input until the record is popped again or dropped. */
-void inputs_put_back(const struct input *input, const struct buffered_record *record);
-/** Releases a record from inputs_pop, and a pack with its last one. */
+/** Releases a record from merge_pop, and a pack with its last one. */
 void inputs_release_record(struct inputs *inputs, struct broker_record *record);
 /** Whether the buffer is half full, or a full one of other records has come since its first. */
 bool inputs_are_pressing(const struct inputs *inputs, const struct input *input);
-/** After a record from inputs_pop was processed: resumes the partition if there is room. */
+/** After a record from merge_pop was processed: resumes the partition if there is room. */
 enum status inputs_refill(struct inputs *inputs, const struct input *input, struct error *error);
 
 /** Pauses the only input of a task, or resumes it unless it has a held record or no room. */
 enum status inputs_throttle(struct inputs *inputs, const struct input *input, bool paused,
                             struct error *error);
 
-/** Moves `next` past a record whose results are in the open transaction. */
-void inputs_advance(const struct input *input, const struct broker_record *record, bool failed);
+/** Moves `next` past a record whose results are in the open transaction. `deletion` is the decoded
+ * record if it is one, and else NULL. */
+void inputs_advance(const struct input *input, const struct broker_record *record,
+                    const leat_record *deletion, bool failed);
+/** Adds the entries on the deletions before `next` to the metadata of that offset, if they fit. */
+void inputs_publish_deletions(const struct input *input, char metadata[BROKER_METADATA_SIZE]);
 /** The broker has committed `next` of each input. */
 void inputs_commit(struct assigned_task *assigned);
 /** Deletes the repartition records that are committed. Nobody reads those again. It takes a few

@@ -66,6 +66,11 @@ enum metadata_entry {
     METADATA_REMOVED = 'r',  /* on a source: the last 'g' of a node that the file no longer has */
     METADATA_WAITING =
         'w', /* 1: records wait in the node's sorter, and its `order` is no duration */
+    METADATA_DELETIONS = 'i', /* All records from this offset on were deletions. Its hash is 0. */
+    METADATA_DELETED =
+        'x', /* The time of Debezium's deletion before the offset, by its key's hash. */
+    METADATA_JOINED =
+        'j', /* the newest timestamp among the records of a node with a lookup table */
     METADATA_UNFINISHED = 'u', /* 1: what the task has read has more results. Its hash is 0. */
     METADATA_DRAINED = 'q',    /* 1: no row of a lookup table can give this repartition a record */
     METADATA_HOLD = 'd',  /* the task's earliest hold for this join's table or this repartition */

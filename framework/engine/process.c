@@ -3,6 +3,7 @@
 
 #include "base/log.h"
 #include "engine/batches.h"
+#include "engine/time/headers.h"
 #include "engine/time/watermark.h"
 #include "registry/registry.h"
 #include "task/dead_letters.h"
@@ -36,6 +37,8 @@ struct process {
     struct codec *codec; /* holds the decoded record while it is processed */
     struct batches *batches;
     bool may_call; /* The task that advances may prepare one more batch. */
+    struct turns turns;
+    bool has_turn; /* The task that advances is slow, and may run its records. */
     enum process_urge urge;
     int64_t advance_began_us; /* when the worker began to advance its tasks */
     int64_t resume_us;        /* While input waits, interrupted tasks do not go on before this. */
@@ -367,31 +370,37 @@ static bool extract_time(const struct process *process, const struct input *inpu
     const struct source_reading reading = {env_wall_ms(process->env), has_time,
                                            process->env->options.program->warnings,
                                            found ? &field : NULL};
-    return source_time(input->source, reading, record, why) == STATUS_OK;
-}
-
-/* Gives the record its timestamp, and the task its time. False: the timestamp is `invalid`. */
-static bool take_time(const struct process *process, const struct input *input, leat_record *record,
-                      int64_t time_ms, struct error *invalid)
-{
-    if (input->extracts_time) {
-        bool has_time = watermark_record_time(input) != NO_TIME;
-        if (has_time && time_ms != NOT_EXTRACTED) {
-            record->timestamp_ms = time_ms;
-        } else if (!extract_time(process, input, has_time, record, invalid)) {
-            return false;
-        }
+    if (source_time(input->source, reading, record, why) != STATUS_OK) {
+        return false;
     }
-    watermark_take_record(input, record);
+    if (source_is_deletion(input->source, record)) {
+        inputs_receive_deletion(input, record);
+    }
     return true;
 }
 
+/* Gives the record its timestamp. False: the timestamp is `invalid`. */
+static bool take_time(const struct process *process, const struct input *input, leat_record *record,
+                      int64_t time_ms, struct error *invalid)
+{
+    if (!input->extracts_time) {
+        return true;
+    }
+    bool has_time = watermark_record_time(input) != NO_TIME;
+    if (time_ms != NOT_EXTRACTED && (has_time || record->value.data == NULL)) {
+        record->timestamp_ms = time_ms;
+        return true;
+    }
+    return extract_time(process, input, has_time, record, invalid);
+}
+
 static void put_back(const struct input *input, const struct broker_record *read, int64_t time_ms,
-                     const struct writer_schemas *schemas)
+                     const struct writer_schemas *schemas, bool is_deletion)
 {
     const struct buffered_record record = {*read, time_ms,
-                                           schemas == NULL ? (struct writer_schemas){0} : *schemas};
-    inputs_put_back(input, &record);
+                                           schemas == NULL ? (struct writer_schemas){0} : *schemas,
+                                           .is_deletion = is_deletion};
+    merge_put_back(input, &record);
 }
 
 /* Calls the operators until they succeed. STATUS_BAD_RECORD: no retry is left. */
@@ -406,6 +415,7 @@ static enum status call_operators(struct process *process, const struct origin *
         enum status status =
             task_run_record(task, origin->input->node, record, env_wall_ms(env), error);
         env_tick_coarse(env);
+        pace_add_record(&origin->assigned->pace, env->now_us - began_us);
         status = check_attempt(process, origin, known, began_us, status, error);
         if (status != STATUS_BAD_RECORD) {
             return status;
@@ -432,11 +442,13 @@ static enum status run_record(struct process *process, const struct input *input
     struct error invalid;
     bool valid = decode(process, input, schemas, &record, &invalid) &&
                  take_time(process, input, &record, time_ms, &invalid);
+    bool is_deletion = valid && watermark_take_record(input, &record);
     TRY(commit_if_old(process, error));
     if (timer_is_due(process, assigned)) {
         TRY(run_timers(process, assigned, true, error));
         if (assigned->interrupted) {
-            put_back(input, read, valid ? record.timestamp_ms : NOT_EXTRACTED, schemas);
+            put_back(input, read, valid ? record.timestamp_ms : NOT_EXTRACTED, schemas,
+                     is_deletion);
             return STATUS_OK;
         }
     }
@@ -476,7 +488,7 @@ static enum status run_record(struct process *process, const struct input *input
         TRY(task_keep_failed_record(assigned->task, input->node, &record, error));
         TRY(transaction_add(process->transaction, &origin, 0, false, error));
     }
-    inputs_advance(input, read, failed);
+    inputs_advance(input, read, is_deletion ? &record : NULL, failed);
     recorder_sample(env->recorder, input->node, read->timestamp_ms);
     process->retries = 0;
 
@@ -491,7 +503,7 @@ static enum status run_record(struct process *process, const struct input *input
 static inline enum status run_first(struct process *process, const struct input *input,
                                     bool *in_pack, struct error *error)
 {
-    struct buffered_record next = inputs_pop(input);
+    struct buffered_record next = merge_pop(input);
     *in_pack = next.record.number > 0;
     enum status status = run_record(process, input, &next.record, next.time_ms,
                                     formats_used(input->formats) ? &next.schemas : NULL, error);
@@ -503,6 +515,12 @@ static inline enum status run_first(struct process *process, const struct input 
     return inputs_refill(process->inputs, input, error);
 }
 
+/* A task that looks ahead polls between its batches instead. */
+static bool takes_turns(const struct assigned_task *assigned)
+{
+    return assigned->pace.is_slow && !assigned->task->prepares;
+}
+
 /* Runs the buffered records of a task, as far as their order is certain. A pack may take long, so
    it is left for a stop, and after a slice of time for a poll. */
 static enum status run_buffered(struct process *process, struct assigned_task *assigned,
@@ -511,7 +529,12 @@ static enum status run_buffered(struct process *process, struct assigned_task *a
     const struct environment *env = process->env;
     int64_t until_us = env->now_us + PACK_SLICE_US;
     const struct input *input = NULL;
-    while (!assigned->interrupted && (input = inputs_next(process->inputs, assigned))) {
+    while (!assigned->interrupted && (input = merge_next(assigned, env->now_us))) {
+        if (takes_turns(assigned) &&
+            (!process->has_turn || env->now_us >= process->turns.until_us || env_stop(env))) {
+            raise_urge(process, URGE_WHEN_DRAINED);
+            break;
+        }
         if (assigned->task->prepares) {
             if (env_stop(process->env) || release_needs_call(process, assigned->task) ||
                 must_poll_first(process, batches_need_call(process->batches, input))) {
@@ -531,19 +554,34 @@ static enum status run_buffered(struct process *process, struct assigned_task *a
                : STATUS_OK;
 }
 
-/* A record without a valid timestamp will fail anyway, so it is ordered before all others. */
-static int64_t time_for_order(const struct process *process, const struct input *input,
-                              const struct broker_record *read,
-                              const struct writer_schemas *schemas)
+/* Runs the buffered records of a task that advances, and those of a slow one only in its turn. */
+static enum status run_in_turn(struct process *process, struct assigned_task *assigned,
+                               bool drained, struct error *error)
 {
-    leat_record record = record_view(read, input->topic, input->partition);
+    const struct environment *env = process->env;
+    process->has_turn = takes_turns(assigned) && merge_next(assigned, env->now_us) != NULL &&
+                        turns_take(&process->turns, &assigned->pace, drained, env->now_us);
+    enum status status = run_buffered(process, assigned, error);
+    if (process->has_turn) {
+        turns_end(&process->turns, env->now_us);
+    }
+    process->has_turn = false;
+    return status;
+}
+
+/* Finds the time of a source's record for the merge. A record without a valid timestamp will fail
+   anyway, so it is ordered before all others. */
+static void date_buffered(const struct process *process, const struct input *input,
+                          const struct writer_schemas *schemas, struct buffered_record *buffered)
+{
+    leat_record record = record_view(&buffered->record, input->topic, input->partition);
     struct error ignored;
     /* A record that is buffered before this one may yet give the partition a time. */
     bool has_time = watermark_record_time(input) != NO_TIME || input->buffered > 0;
-    return decode(process, input, schemas, &record, &ignored) &&
-                   extract_time(process, input, has_time, &record, &ignored)
-               ? record.timestamp_ms
-               : NOT_EXTRACTED;
+    bool valid = decode(process, input, schemas, &record, &ignored) &&
+                 extract_time(process, input, has_time, &record, &ignored);
+    buffered->time_ms = valid ? record.timestamp_ms : NOT_EXTRACTED;
+    buffered->is_deletion = valid && source_is_deletion(input->source, &record);
 }
 
 /* A task that looks ahead first lets its buffer fill. An interrupted task that needs no buffer
@@ -568,12 +606,14 @@ static inline enum status take_record(struct process *process, struct consumer *
                                       const struct input *input, struct broker_record *record,
                                       const struct writer_schemas *schemas, struct error *error)
 {
-    if (inputs_buffer(input->assigned) || input->buffered > 0 || input->assigned->interrupted) {
-        const struct buffered_record buffered = {
-            *record,
-            input->extracts_time ? time_for_order(process, input, record, schemas)
-                                 : record->timestamp_ms,
-            schemas == NULL ? (struct writer_schemas){0} : *schemas};
+    if (inputs_buffer(input->assigned) || input->buffered > 0 || input->assigned->interrupted ||
+        input->assigned->pace.is_slow) {
+        struct buffered_record buffered = {
+            *record, record->timestamp_ms, schemas == NULL ? (struct writer_schemas){0} : *schemas,
+            .is_deletion = input->source == NULL && headers_mark_deletion(record)};
+        if (input->extracts_time) {
+            date_buffered(process, input, schemas, &buffered);
+        }
         TRY(inputs_push(process->inputs, input, &buffered, error));
         return run_or_gather(process, input, error);
     }
@@ -686,6 +726,11 @@ static enum status close_windows(struct process *process, struct assigned_task *
 {
     const struct environment *env = process->env;
     int64_t until_us = env->now_us + CLOSE_SLICE_US;
+    FOR_EACH_INPUT (input, assigned) {
+        if (merge_has_only_deletions(input)) {
+            return STATUS_OK; /* The input counts as idle, but has not ended. */
+        }
+    }
     input_end_note(assigned->task);
     while (env->now_us < until_us && !env_stop(env) && !assigned->interrupted &&
            !release_needs_call(process, assigned->task) && task_close_next(assigned->task)) {
@@ -743,7 +788,7 @@ static enum status advance(struct process *process, struct consumer *consumer,
                             error));
     }
     process->may_call = process->may_call && pressing;
-    return run_buffered(process, assigned, error);
+    return run_in_turn(process, assigned, drained, error);
 }
 
 enum status process_advance(struct process *process, struct consumer *consumer,
@@ -764,5 +809,6 @@ void process_begin_advance(struct process *process)
 {
     process->advance_began_us = process->env->now_us;
     process->resumes = process->advance_began_us >= process->resume_us;
+    turns_begin_slice(&process->turns);
     process->urge = URGE_NONE;
 }

@@ -604,7 +604,8 @@ enum status transaction_add(struct transaction *transaction, const struct origin
         TRY(pass_tap(transaction->env, &task->outputs, origin_for_tap(origin), error));
     }
     for (struct task_output *output = task->outputs; output != NULL; output = output->next) {
-        if (transaction->env->graph->topics[output->topic].timed) {
+        if (transaction->env->graph->topics[output->topic].timed ||
+            output->deletion != NO_DELETION) {
             watermark_add_header(assigned, output);
         }
         size += output->record.key.size + output->record.value.size;

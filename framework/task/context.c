@@ -617,6 +617,13 @@ static int64_t host_stream_time(leat_context *context)
     time = time == NO_TIME && instance->task->work->origin != NULL ? instance->time_ms : time;
     return time < 0 ? INT64_MIN : instance_time(instance, time);
 }
+static bool host_is_deletion(leat_context *context)
+{
+    const struct instance *instance = instance_of(context);
+    return instance->phase == INSTANCE_CALLBACK &&
+           instance->task->work->record_time.deletion != NO_DELETION;
+}
+
 static int64_t host_wall_time(leat_context *context)
 {
     return instance_of(context)->task->wall_ms;
@@ -928,4 +935,5 @@ const leat_host context_host = {
     .outlet_skip_probe = host_outlet_skip_probe,
     .outlet_declare_appends = refuse_outlet_call,
     .outlet_declare_advice = host_outlet_declare_advice,
+    .is_deletion = host_is_deletion,
 };

@@ -79,6 +79,7 @@ static struct bytes encode_item(struct task *task, const leat_record *record)
     struct sort_item item = {.key.time_ms = NO_TIME,
                              .time_ms = work->record_time.ms,
                              .counts = work->record_time.counts,
+                             .deletion = work->record_time.deletion,
                              .record = *record};
     if (task->order != NULL) {
         item.key = *order_key(task->order);
@@ -318,7 +319,7 @@ void continuation_run(struct task *task, uint32_t flags)
     if (task->order != NULL) {
         order_begin_release(task->order, &item->key, item->key.time_ms);
     }
-    task->work->record_time = (struct record_time){item->time_ms, item->counts};
+    task->work->record_time = (struct record_time){item->time_ms, item->counts, item->deletion};
     uint32_t taken = node_times_input(task->times);
     node_times_set_input(task->times, item->input);
     task->work->origin = record.topic == NULL ? NULL : &item->record;

@@ -16,6 +16,7 @@
 #include "task/record_limits.h"
 #include "task/source_fields.h"
 #include "task/task.h"
+#include "task/time/late_rows.h"
 #include "task/time/order.h"
 #include "task/time/scheduler.h"
 #include "task/time/sorting.h"
@@ -48,8 +49,10 @@ enum status task_run_record(struct task *task, uint32_t node, const leat_record 
     task_begin_work(task, wall_ms);
     task->work->record_time = node_times_begin_record(task->times);
     if (task->order != NULL) {
-        order_begin_record(task->order, node_times_input(task->times), task->work->record_time.ms,
-                           record->offset);
+        /* A deletion needs a sort key even before the first row of its partition. */
+        const struct record_time time = task->work->record_time;
+        order_begin_record(task->order, node_times_input(task->times),
+                           time.counts ? time.ms : larger(time.ms, 0), record->offset);
     }
     task->work->origin = record;
     leat_record reduced;
@@ -158,10 +161,17 @@ static inline struct task_output *add_output(struct task *task, uint32_t topic, 
     output->topic = topic;
     output->partition = partition;
     output->route = NULL;
+    output->deletion = NO_DELETION;
     output->next = NULL;
     *task->work->outputs_tail = output;
     task->work->outputs_tail = &output->next;
     return output;
+}
+
+/* Partials combine the results of deletions with those of other records. */
+static bool keeps_deletions(const struct graph_topic *topic)
+{
+    return topic->role == TOPIC_REPARTITION && !topic->takes_partials;
 }
 
 void task_stage(struct task *task, uint32_t topic, const leat_record *record)
@@ -178,11 +188,16 @@ void task_stage(struct task *task, uint32_t topic, const leat_record *record)
                                ? sort_key_encode(order_key(task->order), &task->arena)
                                : (struct bytes){0};
     }
+    if (task->work->record_time.deletion != NO_DELETION &&
+        keeps_deletions(&task->program->graph->topics[topic])) {
+        output->deletion = task->work->record_time.deletion;
+    }
     while (all && ++partition < task->partitions[topic]) {
         struct task_output *copy = add_output(task, topic, partition, record);
         copy->record = output->record;
         copy->time_ms = output->time_ms;
         copy->sort_key = output->sort_key;
+        copy->deletion = output->deletion;
     }
     if (node != GRAPH_NONE) {
         meters_add(task->meters, meter_slot(node, METER_IN), all ? partition : 1);
@@ -250,7 +265,8 @@ static leat_status process_row(struct instance *instance, const leat_record *row
 {
     struct task *task = instance->task;
     struct record_time before = task->work->record_time;
-    task->work->record_time = (struct record_time){NO_TIME, false};
+    late_rows_check(instance, row);
+    task->work->record_time = (struct record_time){NO_TIME, false, before.deletion};
     leat_status returned = instance->process(instance->self, &instance->context, row);
     task->work->record_time = before;
     return returned;
@@ -289,6 +305,9 @@ static inline enum status call_process(struct instance *instance, const leat_rec
     }
     const leat_record *outer = task->work->input;
     task->work->input = record;
+    if (instance->time_use.lookups != 0 && !lookup) {
+        late_rows_note_record(instance, record);
+    }
     task_enter(instance, record->timestamp_ms);
     leat_status returned = lookup ? process_row(instance, record)
                            : record->value.data == NULL
@@ -322,6 +341,26 @@ enum status task_process(struct instance *instance, const leat_record *record)
     return call_with_key(instance, record, false, true);
 }
 
+/* Returns whether a node can give results that do not come from the partition of its record. */
+static bool mixes_results(const struct instance *instance)
+{
+    const struct graph_node *node = instance->graph_node;
+    return instance->plugin->input_count > 1 || graph_has_event_timers(node) ||
+           (node->has_timers && !node->time_use.shipped);
+}
+
+/* Calls `process` for a deletion that no sorter has kept. A later sorter may still move its results
+   to their time, unless other results of this node could then overtake them. */
+__attribute__((noinline)) static enum status
+call_with_deletion(struct instance *instance, const leat_record *record, bool lookup, bool in_turn)
+{
+    uint8_t *deletion = &instance->task->work->record_time.deletion;
+    *deletion = in_turn && !mixes_results(instance) ? DELETION_UNSORTED : DELETION_SORTED;
+    enum status status = call_with_key(instance, record, lookup, in_turn);
+    *deletion = DELETION_UNSORTED;
+    return status;
+}
+
 /* Gives a record to the node's sorter, and calls `process` unless the sorter keeps the record. */
 static enum status sort_or_call(struct instance *instance, const struct graph_edge *edge,
                                 const leat_record *record)
@@ -330,8 +369,11 @@ static enum status sort_or_call(struct instance *instance, const struct graph_ed
     if (instance_sorts_input(instance, edge)) {
         outcome = instance->sorter == NULL ? SORT_IN_TURN : task_sort_record(instance, record);
     }
-    return outcome == SORT_WAITS
-               ? STATUS_OK
+    if (outcome == SORT_WAITS) {
+        return instance->task->abort_reason;
+    }
+    return instance->task->work->record_time.deletion == DELETION_UNSORTED
+               ? call_with_deletion(instance, record, edge->lookup, outcome == SORT_IN_TURN)
                : call_with_key(instance, record, edge->lookup, outcome == SORT_IN_TURN);
 }
 

@@ -15,6 +15,7 @@
 #include "task/shared.h"
 #include "task/source_fields.h"
 #include "task/task.h"
+#include "task/time/late_rows.h"
 #include "task/time/sorting.h"
 #include "task/time/ticks.h"
 #include "task/time/timer.h"
@@ -337,6 +338,7 @@ void task_close_instances(struct task *task)
     crash_task = task;
     for (size_t i = task->instance_count; i > 0; i--) {
         task_close_answers(&task->instances[i - 1]);
+        late_rows_close(&task->instances[i - 1]);
         if (task->instances[i - 1].phase != INSTANCE_CLOSED) {
             instance_close(&task->instances[i - 1]);
         }

@@ -22,6 +22,7 @@ struct task_output {
     leat_record record;        /* Only the key, value, headers and timestamp are set. */
     int64_t time_ms;           /* This is the record time for a timed topic, or NO_TIME. */
     struct bytes sort_key;     /* This is encoded in the arena for a timed topic, or null. */
+    uint8_t deletion;          /* This is that of the record time for a repartition, and else 0. */
     struct task_output *next;
 };
 

@@ -159,6 +159,8 @@ struct instance {
     int64_t extra_grace_ms;         /* A part has the extra grace of its node. */
     int64_t least_time_ms;          /* The watermark's lower bound. grace.c writes it. */
     int64_t closed_upstream_ms;     /* Private to time/closing.c. */
+    struct late_rows *late_rows;    /* Private to time/late_rows.c. It may be NULL. */
+    int64_t joined_ms;              /* The newest time that has met a lookup table: see there. */
     struct graph_time_use time_use; /* as init has declared it */
     bool keeps_nothing;             /* Records that are not forwarded count as filtered. */
     bool filters_record;            /* The current record counts as filtered unless forwarded. */

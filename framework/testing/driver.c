@@ -217,6 +217,7 @@ static void make_tasks(leat_driver *driver)
     meters_init(&driver->meters, graph->node_count);
     driver->partitions = memory_allocate(graph->topic_count * sizeof *driver->partitions);
     driver->offsets = memory_allocate(graph->topic_count * sizeof *driver->offsets);
+    driver->deletions = memory_allocate(graph->topic_count * sizeof *driver->deletions);
     driver->timed_from = memory_allocate(graph->topic_count * sizeof *driver->timed_from);
     for (uint32_t i = 0; i < graph->topic_count; i++) {
         driver->partitions[i] = 1;
@@ -325,6 +326,7 @@ void leat_driver_destroy(leat_driver *driver)
     free(driver->tasks);
     free(driver->partitions);
     free(driver->offsets);
+    free(driver->deletions);
     free(driver->timed_from);
     free(driver->directory);
     free(driver->outputs);

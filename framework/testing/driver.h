@@ -17,14 +17,15 @@
 #include "leat/testing.h"
 #include "task/program.h"
 #include "task/task.h"
+#include "topology/source_time.h"
 
 struct driver_output {
     uint32_t topic; /* its index in the graph */
     bool read;
     leat_record
-        record;      /* in the arena; if a sink plugin gets it, `topic` is the name of the sink */
-    int64_t time_ms; /* its record time, in a timed repartition */
-    struct bytes sort_key; /* likewise, in the arena; or null */
+        record; /* in the arena; if a sink plugin gets it, `topic` is the name of the sink */
+    struct record_time time; /* In a repartition; `ms` only in a timed one. */
+    struct bytes sort_key;   /* likewise, in the arena; or null */
 };
 
 enum driver_call_kind { CALL_SEND, CALL_ADVANCE, CALL_WATERMARK, CALL_CLOSE };
@@ -49,9 +50,10 @@ struct driver_share {
 struct leat_driver {
     struct config *config;
     struct program *program;
-    struct task **tasks; /* by sub-topology; NULL = not made */
-    int32_t *partitions; /* by index of graph->topics: 1 */
-    int64_t *offsets;    /* the same, of inputs: the next */
+    struct task **tasks;             /* by sub-topology; NULL = not made */
+    int32_t *partitions;             /* by index of graph->topics: 1 */
+    int64_t *offsets;                /* the same, of inputs: the next */
+    struct last_deletion *deletions; /* the same */
     int64_t *timed_from; /* the same: the offset from which it has a time; 0 = it has none */
     struct routes *routes;
     struct random random;

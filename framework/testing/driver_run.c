@@ -31,7 +31,8 @@ static void keep_output(leat_driver *driver, uint32_t topic, const char *name,
     driver->outputs =
         memory_resize(driver->outputs, (driver->output_count + 1) * sizeof *driver->outputs);
     struct driver_output *kept = &driver->outputs[driver->output_count++];
-    *kept = (struct driver_output){topic, false, task_copy_record(&driver->arena, record), NO_TIME};
+    *kept = (struct driver_output){
+        topic, false, task_copy_record(&driver->arena, record), {NO_TIME, true}};
     kept->record.topic = name;
 }
 
@@ -47,7 +48,8 @@ static void keep_task_output(leat_driver *driver, const struct task_output *outp
                                               : topic->name,
                 &output->record);
     struct driver_output *kept = &driver->outputs[driver->output_count - 1];
-    kept->time_ms = topic->timed ? output->time_ms : NO_TIME;
+    kept->time = (struct record_time){topic->timed ? output->time_ms : NO_TIME,
+                                      output->deletion == NO_DELETION, output->deletion};
     if (topic->timed && output->sort_key.data != NULL) {
         kept->sort_key =
             (struct bytes){arena_copy(&driver->arena, output->sort_key.data, output->sort_key.size),
@@ -230,6 +232,20 @@ leat_record *driver_date_ahead(const leat_driver *driver, uint32_t topic, leat_r
     return dated ? record : NULL;
 }
 
+/* Returns whether a record is a deletion of a source, and if so gives it its time. */
+static bool take_deletion(leat_driver *driver, uint32_t index, leat_record *record)
+{
+    const struct graph *graph = driver->program->graph;
+    const struct graph_node *from = &graph->nodes[graph->topics[index].node];
+    if (from->kind != GRAPH_SOURCE ||
+        !source_is_deletion(&driver->config->sources[from->config_index], record)) {
+        return false;
+    }
+    source_time_of_deletion(&driver->config->sources[from->config_index], &driver->deletions[index],
+                            record);
+    return true;
+}
+
 static void free_copy(const leat_bytes *copy)
 {
     loans_free(*copy);
@@ -250,9 +266,9 @@ static bool is_in_share(const leat_driver *driver, const struct graph_topic *top
     return partition == share->partition || topic->partition == CONFIG_PARTITION_ALL;
 }
 
-/* `time_ms` and `sort_key` are what a timed repartition has carried. */
+/* `time` and `sort_key` are what a repartition has carried. */
 static enum status run_record(leat_driver *driver, uint32_t index, const leat_record *given,
-                              int64_t time_ms, struct bytes sort_key)
+                              struct record_time time, struct bytes sort_key)
 {
     ensure(driver->open);
     const struct graph_topic *topic = &driver->program->graph->topics[index];
@@ -267,12 +283,11 @@ static enum status run_record(leat_driver *driver, uint32_t index, const leat_re
     struct error why;
     bool dated = date_record(driver, index, &record, &why);
     if (dated) {
-        const struct graph_node *from = &driver->program->graph->nodes[topic->node];
-        bool counts = from->kind != GRAPH_SOURCE ||
-                      source_time_counts(&driver->config->sources[from->config_index], &record);
-        task_take_time(task, topic->position,
-                       (struct record_time){topic->timed ? time_ms : record.timestamp_ms, counts},
-                       sort_key);
+        time.ms = topic->timed ? time.ms : record.timestamp_ms;
+        if (take_deletion(driver, index, &record)) {
+            time = (struct record_time){record.timestamp_ms, false, DELETION_UNSORTED};
+        }
+        task_take_time(task, topic->position, time, sort_key);
     }
     enum status first = run_timers(driver, task);
     if (!driver->open || !may_go_on(first) || !is_in_share(driver, topic, record.key)) {
@@ -365,8 +380,8 @@ static enum status deliver_repartitions(leat_driver *driver, enum status first)
         if (output.record.timestamp_ms < 0) {
             output.record.timestamp_ms = driver->wall_ms; /* as brokers do */
         }
-        first = first_failure(first, run_record(driver, output.topic, &output.record,
-                                                output.time_ms, output.sort_key));
+        first = first_failure(
+            first, run_record(driver, output.topic, &output.record, output.time, output.sort_key));
     }
     return first;
 }
@@ -458,7 +473,8 @@ static enum status run_input(leat_driver *driver, uint32_t index, const leat_rec
         driver->config->sources[from->config_index].timestamp == NULL) {
         node_times_lift_limit(times, read->position);
     }
-    enum status first = run_record(driver, index, record, record->timestamp_ms, (struct bytes){0});
+    enum status first = run_record(
+        driver, index, record, (struct record_time){record->timestamp_ms, true}, (struct bytes){0});
     return end_repartitions(driver, end_input(driver, read, deliver_repartitions(driver, first)));
 }
 

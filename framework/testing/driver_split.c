@@ -129,6 +129,7 @@ static void inherit_place(leat_driver *heir, const leat_driver *whole)
     const struct graph *graph = whole->program->graph;
     heir->wall_ms = whole->wall_ms;
     memcpy(heir->offsets, whole->offsets, graph->topic_count * sizeof *heir->offsets);
+    memcpy(heir->deletions, whole->deletions, graph->topic_count * sizeof *heir->deletions);
     memcpy(heir->timed_from, whole->timed_from, graph->topic_count * sizeof *heir->timed_from);
     for (uint32_t i = 0; i < graph->sub_topology_count; i++) {
         node_times_copy(heir->tasks[i]->times, whole->tasks[i]->times);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "topology/source_time.h"
 
+#include "base/hash.h"
 #include "record/utf8.h"
 
 #include <inttypes.h>
@@ -156,4 +157,17 @@ enum status source_time(const struct config_source *source, struct source_readin
         record->timestamp_ms = ms;
     }
     return status;
+}
+
+void source_time_of_deletion(const struct config_source *source, struct last_deletion *last,
+                             leat_record *record)
+{
+    if (!source->formats.value.options.unwrap || record->key.data == NULL) {
+        return;
+    }
+    uint32_t key_hash = hash_crc32c(0, record->key.data, record->key.size);
+    if (record->offset > 0 && record->offset == last->next_offset && key_hash == last->key_hash) {
+        record->timestamp_ms = last->time_ms;
+    }
+    *last = (struct last_deletion){record->offset + 1, record->timestamp_ms, key_hash};
 }

@@ -26,10 +26,23 @@ bool source_time_used(const struct config_source *source);
  * of the clock; then the record keeps its own. */
 enum status source_time(const struct config_source *source, struct source_reading reading,
                         leat_record *record, struct error *error);
-/** Whether the timestamp of a record is event time. A null value has no field to take it from. */
-static inline bool source_time_counts(const struct config_source *source, const leat_record *record)
+
+/** Whether a decoded record is a *deletion*: a tombstone of a source with `timestamp`. It has no
+ * field for its time, and so has the database's (codec/debezium.c) or the broker's. Those clocks
+ * may be far from that of the rows, so a deletion advances no watermark. */
+static inline bool source_is_deletion(const struct config_source *source, const leat_record *record)
 {
-    return source->timestamp == NULL || record->value.data != NULL;
+    return record->value.data == NULL && source->timestamp != NULL;
 }
+
+/** The last deletion of a partition with the events of Debezium. It begins as zero. */
+struct last_deletion {
+    int64_t next_offset, time_ms;
+    uint32_t key_hash;
+};
+/** Gives the tombstone that Debezium sends after a deletion the time of that deletion, and makes
+ * the record the last one. */
+void source_time_of_deletion(const struct config_source *source, struct last_deletion *last,
+                             leat_record *record);
 
 #endif

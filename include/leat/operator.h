@@ -49,7 +49,7 @@
 /** The plugin ABI. A host runs every plugin of its major whose minor is not above its own, with the
  *  meaning that the calls had in that minor. A refusal names both versions. */
 #define LEAT_ABI_MAJOR 0
-#define LEAT_ABI_MINOR 5
+#define LEAT_ABI_MINOR 6
 #define LEAT_ABI_VERSION ((LEAT_ABI_MAJOR << 16) | LEAT_ABI_MINOR)
 
 #if defined(__GNUC__) || defined(__clang__)
@@ -268,6 +268,8 @@ typedef struct leat_host {
     void (*outlet_skip_probe)(leat_context *, const char *why);
     void (*outlet_declare_appends)(leat_context *);
     void (*outlet_declare_advice)(leat_context *, const struct leat_outlet_advice *advice);
+    /* Since 0.6. */
+    bool (*is_deletion)(leat_context *);
 } leat_host;
 
 /** The public beginning of every leat_context, leat_store and leat_cursor. */
@@ -585,6 +587,14 @@ static inline int64_t leat_stream_time(leat_context *ctx)
 {
     return LEAT_HOST(ctx)->stream_time(ctx);
 }
+/** In `process`: whether the record is a tombstone of a source with `timestamp`, or a result of
+ *  one. Its timestamp is then the database's or the broker's, and the next record of its key
+ *  replaces it even with an earlier time. Only an operator that compares times needs this. Since
+ *  ABI 0.6. */
+static inline bool leat_is_deletion(leat_context *ctx)
+{
+    return LEAT_HOST(ctx)->is_deletion(ctx);
+}
 /** Wall time at the callback's start, Unix ms. */
 static inline int64_t leat_wall_time(leat_context *ctx)
 {
@@ -869,5 +879,6 @@ static inline void leat_report_key(leat_context *ctx, leat_bytes key, leat_key_u
  *        after a write that was refused, gives a warning. leat_declare_split, LEAT_PORT_ANY_KEY.
  *        leat_secret_read, leat_secret_run. leat_outlet_is_probing, leat_outlet_skip_probe,
  *        leat_outlet_declare_appends, leat_outlet_declare_advice.
+ *   0.6  leat_is_deletion.
  */
 #endif

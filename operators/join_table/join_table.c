@@ -36,6 +36,9 @@ static leat_status open_versions(struct join_table *join, leat_context *ctx)
     join->versions.keep_ms = join->history > join->wait ? join->history : join->wait;
     leat_status status = leat_store_open(ctx, "versions", &join->versions.store);
     if (status == LEAT_OK) {
+        status = leat_store_open(ctx, "deletions", &join->versions.deletions);
+    }
+    if (status == LEAT_OK) {
         status = versions_any(&join->versions, &cursor, &key);
     }
     if (status == LEAT_OK && join->history == 0) {
@@ -112,8 +115,9 @@ static leat_status table_find_key(void *self, leat_context *ctx, leat_stored *st
         return LEAT_NOT_FOUND;
     }
     bool waits = timer != NULL ? timer->id == WAIT_TIMER : stored_is_in(stored, "waiting");
-    bool is_version =
-        timer != NULL ? timer->id == VERSIONS_TIMER : stored_is_in(stored, "versions");
+    bool is_version = timer != NULL
+                          ? timer->id == VERSIONS_TIMER
+                          : stored_is_in(stored, "versions") || stored_is_in(stored, "deletions");
     stored->input = waits ? JOINED_LEFT : JOINED_RIGHT;
     if (waits) {
         return joined_find_key(ctx, stored, stored->key);
@@ -419,6 +423,7 @@ static const leat_store_spec stores[] = {
     {"versions", "key, time -> with history, the row from that time on", 0},
     {"touched", EXPIRY_TOUCHED, 0},
     {"settings", EXPIRY_SETTINGS, 0},
+    {"deletions", "key, time -> with history, marks the version of a deletion", 0},
     {0},
 };
 

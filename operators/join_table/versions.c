@@ -29,13 +29,13 @@ static int64_t time_of(leat_bytes place)
 
 /* The first version from `from` to before `to`, or with LEAT_REVERSE the last one. Its row is in
  * scratch memory if `copy` is set, and else not read. */
-static leat_status find(const struct versions *versions, leat_context *ctx, leat_bytes from,
-                        leat_bytes to, uint32_t flags, bool copy, struct version *found)
+static leat_status find(leat_store *store, leat_context *ctx, leat_bytes from, leat_bytes to,
+                        uint32_t flags, bool copy, struct version *found)
 {
     leat_cursor *cursor = NULL;
     leat_bytes place, row;
     *found = (struct version){.time_ms = NONE};
-    leat_status status = leat_scan(versions->store, from, to, flags, &cursor);
+    leat_status status = leat_scan(store, from, to, flags, &cursor);
     if (status == LEAT_OK && (status = leat_next(cursor, &place, &row)) == LEAT_OK) {
         found->time_ms = time_of(place);
         if (copy && row.size > 0) {
@@ -79,27 +79,83 @@ static leat_status set_timer(const struct versions *versions, leat_context *ctx,
     return leat_timer_set(ctx, LEAT_STREAM_TIME, VERSIONS_TIMER, expiry_of(versions, place), place);
 }
 
+static leat_status remove_range(leat_store *store, leat_context *ctx, leat_bytes from,
+                                leat_bytes to)
+{
+    leat_cursor *cursor = NULL;
+    leat_bytes place, row;
+    leat_status status = leat_scan(store, from, to, 0, &cursor);
+    while (status == LEAT_OK && (status = leat_next(cursor, &place, &row)) == LEAT_OK) {
+        status = leat_remove(store, joined_bytes(ctx, place, (leat_bytes){"", 0}));
+    }
+    leat_cursor_close(cursor);
+    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+}
+
+static leat_bytes stored_row(const leat_record *record)
+{
+    return record->value.data == NULL ? (leat_bytes){"", 0} : record->value;
+}
+
+/* A deletion never precedes the row that it deletes, and a second tombstone changes nothing. */
+static leat_status put_deletion(const struct versions *versions, leat_context *ctx,
+                                const leat_record *record)
+{
+    leat_bytes key = record->key;
+    struct version last;
+    TRY(find(versions->store, ctx, place_of(ctx, key, 0), place_of(ctx, key, INT64_MAX),
+             LEAT_REVERSE, true, &last));
+    if (last.row.data == NULL && record->value.data == NULL) {
+        return LEAT_OK;
+    }
+    leat_bytes place = place_of(
+        ctx, key, last.time_ms > record->timestamp_ms ? last.time_ms : record->timestamp_ms);
+    TRY(leat_put(versions->store, place, stored_row(record)));
+    TRY(leat_put(versions->deletions, place, (leat_bytes){"", 0}));
+    return set_timer(versions, ctx, place);
+}
+
+/* Removes the versions from `place` up to the last deletion, since the change at `place` has come
+   after them. */
+static leat_status remove_deleted(const struct versions *versions, leat_context *ctx,
+                                  leat_bytes key, leat_bytes place)
+{
+    struct version last;
+    TRY(find(versions->deletions, ctx, place, place_of(ctx, key, INT64_MAX), LEAT_REVERSE, false,
+             &last));
+    if (last.time_ms == NONE) {
+        return LEAT_OK;
+    }
+    leat_bytes end = place_of(ctx, key, last.time_ms + 1);
+    TRY(remove_range(versions->store, ctx, place, end));
+    return remove_range(versions->deletions, ctx, place, end);
+}
+
 leat_status versions_put(const struct versions *versions, leat_context *ctx,
                          const leat_record *record, bool *newest)
 {
     leat_bytes key = record->key, place = place_of(ctx, key, record->timestamp_ms);
-    bool removes = record->value.data == NULL;
+    leat_bytes end = place_of(ctx, key, INT64_MAX);
     struct version before, after;
     TRY(stored_check_key(ctx, place, ""));
     TRY(adopt_row(versions, ctx, key));
-    TRY(find(versions, ctx, place_of(ctx, key, 0), place, LEAT_REVERSE, false, &before));
-    TRY(find(versions, ctx, place_of(ctx, key, record->timestamp_ms + 1),
-             place_of(ctx, key, INT64_MAX), 0, false, &after));
+    if (leat_is_deletion(ctx)) {
+        *newest = true;
+        return put_deletion(versions, ctx, record);
+    }
+    TRY(find(versions->store, ctx, place_of(ctx, key, 0), place, LEAT_REVERSE, false, &before));
+    TRY(find(versions->store, ctx, place, end, 0, false, &after));
+    if (after.time_ms != NONE) {
+        TRY(remove_deleted(versions, ctx, key, place));
+        TRY(find(versions->store, ctx, place_of(ctx, key, record->timestamp_ms + 1), end, 0, false,
+                 &after));
+    }
     *newest = after.time_ms == NONE;
-    leat_status status =
-        leat_put(versions->store, place, removes ? (leat_bytes){"", 0} : record->value);
-    if (status == LEAT_OK && (removes || before.time_ms != NONE)) {
-        status = set_timer(versions, ctx, place);
+    TRY(leat_put(versions->store, place, stored_row(record)));
+    if (record->value.data == NULL || before.time_ms != NONE) {
+        TRY(set_timer(versions, ctx, place));
     }
-    if (status == LEAT_OK && !*newest) {
-        status = set_timer(versions, ctx, place_of(ctx, key, after.time_ms));
-    }
-    return status;
+    return *newest ? LEAT_OK : set_timer(versions, ctx, place_of(ctx, key, after.time_ms));
 }
 
 /* ---- Reading ---- */
@@ -114,12 +170,12 @@ leat_status versions_get(const struct versions *versions, leat_context *ctx, lea
         return joined_row(versions->table, key, row);
     }
     leat_status status =
-        find(versions, ctx, place_of(ctx, key, 0), behind, LEAT_REVERSE, true, &found);
+        find(versions->store, ctx, place_of(ctx, key, 0), behind, LEAT_REVERSE, true, &found);
     *row = found.row;
     if (status != LEAT_OK || found.time_ms != NONE) {
         return status;
     }
-    status = find(versions, ctx, behind, place_of(ctx, key, INT64_MAX), 0, false, &found);
+    status = find(versions->store, ctx, behind, place_of(ctx, key, INT64_MAX), 0, false, &found);
     *too_early = found.time_ms != NONE;
     return status == LEAT_OK ? joined_row(versions->table, key, row) : status;
 }
@@ -129,7 +185,7 @@ leat_status versions_get(const struct versions *versions, leat_context *ctx, lea
 /* Removes the versions before the one at `last`, unless that one is gone itself. */
 static leat_status remove_ended(const struct versions *versions, leat_context *ctx, leat_bytes last)
 {
-    leat_bytes place, row;
+    leat_bytes row;
     leat_status status = leat_get(versions->store, last, &row);
     if (status != LEAT_OK) {
         return status == LEAT_NOT_FOUND ? LEAT_OK : status;
@@ -137,14 +193,7 @@ static leat_status remove_ended(const struct versions *versions, leat_context *c
     if (row.size == 0) { /* A tombstone has nothing left to hide. */
         TRY(leat_remove(versions->store, last));
     }
-    leat_cursor *cursor = NULL;
-    leat_bytes key = {last.data, last.size - TIME_SIZE};
-    status = leat_scan(versions->store, key, last, 0, &cursor);
-    while (status == LEAT_OK && (status = leat_next(cursor, &place, &row)) == LEAT_OK) {
-        status = leat_remove(versions->store, joined_bytes(ctx, place, (leat_bytes){"", 0}));
-    }
-    leat_cursor_close(cursor);
-    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+    return remove_range(versions->store, ctx, (leat_bytes){last.data, last.size - TIME_SIZE}, last);
 }
 
 leat_status versions_expire_overdue(const struct versions *versions, leat_context *ctx,
@@ -159,7 +208,8 @@ leat_status versions_expire_overdue(const struct versions *versions, leat_contex
         return LEAT_OK;
     }
     struct version last;
-    TRY(find(versions, ctx, first, place_of(ctx, key, kept_from_ms), LEAT_REVERSE, false, &last));
+    TRY(find(versions->store, ctx, first, place_of(ctx, key, kept_from_ms), LEAT_REVERSE, false,
+             &last));
     return last.time_ms == NONE ? LEAT_OK
                                 : remove_ended(versions, ctx, place_of(ctx, key, last.time_ms));
 }
@@ -174,5 +224,8 @@ leat_status versions_expire(const struct versions *versions, leat_context *ctx,
     if (expiry_of(versions, last) > timer->time_ms) { /* `history` has grown since. */
         return set_timer(versions, ctx, last);
     }
-    return remove_ended(versions, ctx, last);
+    leat_status status = leat_get(versions->deletions, last, &(leat_bytes){0});
+    status = status == LEAT_OK ? leat_remove(versions->deletions, last) : status;
+    return status == LEAT_OK || status == LEAT_NOT_FOUND ? remove_ended(versions, ctx, last)
+                                                         : status;
 }

@@ -4,7 +4,7 @@
 # four for the plan, one with timers, one with many results, one that looks ahead, one that renews a
 # secret, and a sink plugin that gives advice.
 
-foreach(operator advising alarms script pure newer faulty declaring listing listing_first backdating multiplying natural older preparing preparing_keyed renewing)
+foreach(operator advising alarms members script pure newer faulty declaring listing listing_first backdating multiplying natural older preparing preparing_keyed renewing)
     add_library(engine_${operator} MODULE)
     target_link_libraries(engine_${operator} PRIVATE leat::operator leat_flags)
     set_target_properties(engine_${operator} PROPERTIES PREFIX "" OUTPUT_NAME ${operator} SUFFIX ".so"
@@ -15,6 +15,7 @@ target_sources(engine_pure PRIVATE script.c)
 target_sources(engine_newer PRIVATE script.c)
 target_sources(engine_faulty PRIVATE faulty.c)
 target_sources(engine_alarms PRIVATE alarms.c)
+target_sources(engine_members PRIVATE members.c)
 target_sources(engine_advising PRIVATE advising.c)
 target_sources(engine_renewing PRIVATE renewing.c)
 target_sources(engine_declaring PRIVATE declaring.c)

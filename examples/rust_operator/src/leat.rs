@@ -13,7 +13,7 @@ use std::panic::{self, AssertUnwindSafe};
 use std::ptr;
 use std::sync::Once;
 
-pub const ABI_VERSION: u32 = 5; // 0.5
+pub const ABI_VERSION: u32 = 6; // 0.6
 
 pub type Status = i32;
 pub const OK: Status = 0;
@@ -239,6 +239,7 @@ pub struct Host {
     pub outlet_skip_probe: unsafe extern "C" fn(*mut Context, *const c_char),
     pub outlet_declare_appends: unsafe extern "C" fn(*mut Context),
     pub outlet_declare_advice: unsafe extern "C" fn(*mut Context, *const c_void),
+    pub is_deletion: unsafe extern "C" fn(*mut Context) -> bool,
 }
 
 #[repr(C)]
@@ -349,6 +350,10 @@ impl Context {
 
     pub fn stream_time(&mut self) -> i64 {
         unsafe { (self.host.stream_time)(self) }
+    }
+
+    pub fn is_deletion(&mut self) -> bool {
+        unsafe { (self.host.is_deletion)(self) }
     }
 
     pub fn wall_time(&mut self) -> i64 {

@@ -8,6 +8,10 @@
 #include "topology/source_time.h"
 
 #include <inttypes.h>
+#include <string.h>
+
+/* Records are sorted by their time, and then by their number. */
+enum { SORT_PLACE_SIZE = 2 * sizeof(uint64_t) };
 
 struct time_sort {
     const struct config_source *source;
@@ -15,6 +19,10 @@ struct time_sort {
     enum time_order order;
     int64_t now_ms;
     struct external_sort *records;
+    /* Once a record must not be overtaken by others of its key, all with a key pass this sort
+       first. A value is the place, a byte that is 1 for such a record, and the record. */
+    struct external_sort *by_key;
+    struct buffer keyed;
     struct buffer latest; /* int64_t: the largest time so far; with TIME_MERGED of each input */
     struct buffer scratch;
     uint64_t count, moved;
@@ -36,6 +44,8 @@ void time_sort_destroy(struct time_sort *sort)
 {
     if (sort != NULL) {
         external_sort_destroy(sort->records);
+        external_sort_destroy(sort->by_key);
+        buffer_finish(&sort->keyed);
         buffer_finish(&sort->latest);
         buffer_finish(&sort->scratch);
         free(sort);
@@ -55,7 +65,7 @@ enum status time_sort_view(struct time_sort *sort, const struct record_input *re
     const struct source_reading reading = {.now_ms = sort->now_ms, .has_time = true};
     struct error ignored; /* The run reports it, by the job's policy. */
     if (source_time(sort->source, reading, view, &ignored) == STATUS_OK &&
-        source_time_counts(sort->source, view)) {
+        !source_is_deletion(sort->source, view)) {
         *time_ms = view->timestamp_ms;
     }
     return STATUS_OK;
@@ -70,30 +80,79 @@ static int64_t *latest_of(struct time_sort *sort, uint32_t input)
     return (int64_t *)(void *)sort->latest.data + index;
 }
 
+static enum status add_by_key(struct time_sort *sort, const struct spooled_record *record,
+                              struct bytes place, bool keeps_order, struct error *error)
+{
+    const struct bytes encoded = spooled_record_encode(record, &sort->scratch);
+    sort->by_key = sort->by_key != NULL ? sort->by_key : external_sort_create();
+    sort->keyed.size = 0;
+    buffer_append(&sort->keyed, place.data, place.size);
+    buffer_append(&sort->keyed, &(uint8_t){keeps_order}, 1);
+    buffer_append(&sort->keyed, encoded.data, encoded.size);
+    return external_sort_add(sort->by_key, record->record.key,
+                             (struct bytes){sort->keyed.data, sort->keyed.size}, error);
+}
+
 enum status time_sort_add(struct time_sort *sort, const struct spooled_record *record,
                           struct error *error)
 {
+    bool sorts = sort->order == TIME_SORTED || sort->order == TIME_SORTED_ROWS;
+    bool keeps_order = sort->order == TIME_SORTED_ROWS;
     int64_t time_ms = -1;
     if (sort->order != TIME_UNSORTED) {
         leat_record view;
         enum status status = time_sort_view(sort, &record->record, &view, &time_ms, error);
         TRY(status == STATUS_BAD_RECORD ? STATUS_OK : status);
+        keeps_order |= sorts && source_is_deletion(sort->source, &view);
     }
     int64_t *latest_ms = latest_of(sort, record->input);
     *latest_ms = larger(*latest_ms, time_ms);
-    time_ms = time_ms < 0 || sort->order != TIME_SORTED ? *latest_ms : time_ms;
+    time_ms = time_ms < 0 || !sorts ? *latest_ms : time_ms;
     sort->count += 1;
     sort->moved += time_ms < *latest_ms;
     sort->disorder_ms = larger(sort->disorder_ms, *latest_ms - time_ms);
-    uint8_t key[sizeof(uint64_t)];
-    put_u64(key, (uint64_t)time_ms);
-    return external_sort_add(sort->records, (struct bytes){key, sizeof key},
+    uint8_t place[SORT_PLACE_SIZE];
+    put_u64(place, (uint64_t)time_ms);
+    put_u64(place + sizeof(uint64_t), sort->count);
+    if (record->record.key.size > 0 && (keeps_order || sort->by_key != NULL)) {
+        return add_by_key(sort, record, (struct bytes){place, sizeof place}, keeps_order, error);
+    }
+    return external_sort_add(sort->records, (struct bytes){place, sizeof place},
                              spooled_record_encode(record, &sort->scratch), error);
+}
+
+/* Moves each record behind those of its key that it must not overtake, and sorts it by time. */
+static enum status end_by_key(struct time_sort *sort, struct error *error)
+{
+    AUTO(buffer_finish) struct buffer last_key = {0};
+    int64_t least_ms = 0;
+    struct bytes value;
+    enum status status = STATUS_OK;
+    while ((status = external_sort_next(sort->by_key, &value, error)) == STATUS_OK) {
+        const uint8_t *head = value.data;
+        const struct bytes encoded = {head + SORT_PLACE_SIZE + 1, value.size - SORT_PLACE_SIZE - 1};
+        const struct bytes key = spooled_record_decode(encoded, &sort->scratch).record.key;
+        if (!bytes_equal(key, (struct bytes){last_key.data, last_key.size})) {
+            last_key.size = 0;
+            buffer_append(&last_key, key.data, key.size);
+            least_ms = 0;
+        }
+        int64_t time_ms = larger((int64_t)get_u64(head), least_ms);
+        least_ms = head[SORT_PLACE_SIZE] == 1 ? time_ms : least_ms;
+        uint8_t place[SORT_PLACE_SIZE];
+        memcpy(place, head, sizeof place);
+        put_u64(place, (uint64_t)time_ms);
+        TRY(external_sort_add(sort->records, (struct bytes){place, sizeof place}, encoded, error));
+    }
+    external_sort_destroy(sort->by_key);
+    sort->by_key = NULL;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
 enum status time_sort_end(struct time_sort *sort, const char *component, const char *name,
                           struct error *error)
 {
+    TRY(sort->by_key == NULL ? STATUS_OK : end_by_key(sort, error));
     if (sort->moved > 0) {
         char disorder[DURATION_TEXT_SIZE];
         value_print_duration(sort->disorder_ms, disorder);

@@ -2,7 +2,7 @@
 /*
  * Time sort: sorts records by the timestamp that their source will give them, stably and on disk.
  * A record without such a time stays behind all that were added before it. So a tombstone never
- * overtakes the row that it deletes.
+ * overtakes the row that it deletes. Nor does a row overtake a deletion of its key.
  */
 #ifndef LEAT_CLI_TIME_SORT_H
 #define LEAT_CLI_TIME_SORT_H
@@ -12,6 +12,7 @@
 
 enum time_order {
     TIME_SORTED,
+    TIME_SORTED_ROWS, /* The records of each key keep their order, as the changes of a row must. */
     TIME_MERGED, /* The records of each `input` keep their order, as those of a partition do. */
     TIME_UNSORTED
 };

@@ -271,3 +271,41 @@ bool try_job_feeds_only_tables(const struct try_job *job, size_t source)
     }
     return ends[source] == ENDS_IN_TABLE;
 }
+
+/* A job in SQL does
+   not say whether a source that goes straight to a sink is a table, so it may be one. */
+static bool takes_changes(const struct try_job *job, const struct graph_edge *edge,
+                          bool from_source)
+{
+    const struct graph *graph = job->program->graph;
+    const struct graph_node *reader = &graph->nodes[edge->node];
+    const struct plan_input *inputs = job->program->plan->nodes[reader->owner].inputs;
+    if (reader->kind == GRAPH_SINK) {
+        return from_source && config_is_sql(job->config->file);
+    }
+    if (graph_is_part(graph, edge->node)) {
+        return reader->kind == GRAPH_OPERATOR &&
+               job->config->operators[reader->config_index].part == CONFIG_PART_ROWS;
+    }
+    return inputs != NULL && inputs[edge->input].is_table_port;
+}
+
+bool try_job_reads_changes(const struct try_job *job, uint32_t source)
+{
+    const struct graph *graph = job->program->graph;
+    AUTO_FREE bool *reached = memory_allocate(graph->node_count * sizeof *reached);
+    bool changes = job->config->sources[source].formats.value.options.unwrap;
+    reached[source] = true;
+    for (uint32_t i = 0; i < graph->node_count; i++) {
+        const struct graph_node *node = &graph->nodes[graph->order[i]];
+        for (uint32_t o = 0; reached[graph->order[i]] && !node->has_store && o < node->output_count;
+             o++) {
+            for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
+                changes |=
+                    takes_changes(job, &node->outputs[o].edges[e], node->kind == GRAPH_SOURCE);
+                reached[node->outputs[o].edges[e].node] = true;
+            }
+        }
+    }
+    return changes;
+}

@@ -37,5 +37,7 @@ void try_job_finish(struct try_job *job);
 uint32_t try_job_node(const struct try_job *job, const struct shown *shown);
 /** Whether every way from a source ends in a table. */
 bool try_job_feeds_only_tables(const struct try_job *job, size_t source);
+/** Whether the records of a source are changes of rows, of which the last one counts. */
+bool try_job_reads_changes(const struct try_job *job, uint32_t source);
 
 #endif

@@ -87,7 +87,9 @@ static enum status drop_if_unknown(const struct config *config, const struct con
     }
     format_destroy(format->compiled);
     format->compiled = NULL;
-    format->options = (struct format_options){.type = FORMAT_RAW, .unwrap = format->options.unwrap};
+    format->options = (struct format_options){.type = FORMAT_RAW,
+                                              .unwrap = format->options.unwrap,
+                                              .dates_deletions = format->options.dates_deletions};
     return format->options.unwrap ? format_create(&format->options, NULL, &format->compiled, error)
                                   : STATUS_OK;
 }
@@ -206,9 +208,8 @@ static enum status read_topic(struct filling *filling, struct error *error)
 
 /* ---- The temporary broker ---- */
 
-/* `latest_ms` is the largest time of the topic's records so far. */
 static enum status add_step(const struct filling *filling, const struct record_input *record,
-                            int64_t offset, int64_t *latest_ms, struct error *error)
+                            int64_t offset, struct saved_topic *saved, struct error *error)
 {
     leat_record decoded;
     int64_t time_ms = 0;
@@ -222,8 +223,8 @@ static enum status add_step(const struct filling *filling, const struct record_i
     }
     TRY(status);
     decoded.topic = filling->name_in_case;
-    *latest_ms = larger(*latest_ms, time_ms);
-    return save_add_step(filling->sample->steps, filling->topic, *latest_ms, &decoded, error);
+    decoded.offset = offset;
+    return save_add_step(saved, time_ms, &decoded, error);
 }
 
 static enum status send_record(const struct filling *filling, uint32_t topic,
@@ -250,7 +251,9 @@ static enum status write_topic(const struct filling *filling, struct error *erro
 {
     uint32_t topic = 0;
     int32_t partitions = 0;
-    int64_t latest_ms = 0;
+    AUTO(saved_topic_finish)
+    struct saved_topic saved = {filling->sample->steps, filling->topic,
+                                &filling->job->config->sources[filling->topic->node]};
     uint64_t count = time_sort_count(filling->sort);
     TRY(producer_topic(filling->producer, filling->topic->name, &topic, &partitions, error));
     for (uint64_t offset = 0; offset < count; offset++) {
@@ -265,9 +268,10 @@ static enum status write_topic(const struct filling *filling, struct error *erro
                                next.line, error));
         TRY(send_record(filling, topic, record, (int64_t)offset, error));
         if (filling->sample->steps != NULL) {
-            TRY(add_step(filling, record, (int64_t)offset, &latest_ms, error));
+            TRY(add_step(filling, record, (int64_t)offset, &saved, error));
         }
     }
+    TRY(save_end_topic(&saved, error));
     filling->sample->record_count += count;
     return producer_flush(filling->producer, FLUSH_MS, error);
 }
@@ -278,7 +282,10 @@ static enum status fill_topic(struct filling filling, uint32_t index, struct err
     filling.index = index;
     filling.topic = &filling.job->program->graph->topics[index];
     bool has_files = sample_has_files(filling.sample, filling.topic->node);
-    enum time_order of_files = filling.sample->keep_order ? TIME_UNSORTED : TIME_SORTED;
+    enum time_order of_files = filling.sample->keep_order ? TIME_UNSORTED
+                               : try_job_reads_changes(filling.job, filling.topic->node)
+                                   ? TIME_SORTED_ROWS
+                                   : TIME_SORTED;
     const struct config_source *source = &config->sources[filling.topic->node];
     bool matches = patterns_source_reads(config, source, filling.topic->name);
     filling.name_in_case = matches ? filling.topic->name : source->pattern.text;

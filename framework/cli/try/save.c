@@ -20,28 +20,76 @@ static void append_value(struct buffer *line, struct bytes value)
     }
 }
 
-enum status save_add_step(struct external_sort *steps, const struct graph_topic *topic,
-                          int64_t time_ms, const leat_record *record, struct error *error)
+static void append_step(struct buffer *line, const leat_record *record)
 {
-    uint8_t key[2 + sizeof(uint64_t)] = {!topic->first};
-    put_u64(key + 1, (uint64_t)time_ms);
-    key[sizeof key - 1] = !topic->wins_ties;
-    AUTO(buffer_finish) struct buffer line = {0};
-    buffer_append_text(&line, "{\"to\":");
-    text_print_json(&line, bytes_of(record->topic));
-    buffer_append_text(&line, ",");
-    text_print_field(&line, "key", (struct bytes){record->key.data, record->key.size});
-    buffer_append_text(&line, ",");
-    append_value(&line, (struct bytes){record->value.data, record->value.size});
-    buffer_append_text(&line, ",");
-    record_print_time(record->timestamp_ms, &line);
+    buffer_append_text(line, "{\"to\":");
+    text_print_json(line, bytes_of(record->topic));
+    buffer_append_text(line, ",");
+    text_print_field(line, "key", (struct bytes){record->key.data, record->key.size});
+    buffer_append_text(line, ",");
+    append_value(line, (struct bytes){record->value.data, record->value.size});
+    buffer_append_text(line, ",");
+    record_print_time(record->timestamp_ms, line);
     if (record->header_count > 0) {
-        buffer_append_text(&line, ",");
-        record_print_headers(record->headers, record->header_count, &line);
+        buffer_append_text(line, ",");
+        record_print_headers(record->headers, record->header_count, line);
     }
-    buffer_append_text(&line, "}\n");
-    return external_sort_add(steps, (struct bytes){key, sizeof key},
-                             (struct bytes){line.data, line.size}, error);
+    buffer_append_text(line, "}\n");
+}
+
+static enum status add_line(struct saved_topic *saved, int64_t time_ms, struct bytes line,
+                            struct error *error)
+{
+    uint8_t key[2 + sizeof(uint64_t)] = {!saved->topic->first};
+    saved->latest_ms = larger(saved->latest_ms, time_ms);
+    put_u64(key + 1, (uint64_t)saved->latest_ms);
+    key[sizeof key - 1] = !saved->topic->wins_ties;
+    return external_sort_add(saved->steps, (struct bytes){key, sizeof key}, line, error);
+}
+
+/* Adds the lines that wait. A deletion is due no later than the next row, as in engine/merge.h. */
+static enum status add_waiting(struct saved_topic *saved, int64_t row_ms, struct error *error)
+{
+    struct bytes_reader waiting = {saved->waiting.data, saved->waiting.size};
+    saved->waiting.size = 0;
+    while (waiting.left > 0) {
+        int64_t time_ms = (int64_t)bytes_read_u64(&waiting);
+        size_t size = bytes_read_u32(&waiting);
+        TRY(add_line(saved, smaller(time_ms, row_ms),
+                     (struct bytes){bytes_read(&waiting, size), size}, error));
+    }
+    return STATUS_OK;
+}
+
+enum status save_add_step(struct saved_topic *saved, int64_t time_ms, leat_record *record,
+                          struct error *error)
+{
+    AUTO(buffer_finish) struct buffer line = {0};
+    bool is_deletion = source_is_deletion(saved->source, record);
+    if (is_deletion) {
+        source_time_of_deletion(saved->source, &saved->last_deletion, record);
+    }
+    append_step(&line, record);
+    if (time_ms >= 0) {
+        TRY(add_waiting(saved, time_ms, error));
+        return add_line(saved, time_ms, (struct bytes){line.data, line.size}, error);
+    }
+    uint8_t head[sizeof(uint64_t) + sizeof(uint32_t)];
+    put_u64(head, (uint64_t)(is_deletion ? record->timestamp_ms : time_ms));
+    put_u32(head + sizeof(uint64_t), (uint32_t)line.size);
+    buffer_append(&saved->waiting, head, sizeof head);
+    buffer_append(&saved->waiting, line.data, line.size);
+    return STATUS_OK;
+}
+
+enum status save_end_topic(struct saved_topic *saved, struct error *error)
+{
+    return add_waiting(saved, INT64_MAX, error);
+}
+
+void saved_topic_finish(struct saved_topic *saved)
+{
+    buffer_finish(&saved->waiting);
 }
 
 static enum status write_steps(struct external_sort *steps, const char *path, struct error *error)

@@ -8,10 +8,18 @@ enum { COUNT_US = 30000000 }; /* how often the partitions of a source are counte
 
 /* ---- What a worker keeps between fetches ---- */
 
+/* Since when a partition has had no record but deletions (T13). */
+struct row_pause {
+    int64_t rows_end, since_us;
+    int64_t asked_end, asked_us; /* The broker gave this end, and it is not yet committed. */
+    int64_t proven_us;           /* All that the partition had by then is committed. */
+};
+
 /* Since when the end of a partition has not moved, and where it was a while ago. */
 struct silence {
     int64_t committed, end, since_us;
     int64_t older_end, newer_end, newer_us; /* two former ends, about 2 s apart */
+    struct row_pause rows;
 };
 
 struct topic_history {
@@ -131,6 +139,7 @@ struct fetch fetch_begin(struct fetch_history *all)
         .all = all,
         .graph = all->graph,
         .asked_us = all->env->now_us,
+        .proven_us = all->env->now_us,
         .topics = memory_allocate(all->graph->topic_count * sizeof(struct seen_topic)),
         .nodes = memory_allocate(all->graph->node_count * sizeof(struct fetched_node)),
         .holds = memory_allocate(all->graph->node_count * sizeof(struct known_holds)),
@@ -200,9 +209,29 @@ static bool publishes_holds(const struct fetch *fetch, size_t at)
     return metadata_find(fetch->offsets[at].metadata, METADATA_HOLD, 0, INT64_MIN) != INT64_MIN;
 }
 
+/* Follows the pause in a partition's rows, and returns whether only deletions have come in it.
+   While those keep coming, the offset may never be at the end. So it is compared with an earlier
+   end. */
+static bool has_only_deletions(const struct fetch *fetch, size_t at, struct row_pause *pause)
+{
+    int64_t committed = fetch->offsets[at].offset, end = fetch->partitions[at].end;
+    int64_t from = metadata_find(fetch->offsets[at].metadata, METADATA_DELETIONS, 0, -1);
+    int64_t rows_end = from >= 0 ? from : committed;
+    if (pause->since_us == 0 || pause->rows_end != rows_end) {
+        *pause = (struct row_pause){rows_end, fetch->all->env->now_us};
+    }
+    if (committed >= pause->asked_end) {
+        pause->proven_us = committed >= end ? fetch->asked_us : pause->asked_us;
+        pause->asked_end = end;
+        pause->asked_us = fetch->asked_us;
+    }
+    return from >= 0 && !fetch->all->options->until_end && pause->proven_us != 0 &&
+           fetch->asked_us - pause->proven_us < IDLE_US;
+}
+
 /* Whether the partition is idle by the answers of the broker (T3). A timed repartition needs no
    wait if holds tell what may still come. The clock upstream may never leave it alone for 2 s. */
-static bool is_silent(const struct fetch *fetch, uint32_t topic, int32_t partition)
+static bool is_silent(struct fetch *fetch, uint32_t topic, int32_t partition)
 {
     struct fetch_history *all = fetch->all;
     size_t at = fetch_place(fetch, topic, partition);
@@ -220,6 +249,12 @@ static bool is_silent(const struct fetch *fetch, uint32_t topic, int32_t partiti
                           : all->graph->config->sources[node->config_index].idle_ms * 1000;
     bool is_foreseen = all->graph->config->idle_advance_ms > 0 && all->graph->topics[topic].timed &&
                        publishes_holds(fetch, at);
+    if (has_only_deletions(fetch, at, &silence->rows) &&
+        silence->rows.proven_us - silence->rows.since_us >= larger(idle_us, IDLE_US)) {
+        silence->since_us = silence->rows.since_us;
+        fetch->proven_us = smaller(fetch->proven_us, silence->rows.proven_us);
+        return true;
+    }
     return committed >= larger(fetch_log_end(fetch, topic, partition), 0) &&
            (all->options->until_end || is_foreseen ||
             fetch->asked_us - silence->since_us >= larger(idle_us, IDLE_US));

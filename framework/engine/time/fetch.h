@@ -54,7 +54,8 @@ struct slowest {
 struct fetch {
     struct fetch_history *all;
     const struct graph *graph;
-    int64_t asked_us; /* an answer says nothing of what came after that */
+    int64_t asked_us;  /* an answer says nothing of what came after that */
+    int64_t proven_us; /* It is earlier if a silent partition has unread records (T13). */
     struct broker_offset *offsets;
     int64_t *ends;                     /* as offsets */
     struct seen_partition *partitions; /* as offsets */

@@ -5,11 +5,13 @@
 #include "engine/change/groupings.h"
 #include "engine/stores/checkpoint.h"
 #include "engine/time/fetch.h"
+#include "engine/time/headers.h"
 #include "engine/time/kept_results.h"
 #include "engine/time/request.h"
 #include "engine/time/sort_limits.h"
 #include "task/time/closing.h"
 #include "task/time/holds.h"
+#include "task/time/late_rows.h"
 #include "task/time/scheduler.h"
 #include "task/time/sorting.h"
 #include "topology/source_time.h"
@@ -81,12 +83,13 @@ struct asked_input {
     bool silent; /* The request has it at `index` of its silent partitions. */
     size_t index;
     int64_t idle_end; /* It is idle if the broker confirms this end; -1: in no case. */
+    int64_t end_us;   /* that of the input */
     bool busy_since;  /* The task has taken a record of it, or of a source upstream, since then. */
 };
 
 struct input_watch {
     bool timed;          /* a timed repartition */
-    bool repartition;    /* its records may have TIME_HEADER */
+    bool repartition;    /* its records may have the headers of headers.h */
     bool idle;           /* of a timed repartition */
     int64_t hold_ms;     /* of a timed repartition, as last taken */
     bool scheduled;      /* A node downstream has a periodic timer of event time. */
@@ -94,6 +97,7 @@ struct input_watch {
     int64_t record_time; /* of a timed repartition: that of its last record */
     int64_t quiet_us;    /* of a timed repartition: since when the sources above it stand still */
     int64_t idle_end;    /* of another input: the end at which the broker found it idle, or -1 */
+    int64_t idle_end_us; /* of another input: its `end_us` if that was long before the question */
     int64_t checked_us;  /* of another input: when the broker was last asked for its end */
     int64_t log_end;     /* of another input: its answer, open transactions included */
     bool was_ahead;      /* of a source: a record was far ahead of the clock */
@@ -169,7 +173,7 @@ void watermark_destroy(struct watermark *watermark)
 /* ---- The time of a task's inputs ---- */
 
 /* Whether an input has nothing to read, and so holds no watermark back. A record that is about to
-   run is still to be read. */
+   run is still to be read, but deletions that wait in the buffer are not (T13). */
 static bool is_idle(const struct input *input)
 {
     const struct worker_options *options = input->assigned->watermark->all->options;
@@ -178,14 +182,17 @@ static bool is_idle(const struct input *input)
     if (watch->timed) {
         return watch->idle;
     }
-    if (input->end < 0 || input->next < input->end) {
+    if (input->end < 0 || (input->next < input->end && !merge_has_only_deletions(input))) {
         return false;
     }
     if (options->close_windows && facts->ends != NULL &&
         input->partition < facts->partition_count) {
-        return input->next >= facts->ends[input->partition]; /* also past an open transaction */
+        /* An open transaction may lie before that end. */
+        return larger(input->next, input->end) >= facts->ends[input->partition];
     }
-    return options->until_end || input->end == watch->idle_end;
+    return options->until_end || input->end == watch->idle_end ||
+           (input->only_deletions && input->end_us == watch->idle_end_us &&
+            input->end >= watch->log_end);
 }
 
 /* Whether an input has been at its end for long enough to be idle. Only a task with several inputs
@@ -214,76 +221,27 @@ static void mark_busy(struct input_watch *watch)
 }
 
 /* Marks the task's inputs downstream of a source as busy. The record of a source may be on its way
-   to another input of the same task. */
-static void mark_busy_downstream(const struct input *source)
+   to another input of the same task. After a deletion, the next answer counts all the same
+   (T13). */
+static void mark_busy_downstream(const struct input *source, bool is_row)
 {
     struct assigned_task *assigned = source->assigned;
     const struct graph *graph = assigned->watermark->all->graph;
     for (size_t i = 0; i < assigned->input_count; i++) {
         if (graph_reaches(graph, source->node, assigned->inputs[i].node, GRAPH_WAITED_FOR)) {
             mark_busy(watch_of(&assigned->inputs[i]));
-            watch_of(&assigned->inputs[i])->asked.busy_since = true;
+            watch_of(&assigned->inputs[i])->asked.busy_since |= is_row;
         }
     }
 }
 
-/* Adds the sort key, and the record time where it is not the timestamp. The readers of a timed
-   repartition decide by the record time whether a record is late. A record without a timestamp gets
-   one from the broker, which is no record time either. */
 void watermark_add_header(const struct assigned_task *assigned, struct task_output *output)
 {
-    struct task *task = assigned->task;
-    leat_record *record = &output->record;
-    bool needs_time = record->timestamp_ms != output->time_ms || output->time_ms == NO_TIME;
-    if (!needs_time && output->sort_key.data == NULL) {
-        return;
-    }
-    if (output->sort_key.data != NULL) {
+    bool timed = assigned->watermark->all->graph->topics[output->topic].timed;
+    if (timed && output->sort_key.data != NULL) {
         sort_limits_count(assigned->watermark->limits, output);
     }
-    leat_header *headers = arena_take(&task->arena, (record->header_count + 2) * sizeof *headers);
-    if (record->header_count > 0) {
-        memcpy(headers, record->headers, record->header_count * sizeof *headers);
-    }
-    if (output->sort_key.data != NULL) {
-        headers[record->header_count++] =
-            (leat_header){SORT_HEADER, {output->sort_key.data, output->sort_key.size}};
-    }
-    if (needs_time) {
-        uint8_t *time = arena_take(&task->arena, 8);
-        put_u64(time, (uint64_t)output->time_ms);
-        headers[record->header_count++] = (leat_header){TIME_HEADER, {time, 8}};
-    }
-    record->headers = headers;
-}
-
-static int64_t take_header(leat_record *record)
-{
-    const leat_header *last =
-        record->header_count == 0 ? NULL : &record->headers[record->header_count - 1];
-    if (last == NULL || last->value.size != 8 || strcmp(last->name, TIME_HEADER) != 0) {
-        return record->timestamp_ms;
-    }
-    record->header_count -= 1;
-    return larger((int64_t)get_u64(last->value.data), NO_TIME);
-}
-
-static struct bytes take_sort_key(leat_record *record)
-{
-    if (record->header_count == 0 ||
-        strcmp(record->headers[record->header_count - 1].name, SORT_HEADER) != 0) {
-        return (struct bytes){0};
-    }
-    leat_bytes value = record->headers[--record->header_count].value;
-    return (struct bytes){value.data, value.size};
-}
-
-void watermark_strip_headers(const struct input *input, leat_record *record)
-{
-    if (watch_of(input)->repartition) {
-        (void)take_header(record);
-        (void)take_sort_key(record);
-    }
+    headers_add(output, timed, &assigned->task->arena);
 }
 
 /* Warns of a record whose timestamp takes the time of a node far past the clock. */
@@ -318,13 +276,11 @@ static void note_later_inputs(const struct input *input, int64_t time_ms)
 {
     const struct assigned_task *assigned = input->assigned;
     const struct graph *graph = assigned->task->program->graph;
-    const struct watermarks *all = assigned->watermark->all;
     FOR_EACH_INPUT (other, assigned) {
         if (other != input && other->source != NULL && other->buffered > 0) {
-            int64_t next_ms = inputs_next_time(other, all->env->now_us, all->options->until_end);
             node_times_raise_next(assigned->task->times, other->position,
-                                  smaller(time_ms, next_ms));
-        } else if (assigned->task->sub->awaits && !inputs_read_first(assigned) &&
+                                  smaller(time_ms, merge_next_row_time(other)));
+        } else if (assigned->task->sub->awaits && !merge_reads_first(assigned) &&
                    graph_awaits(graph, &graph->topics[input->index],
                                 &graph->topics[other->index])) {
             node_times_raise_next(assigned->task->times, other->position, time_ms);
@@ -332,27 +288,37 @@ static void note_later_inputs(const struct input *input, int64_t time_ms)
     }
 }
 
-void watermark_take_record(const struct input *input, leat_record *record)
+/* Lets the results that wait for a table's time come before its deletion, as they would before a
+   row. The table holds nothing back up to its next row. */
+static void release_before_deletion(const struct input *table, int64_t time_ms)
+{
+    struct task *task = table->assigned->task;
+    node_times_raise_next(task->times, table->position,
+                          smaller(time_ms, merge_next_row_time(table)));
+    task_update_time(task);
+}
+
+bool watermark_take_record(const struct input *input, leat_record *record)
 {
     struct assigned_task *assigned = input->assigned;
     struct input_watch *watch = watch_of(input);
-    struct record_time time = {record->timestamp_ms,
-                               !input->extracts_time || source_time_counts(input->source, record)};
+    struct record_time time = {record->timestamp_ms, true};
     struct bytes sort_key = {0};
     if (watch->repartition) {
-        time.ms = take_header(record);
-        sort_key = take_sort_key(record);
+        time = headers_take(record, &sort_key);
         watch->record_time = time.ms == NO_TIME ? watch->record_time : time.ms;
         watch->idle = false;
-        watch->asked.busy_since = true;
+        watch->asked.busy_since |= time.counts;
         assigned->watermark->arrived_us = assigned->watermark->all->env->now_us;
+    } else if (source_is_deletion(input->source, record)) {
+        time = (struct record_time){time.ms, false, DELETION_UNSORTED};
     } else if (time.ms > env_wall_ms(assigned->watermark->all->env) + FAR_AHEAD_MS &&
-               source_time_counts(input->source, record) && !watch->was_ahead) {
+               !watch->was_ahead) {
         warn_ahead(input, record);
     }
     if (assigned->input_count > 1) {
         if (assigned->task->sub->looped && !watch->repartition) {
-            mark_busy_downstream(input);
+            mark_busy_downstream(input, time.counts);
         }
         if (assigned->task->order != NULL && time.counts) { /* Only sorters need it. */
             note_later_inputs(input, record->timestamp_ms);
@@ -360,6 +326,10 @@ void watermark_take_record(const struct input *input, leat_record *record)
         note_idle(assigned);
     }
     task_take_time(assigned->task, input->position, time, sort_key);
+    if (!time.counts && !watch->repartition && assigned->input_count > 1) {
+        release_before_deletion(input, time.ms);
+    }
+    return !time.counts;
 }
 
 int64_t watermark_record_time(const struct input *input)
@@ -370,12 +340,15 @@ int64_t watermark_record_time(const struct input *input)
 }
 
 /* Takes each fetched watermark whose records have all been read, so that none of them is late
-   (T1). */
+   (T1). The last deletions of an awaited table may still wait for earlier records (T13). */
 static void take_pending(const struct input *input)
 {
     struct input_watch *watch = watch_of(input);
+    const struct graph_topic *topic = &input->assigned->watermark->all->graph->topics[input->index];
+    bool has_all_rows = topic->awaited && !topic->sorted && merge_has_only_deletions(input);
+    int64_t next = has_all_rows ? larger(input->fetched, input->end) : input->next;
     size_t taken = 0;
-    while (taken < watch->pending_count && input->next >= watch->pending[taken].end) {
+    while (taken < watch->pending_count && next >= watch->pending[taken].end) {
         node_times_raise_input(input->assigned->task->times, input->position,
                                watch->pending[taken].time);
         watch->idle = watch->pending[taken].idle;
@@ -699,6 +672,32 @@ static void publish_drained(const struct assigned_task *assigned, char *metadata
     }
 }
 
+/* Adds the time of the newest record that has reached each node with a lookup table, so that the
+   next owner can tell which rows come too late (D4). */
+static void publish_joined(const struct task *task, char *metadata)
+{
+    for (size_t i = 0; i < task->instance_count; i++) {
+        const struct instance *instance = &task->instances[i];
+        if (instance->joined_ms > 0 && strlen(metadata) < OWN_ENTRIES_SIZE) {
+            (void)metadata_add(metadata, METADATA_JOINED, instance->graph_node->name_hash,
+                               instance->joined_ms);
+        }
+    }
+}
+
+static void restore_joined(struct assigned_task *assigned, const struct broker_offset *offsets)
+{
+    for (size_t n = 0; n < assigned->task->instance_count; n++) {
+        struct instance *instance = &assigned->task->instances[n];
+        int64_t time_ms = 0;
+        for (size_t i = 0; i < assigned->input_count; i++) {
+            time_ms = larger(time_ms, metadata_find(offsets[i].metadata, METADATA_JOINED,
+                                                    instance->graph_node->name_hash, 0));
+        }
+        late_rows_restore(instance, time_ms);
+    }
+}
+
 /* Whether what the task has read is still to give results (C3). In a task without an order, a timer
    for wall time 0 matters only to the end of a run. */
 static bool has_more_results(const struct assigned_task *assigned)
@@ -747,8 +746,10 @@ enum status watermark_publish(const struct input *input, int64_t sequence,
     }
     if (strlen(metadata) < OWN_ENTRIES_SIZE) {
         groupings_write_removed(&watch_of(input)->removed, metadata);
+        inputs_publish_deletions(input, metadata);
     }
     publish_drained(input->assigned, metadata);
+    publish_joined(task, metadata);
     input->assigned->watermark->settled_count = count_settled(input->assigned);
     return STATUS_OK;
 }
@@ -759,6 +760,7 @@ void watermark_restore(struct assigned_task *assigned, const struct broker_offse
     const struct graph *graph = task->program->graph;
     assigned->watermark->asked = false;
     sort_limits_reset(assigned->watermark->limits);
+    restore_joined(assigned, offsets);
     for (size_t i = 0; i < assigned->input_count; i++) {
         const struct input *input = &assigned->inputs[i];
         struct input_watch *watch = watch_of(input);
@@ -964,7 +966,7 @@ static bool needs_time(const struct assigned_task *assigned)
     return assigned->state == TASK_RUNNING &&
            (all->options->until_end || all->graph->config->idle_advance_ms > 0 ||
             assigned->task->sub->publishes || assigned->task->sub->awaits ||
-            inputs_read_first(assigned) || task_waits_for_time(assigned->task));
+            merge_reads_first(assigned) || task_waits_for_time(assigned->task));
 }
 
 static bool needs_fetch(const struct input *input)
@@ -1000,8 +1002,9 @@ static void ask_for_input(struct watermarks *all, const struct input *input)
                                                    input->partition};
         asked->index = time_request_add_silent(all->request, partition);
         asked->idle_end = may_be_idle(input) ? input->end : -1;
+        asked->end_us = input->end_us;
     }
-    inputs_set_log_end(input, input->fetched);
+    merge_set_log_end(input, input->fetched);
 }
 
 /* Marks a source as idle if the broker confirms that it still ends where it was read (T3). */
@@ -1013,6 +1016,7 @@ static void take_silent_ends(const struct watermarks *all, const struct assigned
             watch->log_end = all->request->silent_ends[watch->asked.index];
             watch->checked_us = all->asked_us;
             watch->idle_end = watch->log_end == watch->asked.idle_end ? watch->log_end : -1;
+            watch->idle_end_us = watch->asked.idle_end >= 0 ? watch->asked.end_us : 0;
         }
     }
 }
@@ -1090,7 +1094,9 @@ static void take_found(struct fetch *fetch, const struct input *input)
         if (fetch->graph->topics[input->index].awaited &&
             table_wait_of(input->assigned) != TABLE_NOT_WAITED_FOR) {
             /* Only a waiting record gets a newer time, or its end could run away (T7). */
-            inputs_set_table_time(input, found->idle ? INT64_MAX : found->time, end);
+            merge_set_table_time(input,
+                                 (struct table_time){found->idle ? INT64_MAX : found->time, end,
+                                                     fetch->asked_us, fetch->proven_us});
         }
     }
     if (input->first_end == FIRST_END_UNKNOWN) {
@@ -1108,7 +1114,7 @@ static void note_log_ends(const struct fetch *fetch, const struct assigned_task 
 {
     FOR_EACH_INPUT (input, assigned) {
         if (input->partition < fetch_partitions(fetch, input->index)) {
-            inputs_set_log_end(
+            merge_set_log_end(
                 input, fetch->partitions[fetch_place(fetch, input->index, input->partition)].end);
         }
     }

@@ -24,7 +24,7 @@
  *  T6. Where a source ended that is read first is noted in the transaction that claims the new
  *      task, in the table of formats: "=first/TOPIC" -> 8 bytes. So a crash does not cut it short.
  *      The end of such a repartition is found again until the task has taken another record.
- *  T7. The watermark of an awaited table (inputs.h) is replaced only while a record needs a newer
+ *  T7. The watermark of an awaited table (merge.h) is replaced only while a record needs a newer
  *      one. Else the end that goes with it could run away from the reader.
  *  T8. While records wait in a sorter that idle inputs would release, neither its node nor a node
  *      downstream of it is idle. The offsets say so with an entry 'w'.
@@ -38,17 +38,14 @@
  * T12. Time that does not come from records stops before the earliest hold upstream, in any task
  *      (task/time/holds.h). The offsets have a task's holds in entries 'd'. A reader takes them
  *      with the watermark (T1), and they count while the writers are idle.
+ * T13. Deletions do not end the idleness of a partition (D3). It is idle once it has been read up
+ *      to an end that the broker gave 2 s after its last row. The offsets have an entry 'i' for
+ *      that.
  */
 #ifndef LEAT_ENGINE_WATERMARK_H
 #define LEAT_ENGINE_WATERMARK_H
 
 #include "engine/inputs.h"
-
-/** The last header of a record in a timed repartition whose record time is not its timestamp: that
- * time, 8 bytes, big-endian; -1 = none. */
-#define TIME_HEADER "leat.time"
-/** The header before that one in a repartition upstream of a sorter: the encoded sort key. */
-#define SORT_HEADER "leat.sort"
 
 /* ---- Of a worker ---- */
 
@@ -70,11 +67,9 @@ enum status watermarks_done(struct watermarks *all, bool *done, struct error *er
 struct watermark *watermark_create(const struct watermarks *all, struct task *task);
 void watermark_destroy(struct watermark *watermark);
 
-/** Takes the time of the record that runs next. Operators do not see these headers. */
-void watermark_take_record(const struct input *input, leat_record *record);
-/** Only takes those headers off a record that is not processed yet. */
-void watermark_strip_headers(const struct input *input, leat_record *record);
-/** Adds SORT_HEADER and TIME_HEADER to an output for a timed repartition, if they are needed. */
+/** Takes the time of the record that runs next, and returns whether the record is a deletion. */
+bool watermark_take_record(const struct input *input, leat_record *record);
+/** Adds the headers (headers.h) that an output for a repartition needs. */
 void watermark_add_header(const struct assigned_task *assigned, struct task_output *output);
 /** Takes what was fetched, as far as the task has read, and `idle_advance`. True: others wait for
  * the result, so the task is to be committed even if it has no record. */

@@ -206,7 +206,7 @@ static bool is_ahead_of_timers(const struct instance *instance, int64_t time_ms)
            instance_time(instance, node_times_fired(instance->task->times, instance->node));
 }
 
-/* A tombstone may have the broker's timestamp, which says nothing about event time. */
+/* A deletion fires no timer (D1). */
 static leat_status process_between_timers(struct keyed *keyed, const leat_record *record)
 {
     struct key_state *key = &keyed->key;
@@ -214,8 +214,7 @@ static leat_status process_between_timers(struct keyed *keyed, const leat_record
     leat_status returned = LEAT_OK;
     keyed->in_record = true;
     keyed->record_ms = timestamp_ms;
-    if (timestamp_ms >= 0 &&
-        (record->value.data != NULL || key->instance->task->work->record_time.counts)) {
+    if (timestamp_ms >= 0 && key->instance->task->work->record_time.deletion == NO_DELETION) {
         if (key->instance->time_use.releases) { /* Otherwise the timers only remove state. */
             fired_timers_check(keyed->fired, record);
         }

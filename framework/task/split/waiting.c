@@ -124,8 +124,7 @@ static uint32_t find_sorted_node(const struct heirs *heirs, const char *name)
         const struct graph_node *node = &heirs->graph->nodes[sub->nodes[i]];
         if (node->kind == GRAPH_OPERATOR &&
             (node->has_store || !graph_is_part(heirs->graph, sub->nodes[i]))) {
-            AUTO_FREE char *own = sorter_name(&heirs->graph->config->operators[node->config_index]);
-            if (strcmp(own, name) == 0) {
+            if (sorter_has_queue(&heirs->graph->config->operators[node->config_index], name)) {
                 return sub->nodes[i];
             }
         }

@@ -141,7 +141,7 @@ static void close_up_to(struct instance *instance, int64_t watermark)
     if (graph_closes_to_end(node) && !node->time_use.releases &&
         watermark == task_next_release(instance) &&
         watermark - 1 == timer_due_time(instance, end_of_input(instance)) &&
-        task_view_sorter(instance).first_ms == task_view_sorter(instance).newest_ms) {
+        task_view_sorter(instance).first_ms >= task_view_sorter(instance).newest_ms) {
         task_drain_sorter(instance);
         watermark -= 1;
     }

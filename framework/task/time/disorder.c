@@ -29,6 +29,7 @@ struct last_record {
     int64_t lead_ms; /* The timestamp is so far ahead of the time by which it was sorted. */
     struct sort_source source;
     uint32_t value_hash; /* The order of exact duplicates does not matter. */
+    uint32_t input;
 };
 
 struct disorder {
@@ -177,16 +178,51 @@ static void warn_equal(const struct disorder *disorder, const struct last_record
         now->timestamp_ms, source_name(disorder->graph, now->source));
 }
 
+/* The inputs of a user's plugin share their keys, since it may join them in any way. */
+static uint64_t hash_key(const struct disorder *disorder, const leat_record *record)
+{
+    const struct graph_node *node = disorder->node;
+    bool joins = node->time_use.keyed || (!node->time_use.shipped && node->needs_order);
+    return hash_table(record->key.data, record->key.size) + (joins ? 0 : record->input);
+}
+
+/* The table does not cover records released before the check began. This assumes that one of those
+   had the record's key and a later time. */
+static void assume_released(const struct disorder *disorder, struct last_record *last,
+                            const struct last_record *now, int64_t sort_ms)
+{
+    if (last->hash != now->hash && sort_ms < disorder->passed_ms) {
+        *last = (struct last_record){now->hash, disorder->passed_ms, .source = {GRAPH_NONE, 0},
+                                     .input = now->input};
+    }
+}
+
+/* Compares a tombstone that has missed its turn. No tombstone is remembered, since its timestamp
+   may be years after those of the rows that follow. */
+static bool tombstone_goes_back(struct disorder *disorder, const leat_record *record,
+                                const struct sort_key *key, int64_t time_ms, int64_t missed_ms)
+{
+    struct last_record now = {hash_key(disorder, record),
+                              larger(record->timestamp_ms, key->time_ms)};
+    struct last_record last = disorder->keys[now.hash % KEYS];
+    assume_released(disorder, &last, &now, now.timestamp_ms);
+    return sort_key_source(key, &now.source) && last.hash == now.hash &&
+           goes_back(disorder, &last, &now, time_ms, missed_ms);
+}
+
 /* Compares a record with the last one of its key, and remembers it. Returns whether it is out of
    order. */
 bool disorder_take(struct disorder *disorder, struct leat_shared_picks *shared,
                    const leat_record *record, const struct sort_key *key, int64_t time_ms,
                    int64_t missed_ms)
 {
-    struct last_record now = {.timestamp_ms = record->timestamp_ms, .source = {GRAPH_NONE, 0}};
-    /* A tombstone has Kafka's timestamp, which may be years after that of its row. */
-    if (record->key.data == NULL || record->value.data == NULL || record->timestamp_ms < 0) {
+    struct last_record now = {
+        .timestamp_ms = record->timestamp_ms, .source = {GRAPH_NONE, 0}, .input = record->input};
+    if (record->key.data == NULL || record->timestamp_ms < 0) {
         return false;
+    }
+    if (record->value.data == NULL) {
+        return missed_ms >= 0 && tombstone_goes_back(disorder, record, key, time_ms, missed_ms);
     }
     now.lead_ms = sort_key_lead(key, record->timestamp_ms);
     disorder->has_leads |= now.lead_ms > 0;
@@ -194,8 +230,7 @@ bool disorder_take(struct disorder *disorder, struct leat_shared_picks *shared,
     if (!has_source && !disorder->has_leads) {
         return false;
     }
-    now.hash = hash_table(record->key.data, record->key.size) + record->input +
-               hash_id(disorder, shared, record->value);
+    now.hash = hash_key(disorder, record) + hash_id(disorder, shared, record->value);
     if (!disorder->warned_equal) {
         now.value_hash = hash_crc32c(0, record->value.data, record->value.size);
     }
@@ -207,18 +242,15 @@ bool disorder_take(struct disorder *disorder, struct leat_shared_picks *shared,
         return last.hash == now.hash && last.lead_ms > 0 &&
                goes_back(disorder, &last, &now, time_ms, missed_ms);
     }
-    if (last.hash != now.hash && key->time_ms < disorder->passed_ms) {
-        /* The table does not cover records released before the check began. Assume that one of
-           those had this key and a later time. */
-        last = (struct last_record){now.hash, disorder->passed_ms, .source = {GRAPH_NONE, 0}};
-    }
+    assume_released(disorder, &last, &now, key->time_ms);
     if (last.hash != now.hash || last.timestamp_ms < now.timestamp_ms) {
         return false;
     }
     bool other_partition =
         last.source.topic != now.source.topic || last.source.partition != now.source.partition;
     if (last.timestamp_ms == now.timestamp_ms) {
-        if (other_partition && !disorder->warned_equal && last.value_hash != now.value_hash) {
+        if (other_partition && last.input == now.input && !disorder->warned_equal &&
+            last.value_hash != now.value_hash) {
             disorder->warned_equal = true;
             warn_equal(disorder, &now);
         }

@@ -113,3 +113,17 @@ bool task_may_ignore_tables(struct task *task, uint32_t repartition)
     }
     return may;
 }
+
+bool task_is_held_by_table(struct task *task, uint32_t input)
+{
+    bool held = false;
+    for (size_t i = 0; i < task->instance_count && !held; i++) {
+        struct instance *instance = &task->instances[i];
+        if (graph_table_holds_timers(instance->graph_node)) {
+            int64_t hold_ms =
+                smaller(instance_hold(instance), hold_of_tick(instance, ticks_first(instance)));
+            held = node_times_table_is_behind(task->times, instance->node, input, hold_ms);
+        }
+    }
+    return held;
+}

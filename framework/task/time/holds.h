@@ -46,5 +46,7 @@ bool task_pass_idle_tables(struct task *task);
  *  gives no result of its own, but it can end the wait of a record. So all other inputs must be
  *  idle, and no node on their way may have a hold. */
 bool task_may_ignore_tables(struct task *task, uint32_t repartition);
+/** Returns whether a result would be due, if this input were not a busy lookup table. */
+bool task_is_held_by_table(struct task *task, uint32_t input);
 
 #endif

@@ -14,6 +14,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/try.h"
+#include "record/utf8.h"
 #include "task/table_cause.h"
 
 #include <inttypes.h>
@@ -26,6 +27,7 @@ struct late_node {
     atomic_llong lateness_ms, grace_ms, watermark; /* Each is the largest that was noted. */
     atomic_llong waiting;   /* The records that a run to the end has left in sorters. */
     atomic_llong order_ms;  /* The `order` that would have sorted all records. */
+    atomic_llong wait_ms;   /* The longest `wait` that was advised for a late row. */
     atomic_bool disordered; /* A sorter has warned of disorder. */
     atomic_bool backdates;  /* The node has made a timestamp older. */
     atomic_bool keeps_late; /* It has accepted a record that needed more grace. */
@@ -281,6 +283,89 @@ void late_warn(struct late *late, struct warnings *warnings, uint32_t node,
     table_cause_append(graph, warnings, node, &text);
     log_warn("task", "node \"%s\": %s", graph->nodes[node].name, buffer_text(&text));
     buffer_finish(&text);
+}
+
+/* Returns a round duration above `ms`. Each is about twice the last, so that warnings are few. */
+static int64_t round_duration_above(int64_t ms)
+{
+    static const int64_t seconds[] = {1,   2,    5,    10,   30,    60,    120,  300,
+                                      600, 1800, 3600, 7200, 21600, 43200, 86400};
+    int64_t round_ms = 0;
+    for (size_t i = 0; round_ms <= ms && round_ms < INT64_MAX / 4; i++) {
+        round_ms = i < sizeof seconds / sizeof *seconds ? seconds[i] * 1000 : 2 * round_ms;
+    }
+    return round_ms;
+}
+
+/* Appends the name of the source of a node's lookup table, unless there may be several. */
+static void append_table_source(const struct graph *graph, uint32_t node, struct buffer *text)
+{
+    const char *name = NULL;
+    int count = 0;
+    for (uint32_t i = 0; i < graph->node_count; i++) {
+        if (graph->nodes[i].kind == GRAPH_SOURCE && graph_reaches(graph, i, node, GRAPH_ANYWHERE) &&
+            !graph_reaches(graph, i, node, GRAPH_AS_STREAM)) {
+            name = graph->nodes[i].name;
+            count += 1;
+        }
+    }
+    if (count == 1) {
+        buffer_format(text, "source \"%s\"", name);
+    } else {
+        buffer_append_text(text, "the table's source");
+    }
+}
+
+/* `idle` helps only a table that has paused, and only Leat's own joins have `wait`. */
+static void append_row_advice(const struct graph *graph, uint32_t index, const struct late_row *row,
+                              struct buffer *text)
+{
+    enum { IDLE_LIMIT_MS = 3600000 };
+    const struct graph_node *node = &graph->nodes[index];
+    bool is_sql = node->place->view != NULL, has_wait = node->time_use.shipped;
+    bool can_idle = row->pause_ms >= 0 && row->pause_ms < IDLE_LIMIT_MS;
+    char wait[DURATION_TEXT_SIZE], idle[DURATION_TEXT_SIZE];
+    value_print_duration(round_duration_above(row->wait_ms), wait);
+    value_print_duration(round_duration_above(row->pause_ms), idle);
+    if (has_wait && is_sql) {
+        buffer_format(text, "a wait of %s, as the interval in the WATERMARK of ", wait);
+        append_table_source(graph, index, text);
+    } else if (has_wait) {
+        buffer_format(text, "\"wait\": \"%s\" on this node", wait);
+    } else if (!can_idle) {
+        buffer_format(text,
+                      "a wait of %s, which \"idle\" cannot give: look the row up with join_table "
+                      "and its \"wait\", or write the table earlier",
+                      wait);
+    }
+    if (can_idle) {
+        buffer_format(text, is_sql ? "%sidle = '%s' in the WITH of " : "%s\"idle\": \"%s\" on ",
+                      has_wait ? ", or " : "", idle);
+        append_table_source(graph, index, text);
+    }
+}
+
+void late_warn_row(struct late *late, struct warnings *warnings, uint32_t node,
+                   const struct late_row *row)
+{
+    int64_t advised_ms = atomic_load(&late->nodes[node].wait_ms);
+    int64_t wait_ms = round_duration_above(row->wait_ms);
+    if (wait_ms <= advised_ms) {
+        return;
+    }
+    raise_to(&late->nodes[node].wait_ms, wait_ms);
+    AUTO(buffer_finish) struct buffer advice = {0};
+    AUTO_FREE char *id =
+        advised_ms == 0 ? memory_text("late_row") : memory_format("late_row_%" PRId64, wait_ms);
+    append_row_advice(late->graph, node, row, &advice);
+    warnings_once(warnings, late->graph->nodes[node].name, id,
+                  "a change of the table's row \"%s\" at time %" PRId64 " came too late for %s; it "
+                  "needed %s. The metric late_rows counts such changes",
+                  leat_utf8_excerpt(row->key.data, row->key.size).text, row->time_ms,
+                  row->is_certain
+                      ? "a record that was already joined"
+                      : "the records that were already joined, if one of them has that key",
+                  buffer_text(&advice));
 }
 
 int64_t late_note_watermark(struct late *late, uint32_t node, int64_t watermark)

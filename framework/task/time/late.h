@@ -66,4 +66,16 @@ bool late_warns_of_timers(const struct graph_node *node);
 /** Warns of windows and timers that are left at the end of a run. `timers` are of event time. */
 void late_warn_open(const struct graph_node *node, int64_t timers, int64_t wall_timers);
 
+/** A change of a lookup table that has come after a record of a later time (late_rows.h). */
+struct late_row {
+    leat_bytes key;
+    int64_t time_ms;
+    bool is_certain;  /* That record is known to have had this key. */
+    int64_t wait_ms;  /* The node's time is so far ahead of the change. */
+    int64_t pause_ms; /* The table had paused so long before it. -1: the table is out of order. */
+};
+/** Warns of the first such change, and of each that needs a longer wait than was advised. */
+void late_warn_row(struct late *late, struct warnings *warnings, uint32_t node,
+                   const struct late_row *row);
+
 #endif

@@ -266,12 +266,12 @@ static bool is_table_clock(const struct graph_follow *follow)
     return follow->table || follow->holds;
 }
 
-/* Returns how far a busy clock at `time` lets a node go. A plugin's timers need not wait for a row
-   that is known to be later. Its records would wait too, and see later rows of other tables. */
-static inline int64_t busy_time(const struct node_times *times, const struct graph_node *node,
-                                const struct graph_follow *follow, int64_t time)
+/* Returns how far a busy clock at `time` lets a node go. Timers need not wait for a row that is
+   known to be later. They would see later deletions, and later rows of other tables. */
+static inline int64_t busy_time(const struct node_times *times, const struct graph_follow *follow,
+                                int64_t time)
 {
-    bool looks_ahead = node->waiting.behind_timers && is_table_clock(follow) && !follow->awaited &&
+    bool looks_ahead = is_table_clock(follow) && !follow->awaited &&
                        times->sub->clocks[follow->clock].assigner == GRAPH_NONE;
     return looks_ahead ? larger(time, input_of(times, follow->clock)->next_ms) : time;
 }
@@ -287,9 +287,8 @@ static inline int64_t time_of_clocks(const struct node_times *times, const struc
     for (uint32_t i = 0; i < node->follow_count; i++) {
         uint32_t clock = node->follows[i].clock;
         int64_t time = cap_at_input(times, clock, times->clocks[clock].time);
-        int64_t busy = input_of(times, clock)->idle
-                           ? INT64_MAX
-                           : busy_time(times, node, &node->follows[i], time);
+        int64_t busy =
+            input_of(times, clock)->idle ? INT64_MAX : busy_time(times, &node->follows[i], time);
         if (node->follows[i].holds || (node->follows[i].table && !tables)) {
             hold = smaller(hold, busy - node->follows[i].lag_ms);
         } else {
@@ -580,6 +579,22 @@ int64_t node_times_earliest(const struct node_times *times, uint32_t node)
     return earliest;
 }
 
+bool node_times_table_is_behind(const struct node_times *times, uint32_t node, uint32_t input,
+                                int64_t time)
+{
+    const struct graph_node *planned = &times->graph->nodes[node];
+    bool behind = false, reached = false;
+    for (uint32_t i = 0; i < planned->follow_count && !times->inputs[input].idle; i++) {
+        const struct graph_follow *follow = &planned->follows[i];
+        if (!is_table_clock(follow)) {
+            reached |= clock_time(times, follow) >= time;
+        } else if (times->sub->clocks[follow->clock].input == input && !follow->awaited) {
+            behind |= clock_time(times, follow) < time;
+        }
+    }
+    return behind && reached;
+}
+
 bool node_times_idle_until(const struct node_times *times, uint32_t node, int64_t time)
 {
     const struct graph_node *planned = &times->graph->nodes[node];
@@ -704,6 +719,7 @@ void node_times_restore_clock(struct node_times *times, uint32_t clock, int64_t 
     times->clocks[clock] = (struct time_clock){time, NO_TIME, INT64_MAX};
     times->knows_idle_tables = false;
     input->present = true;
+    input->next_ms = NO_TIME;
     input->idle = false;
 }
 

@@ -29,10 +29,19 @@
 
 enum { NO_TIME = -1 };
 
+/** Whether a record is a deletion (topology/source_time.h) or the result of one. The numbers are
+ *  stored. */
+enum deletion {
+    NO_DELETION,
+    DELETION_UNSORTED, /* Its sort key is that of its place in its partition (sort_deletions.h). */
+    DELETION_SORTED    /* A node has put it in order with other records, and that order stays. */
+};
+
 /** This is the record time, which is passed from node to node with the record. */
 struct record_time {
-    int64_t ms;  /* or NO_TIME */
-    bool counts; /* false: a tombstone or a row of a lookup table, which moves no clock */
+    int64_t ms;       /* or NO_TIME */
+    bool counts;      /* false: a deletion or a row of a lookup table, which moves no clock */
+    uint8_t deletion; /* an `enum deletion` */
 };
 
 struct node_times;
@@ -104,6 +113,10 @@ int64_t node_times_fired(const struct node_times *times, uint32_t node);
 int64_t node_times_of_inputs(const struct node_times *times, uint32_t node);
 /** Returns the earliest timestamp of the clocks that advance the node, or INT64_MAX. */
 int64_t node_times_earliest(const struct node_times *times, uint32_t node);
+/** Returns whether this input is a busy lookup table that has not reached `time`, while one of the
+ *  node's other inputs has. */
+bool node_times_table_is_behind(const struct node_times *times, uint32_t node, uint32_t input,
+                                int64_t time);
 /** Returns whether every input that the node follows is idle. */
 bool node_times_idle(const struct node_times *times, uint32_t node);
 /** Works like node_times_idle, but an awaited lookup table may be busy if it is past `time`. */

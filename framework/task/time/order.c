@@ -178,16 +178,31 @@ static struct bytes entry_name(const struct graph *graph, uint32_t node, struct 
     return (struct bytes){name->data, name->size};
 }
 
+struct bytes order_encode_key(const struct sort_key *key, struct arena *arena)
+{
+    const struct bytes encoded = sort_key_encode(key, arena);
+    uint8_t *value = arena_take(arena, INPUT_SIZE + encoded.size);
+    put_u16(value, key->input);
+    memcpy(value + INPUT_SIZE, encoded.data, encoded.size);
+    return (struct bytes){value, INPUT_SIZE + encoded.size};
+}
+
+void order_decode_key(struct sort_key *key, struct bytes value)
+{
+    const uint8_t *data = value.data;
+    *key = no_key;
+    if (value.size >= INPUT_SIZE) {
+        sort_key_decode(key, (struct bytes){data + INPUT_SIZE, value.size - INPUT_SIZE},
+                        get_u16(data));
+    }
+}
+
 /* Restores a node's last key from its stored entry. The entry of a node that the topology no longer
    has is ignored. It stays in the store, as that node's timers do. */
 bool order_load(struct order *order, struct bytes name, struct bytes value)
 {
-    const uint8_t *data = value.data;
-    struct sort_key stored = no_key;
-    if (value.size >= INPUT_SIZE) {
-        sort_key_decode(&stored, (struct bytes){data + INPUT_SIZE, value.size - INPUT_SIZE},
-                        get_u16(data));
-    }
+    struct sort_key stored;
+    order_decode_key(&stored, value);
     for (uint32_t node = 0; node < order->graph->node_count; node++) {
         AUTO(buffer_finish) struct buffer own = {0};
         if (order->nodes[node].keeps_last &&
@@ -223,13 +238,9 @@ enum status order_save(struct order *order, struct sort_writer writer, struct ar
             continue;
         }
         AUTO(buffer_finish) struct buffer name = {0};
-        const struct bytes key = sort_key_encode(&own->last, arena);
-        uint8_t *value = arena_take(arena, INPUT_SIZE + key.size);
-        put_u16(value, own->last.input);
-        memcpy(value + INPUT_SIZE, key.data, key.size);
         own->changed = false;
         TRY(writer.write(writer.opaque, entry_name(order->graph, order->sub->nodes[i], &name),
-                         (struct bytes){value, INPUT_SIZE + key.size}, error));
+                         order_encode_key(&own->last, arena), error));
     }
     return STATUS_OK;
 }

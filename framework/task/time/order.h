@@ -56,6 +56,9 @@ const struct sort_key *order_assign(struct order *order, uint32_t node, int64_t 
 /** Restores the key that order_enter or order_assign has returned. */
 void order_leave(struct order *order, const struct sort_key *outer);
 
+/** These write and read a sort key as the value of an entry. A damaged one gives a missing key. */
+struct bytes order_encode_key(const struct sort_key *key, struct arena *arena);
+void order_decode_key(struct sort_key *key, struct bytes value);
 /** Restores a last key from a store entry whose `name` begins with a zero byte. Returns false if
  *  the entry is damaged. */
 bool order_load(struct order *order, struct bytes name, struct bytes value);

@@ -86,6 +86,13 @@ bool sort_key_source(const struct sort_key *key, struct sort_source *source)
     return true;
 }
 
+bool sort_key_same_source(struct sort_key_view one, struct sort_key_view other)
+{
+    return one.origin.size == RECORD_ORIGIN_SIZE && other.origin.size == RECORD_ORIGIN_SIZE &&
+           *(const uint8_t *)one.origin.data == OF_RECORD &&
+           memcmp(one.origin.data, other.origin.data, RECORD_ORIGIN_SIZE - sizeof(int64_t)) == 0;
+}
+
 int64_t sort_key_lead(const struct sort_key *key, int64_t timestamp_ms)
 {
     if (key->time_ms < 0 || timestamp_ms <= key->time_ms) {

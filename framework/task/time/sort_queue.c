@@ -18,6 +18,8 @@
 #include <string.h>
 
 enum { BLOCK_SIZE = 64 * 1024, STATE_SIZE = 24, NULL_SIZE = UINT32_MAX };
+/* The byte of flags holds `counts`, then the flags of the record, and at the top `deletion`. */
+enum { RECORD_FLAGS = 0x1f, DELETION_SHIFT = 6 };
 
 /* These are byte offsets in an item's *head*: its first bytes, which suffice to order it. The head
    ends with the sort key's origin, a tie-breaker of variable length. */
@@ -139,7 +141,8 @@ struct bytes sort_item_encode(const struct sort_item *item, struct arena *arena)
     memcpy(encoded + AT_ORIGIN, item->key.origin, item->key.origin_size);
     uint8_t *to = encoded + head_size(encoded);
     put_u16(to + AT_PORT, (uint16_t)record->input);
-    to[AT_FLAGS] = (uint8_t)(record->flags << 1 | (item->counts ? 1U : 0U));
+    to[AT_FLAGS] = (uint8_t)((uint32_t)item->deletion << DELETION_SHIFT |
+                             (record->flags & RECORD_FLAGS) << 1 | (item->counts ? 1U : 0U));
     put_u32(to + AT_TOPIC, item->topic_hash);
     put_u64(to + AT_OFFSET, (uint64_t)record->offset);
     put_u16(to + AT_NUMBER, (uint16_t)item->pack_number);
@@ -163,10 +166,11 @@ static bool decode_item(const uint8_t *encoded, struct arena *arena, struct sort
     item->arrival = get_u64(encoded + AT_ARRIVAL);
     item->time_ms = (int64_t)get_u64(encoded + AT_RECORD_TIME);
     item->counts = (fields[AT_FLAGS] & 1) != 0;
+    item->deletion = fields[AT_FLAGS] >> DELETION_SHIFT;
     item->topic_hash = get_u32(fields + AT_TOPIC);
     item->pack_number = get_u16(fields + AT_NUMBER);
     item->record = (leat_record){.input = get_u16(fields + AT_PORT),
-                                 .flags = (uint32_t)fields[AT_FLAGS] >> 1,
+                                 .flags = (uint32_t)fields[AT_FLAGS] >> 1 & RECORD_FLAGS,
                                  .offset = (int64_t)get_u64(fields + AT_OFFSET),
                                  .timestamp_ms = (int64_t)get_u64(fields + AT_TIMESTAMP),
                                  .header_count = get_u32(fields + AT_HEADERS)};
@@ -371,6 +375,12 @@ int64_t sort_queue_count(const struct sort_queue *queue)
 int64_t sort_queue_first_time(const struct sort_queue *queue)
 {
     return queue->heap.count == 0 ? INT64_MAX : queue->heap.runs[0]->time_ms;
+}
+
+struct sort_key_view sort_queue_first_key(const struct sort_queue *queue)
+{
+    ensure(queue->heap.count > 0);
+    return key_of(next_item(queue->heap.runs[0]));
 }
 
 int64_t sort_queue_first_record_time(const struct sort_queue *queue)

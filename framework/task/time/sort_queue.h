@@ -31,7 +31,8 @@ struct sort_item {
     uint16_t input;       /* This is the task's input for `record.topic`. It is not stored. */
     uint64_t arrival;     /* The queue numbers its items in the order they are added. */
     int64_t time_ms;      /* This is the record time. */
-    bool counts;          /* If false, the record moves no watermark, as with a tombstone. */
+    bool counts;          /* If false, the record moves no watermark, as with a deletion. */
+    uint8_t deletion;     /* This is that of the record time. */
     uint32_t topic_hash;  /* It stands for `record.topic`, which is not stored. */
     uint32_t pack_number; /* This tells apart records packed into one Kafka record. */
     leat_record record;   /* Its partition is that of the task, and is not stored either. */
@@ -60,7 +61,8 @@ void sort_queue_add(struct sort_queue *queue, struct bytes encoded);
 int64_t sort_queue_count(const struct sort_queue *queue);
 /** Returns the sort time of the first item, or INT64_MAX. */
 int64_t sort_queue_first_time(const struct sort_queue *queue);
-/** These return the record time and the arrival number of the first item, which must exist. */
+/** These return fields of the first item, which must exist. */
+struct sort_key_view sort_queue_first_key(const struct sort_queue *queue);
 int64_t sort_queue_first_record_time(const struct sort_queue *queue);
 uint64_t sort_queue_first_arrival(const struct sort_queue *queue);
 /** Returns the largest sort time that was ever added, or -1. */

@@ -22,7 +22,7 @@
 #include "task/continuation.h"
 #include "task/time/disorder.h"
 #include "task/time/order.h"
-#include "task/time/sort_queue.h"
+#include "task/time/sort_deletions.h"
 #include "task/time/ticks.h"
 #include "task/time/timer.h"
 #include "task/work.h"
@@ -37,8 +37,13 @@ enum { RELEASE_MARK = 0x40 }; /* It tells the identity of a release from that of
    those bytes several times, and `commit.size` does not count the copies. */
 enum { GROWTH_LIMIT = 16 << 20 };
 
+/* Each queue numbers its own items, so this tells the arrival of a deletion from that of a row. */
+#define DELETION_ARRIVAL (UINT64_C(1) << 62)
+
 struct sorter {
+    char *name;
     struct sort_queue *queue;
+    struct sort_deletions deletions;
     int64_t order_ms; /* It also repairs this much disorder within a partition. */
     bool passes;      /* Records come in order anyway, so none waits. */
     bool is_optional; /* It serves only timers of event time, and none was set so far. */
@@ -52,15 +57,16 @@ struct sorter {
 
 /* A record that joins its sorter if the running work item succeeds. */
 struct admitted {
-    struct sorter *sorter;
+    struct sort_queue *queue;
     struct bytes item;
     struct admitted *next;
 };
 
 struct sorting {
     struct admitted *admitted, *last_admitted;
-    int64_t growth_size;     /* Bytes admitted less bytes released, since the last commit. */
-    uint32_t topic_hashes[]; /* By position of the input. */
+    struct sort_next releasing; /* The running release takes this. */
+    int64_t growth_size;        /* Bytes admitted less bytes released, since the last commit. */
+    uint32_t topic_hashes[];    /* By position of the input. */
 };
 
 /* Adds a duration, and stays below INT64_MAX, which means that nothing waits. */
@@ -69,12 +75,50 @@ static int64_t add_capped(int64_t time_ms, int64_t ms)
     return time_ms + smaller(ms, INT64_MAX - 1 - larger(time_ms, 0));
 }
 
+static inline int64_t count_waiting(const struct sorter *sorter)
+{
+    return sort_queue_count(sorter->queue) +
+           (sorter->deletions.queues == NULL ? 0 : sort_deletions_count(&sorter->deletions));
+}
+
+/* While the inputs are idle, a deletion that is ahead of all records follows the last of them. It
+   must not wait for a time that may never come, and closing must not move the watermark there. */
+static struct sort_next find_next_with_deletions(const struct instance *instance)
+{
+    const struct sorter *sorter = instance->sorter;
+    const struct node_times *times = instance->task->times;
+    struct sort_next next = sort_deletions_next(&sorter->deletions, sorter->queue);
+    if (next.queue != sorter->queue &&
+        (sorter->draining || node_times_idle(times, instance->node))) {
+        int64_t last_ms = larger(node_times_of_inputs(times, instance->node),
+                                 sort_queue_newest_time(sorter->queue));
+        next.time_ms = smaller(next.time_ms, larger(last_ms, sort_queue_first_time(next.queue)));
+    }
+    return next;
+}
+
+static inline struct sort_next find_next(const struct instance *instance)
+{
+    const struct sorter *sorter = instance->sorter;
+    return sorter->deletions.queues == NULL
+               ? (struct sort_next){sorter->queue, sort_queue_first_time(sorter->queue)}
+               : find_next_with_deletions(instance);
+}
+
 /* ---- Opening and closing ---- */
 
 /* A part gets a suffix, because it has the name of its node, which may have a sorter too. */
-char *sorter_name(const struct config_operator *node)
+static char *sorter_name(const struct config_operator *node)
 {
     return memory_format("%s%s", node->name, node->owner != NULL ? "/rows" : "");
+}
+
+bool sorter_has_queue(const struct config_operator *node, const char *name)
+{
+    AUTO_FREE char *own = sorter_name(node);
+    const char *infix = strstr(name, DELETIONS_INFIX);
+    size_t size = infix == NULL ? strlen(name) : (size_t)(infix - name);
+    return size == strlen(own) && memcmp(own, name, size) == 0;
 }
 
 /* Creates task->order and task->sorting, which all sorters of a task share, unless they exist. */
@@ -135,9 +179,9 @@ static void open_sorter(struct instance *instance)
 {
     struct task *task = instance->task;
     const struct graph_node *node = instance->graph_node;
-    AUTO_FREE char *name = sorter_name(instance->config);
     struct sorter *sorter = instance->sorter = memory_allocate(sizeof *sorter);
-    sorter->queue = sort_queue_create(name);
+    sorter->name = sorter_name(instance->config);
+    sorter->queue = sort_queue_create(sorter->name);
     sorter->order_ms = node->waiting.order_ms;
     /* In the test of one operator, no record is ahead of the watermark. */
     bool in_turn = node->waiting.only_for_timers && task->takes_turns &&
@@ -165,9 +209,8 @@ static struct instance *find_owner(struct task *task, const char *name)
 {
     for (size_t i = 0; i < task->instance_count; i++) {
         struct instance *instance = &task->instances[i];
-        AUTO_FREE char *own = sorter_name(instance->config);
         bool keeps = instance->config->owner == NULL || instance->graph_node->has_store;
-        if (keeps && strcmp(own, name) == 0) {
+        if (keeps && sorter_has_queue(instance->config, name)) {
             return instance;
         }
     }
@@ -200,7 +243,10 @@ static enum status load_entry(struct task *task, struct bytes key, struct bytes 
         sort_queue_destroy(probe);
     }
     if (good && *owner != NULL && (*owner)->sorter != NULL) {
-        good = sort_queue_load((*owner)->sorter->queue, key, value);
+        struct sorter *sorter = (*owner)->sorter;
+        good = strcmp(name, sorter->name) == 0
+                   ? sort_queue_load(sorter->queue, key, value)
+                   : sort_deletions_load(&sorter->deletions, key, value);
     }
     return good ? STATUS_OK
                 : error_set(error, STATUS_FATAL, ERROR_CORRUPT, "an entry of .order is damaged");
@@ -261,7 +307,7 @@ enum status task_open_sorters(struct task *task, struct error *error)
         struct sorter *sorter = task->instances[i].sorter;
         struct sort_key last;
         if (sorter != NULL) {
-            report_waiting(task, sorter, sort_queue_count(sorter->queue));
+            report_waiting(task, sorter, count_waiting(sorter));
             sort_queue_last_key(sorter->queue, &last);
             order_load_release(task->order, task->instances[i].node, &last,
                                add_capped(last.time_ms, sorter->order_ms));
@@ -277,6 +323,8 @@ void task_close_sorters(struct task *task)
         if (sorter != NULL) {
             report_waiting(task, sorter, 0);
             sort_queue_destroy(sorter->queue);
+            sort_deletions_finish(&sorter->deletions);
+            free(sorter->name);
             free(sorter->disorder);
             free(sorter);
             task->instances[i].sorter = NULL;
@@ -302,8 +350,9 @@ enum status task_save_sorters(struct task *task, struct error *error)
         struct sorter *sorter = task->instances[i].sorter;
         if (sorter != NULL) {
             TRY(sort_queue_save(sorter->queue, writer, error));
+            TRY(sort_deletions_save(&sorter->deletions, writer, error));
             task->sorting->growth_size = 0;
-            report_waiting(task, sorter, sort_queue_count(sorter->queue));
+            report_waiting(task, sorter, count_waiting(sorter));
         }
     }
     return STATUS_OK;
@@ -367,6 +416,93 @@ bool task_sorter_takes(const struct instance *instance, const struct graph_edge 
            !is_clear(instance->sorter) && instance_sorts_input(instance, edge);
 }
 
+/* With `order_ms`, a waiting deletion has an entry for its key, so that no row which follows it is
+   moved before it. The entry has the form of a last key (order.c), which every release can read. */
+static struct bytes deleted_key_name(const struct instance *instance, const leat_record *record)
+{
+    size_t size = strlen(instance->sorter->name) + 2;
+    uint8_t *name = arena_take(&instance->task->arena, size + 2 * sizeof(uint32_t));
+    name[0] = 0;
+    memcpy(name + 1, instance->sorter->name, size - 1);
+    put_u32(name + size, record->input);
+    put_u32(name + size + sizeof(uint32_t), hash_crc32c(0, record->key.data, record->key.size));
+    return (struct bytes){name, size + 2 * sizeof(uint32_t)};
+}
+
+/* Finds the sort key of the last deletion that waits for the record's key. It may be missing. */
+static void find_deleted_key(const struct instance *instance, const leat_record *record,
+                             struct sort_key *key)
+{
+    struct task *task = instance->task;
+    struct bytes value = {0};
+    (void)task_read(task, ORDER_TABLE, deleted_key_name(instance, record), &value);
+    order_decode_key(key, value);
+}
+
+/* Returns the time by which a record is sorted, which `order_ms` moves towards its timestamp. */
+static inline int64_t find_sort_time(const struct instance *instance, const leat_record *record,
+                                     const struct sort_key *key)
+{
+    const struct sorter *sorter = instance->sorter;
+    if (sorter->order_ms == 0 || record->value.data == NULL ||
+        instance->task->work->record_time.deletion == DELETION_UNSORTED) {
+        return key->time_ms;
+    }
+    if (record->timestamp_ms < 0 || record->timestamp_ms >= key->time_ms) {
+        int64_t lead_ms = sort_key_lead(key, record->timestamp_ms);
+        return add_capped(key->time_ms, smaller(lead_ms, sorter->order_ms));
+    }
+    int64_t time_ms = larger(record->timestamp_ms, key->time_ms - sorter->order_ms);
+    struct sort_key deleted = {.time_ms = NO_TIME};
+    if (sort_deletions_precede(&sorter->deletions, key)) {
+        find_deleted_key(instance, record, &deleted);
+    }
+    bool follows =
+        deleted.time_ms >= 0 && sort_key_same_source(sort_key_view(&deleted), sort_key_view(key));
+    return follows ? larger(time_ms, smaller(deleted.time_ms, key->time_ms)) : time_ms;
+}
+
+static void report_missed_turn(struct instance *instance, const struct sort_item *item,
+                               int64_t time_ms)
+{
+    struct sort_key last, key;
+    sort_queue_last_key(instance->sorter->queue, &last);
+    sort_key_at(&key, &item->key, time_ms);
+    watch_order(instance, &item->record, &key, item->time_ms, larger(last.time_ms - time_ms, 0));
+}
+
+/* Returns the queue of a deletion or of a row that has missed its turn, or NULL if the record is
+   processed at once. Even such a row must not overtake the deletions before it. */
+__attribute__((noinline)) static struct sort_queue *choose_deletion_queue(struct instance *instance,
+                                                                          struct sort_item *item)
+{
+    struct sorter *sorter = instance->sorter;
+    bool is_deletion = item->deletion == DELETION_UNSORTED && !sorter->behind_timers;
+    struct sort_key due = item->key;
+    if (is_deletion) {
+        int64_t time_ms = smaller(item->record.timestamp_ms, INT64_MAX / 2);
+        sort_key_at(&due, &item->key, larger(item->key.time_ms, time_ms));
+    }
+    bool missed = due.time_ms < 0 || sort_queue_has_passed(sorter->queue, &due);
+    bool follows = sort_deletions_precede(&sorter->deletions, &item->key);
+    struct sort_queue *queue =
+        missed && !follows ? NULL
+                           : sort_deletions_queue(&sorter->deletions, sorter->name, &item->key);
+    if (queue == NULL) {
+        return NULL;
+    }
+    if (missed) {
+        report_missed_turn(instance, item, due.time_ms);
+        sort_deletions_hurry(&sorter->deletions, &item->key);
+    }
+    if (is_deletion && sorter->order_ms > 0) {
+        (void)task_write(instance->task, ORDER_TABLE, deleted_key_name(instance, &item->record),
+                         order_encode_key(&item->key, &instance->task->arena));
+    }
+    item->time_ms = due.time_ms;
+    return queue;
+}
+
 /* Decides whether a record waits in the sorter. If so, it is encoded now, but joins the queue only
    when its work item has succeeded, so a failure has nothing to undo. */
 enum sort_outcome task_sort_record(struct instance *instance, const leat_record *record)
@@ -381,15 +517,10 @@ enum sort_outcome task_sort_record(struct instance *instance, const leat_record 
         }
         return SORT_IN_TURN;
     }
-    int64_t time_ms = key->time_ms;
-    if (record->value.data != NULL && record->timestamp_ms >= 0 && record->timestamp_ms < time_ms) {
-        time_ms = larger(record->timestamp_ms, time_ms - sorter->order_ms);
-    } else if (record->value.data != NULL && sorter->order_ms > 0) {
-        int64_t lead_ms = sort_key_lead(key, record->timestamp_ms);
-        time_ms = add_capped(time_ms, smaller(lead_ms, sorter->order_ms));
-    }
+    int64_t time_ms = find_sort_time(instance, record, key);
     struct sort_item item = {.time_ms = task->work->record_time.ms,
                              .counts = task->work->record_time.counts,
+                             .deletion = task->work->record_time.deletion,
                              .record = *record};
     sort_key_at(&item.key, key, time_ms);
     if (task->work->origin != NULL) {
@@ -397,19 +528,19 @@ enum sort_outcome task_sort_record(struct instance *instance, const leat_record 
         item.pack_number =
             task->work->released != NULL ? task_released_number(task) : task->pack_number;
     }
-    struct bytes encoded = {0};
-    if (time_ms >= 0 && !sort_queue_has_passed(sorter->queue, &item.key)) {
-        encoded = sort_item_encode(&item, &task->arena);
+    struct sort_queue *queue = sorter->queue;
+    if ((item.deletion == DELETION_UNSORTED && !sorter->behind_timers) || time_ms < 0 ||
+        sort_queue_has_passed(queue, &item.key)) {
+        queue = choose_deletion_queue(instance, &item);
     }
+    struct bytes encoded =
+        queue == NULL ? (struct bytes){0} : sort_item_encode(&item, &task->arena);
     if (encoded.data == NULL) {
-        struct sort_key last;
-        sort_queue_last_key(sorter->queue, &last);
-        watch_order(instance, record, &item.key, item.time_ms,
-                    larger(last.time_ms - item.key.time_ms, 0));
+        report_missed_turn(instance, &item, item.key.time_ms);
         return SORT_OUT_OF_TURN;
     }
     struct admitted *admitted = arena_take(&task->arena, sizeof *admitted);
-    *admitted = (struct admitted){sorter, encoded, NULL};
+    *admitted = (struct admitted){queue, encoded, NULL};
     *(sorting->admitted == NULL ? &sorting->admitted : &sorting->last_admitted->next) = admitted;
     sorting->last_admitted = admitted;
     return SORT_WAITS;
@@ -421,14 +552,14 @@ void task_finish_sorting(struct task *task, bool succeeded)
 {
     if (succeeded && task->work->releasing != NULL) {
         struct sorter *sorter = task->work->releasing->sorter;
-        task->sorting->growth_size -= (int64_t)sort_queue_pop(sorter->queue);
-        sorter->draining = sorter->draining && sort_queue_count(sorter->queue) > 0;
+        task->sorting->growth_size -= (int64_t)sort_queue_pop(task->sorting->releasing.queue);
+        sorter->draining = sorter->draining && count_waiting(sorter) > 0;
         task->work->releasing = NULL;
     }
     for (; task->sorting->admitted != NULL;
          task->sorting->admitted = task->sorting->admitted->next) {
         if (succeeded) {
-            sort_queue_add(task->sorting->admitted->sorter->queue, task->sorting->admitted->item);
+            sort_queue_add(task->sorting->admitted->queue, task->sorting->admitted->item);
             task->sorting->growth_size += (int64_t)task->sorting->admitted->item.size;
             task_reschedule(task);
         }
@@ -441,7 +572,7 @@ void task_finish_sorting(struct task *task, bool succeeded)
 int64_t task_next_release(const struct instance *instance)
 {
     const struct sorter *sorter = instance->sorter;
-    int64_t first_ms = sorter == NULL ? INT64_MAX : sort_queue_first_time(sorter->queue);
+    int64_t first_ms = sorter == NULL ? INT64_MAX : find_next(instance).time_ms;
     return first_ms == INT64_MAX ? INT64_MAX
                                  : add_capped(add_capped(first_ms, sorter->order_ms), 1);
 }
@@ -466,12 +597,12 @@ bool task_release_is_due(struct instance *instance, bool upstream_may_send)
         task_next_release(instance) <= node_times_watermark(times, instance->node)) {
         return true;
     }
-    if (sorter->behind_timers &&
-        !would_overtake_timer(instance, sort_queue_first_time(sorter->queue))) {
+    const struct sort_next next = find_next(instance);
+    if (sorter->behind_timers && !would_overtake_timer(instance, next.time_ms)) {
         return true;
     }
     if (sorter->order_ms > 0 || upstream_may_send ||
-        !node_times_idle_until(times, instance->node, sort_queue_first_time(sorter->queue))) {
+        !node_times_idle_until(times, instance->node, next.time_ms)) {
         return false;
     }
     if (node_times_is_limited(times, instance->node) && task_waits_for_table(instance)) {
@@ -479,7 +610,7 @@ bool task_release_is_due(struct instance *instance, bool upstream_may_send)
     }
     node_times_close(
         times, instance->node,
-        smaller(sort_queue_first_time(sorter->queue), sort_queue_first_record_time(sorter->queue)));
+        smaller(sort_queue_first_time(next.queue), sort_queue_first_record_time(next.queue)));
     return true;
 }
 
@@ -519,12 +650,32 @@ static void complete_item(const struct task *task, struct sort_item *item)
     }
 }
 
+/* The deletion leaves even if it fails, so the removal is not undone. */
+static enum status forget_deleted_key(struct instance *instance, const struct sort_item *item,
+                                      struct error *error)
+{
+    struct sort_key last;
+    find_deleted_key(instance, &item->record, &last);
+    return last.time_ms < 0 || sort_key_is_before(&item->key, &last)
+               ? STATUS_OK
+               : task_put_without_undo(instance->task, ORDER_TABLE,
+                                       deleted_key_name(instance, &item->record), (struct bytes){0},
+                                       error);
+}
+
 enum status task_begin_release(struct instance *instance, struct error *error)
 {
     struct task *task = instance->task;
     struct sorter *sorter = instance->sorter;
     struct sort_item *item = task->work->released = arena_take(&task->arena, sizeof *item);
-    TRY(sort_queue_peek(sorter->queue, task->tables[ORDER_TABLE].table, &task->arena, item, error));
+    task->sorting->releasing = find_next(instance);
+    TRY(sort_queue_peek(task->sorting->releasing.queue, task->tables[ORDER_TABLE].table,
+                        &task->arena, item, error));
+    if (task->sorting->releasing.queue != sorter->queue) {
+        item->time_ms = item->key.time_ms;
+        item->arrival |= DELETION_ARRIVAL;
+        TRY(sorter->order_ms > 0 ? forget_deleted_key(instance, item, error) : STATUS_OK);
+    }
     complete_item(task, item);
     task->work->releasing = instance;
     task->work->timer = release_identity(instance, item);
@@ -558,16 +709,20 @@ enum status task_release(struct task *task, uint32_t flags)
         return task_fail(task, instance->node, STATUS_BAD_RECORD, ERROR_OPERATOR,
                          "the record has waited for an input that the operator no longer has");
     }
-    int64_t time_ms = add_capped(item->key.time_ms, order_ms);
-    node_times_fire_until(task->times, instance_run_time(instance, task_next_release(instance)));
+    int64_t time_ms = add_capped(task->sorting->releasing.time_ms, order_ms);
+    node_times_fire_until(task->times, instance_run_time(instance, add_capped(time_ms, 1)));
     order_begin_release(task->order, &item->key, time_ms);
     task->work->record_time.ms =
         item->time_ms < 0 ? NO_TIME : smaller(time_ms, add_capped(item->time_ms, order_ms));
     task->work->record_time.counts = item->counts;
+    task->work->record_time.deletion =
+        item->deletion == NO_DELETION ? NO_DELETION : DELETION_SORTED;
     /* In a test, a value that is not shared gets a copy of its exact size (loans.c). */
     task->shared.value = task->exact_loans ? (leat_bytes){0} : record.value;
     task->shared.picks.scanned = NULL;
-    watch_order(instance, &record, &item->key, item->time_ms, -1);
+    if (task->sorting->releasing.queue == instance->sorter->queue) {
+        watch_order(instance, &record, &item->key, item->time_ms, -1);
+    }
 
     uint32_t taken = node_times_input(task->times);
     node_times_set_input(task->times, item->input == SORT_NO_INPUT ? taken : item->input);
@@ -626,13 +781,12 @@ struct sorter_view task_view_sorter(const struct instance *instance)
     if (sorter == NULL) {
         return (struct sorter_view){0, INT64_MAX, NO_TIME};
     }
-    return (struct sorter_view){sort_queue_count(sorter->queue),
-                                sort_queue_first_time(sorter->queue),
+    return (struct sorter_view){count_waiting(sorter), find_next(instance).time_ms,
                                 sort_queue_newest_time(sorter->queue)};
 }
 
 void task_drain_sorter(struct instance *instance)
 {
-    instance->sorter->draining = sort_queue_count(instance->sorter->queue) > 0;
+    instance->sorter->draining = count_waiting(instance->sorter) > 0;
     task_reschedule(instance->task);
 }

@@ -83,7 +83,7 @@ enum status task_begin_release(struct instance *instance, struct error *error);
 /** Processes the record of task_begin_release, with `flags` added (record/extensions/flags.h). */
 enum status task_release(struct task *task, uint32_t flags);
 
-/** Allocates the name that begins the store keys of a node's sorter. */
-char *sorter_name(const struct config_operator *node);
+/** Returns whether a stored queue of this name belongs to the node's sorter. */
+bool sorter_has_queue(const struct config_operator *node, const char *name);
 
 #endif

@@ -283,6 +283,8 @@ static enum status open_node(const struct config_reader *reader, struct config *
     struct config_formats *formats =
         sink ? &config->sinks[node->index].formats : &config->sources[node->index].formats;
     formats->key.is_key = true;
+    formats->value.options.dates_deletions =
+        !sink && config->sources[node->index].timestamp != NULL;
     struct site sites[] = {{reader, config_node_child(node, "key_format"), &formats->key, sink},
                            {reader, config_node_child(node, "format"), &formats->value, sink}};
     enum status status = STATUS_OK;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a worker learns of event time when it looks, on a clock that the test moves. */
 #include "base/log.h"
+#include "engine/time/headers.h"
 #include "engine/time/watermark.h"
 #include "task/time/scheduler.h"
 #include "task/time/timer.h"
@@ -537,6 +538,7 @@ static void send_mebibytes(struct assigned_task *writer, int count, int64_t time
         struct task_output output = {.record = {.value = {"", 1 << 20}, .timestamp_ms = time_ms},
                                      .time_ms = time_ms,
                                      .sort_key = {"", 1}};
+        output.topic = program->graph->nodes[graph_find(program->graph, "by")].topic;
         watermark_add_header(writer, &output);
     }
 }

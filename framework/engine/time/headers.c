@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/time/headers.h"
+
+#include "base/bounds.h"
+
+#include <string.h>
+
+enum { OWN_HEADERS = 3, TIME_SIZE = 8 };
+
+/* The readers of a timed repartition decide by the record time whether a record is late. A record
+   without a timestamp gets one from the broker, which is no record time either. */
+void headers_add(struct task_output *output, bool timed, struct arena *arena)
+{
+    leat_record *record = &output->record;
+    bool needs_time =
+        timed && (record->timestamp_ms != output->time_ms || output->time_ms == NO_TIME);
+    bool needs_key = timed && output->sort_key.data != NULL;
+    if (!needs_time && !needs_key && output->deletion == NO_DELETION) {
+        return;
+    }
+    leat_header *headers =
+        arena_take(arena, (record->header_count + OWN_HEADERS) * sizeof *headers);
+    if (record->header_count > 0) {
+        memcpy(headers, record->headers, record->header_count * sizeof *headers);
+    }
+    if (output->deletion != NO_DELETION) {
+        headers[record->header_count++] = (leat_header){DELETION_HEADER, {&output->deletion, 1}};
+    }
+    if (needs_key) {
+        headers[record->header_count++] =
+            (leat_header){SORT_HEADER, {output->sort_key.data, output->sort_key.size}};
+    }
+    if (needs_time) {
+        uint8_t *time = arena_take(arena, TIME_SIZE);
+        put_u64(time, (uint64_t)output->time_ms);
+        headers[record->header_count++] = (leat_header){TIME_HEADER, {time, TIME_SIZE}};
+    }
+    record->headers = headers;
+}
+
+/* Takes off the last header if it has this name, and this size unless that is 0. */
+static inline const leat_bytes *take_last(leat_record *record, const char *name, size_t size)
+{
+    const leat_header *last =
+        record->header_count == 0 ? NULL : &record->headers[record->header_count - 1];
+    if (last == NULL || (size != 0 && last->value.size != size) || strcmp(last->name, name) != 0) {
+        return NULL;
+    }
+    record->header_count -= 1;
+    return &last->value;
+}
+
+struct record_time headers_take(leat_record *record, struct bytes *sort_key)
+{
+    struct record_time time = {record->timestamp_ms, true};
+    const leat_bytes *value = take_last(record, TIME_HEADER, TIME_SIZE);
+    if (value != NULL) {
+        time.ms = larger((int64_t)get_u64(value->data), NO_TIME);
+    }
+    value = take_last(record, SORT_HEADER, 0);
+    if (value != NULL) {
+        *sort_key = (struct bytes){value->data, value->size};
+    }
+    value = take_last(record, DELETION_HEADER, 1);
+    if (value != NULL) {
+        bool unsorted = *(const uint8_t *)value->data == DELETION_UNSORTED;
+        time.counts = false;
+        time.deletion = unsorted ? DELETION_UNSORTED : DELETION_SORTED;
+    }
+    return time;
+}
+
+bool headers_mark_deletion(const struct broker_record *record)
+{
+    for (uint32_t i = 0; i < record->header_count; i++) {
+        const struct header *header = &record->headers[i];
+        if (header->value.size == 1 && strcmp(header->name, DELETION_HEADER) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
