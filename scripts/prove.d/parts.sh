@@ -151,12 +151,12 @@ group others 'all other tests with the label prove' "${unclaimed[@]}" -E "$pages
 load=busy part seeds-rest dev 'simulated seeds 1,001 to 2,500' "${forking[@]}" "$tests/simulate" --seeds 1001..2500 --parallel "$cores"
 rare=yes load=busy part seeds-fixed dev 'simulated seeds 2,501 to 10,000' "${forking[@]}" "$tests/simulate" --seeds 2501..10000 --parallel "$cores"
 
-# A core gets through about 40 jobs in a minute, and the three kinds share the time.
+# A core gets through about 40 jobs in a minute, and the four kinds share the time.
 new_jobs() {
     local first=$((first_seed + ($1 - 1) * 10000000)) kind
-    for kind in oracle plugins graphs; do
+    for kind in oracle plugins graphs deletions; do
         load=busy part "new-jobs/$kind-$1" dev "random jobs from seed $first" tests/random_jobs/random_jobs.py --kind "$kind" \
-            --seeds "$first..$((first + $2 * 13 * cores - 1))" --parallel $((4 * cores)) --shrink
+            --seeds "$first..$((first + $2 * 10 * cores - 1))" --parallel $((4 * cores)) --shrink
     done
 }
 # A core gets through about 800 seeds in a minute. With a count, other parts beside this one cost it no seeds.

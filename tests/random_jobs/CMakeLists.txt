@@ -27,8 +27,11 @@ leat_add_script_test(random_changes_more LABEL random_jobs prove TIMEOUT 1800 CO
 leat_add_script_test(random_splits LABEL random_jobs TIMEOUT 900 COMMAND "${tester}" --kind splits --seeds 1..12 --parallel 6)
 leat_add_script_test(random_splits_more LABEL random_jobs prove TIMEOUT 1800 COMMAND "${tester}" --kind splits --seeds 13..650 --parallel 8 --shrink)
 leat_add_script_test(random_split_graphs LABEL random_jobs prove TIMEOUT 1800 COMMAND "${tester}" --kind split_graphs --seeds 1..200 --parallel 8 --shrink)
+leat_add_script_test(random_deletions LABEL random_jobs TIMEOUT 900 COMMAND "${tester}" --kind deletions --seeds 1..10 --parallel 6)
+leat_add_script_test(random_deletions_more LABEL random_jobs prove TIMEOUT 1800 COMMAND "${tester}" --kind deletions --seeds 11..400 --parallel 8 --shrink)
 leat_add_script_test(random_swarm LABEL random_jobs prove TIMEOUT 1800 COMMAND "${tester}" --kind swarm --seeds 1..300 --parallel 8 --shrink)
-leat_add_script_test(random_jobs_planted LABEL random_jobs COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/planted.py")
+leat_add_script_test(random_jobs_planted LABEL random_jobs COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/planted.py" Planted)
+leat_add_script_test(random_deletions_planted LABEL random_jobs prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/planted.py" PlantedInDeletions)
 # Each is a part of scripts/prove, which has 30 minutes.
 foreach(first RANGE 81 2080 500)
     math(EXPR last "${first} + 499")

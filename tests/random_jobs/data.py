@@ -90,9 +90,13 @@ class Data:
                  "value": None if self.random.random() < 0.15 else self.value(timestamp_ms),
                  "timestamp_ms": timestamp_ms, "arrival": arrival} for arrival, timestamp_ms in self.times(self.count // 2, 0)]
 
+    def shift_ms(self):
+        """It moves a table before or after all records."""
+        return self.random.choice((-1, 1)) * (self.span + 30) * self.unit_ms
+
     def loaded_table(self):
         """All its rows are there before the first run. They may be newer than all records, as after `produce`."""
-        shift_ms = self.random.choice((-1, 1)) * (self.span + 30) * self.unit_ms
+        shift_ms = self.shift_ms()
         return [record | {"arrival": 0, "timestamp_ms": record["timestamp_ms"] + shift_ms} for record in self.table()]
 
     def refreshed_table(self):

@@ -8,13 +8,16 @@ import copy
 import dataclasses
 import random
 
+import connector
 import data
+import draw_deletions
 import draw_keyed
 import draw_nodes
 import draw_plugins
 import draw_sql
 from draw_nodes import Flow
 from oracle import Oracle, feeds_of
+from oracle_deletions import OpenPlace
 from results import Undetermined
 
 MOST_RESULTS = 800
@@ -24,6 +27,7 @@ class Drawing:
     """A job that is being drawn."""
 
     NODE_COUNTS = 1, 2, 2, 3, 3, 4, 5
+    CONNECTED = 0.5  # The share of the tables that come from a connector.
 
     def __init__(self, seed):
         self.random = random.Random(f"job {seed}")
@@ -51,6 +55,25 @@ class Drawing:
         self.topology["sources"][name]["topic"] = name
         self.job["records"][name] = records
         return Flow(name, data.FIELDS, **facts)
+
+    def changes(self, disorder_ms=0, shift_ms=0, may_be_debezium=True):
+        """A source with a time field and deletions. Only one node may read it, for which `results_of` may remove deletions."""
+        keys, records = connector.send(self.data, connector.draw_changes(self.data, disorder_ms, shift_ms), may_be_debezium)
+        flow = self.source(records, placement="hashed", disorder_ms=disorder_ms, in_time_order=disorder_ms == 0)
+        self.topology["sources"][flow.name] |= keys
+        return flow
+
+    def new_table(self):
+        flow = self.changes() if self.chance(self.CONNECTED) else self.source(self.data.table())
+        return Flow(flow.name, flow.fields, is_table=True, placement="hashed")
+
+    def loaded_table(self):
+        if not self.chance(self.CONNECTED):
+            return self.source(self.data.loaded_table(), placement="hashed")
+        flow = self.changes(shift_ms=self.data.shift_ms())
+        for record in self.job["records"][flow.name]:
+            record["arrival"] = 0
+        return flow
 
     def stream(self):
         """Mostly the newest stream, so that jobs grow deep."""
@@ -87,9 +110,9 @@ class Drawing:
             return self.random.choice(tables)
         if may_be_mixed and self.chance(0.5) and (flow := self.rekeyed_stream()):
             return flow
-        flow = self.source(self.data.table(), is_table=True, placement="hashed")
+        flow = self.new_table()
         if may_be_mixed and self.chance(0.2):
-            return dataclasses.replace(flow, name=[flow.name, self.source(self.data.table()).name], is_mixed=True)
+            return dataclasses.replace(flow, name=[flow.name, self.new_table().name], is_mixed=True)
         return flow
 
     def rekeyed_stream(self):
@@ -120,13 +143,24 @@ class Drawing:
         """How often each kind of node is drawn, for this place in a job of `count` nodes."""
         return self.weights
 
+    def results_of(self, name):
+        """A deletion whose place would leave the results open is taken out of its source, with the tombstone after it."""
+        while True:
+            try:
+                return self.oracle.output(name)
+            except OpenPlace as error:
+                records = self.job["records"][error.change.source]
+                removed = records[error.change.offset]["key"], error.change.arrival, None
+                records[:] = [record for record in records if (record["key"], record["arrival"], record["value"]) != removed]
+                del self.oracle.outputs[error.change.source]
+
     def try_node(self, weights):
         """A node that is refused stays in the topology, until `prune` finds that nothing reads it."""
         (draw_node,) = self.random.choices(list(weights), weights.values())
         node, flow = draw_node(self)
         flow = dataclasses.replace(self.add_clauses(node, flow), name=self.add("operators", node))
         try:
-            if not 0 < len(self.oracle.output(flow.name)) <= MOST_RESULTS:
+            if not 0 < len(self.results_of(flow.name)) <= MOST_RESULTS:
                 return None
         except Undetermined:
             return None
@@ -172,12 +206,24 @@ class PluginDrawing(Drawing):
 class KeyedDrawing(PluginDrawing):
     """The plugin is a keyed one. The other nodes are often windows, joins or further keyed plugins."""
 
-    PLUGINS = draw_keyed.WEIGHTS
+    PLUGINS = draw_keyed.WEIGHTS | dict.fromkeys(draw_deletions.KEYED, 1)
 
     def __init__(self, seed):
         super().__init__(seed)
         self.weights |= {draw_nodes.window: 20, draw_nodes.join_streams: 12, draw_plugins.timed: 4, draw_keyed.keyed: 35,
                          draw_keyed.keyed_pair: 8}
+
+
+class DeletionDrawing(Drawing):
+    """The first node reads deletions with a time field."""
+
+    NODE_COUNTS = 1, 1, 1, 2
+    CONNECTED = 1
+    READERS = draw_deletions.WEIGHTS | {draw_nodes.join_table: 1.5, draw_nodes.join_tables: 1.5, draw_nodes.totals_of_rows: 1,
+                                        draw_nodes.filtered_table: 0.3, draw_plugins.timed_with_table: 1}
+
+    def weights_at(self, place, _count):
+        return self.weights if place else self.READERS
 
 
 def prune(job, names):

@@ -291,7 +291,7 @@ def join_table(drawing):
     if drawing.chance(0.6):
         history_ms = max(grace_ms(drawing, left), 1)
         params["history"], extra_ms = ms(history_ms), max(left.delay_ms - history_ms, 0)
-    right = drawing.source(drawing.data.table() if "history" in params else drawing.data.loaded_table(), placement="hashed")
+    right = drawing.new_table() if "history" in params else drawing.loaded_table()
     keys, flow = {"left": join_key(drawing, left), "right": "key"}, replace(left, own_width=False, placement="scattered")
     if "history" not in params and drawing.chance(0.3) and (field := draw_sql.field(drawing, left, "group")):
         params["key"], right, keys, flow = field, broadcast(drawing, right), {}, left
@@ -312,9 +312,9 @@ def join_tables(drawing):
     left, right = drawing.table(), drawing.table()
     # Rows from several partitions give the join a sorter, which would rightly warn of disorder on its other side.
     if left.is_mixed and right.disorder_ms:
-        right = drawing.source(drawing.data.table(), is_table=True, placement="hashed")
+        right = drawing.new_table()
     elif right.is_mixed and left.disorder_ms:
-        left = drawing.source(drawing.data.table(), is_table=True, placement="hashed")
+        left = drawing.new_table()
     params = {"type": drawing.random.choice(("inner", "left", "outer"))}
     keys, flow = {"left": "key", "right": "key"}, Flow("", {}, is_table=True, placement="hashed")
     field = draw_sql.field(drawing, left, "group")

@@ -92,8 +92,7 @@ def timed_on_one_partition(drawing):
 def timed_with_table(drawing):
     """The rows must not move the time, nor let a record overtake a timer."""
     left = drawing.stream()
-    rows = drawing.data.refreshed_table() if drawing.chance(0.6) else drawing.data.loaded_table()
-    right = drawing.source(rows, placement="hashed")
+    right = drawing.source(drawing.data.refreshed_table(), placement="hashed") if drawing.chance(0.6) else drawing.loaded_table()
     params, keys = draw_for(drawing, left, may_be_python=False)
     node, _ = join_node(drawing, "timed_with_table", left, right, params, {"left": join_key(drawing, left), "right": "key"})
     node |= keys

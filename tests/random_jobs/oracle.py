@@ -3,15 +3,17 @@
 
 Each operator is a function of its parameters and of all records of its inputs.
 """
+import math
 import sqlite3
 
 from expressions import evaluate, holds, key_text, parse, project, query
 from oracle_aggregate import aggregate, windows, with_lateness
 from oracle_clock import clock_of, pulled_plugins
+from oracle_deletions import need_sorted_places, placed, row_at
 from oracle_keyed import keyed
 from oracle_timed import Unfinished, timed
 from results import FAILED, Record, Table, Undetermined, as_table, by_key, in_order, milliseconds, need_keys
-from user_plugins import IN_C, TIMED
+from user_plugins import IN_C, LOOKUPS, TIMED
 
 
 def sql(params, records):
@@ -78,13 +80,13 @@ def partner_key(params, record):
 
 
 def join_table(params, left, right):
-    """Without `history`, the table must be complete before the first run."""
+    """Without `history`, the table must be complete before the first run, unless the node has "x-started"."""
     versions = {key: in_order(group) for key, group in by_key(right).items()}
     results = []
     for record in left:
-        rows = [row.value for row in versions.get(partner_key(params, record), [])
-                if "history" not in params or row.timestamp <= record.timestamp]
-        row = rows[-1] if rows else None
+        time_ms = record.timestamp if "history" in params or params["x-started"] else math.inf
+        row = row_at(versions.get(partner_key(params, record), []), time_ms, "history" in params,
+                     milliseconds(params.get("wait", "0ms")))
         if row is not None or params["type"] == "left":
             results.append(record._replace(value={"left": record.value, "right": row}))
     return results
@@ -142,7 +144,9 @@ class Oracle:
         """All that the source, repartition or operator of this name gives. Undetermined: the job has no single result."""
         if name not in self.outputs:
             topology = self.job["topology"]
-            if name in topology["sources"]:
+            if any("sent_ms" in record for record in self.job["records"].get(name, [])):
+                self.outputs[name] = placed(name, self.job["records"][name])
+            elif name in topology["sources"]:
                 self.outputs[name] = [Record(record["key"], parse(record["value"]), record["timestamp_ms"])
                                       for record in self.job["records"][name]]
             elif name in topology["repartitions"]:
@@ -165,6 +169,7 @@ class Oracle:
             records = [record for record, is_late in with_lateness(node["params"], records) if is_late == late]
         if node["params"].get("table") or node["use"] == "join_tables":
             need_keys(self.updates(feeds))
+            need_sorted_places(records)
             records = as_table(records)
         if where:
             records = [record for record in records if holds(where, record)]
@@ -199,7 +204,7 @@ class Oracle:
         for plugin in pulled_plugins(self.job, name):
             self.compute(plugin, is_pulled=True)
         sides = ("left", "right") if isinstance(node["from"], dict) else (None,)
-        params = node["params"] | {"x-behind-end": self.is_behind_end(node)}
+        params = node["params"] | {"x-behind-end": self.is_behind_end(node), "x-started": "x-started" in node}
         if node["use"] in IN_C:
             clock = clock_of(self.job, name, is_pulled)
             params |= {"x-lag": node.get("x-lag", 0), "x-clock": clock, "x-window-end": self.last_window_end(node, clock),
@@ -225,6 +230,13 @@ def unfinished_plugins(job):
         if node["use"] in TIMED:
             oracle.output(name)
     return oracle.unfinished
+
+
+def may_come_late(job):
+    """Whether a change of a lookup table arrives after its time and the `wait`. It may get a warning, but changes no result."""
+    return any(record["arrival"] > record["timestamp_ms"] + milliseconds(node["params"].get("wait", "0ms"))
+               for node in job["topology"]["operators"].values() if node["use"] in LOOKUPS
+               for record in job["records"].get(node["from"]["right"], []))
 
 
 def is_determined(job):

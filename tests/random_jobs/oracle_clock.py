@@ -2,13 +2,14 @@
 """Finds what moves the watermark of a node. A plugin's ticks count from its first time, and its last timers depend on its end."""
 import collections
 
-from user_plugins import IN_C
+from connector import is_deletion
+from user_plugins import IN_C, LOOKUPS
 
 # One input of a node or of a repartition. `side` is None unless the node has two inputs.
 Step = collections.namedtuple("Step", "name node side")
 Path = collections.namedtuple("Path", "source steps")
 Clock = collections.namedtuple("Clock", [
-    "times",  # The timestamps of all sources upstream, apart from lookup tables.
+    "times",  # The timestamps of all sources upstream, apart from lookup tables and deletions.
     "is_shared",  # All records come through a repartition, so all tasks have one watermark.
     "is_one_partition",  # All records are in one partition.
     "is_direct",  # The node reads one source itself, and has no duration in `order`.
@@ -28,7 +29,7 @@ def paths_to(job, name):
     node = (topology["operators"] | topology["repartitions"])[name]
     inputs = node["from"] if isinstance(node["from"], dict) else {None: node["from"]}
     return [Path(path.source, [*path.steps, Step(name, node, side)]) for side, feeds in inputs.items()
-            if side != "right" or node["use"] not in ("join_table", "timed_with_table")
+            if side != "right" or node["use"] not in LOOKUPS
             for feed in ([feeds] if isinstance(feeds, str) else feeds) for path in paths_to(job, feed)]
 
 
@@ -53,7 +54,7 @@ def pulled_plugins(job, name):
 def clock_of(job, name, is_pulled):
     paths = paths_to(job, name)
     sources = {path.source for path in paths}
-    records = [record for source in sources for record in job["records"][source]]
+    records = [record for source in sources for record in job["records"][source] if not is_deletion(record)]
     slots = {record.get("slot") for record in records}
     is_one_partition = len(slots) == 1 and None not in slots
     is_shared = all(any(map(repartitions, path.steps)) for path in paths)

@@ -4,6 +4,7 @@
 - A key's timer for T comes after its records before T, and before those at T. Its timers of one time go by their ids.
 - A timer that a record sets for its own time or earlier is a part of that record. Its periods begin after the record.
 - A record or timer that fails changes nothing, and gives no result. A periodic timer goes on after that.
+- A deletion in a source with `timestamp` fires no timer that was set before it, and does not move the end of the input.
 - At the end all timers fire, a periodic one up to the period in which the input has ended.
 """
 import collections
@@ -11,6 +12,7 @@ import dataclasses
 import math
 
 from expressions import evaluate
+from oracle_deletions import OpenPlace, is_deletion, need_sorted_places
 from oracle_timed import end_of_input
 from results import FAILED, Record, Undetermined, by_key, in_order, milliseconds
 
@@ -205,9 +207,10 @@ class Host:
         self.params, self.key, self.end_ms, self.is_end_known = params, key, end_ms, is_end_known
         self.state, self.results = State(), []
 
-    def take_due(self, until_ms):
+    def take_due(self, until_ms, spared=()):
         """The first timer up to this time, or None. A periodic one is set again before its callback, which may cancel it."""
-        while (timer := min(self.state.timers.values(), default=None)) and timer.time_ms <= until_ms:
+        while timer := min((timer for timer in self.state.timers.values()
+                            if timer.time_ms <= until_ms and not any(timer is other for other in spared)), default=None):
             del self.state.timers[timer.id]
             if not timer.interval_ms:
                 return timer
@@ -235,34 +238,50 @@ class Host:
 
     def process(self, record, input_):
         """The results of the record and of its timers in the past, or None if one of them fails."""
+        earlier = list(self.state.timers.values())
         call = Call(self.params, self.state, record.timestamp, record.timestamp, is_timer=False)
         results = [Record(self.key, value, record.timestamp) for value in call.process(record, input_)]
         if call.has_failed:
             return None
-        while timer := self.take_due(record.timestamp):
+        while timer := self.take_due(record.timestamp, spared=earlier):
             if (more := self.fire(timer, record.timestamp)) is None:
                 return None
             results += more
         return results
 
+    def advance_to_deletion(self, deletion):
+        """The rows of other keys fire the timers before it, if they are sure to move the watermark of this key's task."""
+        clock, change = self.params["x-clock"], deletion.change
+        if clock.is_shared or clock.is_one_partition:
+            self.advance(min(change.watermark_ms, change.earliest_ms))
+        if any(timer.time_ms <= change.latest_ms for timer in self.state.timers.values()):
+            raise OpenPlace(deletion)
+
     def run(self, records):
         """The value of each record is a pair of its input and its real value."""
-        for record in records:
-            self.advance(record.timestamp)
-            input_, value = record.value
-            self.settle(self.state.copy(), self.process(record._replace(value=value), input_))
+        for paired in records:
+            input_, value = paired.value
+            record = paired._replace(value=value)
+            if is_deletion(record):
+                self.advance_to_deletion(record)
+                record = record._replace(timestamp=record.change.time_ms)
+            else:
+                self.advance(record.timestamp)
+            self.settle(self.state.copy(), self.process(record, input_))
         self.advance(math.inf)
         return self.results
 
 
 def keyed(params, *inputs):
     records = [record._replace(value=(input_, record.value)) for input_, each in enumerate(inputs) for record in each]
-    least_ms, greatest_ms = end_of_input(params | {"time": "releases", "timeout": "1ms", "every": "1ms"}, records)
+    need_sorted_places([record for each in inputs for record in each])
+    rows = [record for each in inputs for record in each if not is_deletion(record)]
+    least_ms, greatest_ms = end_of_input(params | {"time": "releases", "timeout": "1ms", "every": "1ms"}, rows)
     has_known_end = params["x-clock"].has_known_end
     results = [FAILED for record in records if record.key is None]
     for key, group in by_key(record for record in records if record.key is not None).items():
         ordered = in_order(group)
-        end_ms = least_ms if has_known_end else ordered[-1].timestamp
+        end_ms = least_ms if has_known_end else max((row.timestamp for row in rows if row.key == key), default=0)
         results += Host(params, key, end_ms, has_known_end and least_ms == greatest_ms).run(ordered)
     if FAILED in results and not params["x-may-fail"]:
         raise Undetermined("the run would stop at a failed record")

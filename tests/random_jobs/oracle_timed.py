@@ -10,7 +10,8 @@ import collections
 import math
 
 from expressions import evaluate
-from results import Record, Undetermined, as_table, by_key, in_order, milliseconds
+from oracle_deletions import row_at
+from results import Record, Undetermined, by_key, in_order, milliseconds
 
 MODULUS = 1009
 
@@ -22,8 +23,8 @@ class Unfinished(list):
 class Key:
     """The plugin, for one key."""
 
-    def __init__(self, params, key, row):
-        self.params, self.key, self.row = params, key, row
+    def __init__(self, params, key, versions):
+        self.params, self.key, self.versions = params, key, versions
         self.timeout_ms = milliseconds(params.get("timeout", "0ms"))
         self.count = self.checksum = self.reports_left = 0
         self.timer_ms = math.inf
@@ -34,7 +35,8 @@ class Key:
         self.results.append(Record(self.key, value, time_ms))
 
     def process(self, record):
-        number = int(evaluate(self.params["field"], record) or 0) + (self.row.value["id"] if self.row else 0)
+        row = row_at(self.versions, record.timestamp if self.params["x-started"] else math.inf, has_history=False)
+        number = int(evaluate(self.params["field"], record) or 0) + (row["id"] if row else 0)
         self.count, self.checksum = self.count + 1, (self.checksum * 31 + number) % MODULUS
         effect = "sets" if self.timer_ms == math.inf else self.params.get("next_record", "moves")
         if effect == "cancels":
@@ -85,8 +87,8 @@ def tick_times(params, clock, end_ms):
     return [time_ms for time_ms in ticks if time_ms in newest or time_ms > end_ms]
 
 
-def run_key(params, key, records, row, end_ms):
-    plugin, ticks = Key(params, key, row), collections.deque(tick_times(params, params["x-clock"], end_ms))
+def run_key(params, key, records, versions, end_ms):
+    plugin, ticks = Key(params, key, versions), collections.deque(tick_times(params, params["x-clock"], end_ms))
     for record in records:
         time_ms = record.timestamp + params["x-lag"]
         plugin.advance(ticks, time_ms - 1)
@@ -118,13 +120,13 @@ def beyond(params, end_ms):
 
 def timed(params, records, table=()):
     """"x-lag" says by how much less the timers wait than the records do, since the plugin has declared a grace."""
-    rows = {row.key: row for row in as_table(table)}
+    versions = {key: in_order(group) for key, group in by_key(table).items()}
     least_ms, greatest_ms = end_of_input(params, records)
     results, is_unfinished = [], False
     for key, group in by_key(record for record in records if record.key).items():
         ordered = in_order(group)
         ends = (least_ms, greatest_ms) if params["x-clock"].has_known_end else (ordered[-1].timestamp, beyond(params, least_ms))
-        plugins = [run_key(params, key, ordered, rows.get(key), one) for one in ends]
+        plugins = [run_key(params, key, ordered, versions.get(key, []), one) for one in ends]
         if plugins[0].results != plugins[-1].results:
             raise Undetermined("the results depend on where the input of a task ends")
         results += plugins[0].results

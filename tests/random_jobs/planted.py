@@ -2,15 +2,18 @@
 # SPDX-License-Identifier: Apache-2.0
 """Tests the tester. The program gets a job that is slightly wrong, and the first seeds must show that."""
 import copy
+import json
 import unittest
 
+import connector
 import ways
+from deletions import INCIDENTS, PURGED, DeletionJudge, IncidentTrial, draw_deletion_job
 from draw import Drawing, PluginDrawing, draw_job
 from random_jobs import work_in_memory
 from results import milliseconds
 from shrink import shrink
 from splitting import SplitJudge, growing
-from verdict import Judge
+from verdict import LATE_CHANGE, Judge
 
 SEEDS = range(1, 151)
 
@@ -55,6 +58,60 @@ def telling_keys(fault):
 
 def each_source(change):
     return lambda job: job | {"records": {name: change(records) for name, records in job["records"].items()}}
+
+
+def dated_by_broker(records):
+    return [record | {"event": record["event"] | {"source": {}}} if "event" in record else record for record in records]
+
+
+def deletions_sorted_by_time(records):
+    """A deletion leaves its place for that of its timestamp, behind the rows that followed it."""
+    return sorted(records, key=lambda record: record["timestamp_ms" if connector.is_deletion(record) else "arrival"])
+
+
+class BusyPurge(IncidentTrial):
+    """Each deletion keeps its partition busy and moves no time, as an old row does."""
+
+    patience_seconds = 6
+
+    def purge_lines(self, table, number):
+        row = {"key": f"{PURGED}{number}", "value": json.dumps({"t": 1}), "sent_ms": 1}
+        event = {"event": {"op": "u"}} if "format" in self.topology["sources"][table] else {}
+        return [self.line(table, row | event), *super().purge_lines(table, number)]
+
+
+class SilentOutage(IncidentTrial):
+    def after_last_run(self, _):
+        self.log = "\n".join(line for line in self.log.splitlines() if LATE_CHANGE not in line)
+
+
+class PlantedInDeletions(unittest.TestCase):
+    """There is one fault for each rule of deletions."""
+
+    def find(self, judge, incident, text):
+        seeds = (seed for seed in SEEDS if INCIDENTS.get(seed % 10) == incident)
+        jobs = ((job, seed) for seed in seeds if judge.plant(job := draw_deletion_job(seed)) != job or incident)
+        failures = (judge.try_job(job, seed) if incident else judge.try_way(job, ways.backlog(2)) for job, seed in jobs)
+        failure = next((failure for failure in failures if failure and text in failure.kind + failure.text), None)
+        self.assertIsNotNone(failure, "no seed shows the fault")
+        self.assertIsNone(DeletionJudge().try_way(failure.job, failure.way))
+
+    def find_in_incident(self, trial_class, incident, text):
+        judge = DeletionJudge()
+        judge.trial_class = trial_class
+        self.find(judge, incident, text)
+
+    def test_a_deletion_with_the_time_of_the_broker(self):
+        self.find(DeletionJudge(plant=each_source(dated_by_broker)), None, "results differ")
+
+    def test_a_deletion_that_outlasts_a_later_row(self):
+        self.find(DeletionJudge(plant=each_source(deletions_sorted_by_time)), None, "results differ")
+
+    def test_a_purge_that_holds_up_the_stream(self):
+        self.find_in_incident(BusyPurge, "purge", "the results do not come")
+
+    def test_late_changes_without_a_warning(self):
+        self.find_in_incident(SilentOutage, "outage", "no warning of the late changes")
 
 
 class Planted(unittest.TestCase):

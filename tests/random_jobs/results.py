@@ -4,7 +4,13 @@ import collections
 import itertools
 from decimal import Decimal
 
-Record = collections.namedtuple("Record", "key value timestamp")
+Record = collections.namedtuple("Record", "key value timestamp change", defaults=[None])
+# What oracle_deletions.py knows of a record from a connector. Only a deletion has the last three fields.
+Change = collections.namedtuple("Change", [
+    "source", "offset", "time_ms", "arrival",
+    "earliest_ms", "latest_ms",  # The span in which it may stand.
+    "watermark_ms",  # The largest time of the rows before it.
+], defaults=[None] * 3)
 
 
 # It stands for a record or a result that failed.
@@ -19,7 +25,7 @@ class Table(list):
     """The final rows of a table, as records without timestamps. A stream is a plain list, in no particular order."""
 
     def __init__(self, records=(), updates=None):
-        super().__init__(record._replace(timestamp=None) for record in records)
+        super().__init__(record._replace(timestamp=None, change=None) for record in records)
         self.updates = updates  # How many records lead to these rows, if that is known.
 
 
@@ -35,9 +41,11 @@ def by_key(records):
 
 
 def in_order(records):
-    """The records of one key, for a node that needs their order."""
+    """The records of one key, for a node that needs their order. The changes of a key in one source keep theirs."""
     records = sorted(records, key=lambda record: record.timestamp)
-    if any(one.timestamp == other.timestamp and one != other for one, other in itertools.pairwise(records)):
+    if any(one.timestamp == other.timestamp and one != other
+           and not (one.change and other.change and one.change.source == other.change.source)
+           for one, other in itertools.pairwise(records)):
         raise Undetermined("two records of a key have the same timestamp")
     return records
 
@@ -87,6 +95,6 @@ def differences(expected, written, with_timestamps=True):
             examples[identity] = record
     for identity, count in counts.items():
         if count:
-            key, value, timestamp = examples[identity]
+            key, value, timestamp, _ = examples[identity]
             lines.append(f"{abs(count)} {'missing' if count < 0 else 'too many'}: {shown(key)} {shown(value)} at {timestamp}")
     return lines

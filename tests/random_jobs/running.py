@@ -10,6 +10,7 @@ import threading
 import time
 import uuid
 
+import connector
 import harness
 import user_plugins
 from data import START_MS
@@ -31,6 +32,11 @@ def holds_results(topology):
     return any(node["params"].keys() & {"window", "until", "wait", "after"} or node.get("order", "time") != "time"
                or timers_give_results(node["params"]) or node["use"] in user_plugins.KEYED
                for node in topology["operators"].values())
+
+
+def needs_first_run(topology):
+    """A node with "x-started" must not load its table to the end, as it does in a first run and in `topology try`."""
+    return any("x-started" in node for node in topology["operators"].values())
 
 
 class Trial:
@@ -75,8 +81,9 @@ class Trial:
 
     def line(self, source, record):
         # A source that takes its time from the value must not be able to lean on the broker's timestamp.
-        timestamp_ms = START_MS if "timestamp" in self.topology["sources"][source] else record["timestamp_ms"]
-        return {"key": record["key"], "value": record["value"], "timestamp_ms": timestamp_ms}
+        has_field = "timestamp" in self.topology["sources"][source]
+        timestamp_ms = record.get("sent_ms", START_MS) if has_field else record["timestamp_ms"]
+        return {"key": record["key"], "value": connector.value_on_topic(record), "timestamp_ms": timestamp_ms}
 
     def record(self, topic, fields):
         """The record that `consume` or a test case shows."""
@@ -90,10 +97,15 @@ class Trial:
 
     # ---- Without a broker ----
 
+    def step(self, source, record):
+        """A test case has decoded records, so a change event is its row, or a tombstone with the time of the deletion."""
+        decoded = {"value": record["value"], "timestamp_ms": record["timestamp_ms"]} if "event" in record else {}
+        return {"to": self.prefix + source} | self.line(source, record) | decoded
+
     def test(self):
         """The results of `topology test`, which have no timestamps. Of equal times, the rows of a lookup table come first."""
-        tables = [node["from"]["right"] for node in self.topology["operators"].values() if node["use"] == "join_table"]
-        lines = sorted(((record["arrival"], name not in tables, {"to": self.prefix + name} | self.line(name, record))
+        tables = [node["from"]["right"] for node in self.topology["operators"].values() if node["use"] in user_plugins.LOOKUPS]
+        lines = sorted(((record["arrival"], name not in tables, self.step(name, record))
                         for name, records in self.job["records"].items() for record in records), key=lambda item: item[:2])
         self.log += self.program.test([line for _, _, line in lines] + [{"close": True}], "--bless").stderr
         written = {topic: [] for topic in self.outputs}
@@ -127,6 +139,9 @@ class Trial:
         self.move_to_clusters(way)
         settings = [word for name, value in way["settings"].items() for word in ("--set", f"{name}={value}")]
         after = None
+        if way.get("started") or needs_first_run(self.topology):
+            self.produce(way, None, after := START_MS - 1)
+            self.log += self.program.run(*settings)
         for round_ in way["rounds"]:
             options = [*settings, "--set", f"workers={round_['workers']}"]
             if round_["live"]:
@@ -141,8 +156,10 @@ class Trial:
             self.log += self.program.run(*options)
             self.after_last_run(round_)
             after = round_["until"]
-        return {topic: [self.record(topic, fields) for fields in self.program.consume(self.prefix + topic)]
-                for topic in self.outputs}
+        return {topic: self.written(topic) for topic in self.outputs}
+
+    def written(self, topic):
+        return [self.record(topic, fields) for fields in self.program.consume(self.prefix + topic)]
 
     def before_last_run(self, round_):
         """This and the next method are for splitting.py."""

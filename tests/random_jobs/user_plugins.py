@@ -12,6 +12,7 @@ import harness
 TIMED = ("timed", "timed_with_table")
 KEYED = ("keyed", "keyed_pair")
 IN_C = TIMED + KEYED
+LOOKUPS = ("join_table", "timed_with_table")  # Their right input is a lookup table.
 PYTHON_OPERATORS = {"silence.py": "python_keyed", "timed.py": "python_keyed", "rekey.py": "python"}
 
 

@@ -4,18 +4,20 @@ import collections
 import re
 import subprocess
 
+import connector
 import oracle
 import user_plugins
 import ways
 from oracle_clock import paths_to
 from results import differences
-from running import Trial
+from running import Trial, needs_first_run
 from shrink import shrink
 
 # `kind` lets a shrunk job be told from one that fails for another reason.
 Failure = collections.namedtuple("Failure", "kind text job way")
 # What a run says of data that break a condition for repeatable results. The drawn data keep them.
 BROKEN_CONDITION = ("late record", "an earlier timestamp than", "out of order", "had fired")
+LATE_CHANGE = "came too late for"
 
 
 def is_false(warning):
@@ -57,6 +59,9 @@ class Judge:
         return [f"a warning of the timers of {name}" for name in warned & expiring] + \
             [f"no warning of the timers of {name}" for name in self.unfinished_plugins(job) - expiring - warned]
 
+    def wrong_about_late_changes(self, job, warnings):
+        return [warning for warning in warnings if LATE_CHANGE in warning and not oracle.may_come_late(job)]
+
     def shrink(self, failure):
         return shrink(self, failure)
 
@@ -74,11 +79,13 @@ class Judge:
             self.events += trial.events
         lines = [f"{topic}: {line}" for topic, records in expected.items()
                  for line in differences(records, written[topic], with_timestamps=way != ways.TEST)]
-        warnings = sorted({line.partition("level=warn ")[2][:400] for line in trial.log.splitlines() if "level=warn" in line})
+        warnings = sorted({line.partition("level=warn ")[2][:600] for line in trial.log.splitlines() if "level=warn" in line})
         if lines:
             return Failure("results differ", "\n".join([*lines[:12], f"({len(lines)} in all)", *warnings[:6]]), job, way)
         if wrong := [warning for warning in warnings if is_false(warning)]:
             return Failure("a false warning", "\n".join(wrong), job, way)
+        if wrong := self.wrong_about_late_changes(job, warnings):
+            return Failure("wrong warnings of late changes", "\n".join(wrong), job, way)
         if wrong := self.wrong_about_timers(job, trial):
             return Failure("wrong warnings of timers", "\n".join([*wrong, *warnings[:6]]), job, way)
         return None
@@ -98,6 +105,7 @@ class Judge:
             return Failure("check warns", "\n".join(wrong), job, ways.backlog(1))
         self.events["jobs"] += 1
         self.events["records"] += sum(map(len, job["records"].values()))
+        self.events["deletions"] += sum(sum(map(connector.is_deletion, records)) for records in job["records"].values())
         has_plugin = user_plugins.has_plugin(job["topology"])
         # A second source passes the results that an idle input keeps back. `topology test` gives its lines one by one, too.
         is_passed = has_plugin and any(re.search("while its input is (quiet|idle)", text) for text in warnings + report["notes"])
@@ -110,6 +118,7 @@ class Judge:
         if report["repeatable"]:
             self.events["repeatable jobs"] += 1
             chosen += [ways.TEST, ways.TRY, ways.backlog(one), ways.live(other, seed)]
+            chosen += [ways.later_backlog(1 + seed % 3)] * connector.has_deletions(job)
         elif user_plugins.has_plugin(job["topology"]):
             chosen += [ways.TEST] * (not is_passed) + [ways.TRY, ways.backlog(one)]
-        return chosen
+        return [way for way in chosen if way != ways.TRY or not needs_first_run(job["topology"])]

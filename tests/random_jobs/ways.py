@@ -3,7 +3,7 @@
 
 It has the "partitions" of each source, "settings" for `--set`, and "rounds". A round produces the records that arrive "until" a
 time. Then its "disturbances" happen, each in a run of its own, and at last a run reads to the end.
-"clusters" names the sources that are read from another cluster.
+"clusters" names the sources that are read from another cluster. With "started", the job has run once before the first round.
 """
 import random
 
@@ -25,6 +25,10 @@ def plain_round(until=None):
 
 def backlog(partitions):
     return {"name": "a backlog", "partitions": partitions, "settings": {}, "rounds": [plain_round()]}
+
+
+def later_backlog(partitions):
+    return backlog(partitions) | {"name": "a backlog after a first run", "started": True}
 
 
 def live(partitions, seed):

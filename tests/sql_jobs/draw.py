@@ -19,12 +19,15 @@ class Job:
         self.numbers = itertools.count(1)
         self.rows = {}  # These are the final rows of each view.
         values = sources.draw_values(self.chance)
-        kinds = [False] * self.chance.randint(1, 2) + [True] * self.chance.randint(0, 2)
-        self.sources = [sources.draw_source(self.chance, self.new_name("s"), values, is_table) for is_table in kinds]
+        has_connector = seed % 2 == 1
+        kinds = [False] * self.chance.randint(1, 2) + [True] * self.chance.randint(has_connector, 2)
+        self.sources = [sources.draw_source(self.chance, self.new_name("s"), values, is_table, has_connector)
+                        for is_table in kinds]
         for source in self.sources:
             sources.load(self.database, source)
         self.relations = list(self.sources)
-        weights = {draw: weight for draw, weight in queries.CONSTRUCTS.items() if not constructs or draw.__name__ in constructs}
+        weights = queries.CONSTRUCTS | (queries.WITH_CONNECTOR if has_connector else {})
+        weights = {draw: weight for draw, weight in weights.items() if not constructs or draw.__name__ in constructs}
         wanted = self.chance.randint(2, 5)
         for draw in self.chance.choices(list(weights), list(weights.values()), k=100):
             if len(self.rows) < wanted:

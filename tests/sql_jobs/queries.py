@@ -404,8 +404,14 @@ def unbounded_join(query):
     return joined(query, query.chance.choice(("", ",")), sides, matching(query, sides[0][1], sides[1][1]))
 
 
+def with_ends(rows, key, since):
+    """DuckDB's query for the versions of a table without deletions, as `sources.versions` gives them."""
+    return (f"(SELECT *, lead({since}, 1, 'infinity') OVER (PARTITION BY {', '.join(map(quoted, key))} ORDER BY {since}) "
+            f"AS until_ FROM {rows})")
+
+
 def newest_rows(query):
-    """A table of the newest row of each key of a stream, in WITH. Returns it and the name of that stream."""
+    """A table of the newest row of each key of a stream, in WITH. Returns it and its versions."""
     source = query.pick(lambda relation: relation.query is None and not relation.is_table and relation.with_role("time"))
     key, time, name = query.some(source.columns[:2], 1, 2), source.with_role("time"), query.job.new_name("w")
     if query.has_ties(source, [*key, time]):
@@ -413,7 +419,8 @@ def newest_rows(query):
     query.withs.append(f"{name} AS (SELECT * FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY "
                        f"{', '.join(quoted(column.name) for column in key)} ORDER BY {quoted(time.name)} DESC) AS newest "
                        f"FROM {source.name}) WHERE newest = 1)")
-    return Relation(source.columns, True, key=[column.name for column in key], name=name), source.name
+    table = Relation(source.columns, True, key=[column.name for column in key], name=name)
+    return table, with_ends(source.name, table.key, quoted(time.name))
 
 
 def lookup(query):
@@ -424,6 +431,24 @@ def lookup(query):
         table = query.pick(lambda relation: relation.query is None and relation.is_table
                            and (relation.is_early or relation.with_role("time")))
         versions = f"{table.name}_versions"
+    return looked_up(query, table, versions, None if table.is_early else quoted(table.with_role("time").name))
+
+
+def grouped_lookup(query):
+    """The table has the totals of a stream, so a record finds those of all records up to its time."""
+    source = query.pick(lambda relation: relation.query is None and not relation.is_table and relation.with_role("time"))
+    key, name = query.some(source.columns[:2], 1, 2), query.job.new_name("w")
+    groups, time = ", ".join(quoted(column.name) for column in key), quoted(source.with_role("time").name)
+    total = f"{query.chance.choice(('sum', 'sum', 'max'))}({quoted(source.columns[1].name)})"
+    query.withs.append(f"{name} AS (SELECT {groups}, count(*) AS seen, {total} AS amount FROM {source.name} GROUP BY {groups})")
+    rows = (f"(SELECT DISTINCT {groups}, {time} AS since_, count(*) OVER so_far AS seen, {total} OVER so_far AS amount "
+            f"FROM {source.name} WINDOW so_far AS (PARTITION BY {groups} ORDER BY {time}))")
+    table = Relation([*key, Column("seen", INT), Column("amount", INT)], True, key=[column.name for column in key], name=name)
+    return looked_up(query, table, with_ends(rows, table.key, "since_"), "since_")
+
+
+def looked_up(query, table, versions, since):
+    """`since` is the column with the time at which each of the versions begins."""
     item, left = query.read_flat(query.stream(needs_time=True), True)
     time, alias = next(column for column in left if column.role == "time"), query.job.new_name("t")
     right = query.columns_of(table, alias)
@@ -431,10 +456,7 @@ def lookup(query):
     if table.is_early:
         right_item = f"{table.name}{either(' FOR SYSTEM_TIME AS OF PROCTIME()', '')} AS {alias}"
     else:
-        since = quoted(table.with_role("time").name)
-        until = f"lead({since}, 1, 'infinity') OVER (PARTITION BY {', '.join(map(quoted, table.key))} ORDER BY {since})"
-        right_item = either(f"{table.name} FOR SYSTEM_TIME AS OF {time.sql}",
-                            f"(SELECT *, {until} AS until_ FROM {versions})") + f" AS {alias}"
+        right_item = either(f"{table.name} FOR SYSTEM_TIME AS OF {time.sql}", versions) + f" AS {alias}"
         on[0] += either("", f" AND {time.sql} >= {alias}.{since} AND {time.sql} < {alias}.until_")
     return joined(query, query.chance.choice(("", "LEFT ")), [(item, left), (right_item, right)], on, [time])
 
@@ -451,3 +473,5 @@ def table_join(query):
 CONSTRUCTS = {projection: 2, unnest: 2, union_all: 1.5, distinct: 1, groups: 3, fixed_windows: 2, sessions: 1,
               groups_of_windows: 1, first_or_last: 2, ranks: 2, earlier_rows: 2, interval_join: 2.5, window_join: 1.5,
               unbounded_join: 0.7, lookup: 3, table_join: 5}
+# These count for the odd seeds, whose tables come from connector.py.
+WITH_CONNECTOR = {lookup: 9, grouped_lookup: 3}

@@ -57,6 +57,7 @@ class Relation:
     records: list = dataclasses.field(default_factory=list)
     disorder: int = 0  # in seconds
     is_early: bool = False  # All records of this table come before those of the streams.
+    is_debezium: bool = False
 
     def with_role(self, role):
         return next((column for column in self.columns if column.role == role), None)

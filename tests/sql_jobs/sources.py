@@ -5,8 +5,10 @@ Values come from small sets and times lie on a grid, so that keys match and reco
 A record arrives up to its source's disorder after its time, so none is late.
 """
 import datetime
+import itertools
 import json
 
+import connector
 from relations import BOOLEAN, DECIMAL, DOUBLE, INT, INTS, NAMES, TEXT, TEXTS, TIMESTAMP, Column, Relation, interval, quoted
 
 START = datetime.datetime(2024, 5, 1, 9)
@@ -54,28 +56,36 @@ def draw_records(chance, source, values):
     return sorted(records, key=lambda record: record["arrival"])
 
 
-def as_changes(chance, source):
-    """Gives a table's records their keys, and makes tombstones of some. The rows of each key stay in order of time."""
+def with_keys(chance, source):
     bare = len(source.key) == 1 and chance.random() < 0.5
-    newest, changes = {}, []
     for record in source.records:
         fields = {name: record["row"][name] for name in source.key}
         key = str(*fields.values()) if bare else json.dumps(fields, separators=(",", ":"), ensure_ascii=False)
-        if record["timestamp_ms"] > newest.get(key, 0):
-            newest[key] = record["timestamp_ms"]
+        yield record | {"key": key}
+
+
+def as_changes(chance, source):
+    """The rows of each key stay in order of time. Some become tombstones, if the table has no time column."""
+    newest, changes = {}, []
+    for record in with_keys(chance, source):
+        if record["timestamp_ms"] > newest.get(record["key"], 0):
+            newest[record["key"]] = record["timestamp_ms"]
             deletes = not source.with_role("time") and chance.random() < 0.2
-            changes.append(record | {"key": key} | ({"row": None, "value": None} if deletes else {}))
+            changes.append(record | ({"row": None, "value": None} if deletes else {}))
     return changes
 
 
-def draw_source(chance, name, values, is_table):
-    has_time = chance.random() < (0.4 if is_table else 0.9)
+def draw_source(chance, name, values, is_table, has_connector):
+    has_time = chance.random() < (0.4 if is_table and not has_connector else 0.9)
     source = Relation(draw_columns(chance, has_time), is_table, name=name, disorder=has_time * chance.choice((0, 10, 60)),
                       is_early=is_table and not has_time and chance.random() < 0.5)
     if is_table:
         source.key = [column.name for column in chance.choice((source.columns[:1], source.columns[1:2], source.columns[:2]))]
     source.records = draw_records(chance, source, values)
-    if is_table:
+    if is_table and has_time and has_connector:
+        source.is_debezium = chance.random() < 0.5
+        source.records = connector.send(chance, list(with_keys(chance, source)), source.is_debezium)
+    elif is_table:
         source.records = as_changes(chance, source)
     return source
 
@@ -87,7 +97,17 @@ def declaration(source):
     if time := source.with_role("time"):
         name = quoted(time.name)
         items.append(f"WATERMARK FOR {name} AS {name}" + f" - {interval(source.disorder)}" * (source.disorder > 0))
-    return f"CREATE SOURCE {source.name} ({', '.join(items)});"
+    options = " WITH (format.unwrap = 'debezium')" * source.is_debezium
+    return f"CREATE SOURCE {source.name} ({', '.join(items)}){options};"
+
+
+def versions(source):
+    """The rows that a table has had. Each was valid up to the time in its column `until_`."""
+    for key in dict.fromkeys(record["key"] for record in source.records):
+        rows = connector.versions_of(record for record in source.records if record["key"] == key)
+        for since_ms, until_ms in itertools.pairwise([*sorted(rows), connector.TODAY_MS]):
+            if rows[since_ms] is not None:
+                yield rows[since_ms] | {"until_": (START + datetime.timedelta(milliseconds=until_ms - START_MS)).isoformat()}
 
 
 def load(database, source):
@@ -96,6 +116,7 @@ def load(database, source):
     final = {record["key"]: record["row"] for record in source.records}.values() if source.is_table else rows
     spellings = {TEXTS: "TEXT[]", INTS: "BIGINT[]", INT: "BIGINT"}
     types = {column.name: spellings.get(column.type, column.type) for column in source.columns}
-    for name, chosen in ((source.name, final), (f"{source.name}_versions", rows)):
+    history = [(f"{source.name}_versions", versions(source), types | {"until_": TIMESTAMP})] * source.is_table
+    for name, chosen, columns in ((source.name, final, types), *history):
         database.execute(f"CREATE TABLE {name} AS SELECT unnest(r) FROM (SELECT unnest(from_json_strict(?, ?)) AS r)",
-                         [json.dumps([row for row in chosen if row]), json.dumps([types])])
+                         [json.dumps([row for row in chosen if row]), json.dumps([columns])])

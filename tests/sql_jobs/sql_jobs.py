@@ -67,7 +67,7 @@ def failure_of(job, program, way, seed, warnings):
     for view in job.sinks:
         if wrong := difference(view, job.rows[view.name], found[view.name]):
             return f"{view.name} ({view.construct}): {wrong}"
-    return None
+    return next((f"a false warning: {line}" for line in log.splitlines() if "came too late for" in line), None)
 
 
 def run_seed(seed, options):

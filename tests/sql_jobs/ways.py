@@ -1,11 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs a job in one way. Each function in WAYS returns the final rows of each view with a sink, and the log."""
+import itertools
 import json
+import math
 import shutil
 import subprocess
 import threading
+import time
 
 import harness
+from sources import SPAN_SECONDS, START_MS
 
 
 def lines_of(records):
@@ -43,21 +47,54 @@ def kill(program, options, steps):
     watchdog.cancel()
 
 
+def produce(job, program, chance, partitions, span):
+    for source in job.sources:
+        if lines := lines_of(record for record in source.records if span[0] < record["arrival"] <= span[1]):
+            program.produce(source.name, [line if source.is_table else line | {"partition": chance.randrange(partitions)}
+                                          for line in lines], "--transactional")
+
+
+def minds_pause(program):
+    """The plan warns of a join whose input comes late if its source pauses. Such a job gets no pause, not even at the end."""
+    return "keeps its results back while its input is quiet" in program.check(code=None)
+
+
+def after_first_run(job, program, chance, is_live):
+    """The first run gets only the early tables. All else is a backlog for the next run, or comes in parts while that runs."""
+    partitions = chance.randint(1, 4)
+    program.create_topics("--set", "retention.ms=-1", partitions=partitions)
+    produce(job, program, chance, partitions, (0, START_MS - 1))
+    log = program.run()
+    if is_live and not minds_pause(program):
+        # One topic is written after the other. However long that takes, the second must not count as idle.
+        options = [word for source in job.sources for word in ("--set", f"sources.{source.name}.idle=1h")]
+        file = program.folder / "live.log"
+        with file.open("w") as stderr:
+            process = program.start("run", *options, stderr=stderr)
+        harness.wait_until(lambda: "component=runtime starting" in file.read_text(), file.read_text)
+        cuts = sorted(START_MS + chance.randrange(SPAN_SECONDS * 1000) for _ in "12")
+        for span in itertools.pairwise([START_MS - 1, *cuts, math.inf]):
+            produce(job, program, chance, partitions, span)
+            time.sleep(chance.choice((0, 0.3)))
+        process.terminate()
+        assert process.wait(harness.HANG_SECONDS) == 0, file.read_text()
+        log += file.read_text()
+    else:
+        produce(job, program, chance, partitions, (START_MS - 1, math.inf))
+    log += program.run("--close-windows")
+    return {view.name: final_rows(program, view) for view in job.sinks}, log
+
+
 def on_broker(job, program, chance, cuts, kills):
     """Each round produces the records that arrive up to a time, and runs the job to their end."""
-    # The plan warns of a join whose input comes late if its source pauses. Such a job gets no pause, not even at the end.
-    minds_pauses = cuts + kills > 0 and "keeps its results back while its input is quiet" in program.check(code=None)
+    minds_pauses = cuts + kills > 0 and minds_pause(program)
     cuts *= not minds_pauses
     partitions, log = chance.randint(1 if cuts else 2, 4), ""
     program.create_topics("--set", "retention.ms=-1", partitions=partitions)
     arrivals = [record["arrival"] for source in job.sources for record in source.records]
     ends = [*sorted(chance.choices(arrivals, k=cuts)), max(arrivals) + 1]
     for begin, end in zip([0, *ends], ends, strict=False):
-        for source in job.sources:
-            lines = lines_of(record for record in source.records if begin < record["arrival"] <= end)
-            if lines:
-                program.produce(source.name, [line if source.is_table else line | {"partition": chance.randrange(partitions)}
-                                              for line in lines])
+        produce(job, program, chance, partitions, (begin, end))
         # A short session lets the group go on soon after a kill.
         settings = (f"workers={chance.randint(1, 3)}", f"commit.records={chance.choice((3, 10) if kills else (10, 1000))}",
                     "broker.session_timeout=300ms")
@@ -74,5 +111,6 @@ WAYS = {
     "try": with_try,
     "partitions": lambda job, program, chance: on_broker(job, program, chance, cuts=0, kills=0),
     "runs": lambda job, program, chance: on_broker(job, program, chance, cuts=chance.randint(1, 3), kills=0),
+    "later": lambda job, program, chance: after_first_run(job, program, chance, is_live=chance.random() < 0.5),
     "kills": lambda job, program, chance: on_broker(job, program, chance, cuts=chance.randint(0, 1), kills=chance.randint(1, 2)),
 }
