@@ -79,6 +79,14 @@ def keyed_pair_on_changes(drawing):
     return finished(drawing, node, left, right.name)
 
 
-LOOKUPS = {join_with_history: 4, join_with_history_and_wait: 2, join_in_order: 2, plugin_lookup_in_order: 3}
+def checksum_of_changes(drawing):
+    """It reads one source or two. Only sinks read it, as with a keyed plugin."""
+    flows = [drawing.changes() for _ in range(drawing.random.randint(1, 2))]
+    params = {"state": "(coalesce(state, 0) * 31 + coalesce(id, 7)) % 1009", "select": "SELECT state AS now FROM record"}
+    node = {"use": "sql_keyed", "from": [flow.name for flow in flows], "params": params}
+    return node | ({"by": "key"} if drawing.chance(0.5) else {}), replace(flows[0], fields={"now": "integer"}, is_last=True)
+
+
 KEYED = {keyed_on_changes: 3, keyed_pair_on_changes: 4}
-WEIGHTS = LOOKUPS | KEYED
+WEIGHTS = KEYED | {join_with_history: 4, join_with_history_and_wait: 2, join_in_order: 2, plugin_lookup_in_order: 3,
+                   checksum_of_changes: 1.5}

@@ -176,7 +176,7 @@ def window(drawing):
     bounds = {"window_start": "integer", "window_end": "integer"}
     if "fill" not in params and drawing.chance(0.12):
         params |= {"emit": "update", "window_key": True}
-        fields = add_columns(drawing, node, flow, [choice for choice in choices if "DISTINCT" not in choice[0]])
+        fields = add_columns(drawing, node, flow, choices)
         return node, replace(flow, fields=bounds | fields, is_table=True, placement="together")
     fields = add_columns(drawing, node, flow, choices + PERCENTILES)
     if drawing.chance(0.2):

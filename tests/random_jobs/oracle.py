@@ -9,7 +9,7 @@ import sqlite3
 from expressions import evaluate, holds, key_text, parse, project, query
 from oracle_aggregate import aggregate, windows, with_lateness
 from oracle_clock import clock_of, pulled_plugins
-from oracle_deletions import need_sorted_places, placed, row_at
+from oracle_deletions import as_delivered, need_sorted_places, placed, row_at
 from oracle_keyed import keyed
 from oracle_timed import Unfinished, timed
 from results import FAILED, Record, Table, Undetermined, as_table, by_key, in_order, milliseconds, need_keys
@@ -22,11 +22,12 @@ def sql(params, records):
 
 
 def sql_keyed(params, records):
-    need_keys(records)
+    need_keys(records, may_be_empty=True)
+    need_sorted_places(records)
     results = []
     for key, group in by_key(records).items():
         state = end_ms = None
-        for record in [*in_order(group), None]:
+        for record in [*map(as_delivered, in_order(group)), None]:
             # The result of an `end` at that very time would come first, and any other record second.
             if params.get("x-behind-end") and record is not None and end_ms == record.timestamp:
                 raise Undetermined("a record at the time of an end may be the result of another end")
@@ -46,7 +47,7 @@ def sql_keyed(params, records):
 
 
 def distinct(params, records):
-    need_keys(records)
+    need_keys(records, may_be_empty=True)
     ttl_ms = milliseconds(params.get("ttl", "0ms"))
     results = []
     for group in by_key(records).values():

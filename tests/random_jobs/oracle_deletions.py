@@ -25,6 +25,11 @@ def is_deletion(record):
     return record.change is not None and record.value is None
 
 
+def as_delivered(record):
+    """An operator sees the time of a deletion, wherever it stands."""
+    return record._replace(timestamp=record.change.time_ms) if is_deletion(record) else record
+
+
 def times_of_rows(records, key=None):
     return [record["timestamp_ms"] for record in records if record["value"] is not None and key in (None, record["key"])]
 

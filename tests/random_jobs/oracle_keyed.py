@@ -12,7 +12,7 @@ import dataclasses
 import math
 
 from expressions import evaluate
-from oracle_deletions import OpenPlace, is_deletion, need_sorted_places
+from oracle_deletions import OpenPlace, as_delivered, is_deletion, need_sorted_places
 from oracle_timed import end_of_input
 from results import FAILED, Record, Undetermined, by_key, in_order, milliseconds
 
@@ -264,10 +264,9 @@ class Host:
             record = paired._replace(value=value)
             if is_deletion(record):
                 self.advance_to_deletion(record)
-                record = record._replace(timestamp=record.change.time_ms)
             else:
                 self.advance(record.timestamp)
-            self.settle(self.state.copy(), self.process(record, input_))
+            self.settle(self.state.copy(), self.process(as_delivered(record), input_))
         self.advance(math.inf)
         return self.results
 

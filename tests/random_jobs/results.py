@@ -50,8 +50,8 @@ def in_order(records):
     return records
 
 
-def need_keys(records):
-    if not all(record.key for record in records):
+def need_keys(records, may_be_empty=False):
+    if not all(record.key or (may_be_empty and record.key == "") for record in records):
         raise Undetermined("a null or empty key")
 
 

@@ -406,8 +406,8 @@ def unbounded_join(query):
 
 def with_ends(rows, key, since):
     """DuckDB's query for the versions of a table without deletions, as `sources.versions` gives them."""
-    return (f"(SELECT *, lead({since}, 1, 'infinity') OVER (PARTITION BY {', '.join(map(quoted, key))} ORDER BY {since}) "
-            f"AS until_ FROM {rows})")
+    return (f"(SELECT *, {since} AS since_, lead({since}, 1, 'infinity') "
+            f"OVER (PARTITION BY {', '.join(map(quoted, key))} ORDER BY {since}) AS until_ FROM {rows})")
 
 
 def newest_rows(query):
@@ -431,7 +431,13 @@ def lookup(query):
         table = query.pick(lambda relation: relation.query is None and relation.is_table
                            and (relation.is_early or relation.with_role("time")))
         versions = f"{table.name}_versions"
-    return looked_up(query, table, versions, None if table.is_early else quoted(table.with_role("time").name))
+    return looked_up(query, table, versions)
+
+
+def source_lookup(query):
+    """The table is any source, also one whose versions have the times of the broker."""
+    table = query.pick(lambda relation: relation.query is None and relation.is_table)
+    return looked_up(query, table, f"{table.name}_versions")
 
 
 def grouped_lookup(query):
@@ -441,14 +447,13 @@ def grouped_lookup(query):
     groups, time = ", ".join(quoted(column.name) for column in key), quoted(source.with_role("time").name)
     total = f"{query.chance.choice(('sum', 'sum', 'max'))}({quoted(source.columns[1].name)})"
     query.withs.append(f"{name} AS (SELECT {groups}, count(*) AS seen, {total} AS amount FROM {source.name} GROUP BY {groups})")
-    rows = (f"(SELECT DISTINCT {groups}, {time} AS since_, count(*) OVER so_far AS seen, {total} OVER so_far AS amount "
+    rows = (f"(SELECT DISTINCT {groups}, {time}, count(*) OVER so_far AS seen, {total} OVER so_far AS amount "
             f"FROM {source.name} WINDOW so_far AS (PARTITION BY {groups} ORDER BY {time}))")
     table = Relation([*key, Column("seen", INT), Column("amount", INT)], True, key=[column.name for column in key], name=name)
-    return looked_up(query, table, with_ends(rows, table.key, "since_"), "since_")
+    return looked_up(query, table, with_ends(rows, table.key, time))
 
 
-def looked_up(query, table, versions, since):
-    """`since` is the column with the time at which each of the versions begins."""
+def looked_up(query, table, versions):
     item, left = query.read_flat(query.stream(needs_time=True), True)
     time, alias = next(column for column in left if column.role == "time"), query.job.new_name("t")
     right = query.columns_of(table, alias)
@@ -457,7 +462,7 @@ def looked_up(query, table, versions, since):
         right_item = f"{table.name}{either(' FOR SYSTEM_TIME AS OF PROCTIME()', '')} AS {alias}"
     else:
         right_item = either(f"{table.name} FOR SYSTEM_TIME AS OF {time.sql}", versions) + f" AS {alias}"
-        on[0] += either("", f" AND {time.sql} >= {alias}.{since} AND {time.sql} < {alias}.until_")
+        on[0] += either("", f" AND {time.sql} >= {alias}.since_ AND {time.sql} < {alias}.until_")
     return joined(query, query.chance.choice(("", "LEFT ")), [(item, left), (right_item, right)], on, [time])
 
 
@@ -474,4 +479,4 @@ CONSTRUCTS = {projection: 2, unnest: 2, union_all: 1.5, distinct: 1, groups: 3, 
               groups_of_windows: 1, first_or_last: 2, ranks: 2, earlier_rows: 2, interval_join: 2.5, window_join: 1.5,
               unbounded_join: 0.7, lookup: 3, table_join: 5}
 # These count for the odd seeds, whose tables come from connector.py.
-WITH_CONNECTOR = {lookup: 9, grouped_lookup: 3}
+WITH_CONNECTOR = {source_lookup: 6, grouped_lookup: 3}

@@ -101,13 +101,17 @@ def declaration(source):
     return f"CREATE SOURCE {source.name} ({', '.join(items)}){options};"
 
 
+def date_of(time_ms):
+    return (START + datetime.timedelta(milliseconds=time_ms - START_MS)).isoformat()
+
+
 def versions(source):
-    """The rows that a table has had. Each was valid up to the time in its column `until_`."""
+    """The rows that a table has had. Each was valid between the times in its columns `since_` and `until_`."""
     for key in dict.fromkeys(record["key"] for record in source.records):
         rows = connector.versions_of(record for record in source.records if record["key"] == key)
         for since_ms, until_ms in itertools.pairwise([*sorted(rows), connector.TODAY_MS]):
             if rows[since_ms] is not None:
-                yield rows[since_ms] | {"until_": (START + datetime.timedelta(milliseconds=until_ms - START_MS)).isoformat()}
+                yield rows[since_ms] | {"since_": date_of(since_ms), "until_": date_of(until_ms)}
 
 
 def load(database, source):
@@ -116,7 +120,7 @@ def load(database, source):
     final = {record["key"]: record["row"] for record in source.records}.values() if source.is_table else rows
     spellings = {TEXTS: "TEXT[]", INTS: "BIGINT[]", INT: "BIGINT"}
     types = {column.name: spellings.get(column.type, column.type) for column in source.columns}
-    history = [(f"{source.name}_versions", versions(source), types | {"until_": TIMESTAMP})] * source.is_table
-    for name, chosen, columns in ((source.name, final, types), *history):
+    history = f"{source.name}_versions", versions(source), types | {"since_": TIMESTAMP, "until_": TIMESTAMP}
+    for name, chosen, columns in [(source.name, final, types)] + [history] * source.is_table:
         database.execute(f"CREATE TABLE {name} AS SELECT unnest(r) FROM (SELECT unnest(from_json_strict(?, ?)) AS r)",
                          [json.dumps([row for row in chosen if row]), json.dumps([columns])])
