@@ -61,6 +61,12 @@ def has_deletions(job):
     return any(is_deletion(record) for records in job["records"].values() for record in records)
 
 
+def without(records, start, end):
+    """Leaves out a range of the records, but never only the event before a tombstone."""
+    splits = end < len(records) and "event" in records[end - 1] and "event" not in records[end]
+    return records[:start] + records[end + splits:]
+
+
 def value_on_topic(record):
     if "event" not in record:
         return record["value"]

@@ -3,13 +3,12 @@
 
 Each operator is a function of its parameters and of all records of its inputs.
 """
-import math
 import sqlite3
 
 from expressions import evaluate, holds, key_text, parse, project, query
 from oracle_aggregate import aggregate, windows, with_lateness
 from oracle_clock import clock_of, pulled_plugins
-from oracle_deletions import as_delivered, need_sorted_places, placed, row_at
+from oracle_deletions import arrived_until, as_delivered, need_sorted_places, placed, row_at
 from oracle_keyed import keyed
 from oracle_timed import Unfinished, timed
 from results import FAILED, Record, Table, Undetermined, as_table, by_key, in_order, milliseconds, need_keys
@@ -85,7 +84,7 @@ def join_table(params, left, right):
     versions = {key: in_order(group) for key, group in by_key(right).items()}
     results = []
     for record in left:
-        time_ms = record.timestamp if "history" in params or params["x-started"] else math.inf
+        time_ms = record.timestamp if "history" in params else arrived_until(params, record)
         row = row_at(versions.get(partner_key(params, record), []), time_ms, "history" in params,
                      milliseconds(params.get("wait", "0ms")))
         if row is not None or params["type"] == "left":

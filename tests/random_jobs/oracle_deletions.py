@@ -71,6 +71,11 @@ def need_sorted_places(records):
                 raise OpenPlace(deletion)
 
 
+def arrived_until(params, record):
+    """The time up to which a lookup without `history` has got its table. At equal times the stream is first, as in the file."""
+    return record.timestamp - 1 if params["x-started"] else math.inf
+
+
 def row_at(versions, time_ms, has_history, wait_ms=0):
     """The value that a record of this time finds among the ordered versions of its key, or None."""
     for deletion in filter(is_deletion, versions):

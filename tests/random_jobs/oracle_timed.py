@@ -10,7 +10,7 @@ import collections
 import math
 
 from expressions import evaluate
-from oracle_deletions import row_at
+from oracle_deletions import arrived_until, row_at
 from results import Record, Undetermined, by_key, in_order, milliseconds
 
 MODULUS = 1009
@@ -35,7 +35,7 @@ class Key:
         self.results.append(Record(self.key, value, time_ms))
 
     def process(self, record):
-        row = row_at(self.versions, record.timestamp if self.params["x-started"] else math.inf, has_history=False)
+        row = row_at(self.versions, arrived_until(self.params, record), has_history=False)
         number = int(evaluate(self.params["field"], record) or 0) + (row["id"] if row else 0)
         self.count, self.checksum = self.count + 1, (self.checksum * 31 + number) % MODULUS
         effect = "sets" if self.timer_ms == math.inf else self.params.get("next_record", "moves")

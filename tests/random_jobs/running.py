@@ -99,12 +99,15 @@ class Trial:
 
     def step(self, source, record):
         """A test case has decoded records, so a change event is its row, or a tombstone with the time of the deletion."""
-        decoded = {"value": record["value"], "timestamp_ms": record["timestamp_ms"]} if "event" in record else {}
-        return {"to": self.prefix + source} | self.line(source, record) | decoded
+        step = {"to": self.prefix + source} | self.line(source, record)
+        if "event" in record:
+            step |= {"value": record["value"], "timestamp_ms": record["timestamp_ms"],
+                     "headers": [["leat.op", record["event"]["op"]]]}
+        return step
 
     def test(self):
-        """The results of `topology test`, which have no timestamps. Of equal times, the rows of a lookup table come first."""
-        tables = [node["from"]["right"] for node in self.topology["operators"].values() if node["use"] in user_plugins.LOOKUPS]
+        """The results of `topology test`, which have no timestamps. Of equal times, the rows for a `history` come first."""
+        tables = [node["from"]["right"] for node in self.topology["operators"].values() if "history" in node["params"]]
         lines = sorted(((record["arrival"], name not in tables, self.step(name, record))
                         for name, records in self.job["records"].items() for record in records), key=lambda item: item[:2])
         self.log += self.program.test([line for _, _, line in lines] + [{"close": True}], "--bless").stderr

@@ -2,6 +2,7 @@
 """Makes a failure smaller, as long as it stays. No step takes away a `by`, `grace` or `order` that makes the results certain."""
 import copy
 
+import connector
 import oracle
 import ways
 from draw import prune
@@ -68,7 +69,7 @@ class Shrinker:
         for name in self.failure.job["records"]:
             start = 0
             while start < len(records := (job := self.failure.job)["records"][name]):
-                fewer = job["records"] | {name: records[:start] + records[start + size:]}
+                fewer = job["records"] | {name: connector.without(records, start, start + size)}
                 if not self.still_fails(job | {"records": fewer}, self.failure.way):
                     start += size
 
