@@ -152,7 +152,8 @@ class Drawing:
                 records = self.job["records"][error.change.source]
                 removed = records[error.change.offset]["key"], error.change.arrival, None
                 records[:] = [record for record in records if (record["key"], record["arrival"], record["value"]) != removed]
-                del self.oracle.outputs[error.change.source]
+                for outdated in (error.change.source, *self.topology["repartitions"]):
+                    self.oracle.outputs.pop(outdated, None)
 
     def try_node(self, weights):
         """A node that is refused stays in the topology, until `prune` finds that nothing reads it."""

@@ -17,7 +17,8 @@ from oracle_timed import end_of_input
 from results import FAILED, Record, Undetermined, by_key, in_order, milliseconds
 
 MODULUS, LONG_NAME, LONG_VALUE, FUEL = 1000003, 600, 5000, 3
-Timer = collections.namedtuple("Timer", "time_ms id interval_ms")  # The interval is 0 if it fires once.
+# The interval is 0 if it fires once. A period that a record has asked for is reported even if it begins after the end.
+Timer = collections.namedtuple("Timer", "time_ms id interval_ms by_record", defaults=[False])
 
 
 @dataclasses.dataclass
@@ -40,7 +41,7 @@ class Call:
 
     def __init__(self, params, state, time_ms, timestamp, is_timer):
         self.params, self.state, self.time_ms, self.is_timer = params, state, time_ms, is_timer
-        self.now_ms = max(time_ms, timestamp)
+        self.now_ms, self.in_record = max(time_ms, timestamp), timestamp >= time_ms
         self.unit_ms = milliseconds(params["unit"])
         self.may_set_timers, self.has_failed, self.dice = not is_timer or state.fuel > 0, False, 0
 
@@ -158,7 +159,7 @@ class Call:
         id_, interval_ms = self.any_id(), (7 if self.roll(4) == 0 else 20) * self.unit_ms
         timers = self.state.timers
         if self.may_set_timers and (id_ not in timers or timers[id_].interval_ms != interval_ms):
-            timers[id_] = Timer(self.now_ms - self.now_ms % interval_ms + interval_ms, id_, interval_ms)
+            timers[id_] = Timer(self.now_ms - self.now_ms % interval_ms + interval_ms, id_, interval_ms, self.in_record)
 
     def run_cancel(self):
         self.state.timers.pop(self.any_id(), None)
@@ -214,8 +215,8 @@ class Host:
             del self.state.timers[timer.id]
             if not timer.interval_ms:
                 return timer
-            if timer.time_ms - timer.interval_ms <= self.end_ms:
-                self.state.timers[timer.id] = timer._replace(time_ms=timer.time_ms + timer.interval_ms)
+            if timer.by_record or timer.time_ms - timer.interval_ms <= self.end_ms:
+                self.state.timers[timer.id] = timer._replace(time_ms=timer.time_ms + timer.interval_ms, by_record=False)
                 return timer
             if not self.is_end_known:
                 raise Undetermined("a periodic timer ends with the input of its task")

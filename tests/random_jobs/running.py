@@ -102,7 +102,7 @@ class Trial:
         step = {"to": self.prefix + source} | self.line(source, record)
         if "event" in record:
             step |= {"value": record["value"], "timestamp_ms": record["timestamp_ms"],
-                     "headers": [["leat.op", record["event"]["op"]]]}
+                     "headers": [{"name": "leat.op", "value": record["event"]["op"]}]}
         return step
 
     def test(self):
