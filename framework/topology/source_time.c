@@ -6,6 +6,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 /* As seconds these are the years 2001 and 2286. As milliseconds both lie in early 1970. */
 static const int64_t seconds_from = INT64_C(1000000000);
@@ -159,6 +160,17 @@ enum status source_time(const struct config_source *source, struct source_readin
     return status;
 }
 
+/* Decoding gives each change event this header, which the tombstone after it lacks. */
+static bool is_change_event(const leat_record *record)
+{
+    for (uint32_t i = 0; i < record->header_count; i++) {
+        if (strcmp(record->headers[i].name, "leat.op") == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void source_time_of_deletion(const struct config_source *source, struct last_deletion *last,
                              leat_record *record)
 {
@@ -166,7 +178,8 @@ void source_time_of_deletion(const struct config_source *source, struct last_del
         return;
     }
     uint32_t key_hash = hash_crc32c(0, record->key.data, record->key.size);
-    if (record->offset > 0 && record->offset == last->next_offset && key_hash == last->key_hash) {
+    if (record->offset > 0 && record->offset == last->next_offset && key_hash == last->key_hash &&
+        !is_change_event(record)) {
         record->timestamp_ms = last->time_ms;
     }
     *last = (struct last_deletion){record->offset + 1, record->timestamp_ms, key_hash};

@@ -123,6 +123,11 @@ class Order(Case):
         self.run_on([changes[2], deletion("b", 11)], [])
         self.assertEqual([record["timestamp_ms"] for record in self.job.consume("copy")], [ms(1), ms(9), ms(9), ms(11)])
 
+    def test_a_second_delete_event_of_a_key_keeps_its_own_time(self):
+        self.define(join(), sinks={"copy": {"topic": "copy", "from": "rows"}}, **DEBEZIUM)
+        self.run_on(list(from_debezium([deletion("a", 9), deletion("a", 30)])), [])
+        self.assertEqual([record["timestamp_ms"] for record in self.job.consume("copy")], [ms(9), ms(9), ms(30), ms(30)])
+
     def test_operators_and_sinks_see_no_header_of_a_repartition(self):
         self.define({"use": "sql", "from": ["events", "rows"], "table": True, "by": "key", "params": {"select": "SELECT at FROM record"}})
         self.run_on([row("a", 1), deletion("a", 2)], [])

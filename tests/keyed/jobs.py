@@ -117,6 +117,16 @@ class Time(Case):
                 self.assertNotIn("level=warn", self.job.run("--close-windows"))
                 self.assertEqual([value for _, _, value in self.results()], values)
 
+    def test_a_timer_that_is_part_of_a_deletion_makes_no_row_late(self):
+        timer = """static leat_status timer(leat_context *ctx, void *state, const leat_timer *due)
+            { leat_emit(ctx, 0, leat_text("fired")); return LEAT_OK; }"""
+        plugins.build(self.job, plugins.keyed("leat_key_timer(ctx, 0, record->timestamp_ms)", ".timer = timer", timer))
+        self.job.write(plugins.topology() | {"sources": {"in": {"topic": "in", "timestamp": "at"}}})
+        self.job.create_topics()
+        self.send([("a", START + HOUR, None), ("a", START + HOUR, {"at": START})])
+        self.assertNotIn("level=warn", self.job.run("--close-windows"))
+        self.assertEqual(self.results(), [("a", START, "fired"), ("a", START + HOUR, "fired")])
+
     def test_a_chain_that_never_ends_recommends_leat_key_every(self):
         self.job.write(plugins.topology(COMMANDS))
         self.job.create_topics()

@@ -77,7 +77,10 @@ static leat_status call_timer(struct keyed *keyed, const struct key_timer *due, 
 {
     const leat_timer timer = {LEAT_STREAM_TIME, due->id, due->time_ms, keyed->key.key};
     pass_timer(keyed, *due);
-    fired_timers_note(keyed->fired, timer.key, timer.time_ms);
+    /* A timer that is part of a deletion goes by that deletion's clock, so it makes no row late. */
+    if (!keyed->in_record || keyed->key.instance->task->work->record_time.deletion == NO_DELETION) {
+        fired_timers_note(keyed->fired, timer.key, timer.time_ms);
+    }
     keyed->timer = &timer;
     keyed->now_ms = timer.time_ms;
     keyed->emit_ms = emit_ms;
