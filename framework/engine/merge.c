@@ -92,8 +92,25 @@ static void hurry_rows_before(const struct input *table)
     }
 }
 
+/* A join with `history` files each deletion at its own time, so it may get one early but not late.
+   The last deletions in its table's buffer are therefore due no later than the one that follows. */
+static void hurry_deletions_before(const struct input *table, const struct buffered_record *next)
+{
+    if (!next->is_deletion || table->source == NULL || !table->buffer->topic->wins_ties) {
+        return;
+    }
+    for (size_t i = table->buffered; i > 0 && next->time_ms >= 0; i--) {
+        struct buffered_record *earlier = buffered(table, i - 1);
+        if (!earlier->is_deletion || earlier->time_ms - earlier->hurry_ms <= next->time_ms) {
+            break;
+        }
+        earlier->hurry_ms = earlier->time_ms - next->time_ms;
+    }
+}
+
 void merge_push(const struct input *input, const struct buffered_record *record, uint32_t number)
 {
+    hurry_deletions_before(input, record);
     grow_if_full(input);
     struct buffered_record *kept = buffered(input, writable(input)->buffered++);
     *kept = *record;
@@ -111,6 +128,7 @@ static bool is_row(const struct buffered_record *record)
 
 bool merge_look_ahead(const struct input *input, const struct buffered_record *record)
 {
+    hurry_deletions_before(input, record);
     input->buffer->scanned_end = is_row(record) ? record->record.offset + 1 : 0;
     input->buffer->scanned_ms = record->time_ms;
     return is_row(record);
@@ -185,7 +203,8 @@ static int64_t deletion_due_time(const struct input *input)
         ((topic->sorted && !topic->first) || (input->paused && row_ms == NO_TIME))) {
         return NO_TIME;
     }
-    return smaller(buffered(input, 0)->time_ms, row_ms == NO_TIME ? INT64_MAX : row_ms);
+    const struct buffered_record *first = buffered(input, 0);
+    return smaller(first->time_ms - first->hurry_ms, row_ms == NO_TIME ? INT64_MAX : row_ms);
 }
 
 static inline int64_t due_time(const struct input *input)

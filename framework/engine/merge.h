@@ -33,6 +33,7 @@ struct buffered_record {
     struct writer_schemas schemas;
     uint32_t number; /* inputs_push counts the records of all inputs. It may wrap around. */
     bool is_deletion;
+    int64_t hurry_ms; /* A deletion is due so long before its time, for one that follows it. */
 };
 
 /* ---- The buffer of an input ---- */

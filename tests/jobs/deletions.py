@@ -89,6 +89,10 @@ class Order(Case):
         self.expect([join(), join(history="1s"), join(JOIN_BY, history="1s", wait="2s"), keyed(by=KEYED_BY, order="3s")], changes,
                     [("a", 5), ("a", 12), ("b", 22), ("a", YEARS_LATER + 1)], [1, 10, 20, 10])
 
+    def test_with_history_a_deletion_delays_no_deletion_behind_it(self):
+        changes = [row("a", 1), row("b", 2), deletion("b", YEARS_LATER), deletion("a", 9), row("c", 20)]
+        self.expect([join(history="1s"), join(JOIN_BY, history="1s")], changes, [("a", 5), ("a", 12), ("b", 13)], [1, None, 2])
+
     def test_a_deletion_never_precedes_its_row(self):
         self.expect([join(history="1m"), keyed()], [row("a", 1), row("a", 10), deletion("a", 3)], [("a", 5), ("a", 11)], [1, None])
 
