@@ -72,15 +72,17 @@ def need_sorted_places(records):
 
 
 def arrived_until(params, record):
-    """The time up to which a lookup without `history` has got its table. At equal times the stream is first, as in the file."""
-    return record.timestamp - 1 if params["x-started"] else math.inf
+    """The time up to which a lookup without `history` has got its table."""
+    return record.timestamp if params["x-started"] else math.inf
 
 
 def row_at(versions, time_ms, has_history, wait_ms=0):
     """The value that a record of this time finds among the ordered versions of its key, or None."""
     for deletion in filter(is_deletion, versions):
         change = deletion.change
-        span = (deletion.timestamp, change.arrival - wait_ms) if has_history else (change.earliest_ms, change.latest_ms)
+        span = (deletion.timestamp, change.arrival - wait_ms) if has_history else (change.earliest_ms, change.latest_ms + 1)
         if span[0] <= time_ms < span[1]:
             raise OpenPlace(deletion)
+    if not has_history and any(row.timestamp == time_ms for row in versions):
+        raise Undetermined("only `history` orders a row and a record of the same time")
     return next((row.value for row in reversed(versions) if row.timestamp <= time_ms), None)
