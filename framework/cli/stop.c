@@ -22,10 +22,18 @@ static void end_now(int number)
     _exit(EXIT_DONE);
 }
 
-void stop_at_once(void)
+static void fail_now(int number)
 {
-    ensure(signal(SIGINT, end_now) != SIG_ERR);
-    ensure(signal(SIGTERM, end_now) != SIG_ERR);
+    static const char text[] = "topology: stopped before the end\n";
+    ssize_t written = write(STDERR_FILENO, text, sizeof text - 1);
+    (void)number, (void)written;
+    _exit(EXIT_FAILED);
+}
+
+void stop_at_once(bool fails)
+{
+    ensure(signal(SIGINT, fails ? fail_now : end_now) != SIG_ERR);
+    ensure(signal(SIGTERM, fails ? fail_now : end_now) != SIG_ERR);
 }
 
 void stop_prepare(void)

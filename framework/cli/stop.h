@@ -5,9 +5,9 @@
 
 #include <stdbool.h>
 
-/** Until they are blocked, these signals end the process at once, as done: for a command that has
- * begun nothing yet and may wait long before it does. */
-void stop_at_once(void);
+/** Until they are blocked, these signals end the process at once, with code 1 if `fails` and else
+ * with 0. That is for a command that has begun nothing yet, and may wait long before it does. */
+void stop_at_once(bool fails);
 /** From now on these signals wait to be asked for, and a closed pipe is an error of write, not a
  * signal. The threads of a broker that is open have them blocked. */
 void stop_prepare(void);

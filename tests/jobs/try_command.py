@@ -410,9 +410,20 @@ class Traces(TryCase):
             if source != "-":
                 next(line for line in process.stderr if "later" in line)
             process.send_signal(number)
-            self.assertEqual(process.wait(), 0)
+            self.assertEqual(process.wait(), 1)
             self.assertEqual(list(self.temporary.iterdir()), [])
             self.assertIn("stopped before the end", process.stderr.read())
+
+    def test_a_signal_fails_a_consume_that_has_not_reached_its_end(self):
+        self.define()
+        self.job.create_topics()
+        self.job.produce("in", [{"key": "k", "value": "x" * 1000}] * 2000)
+        for words, code in ((["--until-end"], 1), (["--count", "2000"], 1), ([], 0)):
+            process = self.job.start("consume", "in", *words, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+            process.stdout.readline()
+            process.send_signal(signal.SIGINT)
+            self.assertEqual(process.wait(), code)
+            self.assertEqual("stopped before the end" in process.stderr.read(), code == 1)
 
     def test_a_kill_leaves_nothing(self):
         self.define()

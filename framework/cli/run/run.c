@@ -156,7 +156,7 @@ static int run_main(const struct command_line *line)
                              "\"%s\"",
                              http);
     }
-    stop_at_once(); /* until the runtime takes the signals: a broker may be waited for */
+    stop_at_once(false); /* until the runtime takes the signals: a broker may be waited for */
     enum status status = command_config(line, 0, &job.config, &error);
     status = status == STATUS_OK ? program_load(job.config, &job.program, &error) : status;
     if (status == STATUS_OK && config_is_sql(job.config->file)) {

@@ -346,6 +346,12 @@ static void tell_hidden(const struct consume *consume)
     }
 }
 
+/* Without an end, a signal is the usual way to finish. */
+static bool has_end(const struct consume *consume)
+{
+    return consume->until_end || consume->count >= 0;
+}
+
 /* What is printed is written before anything is waited for. */
 static enum status consume_all(struct consume *consume, struct error *error)
 {
@@ -374,6 +380,10 @@ static enum status consume_all(struct consume *consume, struct error *error)
         tell_hidden(consume);
     }
     enum status written = text_write(consume, status == STATUS_OK ? error : NULL);
+    if (status == STATUS_OK && consume->stopped && has_end(consume)) {
+        return error_set(error, STATUS_FATAL, ERROR_STOPPED,
+                         "stopped before the end, so records are missing");
+    }
     return status == STATUS_OK ? written : status;
 }
 
@@ -408,7 +418,7 @@ static int run_consume(const struct command_line *line)
     }
     consume.csv =
         consume.format == RECORD_CSV ? csv_output_create(consume.topic, CSV_OF_TOPIC) : NULL;
-    stop_at_once(); /* a broker may be waited for */
+    stop_at_once(has_end(&consume)); /* a broker may be waited for */
     bool good = command_config(line, 0, &config, &error) == STATUS_OK &&
                 open_broker(&consume, config, command_option(line, "cluster"), &error) == STATUS_OK;
     stop_prepare();

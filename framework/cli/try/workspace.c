@@ -95,7 +95,7 @@ void workspace_stop(void)
     progress_bar_erase();
     ssize_t written = write(STDERR_FILENO, text, sizeof text - 1);
     (void)written;
-    _exit(EXIT_DONE); /* as `run` does */
+    _exit(EXIT_FAILED);
 }
 
 static void on_signal(int number)

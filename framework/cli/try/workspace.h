@@ -14,7 +14,7 @@ enum status workspace_open(const char **directory, struct error *error);
 void workspace_close(void);
 /** SIGINT and SIGTERM now call workspace_stop. Call it again after a run, which takes them. */
 void workspace_take_signals(void);
-/** Says that `topology try` was stopped, removes the directory and ends the process. */
+/** Says that `topology try` was stopped, removes the directory and exits with code 1. */
 _Noreturn void workspace_stop(void);
 
 #endif
