@@ -14,6 +14,12 @@ static const uint32_t usual = PCRE2_UTF | PCRE2_DOLLAR_ENDONLY | PCRE2_DOTALL;
 
 #define PICK(random, list) ((list)[random_below(random, sizeof(list) / sizeof *(list))])
 
+static pcre2_code *compile(const char *pattern, uint32_t options)
+{
+    return pcre2_compile((PCRE2_SPTR)pattern, strlen(pattern), options, &(int){0}, &(size_t){0},
+                         NULL);
+}
+
 /* Most of these sequences are not valid, and PCRE2 refuses those. */
 static void draw_pattern(struct random *random, char *pattern)
 {
@@ -38,6 +44,27 @@ static void draw_pattern(struct random *random, char *pattern)
     }
 }
 
+/* Joins valid pieces, so that most patterns have lookaheads with something in them. */
+static void draw_lookaheads(struct random *random, char *pattern)
+{
+    static const char *const forms[] = {"(?=", "(?!", "(?=.*", "(?!.*", "(", "(?:"};
+    char *end = pattern;
+    int depth = 0;
+    for (int i = 0; i < 3; i++) {
+        char piece[SIZE];
+        pcre2_code *code = NULL;
+        while (code == NULL) {
+            draw_pattern(random, piece);
+            code = strlen(piece) < 8 ? compile(piece, usual) : NULL;
+        }
+        pcre2_code_free(code);
+        end = stpcpy(stpcpy(end, PICK(random, forms)), piece);
+        for (depth++; depth > 0 && (i == 2 || random_below(random, 3) > 0); depth--) {
+            end = stpcpy(end, ")");
+        }
+    }
+}
+
 static leat_bytes draw_text(struct random *random, char *text)
 {
     static const char *const pieces[] = {"a",      "a",      "a", "b",  "A", "k", "S", "ä", "Ä",
@@ -49,25 +76,26 @@ static leat_bytes draw_text(struct random *random, char *text)
     return (leat_bytes){text, (size_t)(end - text)};
 }
 
-static pcre2_code *compile(const char *pattern, uint32_t options)
-{
-    return pcre2_compile((PCRE2_SPTR)pattern, strlen(pattern), options, &(int){0}, &(size_t){0},
-                         NULL);
-}
-
 static void check_starts(struct random *random, const char *pattern, const pcre2_code *code,
                          const struct regex_tree *outline)
 {
     struct regex_starts starts = {0};
     pcre2_match_data *found = pcre2_match_data_create(1, NULL);
+    static const char *const inexact[] = {"<=", "<!", "?>", "*+", "++", "?+", "}+"};
+    bool is_exact = true;
+    for (size_t i = 0; i < sizeof inexact / sizeof *inexact; i++) {
+        is_exact &= strstr(pattern, inexact[i]) == NULL;
+    }
     for (int i = 0; i < 20; i++) {
         char bytes[SIZE] = "";
         leat_bytes text = draw_text(random, bytes);
         struct pattern_steps steps = {0, PATTERN_STEPS_DEFAULT};
         bool right = leat_regex_starts_find(&starts, outline, text, &steps) == REGEX_FOUND;
         for (size_t at = 0; right && at <= text.size; at++) {
-            right = pcre2_match(code, text.data, text.size, at, PCRE2_ANCHORED, found, NULL) < 0 ||
-                    leat_regex_starts_next(&starts, at) == at;
+            int count = pcre2_match(code, text.data, text.size, at, PCRE2_ANCHORED, found, NULL);
+            right = leat_regex_starts_next(&starts, at) == at
+                        ? count != PCRE2_ERROR_NOMATCH || !is_exact
+                        : count < 0;
         }
         if (!right) {
             cr_expect_fail("/%s/ in \"%s\"", pattern, bytes);
@@ -88,15 +116,18 @@ Test(outline, has_a_start_wherever_the_pattern_matches)
     random_init(&random, 1);
     for (long i = 0; i < count; i++) {
         char pattern[SIZE];
-        struct regex_tree outline = {0};
-        draw_pattern(&random, pattern);
+        static const char wide[] = "äÄ\u212a\u017f";
+        struct pattern_steps steps = {0, PATTERN_STEPS_DEFAULT};
+        struct regexp_outline outline = {0};
+        (i % 4 == 0 ? draw_lookaheads : draw_pattern)(&random, pattern);
         uint32_t drawn = PICK(&random, options);
         pcre2_code *code = compile(pattern, drawn);
-        if (code != NULL && regexp_outline(&outline, pattern, drawn)) {
-            check_starts(&random, pattern, code, &outline);
+        if (code != NULL &&
+            regexp_outline(&outline, pattern, drawn, (leat_bytes){wide, strlen(wide)}, &steps)) {
+            check_starts(&random, pattern, code, &outline.tree);
             outlined++;
         }
-        leat_regex_tree_finish(&outline);
+        leat_regex_tree_finish(&outline.tree);
         pcre2_code_free(code);
     }
     cr_expect_gt(outlined, count / 5);
@@ -115,7 +146,7 @@ static int64_t compare_matches(const char *pattern, leat_bytes text)
     int count = 1;
     for (size_t at = 0; count > 0; at = bounds[1]) {
         count = pcre2_match(code, text.data, text.size, at, 0, plain, NULL);
-        cr_assert_eq(regexp_perl_search(perl, text, at, &steps, own), count, "%s", pattern);
+        cr_assert_eq(regexp_perl_search(perl, text, at, 4, &steps, own), count, "%s", pattern);
         size_t size = count > 0 ? 2 * (size_t)count * sizeof *bounds : 0;
         cr_assert_eq(memcmp(pcre2_get_ovector_pointer(own), bounds, size), 0, "%s", pattern);
     }
@@ -138,6 +169,28 @@ Test(outline, gives_all_matches_of_a_long_text_in_few_steps)
     for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++) {
         cr_expect_lt(compare_matches(patterns[i], (leat_bytes){text, strlen(text)}), 30 * LONG_TEXT,
                      "%s", patterns[i]);
+    }
+}
+
+Test(outline, answers_for_lookaheads_in_few_steps)
+{
+    static const char *const patterns[] = {"(?=.*2024)(?=.*timeout).",
+                                           "(?i)(?!.*BÄR)(\\w)",
+                                           "(.+?)(?=timeout)",
+                                           "(?=.*(Bär|x))(?=.*(y|z)).",
+                                           "(?!.*(7))(b)",
+                                           "\\S+(?=.*ä.*7;)",
+                                           " (?=(?:[^;]*;[^;]*;)*[^;]*$)",
+                                           "(?<= )b(?=.*\\d(?!.*B))",
+                                           "(?m)[^;]+(?=ä b;|^)"};
+    static char text[LONG_TEXT];
+    char *end = text;
+    for (int i = 1; i < 800; i++) {
+        end = stpcpy(end, i % 300 == 0 ? ";Bär 2024;b 7;" : "ä b");
+    }
+    for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++) {
+        cr_expect_lt(compare_matches(patterns[i], (leat_bytes){text, strlen(text)}), 300000, "%s",
+                     patterns[i]);
     }
 }
 

@@ -7,6 +7,9 @@
  *   round   a part of one search. States are kept from search to search, but a round counts the
  *           steps for each move that it uses as if it had made that move itself. So the count does
  *           not depend on earlier texts. A round ends when its states fill the cache.
+ *
+ * A reversed automaton has read the text that a lookahead looks at. So it runs the threads of all
+ * lookaheads along with the others, and knows at each position which of them match there.
  */
 #include "record/regex/automaton.h"
 
@@ -19,6 +22,7 @@ enum {
     FREE_STEPS = 4096,   /* The first moves of a search are nearly always in the cache. */
     STEPS_PER_MOVE = 16, /* Each instruction that a new move visits adds STEPS_PER_VISIT. */
     STEPS_PER_VISIT = 3,
+    SKIPPED_THREADS_PER_VISIT = 8,
     STEPS_PER_RUN = 2,
     BYTES_PER_STEP = 2,
     SKIPPED_BYTES_PER_STEP = 8
@@ -34,6 +38,7 @@ struct move {
 struct state {
     struct state *next_in_bucket;
     int32_t *threads; /* They follow the moves. */
+    uint64_t matched; /* These lookaheads match before the byte that has led here. */
     int32_t thread_count;
     uint32_t hash, round;
     enum regex_side behind;
@@ -88,7 +93,16 @@ struct pass {
     enum regex_side behind, ahead;
     int byte;            /* The threads that take it are collected. It is -1 for none. */
     uint64_t move_stamp; /* This is the same in all passes of a move. */
+    uint64_t matched;    /* Each lookahead that matches here has a bit. */
+    int32_t first, end;  /* Only the threads at these instructions are followed. */
 };
+
+static bool anchor_holds(int32_t anchor, const struct pass *pass)
+{
+    int32_t number = anchor - ANCHOR_LOOKAHEAD;
+    return number < 0 ? leat_regex_anchor_holds(anchor, pass->behind, pass->ahead)
+                      : (int32_t)(pass->matched >> number / 2 & 1) != number % 2;
+}
 
 /* Returns whether a thread reaches the end of the program. */
 static bool follow(struct regex_automaton *automaton, const int32_t *threads, int32_t count,
@@ -99,7 +113,9 @@ static bool follow(struct regex_automaton *automaton, const int32_t *threads, in
     bool accepts = false;
     automaton->stamp++;
     for (int32_t i = 0; i < count; i++) {
-        push(automaton, &depth, threads[i]);
+        if (threads[i] >= pass.first && threads[i] < pass.end) {
+            push(automaton, &depth, threads[i]);
+        }
     }
     while (depth > 0) {
         int32_t index = automaton->stack[--depth];
@@ -112,8 +128,7 @@ static bool follow(struct regex_automaton *automaton, const int32_t *threads, in
                 regex_set_has(&program->tree->nodes[at->argument].set, (unsigned)pass.byte)) {
                 take(automaton, at->next, pass.move_stamp);
             }
-        } else if (at->operation != OPERATION_ANCHOR ||
-                   leat_regex_anchor_holds(at->argument, pass.behind, pass.ahead)) {
+        } else if (at->operation != OPERATION_ANCHOR || anchor_holds(at->argument, &pass)) {
             push(automaton, &depth, at->next);
         }
         if (at->operation == OPERATION_SPLIT) {
@@ -126,11 +141,27 @@ static bool follow(struct regex_automaton *automaton, const int32_t *threads, in
 }
 
 static bool follow_state(struct regex_automaton *automaton, const struct state *state,
-                         struct pass pass)
+                         int32_t entry, struct pass pass)
 {
     bool accepts = follow(automaton, state->threads, state->thread_count, pass);
     pass.behind = pass.behind == SIDE_BREAK ? SIDE_BREAK_OUTSIDE : pass.behind;
-    return (state->is_fresh && follow(automaton, &automaton->program.entry, 1, pass)) || accepts;
+    return (state->is_fresh && follow(automaton, &entry, 1, pass)) || accepts;
+}
+
+/* Notes in the pass which lookaheads match, and leaves it with the instructions of the root. */
+static void follow_lookaheads(struct regex_automaton *automaton, const struct state *state,
+                              struct pass *pass)
+{
+    const struct regex_program *program = &automaton->program;
+    for (int32_t i = 0; i < program->tree->lookahead_count; i++) {
+        pass->end = program->lookaheads[i].end;
+        if (follow_state(automaton, state, program->lookaheads[i].entry, *pass)) {
+            pass->matched |= UINT64_C(1) << i;
+        }
+        pass->first = pass->end;
+        automaton->visit_count += state->thread_count / SKIPPED_THREADS_PER_VISIT;
+    }
+    pass->end = program->count;
 }
 
 /* ---- The cache of states ---- */
@@ -206,16 +237,17 @@ static bool has_taken_threads(const struct regex_automaton *automaton, const str
 /* Returns the state with the threads that were taken under this stamp, or NULL if memory is
    short. */
 static struct state *find_state(struct regex_automaton *automaton, enum regex_side behind,
-                                bool is_fresh, uint64_t move_stamp)
+                                bool is_fresh, uint64_t matched, uint64_t move_stamp)
 {
     if (automaton->state_count >= automaton->bucket_count && !grow_buckets(automaton)) {
         return NULL;
     }
-    uint32_t hash = hash_threads(automaton);
+    uint32_t hash =
+        hash_threads(automaton) + (uint32_t)(matched * UINT64_C(0x9e3779b97f4a7c15) >> 32);
     struct state *state = automaton->buckets[hash % automaton->bucket_count];
     for (; state != NULL; state = state->next_in_bucket) {
         if (state->hash == hash && state->behind == behind && state->is_fresh == is_fresh &&
-            has_taken_threads(automaton, state, move_stamp)) {
+            state->matched == matched && has_taken_threads(automaton, state, move_stamp)) {
             return state;
         }
     }
@@ -226,6 +258,7 @@ static struct state *find_state(struct regex_automaton *automaton, enum regex_si
     }
     *state = (struct state){.threads = (int32_t *)&state->moves[automaton->class_count + 1],
                             .thread_count = automaton->thread_count,
+                            .matched = matched,
                             .hash = hash,
                             .behind = behind,
                             .is_fresh = is_fresh};
@@ -240,7 +273,7 @@ static struct state *fresh_state(struct regex_automaton *automaton, enum regex_s
 {
     if (automaton->fresh[behind] == NULL) {
         automaton->thread_count = 0;
-        automaton->fresh[behind] = find_state(automaton, behind, true, 0);
+        automaton->fresh[behind] = find_state(automaton, behind, true, 0, 0);
     }
     return automaton->fresh[behind];
 }
@@ -256,7 +289,7 @@ static struct state *begin_round(struct regex_automaton *automaton, const struct
         take(automaton, kept->threads[i], move_stamp);
     }
     clear_cache(automaton);
-    return find_state(automaton, behind, is_fresh, move_stamp);
+    return find_state(automaton, behind, is_fresh, 0, move_stamp);
 }
 
 /* A reversed automaton looks for matches at all positions at once, so all its states are fresh. */
@@ -267,15 +300,18 @@ static void make_move(struct regex_automaton *automaton, struct state *state, in
     enum regex_side ahead = byte < 0 ? SIDE_EDGE : regex_side_of((unsigned)byte, true);
     uint64_t move_stamp = ++automaton->stamp;
     automaton->thread_count = automaton->visit_count = 0;
-    bool accepts =
-        follow_state(automaton, state, (struct pass){state->behind, ahead, byte, move_stamp});
+    struct pass pass = {state->behind, ahead, byte, move_stamp};
+    follow_lookaheads(automaton, state, &pass);
+    bool accepts = follow_state(automaton, state, automaton->program.entry, pass);
     if (accepts && ahead == SIDE_BREAK) {
-        accepts =
-            follow_state(automaton, state, (struct pass){state->behind, SIDE_BREAK_OUTSIDE, -1, 0});
+        pass.ahead = SIDE_BREAK_OUTSIDE;
+        pass.byte = -1;
+        accepts = follow_state(automaton, state, automaton->program.entry, pass);
     }
     move->accepts = accepts;
     move->steps = (STEPS_PER_MOVE + STEPS_PER_VISIT * (uint32_t)automaton->visit_count) & INT32_MAX;
-    move->target = find_state(automaton, ahead, automaton->program.reversed, move_stamp);
+    move->target =
+        find_state(automaton, ahead, automaton->program.reversed, pass.matched, move_stamp);
 }
 
 /* Prepares a move that this round has not used. Returns NULL after setting `failure`. */
@@ -357,7 +393,7 @@ static void find_beginnings(struct regex_automaton *automaton)
         int byte = automaton->byte_of[class];
         for (size_t i = 0; i < sizeof sides / sizeof *sides && !begins[class]; i++) {
             const struct pass pass = {sides[i], regex_side_of((unsigned)byte, true), byte,
-                                      ++automaton->stamp};
+                                      ++automaton->stamp, .end = automaton->program.count};
             automaton->thread_count = automaton->visit_count = 0;
             begins[class] = follow(automaton, &automaton->program.entry, 1, pass) ||
                             automaton->thread_count > 0;
@@ -473,7 +509,12 @@ enum regex_outcome leat_regex_automaton_run(struct regex_automaton *automaton, l
                                                         : REGEX_NOT_FOUND;
 }
 
-/* ---- All starts ---- */
+/* ---- All starts. The bits have a row for the root, and then one for each lookahead. ---- */
+
+static size_t word_count(size_t text_size)
+{
+    return text_size / 64 + 1;
+}
 
 static enum regex_outcome run_reversed(struct regex_automaton *automaton, leat_bytes text,
                                        uint64_t *bits)
@@ -491,6 +532,10 @@ static enum regex_outcome run_reversed(struct regex_automaton *automaton, leat_b
         }
         bits[at / 64] |= (uint64_t)move->accepts << at % 64;
         state = move->target;
+        for (uint64_t rest = state->matched; rest != 0; rest &= rest - 1) {
+            size_t row = 1 + (size_t)__builtin_ctzll(rest);
+            bits[row * word_count(text.size) + at / 64] |= UINT64_C(1) << at % 64;
+        }
     }
     return REGEX_FOUND;
 }
@@ -499,14 +544,15 @@ enum regex_outcome leat_regex_starts_find(struct regex_starts *starts,
                                           const struct regex_tree *tree, leat_bytes text,
                                           struct pattern_steps *steps)
 {
-    if (!pattern_steps_take(steps, (int64_t)text.size / BYTES_PER_STEP)) {
+    size_t row_count = 1 + (size_t)tree->lookahead_count;
+    if (!pattern_steps_take(steps, (int64_t)(row_count * text.size) / BYTES_PER_STEP)) {
         return REGEX_PAST_LIMIT;
     }
     if (starts->reversed == NULL) {
         starts->reversed = leat_regex_automaton_create(tree, true);
     }
     free(starts->bits);
-    starts->bits = calloc(text.size / 64 + 1, sizeof *starts->bits);
+    starts->bits = calloc(row_count * word_count(text.size), sizeof *starts->bits);
     starts->size = text.size;
     if (starts->reversed == NULL || starts->bits == NULL) {
         return REGEX_NO_MEMORY;
@@ -524,6 +570,11 @@ size_t leat_regex_starts_next(const struct regex_starts *starts, size_t at)
         }
     }
     return SIZE_MAX;
+}
+
+bool leat_regex_starts_lookahead(const struct regex_starts *starts, size_t number, size_t at)
+{
+    return (starts->bits[(1 + number) * word_count(starts->size) + at / 64] >> at % 64 & 1) != 0;
 }
 
 void leat_regex_starts_finish(struct regex_starts *starts)

@@ -51,6 +51,8 @@ enum regex_outcome leat_regex_starts_find(struct regex_starts *starts,
                                           struct pattern_steps *steps);
 /** Returns the first start from `at` on, or SIZE_MAX. */
 size_t leat_regex_starts_next(const struct regex_starts *starts, size_t at);
+/** Returns whether the tree's lookahead of this number matches at a position. */
+bool leat_regex_starts_lookahead(const struct regex_starts *starts, size_t number, size_t at);
 void leat_regex_starts_finish(struct regex_starts *starts);
 
 #endif

@@ -104,7 +104,7 @@ static int32_t translate(struct regex_program *program, int32_t index, int32_t n
 bool leat_regex_program_init(struct regex_program *program, const struct regex_tree *tree,
                              bool reversed)
 {
-    double most = 1 + INSTRUCTIONS_PER_NODE * tree->nodes[tree->root].size;
+    double most = 1 + INSTRUCTIONS_PER_NODE * regex_tree_size(tree);
     *program = (struct regex_program){
         .tree = tree, .register_count = 2 * (tree->group_count + 1), .reversed = reversed};
     if (most < INSTRUCTION_LIMIT) {
@@ -113,8 +113,13 @@ bool leat_regex_program_init(struct regex_program *program, const struct regex_t
     if (program->instructions == NULL) {
         return false;
     }
-    int32_t accept = add(program, (struct regex_instruction){OPERATION_ACCEPT, 0, 0, 0});
-    program->entry = translate(program, tree->root, accept);
+    const struct regex_instruction accept = {OPERATION_ACCEPT, 0, 0, 0};
+    for (int32_t i = 0; i < tree->lookahead_count; i++) {
+        program->lookaheads[i].entry =
+            translate(program, tree->lookaheads[i], add(program, accept));
+        program->lookaheads[i].end = program->count;
+    }
+    program->entry = translate(program, tree->root, add(program, accept));
     return true;
 }
 

@@ -25,6 +25,10 @@ struct regex_program {
     const struct regex_tree *tree;
     struct regex_instruction *instructions;
     int32_t count, entry, register_count;
+    /* Each lookahead has the instructions before its `end`, and those of the root come last. */
+    struct {
+        int32_t entry, end;
+    } lookaheads[REGEX_LOOKAHEAD_LIMIT];
     bool reversed; /* It reads a match from its end to its beginning. */
 };
 

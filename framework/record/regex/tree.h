@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { REGEX_DEPTH_LIMIT = 1000, REGEX_UNBOUNDED = -1 };
+enum { REGEX_DEPTH_LIMIT = 1000, REGEX_LOOKAHEAD_LIMIT = 64, REGEX_UNBOUNDED = -1 };
 
 struct regex_set {
     uint64_t bits[4];
@@ -42,7 +42,10 @@ enum regex_anchor {
     ANCHOR_WORD_BEGIN,
     ANCHOR_WORD_END,
     ANCHOR_BOUNDARY,
-    ANCHOR_NO_BOUNDARY
+    ANCHOR_NO_BOUNDARY,
+    /* This plus 2N holds where the tree's lookahead N matches, and the next number where it does
+       not. Only a reversed automaton takes these anchors. */
+    ANCHOR_LOOKAHEAD
 };
 
 enum regex_kind {
@@ -71,7 +74,9 @@ struct regex_tree {
     struct regex_node *nodes;
     int32_t count, capacity;
     int32_t root;
-    int32_t group_count; /* Group 0 is not counted. */
+    int32_t group_count;                       /* Group 0 is not counted. */
+    int32_t lookaheads[REGEX_LOOKAHEAD_LIMIT]; /* These are further roots, the inner ones first. */
+    int32_t lookahead_count;
     bool has_back_reference;
     bool too_deep, out_of_memory; /* Either makes the tree unusable. */
 };
@@ -80,6 +85,16 @@ void leat_regex_tree_finish(struct regex_tree *tree);
 static inline bool regex_tree_has_failed(const struct regex_tree *tree)
 {
     return tree->too_deep || tree->out_of_memory;
+}
+
+/** Counts the nodes under all roots, with the counts of repeats written out. */
+static inline double regex_tree_size(const struct regex_tree *tree)
+{
+    double size = tree->nodes[tree->root].size;
+    for (int32_t i = 0; i < tree->lookahead_count; i++) {
+        size += 1 + tree->nodes[tree->lookaheads[i]].size;
+    }
+    return size;
 }
 
 /* Each of these returns the new node, or 0 once the tree has failed. They take 0 as a child. */

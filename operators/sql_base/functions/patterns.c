@@ -366,6 +366,7 @@ struct scan {
     leat_bytes text;
     size_t start, end; /* These are the bounds of the match. */
     size_t next;
+    size_t last_group; /* The caller reads no later group. */
     bool failed;
     struct sql_match match;
 };
@@ -383,7 +384,7 @@ static bool scan_next(struct sql_call *call, struct scan *scan)
         return false;
     }
     scan->failed = !sql_regexp_search(call, scan->regexp, scan->text, scan->next,
-                                      sql_regexp_group_count(scan->regexp), &scan->match);
+                                      scan->last_group + 1, &scan->match);
     if (scan->failed || !scan->match.found) {
         return false;
     }
@@ -421,12 +422,27 @@ static bool build_replacement(struct sql_call *call, const struct scan *scan)
     return true;
 }
 
+/* Returns a group of the pattern after which the replacement names none. */
+static size_t last_named_group(const struct scan *scan, leat_bytes replacement)
+{
+    const unsigned char *text = replacement.data;
+    size_t last = 0;
+    for (size_t i = 1; i < replacement.size; i++) {
+        size_t group = (size_t)text[i] - '0';
+        if (text[i - 1] == '\\' && group > last && group < sql_regexp_group_count(scan->regexp)) {
+            last = group;
+        }
+    }
+    return last;
+}
+
 static bool call_regexp_replace(struct sql_call *call)
 {
     struct scan scan;
     if (!scan_begin(call, 3, &scan)) {
         return false;
     }
+    scan.last_group = last_named_group(&scan, call->arguments[2].text);
     leat_bytes flags = flags_at(call, 3);
     bool all = memchr(flags.data, 'g', flags.size) != NULL, replaced = false;
     size_t copied = 0;
@@ -452,6 +468,7 @@ static bool call_regexp_extract_all(struct sql_call *call)
     if (!scan_begin(call, 3, &scan) || !require_group(call, scan.regexp, group)) {
         return false;
     }
+    scan.last_group = (size_t)group;
     while (scan_next(call, &scan)) {
         scan.failed = !sql_build_item(call, value_of_group(scan.match.groups[group]));
     }

@@ -101,7 +101,7 @@ bool sql_regexp_fail_for_steps(struct sql_call *call)
 static int search_perl(struct sql_regexp *regexp, leat_bytes text, size_t at,
                        struct pattern_steps *steps, size_t count, struct sql_match *match)
 {
-    int code = regexp_perl_search(regexp->perl, text, at, steps, regexp->found);
+    int code = regexp_perl_search(regexp->perl, text, at, count, steps, regexp->found);
     const size_t *bounds = pcre2_get_ovector_pointer(regexp->found);
     match->found = code >= 0;
     for (size_t i = 0; i < count; i++, bounds += 2) {

@@ -1,24 +1,35 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * An *item* is a part of the pattern that takes one character, such as `a`, `\d` or `[^;]`. The
- * parser only finds where an item ends, and asks PCRE2 which ASCII characters it takes. Of all
- * other characters, an item takes all or none.
+ * parser only finds where an item ends, and asks PCRE2 which characters it takes. It asks for all
+ * of ASCII, and for the *wide* characters of one text, which are those of several bytes.
  */
 #include "regexp_outline.h"
+
+#include "record/utf8.h"
 
 #define PCRE2_CODE_UNIT_WIDTH 8
 #include <pcre2.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { ASCII_COUNT = 128, SIZE_LIMIT = 100000 };
+enum {
+    ASCII_COUNT = 128,
+    CODE_POINT_COUNT = 0x110000,
+    SIZE_LIMIT = 100000,
+    STEPS_PER_QUESTION = 20
+};
 static const char digits[] = "0123456789";
 
 struct parser {
+    struct regexp_outline *outline;
     struct regex_tree *tree;
-    const char *at;
-    uint32_t options; /* Options inside the pattern are added, and never taken away. */
-    bool has_options; /* The pattern has set options, so an item may or may not ignore case. */
+    const char *pattern, *at;
+    uint32_t options; /* These apply at the parser's position. */
+    leat_bytes *wide; /* These are the different wide characters, in ascending order. */
+    size_t wide_count;
+    struct pattern_steps *steps;
+    size_t group_count, inexact_count; /* Both count up to the parser's position. */
     bool has_failed;
 };
 
@@ -33,64 +44,151 @@ static int32_t give_up(struct parser *parser)
     return 0;
 }
 
-/* ---- Items ---- */
-
-static void add_taken(struct parser *parser, const char *item, size_t size, uint32_t options,
-                      struct regex_set *set)
+static int32_t add_pair(struct regex_tree *tree, enum regex_kind kind, int32_t first,
+                        int32_t second)
 {
-    int error = 0;
-    size_t error_at = 0;
-    pcre2_code *code = pcre2_compile((PCRE2_SPTR)item, size, options, &error, &error_at, NULL);
-    pcre2_match_data *found = pcre2_match_data_create(1, NULL);
-    parser->has_failed |= code == NULL || found == NULL;
-    for (unsigned char byte = 0; byte < ASCII_COUNT && !parser->has_failed; byte++) {
-        if (pcre2_match(code, &byte, 1, 0, 0, found, NULL) != PCRE2_ERROR_NOMATCH) {
-            regex_set_add(set, byte, byte);
-        }
-    }
-    pcre2_match_data_free(found);
-    pcre2_code_free(code);
+    int32_t pair = leat_regex_tree_add(tree, kind, 0);
+    leat_regex_tree_append(tree, pair, first);
+    leat_regex_tree_append(tree, pair, second);
+    return pair;
 }
 
-/* Without case, k and s also match the Kelvin sign and the long s. */
-static bool takes_only_ascii(const struct parser *parser, const char *item,
-                             const struct regex_set *set)
+static int32_t add_bytes(struct regex_tree *tree, const void *bytes, size_t size)
 {
-    for (const char *at = item; at < parser->at; at++) {
-        bool is_wide_escape =
-            at[0] == '\\' && regex_is_word((unsigned char)at[1]) && !is_among(at[1], "dwstnrf_");
-        if ((unsigned char)*at >= ASCII_COUNT || *at == '^' || is_wide_escape) {
-            return false;
-        }
+    int32_t sequence = leat_regex_tree_add(tree, REGEX_SEQUENCE, 0);
+    for (size_t i = 0; i < size; i++) {
+        unsigned byte = ((const unsigned char *)bytes)[i];
+        leat_regex_tree_append(tree, sequence, leat_regex_tree_add_range(tree, byte, byte));
     }
-    return *item != '.' && ((parser->options & PCRE2_CASELESS) == 0 ||
-                            !(regex_set_has(set, 'k') || regex_set_has(set, 's')));
+    return sequence;
+}
+
+/* Adds a node that holds everywhere, in place of a condition that the outline cannot test. */
+static int32_t leave_out(struct parser *parser)
+{
+    parser->inexact_count++;
+    return leat_regex_tree_add(parser->tree, REGEX_SEQUENCE, 0);
+}
+
+static int32_t add_lookahead(struct parser *parser, int32_t body, bool is_negative)
+{
+    struct regex_tree *tree = parser->tree;
+    if (tree->lookahead_count == REGEX_LOOKAHEAD_LIMIT) {
+        return leave_out(parser);
+    }
+    int32_t number = tree->lookahead_count++;
+    tree->lookaheads[number] = body;
+    return leat_regex_tree_add(tree, REGEX_ANCHOR, ANCHOR_LOOKAHEAD + 2 * number + is_negative);
+}
+
+/* ---- Items ---- */
+
+static int compare_characters(const void *one, const void *other)
+{
+    const leat_bytes *a = one, *b = other;
+    return memcmp(a->data, b->data, a->size < b->size ? a->size : b->size);
+}
+
+static bool find_wide_characters(struct parser *parser, leat_bytes text)
+{
+    size_t most = text.size < CODE_POINT_COUNT ? text.size : CODE_POINT_COUNT;
+    uint8_t *seen = calloc(CODE_POINT_COUNT / 8, 1);
+    parser->wide = seen == NULL ? NULL : malloc((most + 1) * sizeof *parser->wide);
+    for (size_t at = 0; parser->wide != NULL && at < text.size;) {
+        uint32_t point = 0;
+        leat_bytes character = {(const char *)text.data + at, 0};
+        character.size = leat_utf8_decode(character.data, text.size - at, &point);
+        if (point >= ASCII_COUNT && (seen[point / 8] >> point % 8 & 1) == 0) {
+            seen[point / 8] |= (uint8_t)(1U << point % 8);
+            parser->wide[parser->wide_count++] = character;
+        }
+        at += character.size;
+    }
+    free(seen);
+    if (parser->wide != NULL) {
+        qsort(parser->wide, parser->wide_count, sizeof *parser->wide, compare_characters);
+    }
+    return parser->wide != NULL;
+}
+
+struct item {
+    pcre2_code *code;
+    pcre2_match_data *found;
+};
+
+static bool takes(struct item item, leat_bytes character)
+{
+    return pcre2_match(item.code, character.data, character.size, 0, 0, item.found, NULL) !=
+           PCRE2_ERROR_NOMATCH;
+}
+
+/* Returns the end of the wide characters from `first` on that have its first `size` bytes. */
+static size_t end_of_prefix(const struct parser *parser, size_t first, size_t size)
+{
+    const leat_bytes *wide = parser->wide;
+    size_t end = first + 1;
+    while (end < parser->wide_count && wide[end].size == wide[first].size &&
+           memcmp(wide[end].data, wide[first].data, size) == 0) {
+        end++;
+    }
+    return end;
+}
+
+/* Adds to a choice what the item takes of the wide characters that have the size and the first
+   `known` bytes of `first`. If it takes all, the other bytes may be any, which keeps the tree
+   small. */
+/* NOLINTNEXTLINE(misc-no-recursion): a character has at most four bytes. */
+static void add_wide(struct parser *parser, struct item item, int32_t choice, size_t first,
+                     size_t known)
+{
+    struct regex_tree *tree = parser->tree;
+    const leat_bytes *wide = parser->wide;
+    size_t end = end_of_prefix(parser, first, known), same = first + 1;
+    bool is_taken = takes(item, wide[first]);
+    while (same < end && takes(item, wide[same]) == is_taken) {
+        same++;
+    }
+    parser->has_failed |=
+        !pattern_steps_take(parser->steps, STEPS_PER_QUESTION * (int64_t)(same - first));
+    if (same < end) {
+        for (size_t i = first; i < end && !parser->has_failed;
+             i = end_of_prefix(parser, i, known + 1)) {
+            add_wide(parser, item, choice, i, known + 1);
+        }
+    } else if (is_taken) {
+        const uint8_t *lowest = wide[first].data, *highest = wide[end - 1].data;
+        int32_t bytes = add_bytes(tree, lowest, known);
+        for (size_t i = known; i < wide[first].size; i++) {
+            leat_regex_tree_append(tree, bytes,
+                                   i == 0 ? leat_regex_tree_add_range(tree, *lowest, *highest)
+                                          : leat_regex_tree_add_range(tree, 0x80, 0xbf));
+        }
+        leat_regex_tree_append(tree, choice, bytes);
+    }
 }
 
 /* Adds the item that ends at the parser's position. */
-static int32_t add_item(struct parser *parser, const char *item)
+static int32_t add_item(struct parser *parser, const char *text)
 {
-    struct regex_tree *tree = parser->tree;
+    const struct item item = {pcre2_compile((PCRE2_SPTR)text, (size_t)(parser->at - text),
+                                            parser->options, &(int){0}, &(size_t){0}, NULL),
+                              pcre2_match_data_create(1, NULL)};
+    parser->has_failed |= item.code == NULL || item.found == NULL;
     struct regex_set set = {0};
-    size_t size = (size_t)(parser->at - item);
-    add_taken(parser, item, size, parser->options, &set);
-    if ((parser->options & PCRE2_CASELESS) != 0 && parser->has_options) {
-        add_taken(parser, item, size, parser->options & ~PCRE2_CASELESS, &set);
+    for (unsigned char byte = 0; byte < ASCII_COUNT && !parser->has_failed; byte++) {
+        if (takes(item, (leat_bytes){&byte, 1})) {
+            regex_set_add(&set, byte, byte);
+        }
     }
-    int32_t ascii = leat_regex_tree_add_set(tree, set);
-    if (takes_only_ascii(parser, item, &set)) {
-        return ascii;
+    int32_t node = leat_regex_tree_add_set(parser->tree, set);
+    node = parser->wide_count == 0 ? node : add_pair(parser->tree, REGEX_CHOICE, node, 0);
+    for (size_t i = 0; i < parser->wide_count && !parser->has_failed;
+         i = end_of_prefix(parser, i, 0)) {
+        add_wide(parser, item, node, i, 0);
     }
-    int32_t wide = leat_regex_tree_add(tree, REGEX_SEQUENCE, 0);
-    leat_regex_tree_append(tree, wide, leat_regex_tree_add_range(tree, 0xc0, 0xff));
-    leat_regex_tree_append(tree, wide,
-                           leat_regex_tree_add_repeat(tree,
-                                                      leat_regex_tree_add_range(tree, 0x80, 0xbf),
-                                                      1, REGEX_UNBOUNDED));
-    int32_t choice = leat_regex_tree_add(tree, REGEX_CHOICE, 0);
-    leat_regex_tree_append(tree, choice, ascii);
-    leat_regex_tree_append(tree, choice, wide);
-    return choice;
+    pcre2_match_data_free(item.found);
+    pcre2_code_free(item.code);
+    return node;
 }
 
 static int32_t parse_literal(struct parser *parser)
@@ -102,13 +200,7 @@ static int32_t parse_literal(struct parser *parser)
     if ((parser->options & PCRE2_CASELESS) != 0) {
         return add_item(parser, item);
     }
-    int32_t bytes = leat_regex_tree_add(parser->tree, REGEX_SEQUENCE, 0);
-    for (; item < parser->at; item++) {
-        unsigned byte = (unsigned char)*item;
-        leat_regex_tree_append(parser->tree, bytes,
-                               leat_regex_tree_add_range(parser->tree, byte, byte));
-    }
-    return bytes;
+    return add_bytes(parser->tree, item, (size_t)(parser->at - item));
 }
 
 static int32_t parse_brackets(struct parser *parser)
@@ -137,9 +229,9 @@ static int32_t parse_brackets(struct parser *parser)
 
 static int32_t parse_escape(struct parser *parser)
 {
-    static const char signs[] = "AzZbB";
-    static const enum regex_anchor anchors[] = {ANCHOR_TEXT_BEGIN, ANCHOR_TEXT_END, ANCHOR_LINE_END,
-                                                ANCHOR_BOUNDARY, ANCHOR_NO_BOUNDARY};
+    static const char signs[] = "AzbB";
+    static const enum regex_anchor anchors[] = {ANCHOR_TEXT_BEGIN, ANCHOR_TEXT_END, ANCHOR_BOUNDARY,
+                                                ANCHOR_NO_BOUNDARY};
     const char *item = parser->at;
     char c = item[1];
     if (c == 0 || (unsigned char)c >= ASCII_COUNT ||
@@ -147,6 +239,12 @@ static int32_t parse_escape(struct parser *parser)
         return give_up(parser);
     }
     parser->at += 2;
+    if (c == 'Z') {
+        struct regex_tree *tree = parser->tree;
+        int32_t line_break = leat_regex_tree_add_repeat(tree, add_bytes(tree, "\n", 1), 0, 1);
+        int32_t end = leat_regex_tree_add(tree, REGEX_ANCHOR, ANCHOR_TEXT_END);
+        return add_lookahead(parser, add_pair(tree, REGEX_SEQUENCE, line_break, end), false);
+    }
     if (is_among(c, signs)) {
         return leat_regex_tree_add(parser->tree, REGEX_ANCHOR,
                                    (int32_t)anchors[strchr(signs, c) - signs]);
@@ -171,47 +269,98 @@ static int32_t parse_choice(struct parser *parser);
 /* Reads the letters of (?i) or (?i:, up to the last sign. */
 static void parse_options(struct parser *parser)
 {
-    for (; is_among(*parser->at, "ims-"); parser->at++) {
-        parser->options |= *parser->at == 'i'   ? PCRE2_CASELESS
-                           : *parser->at == 's' ? PCRE2_DOTALL
-                           : *parser->at == 'm' ? PCRE2_MULTILINE
-                                                : 0;
-        parser->has_options = true;
+    for (bool sets = true; is_among(*parser->at, "ims-"); parser->at++) {
+        uint32_t option = *parser->at == 'i'   ? PCRE2_CASELESS
+                          : *parser->at == 's' ? PCRE2_DOTALL
+                          : *parser->at == 'm' ? PCRE2_MULTILINE
+                                               : 0;
+        sets &= option != 0;
+        parser->options = sets ? parser->options | option : parser->options & ~option;
     }
+}
+
+/* Reads the rest of a group, after which the options from outside apply again. */
+static int32_t parse_body(struct parser *parser, uint32_t outer_options)
+{
+    int32_t body = parse_choice(parser);
+    if (*parser->at != ')') {
+        return give_up(parser);
+    }
+    parser->at++;
+    parser->options = outer_options;
+    return body;
+}
+
+static int32_t parse_lookahead(struct parser *parser)
+{
+    struct regexp_outline *outline = parser->outline;
+    struct regexp_lookahead made = {.begin = (size_t)(parser->at - parser->pattern),
+                                    .first_group = parser->group_count + 1,
+                                    .is_negative = parser->at[2] == '!'};
+    size_t inexact_before = parser->inexact_count, exact_before = outline->exact_count;
+    parser->at += strlen("(?=");
+    int32_t body = parse_body(parser, parser->options);
+    if (made.is_negative && parser->inexact_count > inexact_before) {
+        return leave_out(parser);
+    }
+    made.end = (size_t)(parser->at - parser->pattern);
+    made.number = (size_t)parser->tree->lookahead_count;
+    made.group_count = parser->group_count + 1 - made.first_group;
+    int32_t anchor = add_lookahead(parser, body, made.is_negative);
+    if (parser->inexact_count == inexact_before) {
+        outline->exact[exact_before] = made;
+        outline->exact_count = exact_before + 1;
+    }
+    return anchor;
 }
 
 static int32_t parse_group(struct parser *parser)
 {
+    if (parser->at[1] == '?' && is_among(parser->at[2], "=!")) {
+        return parse_lookahead(parser);
+    }
     const char *at = ++parser->at;
+    uint32_t outer_options = parser->options;
     bool looks_behind = strncmp(at, "?<=", 3) == 0 || strncmp(at, "?<!", 3) == 0;
-    bool looks = looks_behind || (at[0] == '?' && is_among(at[1], "=!"));
-    if (looks || strncmp(at, "?>", 2) == 0) {
+    if (looks_behind || strncmp(at, "?>", 2) == 0) {
         parser->at += 2 + looks_behind;
+        parser->inexact_count++;
     } else if ((strncmp(at, "?<", 2) == 0 && at[2] != '*') || strncmp(at, "?P<", 3) == 0) {
         parser->at += strcspn(at, ">") + 1;
+        parser->group_count++;
     } else if (is_among(*at, "?*")) {
         parser->at++;
         parse_options(parser);
         if (*at == '*' || !is_among(*parser->at, ":)")) {
             return give_up(parser);
         }
+        outer_options = *parser->at == ')' ? parser->options : outer_options;
         parser->at += *parser->at == ':';
+    } else {
+        parser->group_count++;
     }
-    int32_t inner = parse_choice(parser);
-    if (*parser->at != ')') {
-        return give_up(parser);
-    }
-    parser->at++;
-    return looks ? leat_regex_tree_add(parser->tree, REGEX_SEQUENCE, 0) : inner;
+    int32_t body = parse_body(parser, outer_options);
+    return looks_behind ? leave_out(parser) : body;
 }
 
 static int32_t parse_anchor(struct parser *parser)
 {
+    struct regex_tree *tree = parser->tree;
     bool by_lines = (parser->options & PCRE2_MULTILINE) != 0;
-    enum regex_anchor begin = by_lines ? ANCHOR_LINE_BEGIN : ANCHOR_TEXT_BEGIN;
-    enum regex_anchor end = by_lines ? ANCHOR_LINE_END : ANCHOR_TEXT_END;
-    return leat_regex_tree_add(parser->tree, REGEX_ANCHOR,
-                               (int32_t)(*parser->at++ == '^' ? begin : end));
+    if (*parser->at++ == '$') {
+        return leat_regex_tree_add(tree, REGEX_ANCHOR,
+                                   by_lines ? ANCHOR_LINE_END : ANCHOR_TEXT_END);
+    }
+    int32_t text_begin = leat_regex_tree_add(tree, REGEX_ANCHOR, ANCHOR_TEXT_BEGIN);
+    if (!by_lines) {
+        return text_begin;
+    }
+    /* No line begins after a line break that ends the text. */
+    int32_t line_begin = leat_regex_tree_add(tree, REGEX_ANCHOR, ANCHOR_LINE_BEGIN);
+    int32_t goes_on =
+        add_lookahead(parser, leat_regex_tree_add(tree, REGEX_ANCHOR, ANCHOR_TEXT_END), true);
+    return add_pair(tree, REGEX_CHOICE, text_begin,
+                    add_pair(tree, REGEX_SEQUENCE, line_begin, goes_on));
 }
 
 static int32_t parse_dot(struct parser *parser)
@@ -246,6 +395,7 @@ static int32_t parse_repeat(struct parser *parser, int32_t node)
     } else if (!is_among(*at, "*+?")) {
         return node;
     }
+    parser->inexact_count += at[1] == '+';
     parser->at = at + 1 + is_among(at[1], "?+");
     return leat_regex_tree_add_repeat(parser->tree, node, least, most);
 }
@@ -266,18 +416,22 @@ static int32_t parse_choice(struct parser *parser)
 }
 /* NOLINTEND(misc-no-recursion) */
 
-bool regexp_outline(struct regex_tree *tree, const char *pattern, uint32_t options)
+bool regexp_outline(struct regexp_outline *outline, const char *pattern, uint32_t options,
+                    leat_bytes text, struct pattern_steps *steps)
 {
     uint32_t newline = 0;
     (void)pcre2_config(PCRE2_CONFIG_NEWLINE, &newline);
-    struct parser parser = {tree, pattern, options, false, newline != PCRE2_NEWLINE_LF};
-    *tree = (struct regex_tree){0};
+    *outline = (struct regexp_outline){0};
+    struct regex_tree *tree = &outline->tree;
+    struct parser parser = {outline, tree, pattern, pattern, options, .steps = steps};
+    parser.has_failed = newline != PCRE2_NEWLINE_LF || !find_wide_characters(&parser, text);
     tree->root = leat_regex_tree_add(tree, REGEX_SEQUENCE, 0);
     leat_regex_tree_append(tree, tree->root, parse_choice(&parser));
     if ((options & PCRE2_ENDANCHORED) != 0) {
         leat_regex_tree_append(tree, tree->root,
                                leat_regex_tree_add(tree, REGEX_ANCHOR, ANCHOR_TEXT_END));
     }
+    free(parser.wide);
     return !parser.has_failed && *parser.at == 0 && !regex_tree_has_failed(tree) &&
-           tree->nodes[tree->root].size <= SIZE_LIMIT;
+           regex_tree_size(tree) <= SIZE_LIMIT;
 }

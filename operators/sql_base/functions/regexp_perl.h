@@ -22,8 +22,9 @@ void regexp_perl_destroy(struct regexp_perl *perl);
 /** Counts the groups, with group 0, which is the whole match. */
 size_t regexp_perl_group_count(const struct regexp_perl *perl);
 /** Searches from byte `at` on. The first search of a text begins at 0. Returns what pcre2_match
- *  does, with PCRE2_ERROR_MATCHLIMIT past the limit of steps. */
-int regexp_perl_search(struct regexp_perl *perl, leat_bytes text, size_t at,
+ *  does, with PCRE2_ERROR_MATCHLIMIT past the limit of steps. Groups after the first `group_count`
+ *  may stay unset. */
+int regexp_perl_search(struct regexp_perl *perl, leat_bytes text, size_t at, size_t group_count,
                        struct pattern_steps *steps, pcre2_match_data *found);
 
 #endif
