@@ -151,6 +151,10 @@ static enum status apply_error_policy(struct process *process, const struct orig
     enum config_on_error on_error = failed == NULL ? env->config->on_error : failed->on_error;
     char place[PLACE_SIZE];
     (void)origin_place(process->env, origin, place);
+    if (origin->is_tick && task_check_failed_tick(task, error) != STATUS_OK) {
+        (void)commit_work(process, &(struct error){0});
+        return error_prefix(error, "%s", place);
+    }
     if (on_error == CONFIG_ON_ERROR_FAIL) {
         const struct error why = *error;
         (void)commit_work(process, error); /* if this fails, the next run repeats that work */

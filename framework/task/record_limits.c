@@ -47,16 +47,45 @@ static const struct instance *find_multiplier(const struct task *task)
     return found;
 }
 
-__attribute__((cold, noinline)) static enum status refuse_results(struct task *task)
+static int64_t memory_limit(const struct task *task)
 {
+    const struct config *config = task->program->config;
+    return task->work->tick != NULL ? config->limits.tick_memory : config->limits.result_memory;
+}
+
+/* A tick often gives a result for each key, so by default it only warns where a record fails. */
+__attribute__((cold, noinline)) static enum status report_results(struct task *task)
+{
+    struct result_memory *results = &task->work->results;
+    bool fails = result_memory(results) > memory_limit(task);
+    if (!fails && results->has_warned) {
+        return STATUS_OK;
+    }
     const struct instance *instance = find_multiplier(task);
     char limit[32];
-    config_key_format(KEY_SIZE, task->program->config->limits.result_memory, limit, sizeof limit);
-    return task_fail(task, instance->node, STATUS_BAD_RECORD, ERROR_OPERATOR,
-                     "the results of one %s take more than %s of memory; give fewer or smaller "
-                     "results, or raise "
-                     "\"limits.result_memory\"",
-                     task->work->origin != NULL ? "record" : "timer", limit);
+    config_key_format(KEY_SIZE, memory_limit(task), limit, sizeof limit);
+    if (fails) {
+        return task_fail(task, instance->node, STATUS_BAD_RECORD, ERROR_OPERATOR,
+                         "the results of one %s take more than %s of memory; give fewer or smaller "
+                         "results, or raise \"limits.result_memory\"",
+                         task->work->origin != NULL ? "record" : "timer", limit);
+    }
+    char passed[32];
+    config_key_format(KEY_SIZE, task->program->config->limits.result_memory, passed, sizeof passed);
+    warnings_once(task->program->warnings, instance->graph_node->name, "tick_memory",
+                  "the results of one tick of a schedule take more than %s of memory, and a tick "
+                  "fails at %s; give each key a timer of its own, or set \"limits.result_memory\"",
+                  passed, limit);
+    results->has_warned = true;
+    return STATUS_OK;
+}
+
+const char *record_limits_exceeded(const struct task *task)
+{
+    const struct work *work = task->work;
+    return result_memory(&work->results) > memory_limit(task)     ? "limits.result_memory"
+           : work->pattern_steps.used > work->pattern_steps.limit ? "limits.pattern_steps"
+                                                                  : NULL;
 }
 
 enum status record_limits_check(struct task *task, size_t more)
@@ -69,7 +98,7 @@ enum status record_limits_check(struct task *task, size_t more)
     results->total += growth;
     results->largest_growth = larger(results->largest_growth, growth);
     return result_memory(results) > task->program->config->limits.result_memory
-               ? refuse_results(task)
+               ? report_results(task)
                : STATUS_OK;
 }
 

@@ -30,6 +30,9 @@ static inline size_t record_limits_size(const leat_record *record)
  *  `more` is memory that the next result takes outside the task. */
 enum status record_limits_check(struct task *task, size_t more);
 
+/** Returns the name of the setting whose limit the work item has exceeded, or NULL. */
+const char *record_limits_exceeded(const struct task *task);
+
 /** Call this before each result of an operator. The first result of a callback is not checked,
  *  since only further ones can multiply. */
 static inline enum status record_limits_count_result(struct instance *instance, size_t more)

@@ -27,6 +27,7 @@ struct result_memory {
     size_t copied_size; /* delivery.c adds up the bytes that the producer will copy. */
     int64_t measured;   /* This was the task's memory at the last check. */
     int64_t total, largest_growth;
+    bool has_warned;
 };
 
 struct work {

@@ -190,7 +190,9 @@ static enum status run_timers(leat_driver *driver, struct task *task)
             continue; /* it is still due */
         }
         if (status == STATUS_BAD_RECORD) {
-            status = apply_error_policy(driver, task, NULL, attempts, &error);
+            status = task_check_failed_tick(task, &error) == STATUS_OK
+                         ? apply_error_policy(driver, task, NULL, attempts, &error)
+                         : STATUS_BAD_RECORD;
             status = task_drop_failed_timer(task, &error) == STATUS_OK ? status : STATUS_FATAL;
         }
         attempts = 0;

@@ -270,6 +270,7 @@ struct config {
     int64_t callback_timeout_ms;
     struct {
         int64_t result_memory, pattern_steps;
+        int64_t tick_memory; /* This replaces `result_memory` for a tick of a schedule. */
     } limits;
     int64_t idle_advance_ms; /* 0 = never */
     enum config_on_error on_error;

@@ -157,6 +157,39 @@ class Results(Case):
         self.assertEqual([value["n"] for value in self.values()], list(range(20)) * 1000)
 
 
+def hours(*counts):
+    """Each record but the last sets the number of results of one tick."""
+    return [("k", str(count), START + i * (HOUR + 1)) for i, count in enumerate(counts)]
+
+
+class Ticks(Case):
+    STOP = 'two successive ticks have failed for a limit.*raise "limits.{}"'
+
+    def test_a_tick_between_two_failures_keeps_the_run_going(self):
+        self.prepare({"many": plugin(hourly=True)}, hours(40000, 4, 40000, 9, 0), on_error="skip", **SMALL)
+        self.assertRegex(self.job.run(), TOO_MANY.format("timer", "1MiB"))
+        self.assertEqual(self.count(), 4 + 9)
+
+    def test_the_second_failure_stops_each_run_until_the_limit_is_raised(self):
+        node = {**plugin(hourly=True), "retries": 1, "backoff": "1ms"}
+        self.prepare({"many": node}, hours(4, 40000, 20000, 9, 0), on_error="dead_letter", dead_letter="dead", **SMALL)
+        for _ in range(2):
+            self.assertRegex(self.job.run(code=1), self.STOP.format("result_memory"))
+            self.assertEqual((self.count(), len(self.job.consume("dead"))), (4, 1))
+        self.job.run("--set", "limits.result_memory=16MiB")
+        self.assertEqual(self.count(), 4 + 20000 + 9)
+
+    def test_the_steps_of_patterns_count_too(self):
+        match = {"use": "filter", "from": "many", "params": {"match": "regex", "pattern": "^.*x"}}
+        self.prepare({"many": plugin(hourly=True), "match": match}, hours(*["300" + " " * 10000] * 3), on_error="skip", **SMALL)
+        self.assertRegex(self.job.run(code=1), self.STOP.format("pattern_steps"))
+
+    def test_other_timers_follow_the_error_policy(self):
+        self.prepare({"many": plugin(timer=True)}, ["40000", "40001", "9"], on_error="skip", **SMALL)
+        self.job.run()
+        self.assertEqual(self.count(), 9)
+
+
 def condition(test):
     return {"many": sql(f"SELECT length(line) AS size FROM record WHERE {test}")}
 
@@ -167,7 +200,7 @@ COSTLY = {
     "groups": (condition("regexp_extract(line, '([ab]*a[ab]{24})', 1) IS NOT NULL"), None, "a" * 25),
     "reference": (condition(r"line REGEXP '^(.*)(.*)(.*)\3\2\1[^ab]'"), None, "c"),
     "perl": (condition(r"line ~ '^(\w+)+\1$'"), None, "aa"),
-    "lookahead": (condition("regexp_count(line, '(?=.*!.)[ab]') > 0"), None, "a!a"),
+    "lookahead": (condition(r"regexp_count(line, '([ab])(?=.*!\1)') > 0"), None, "a!a"),
     "filter": ({"many": {"use": "filter", "from": "in", "params": {"match": "regex", "pattern": "[ab]*a[ab]{300}c"}}}, None,
                "a" * 301 + "c"),
     "format": ({}, {"format": {"type": "regex", "pattern": "([ab]*a[ab]{300}c)", "columns": ["line"]}}, "a" * 301 + "c"),
@@ -178,7 +211,10 @@ COSTLY = {
 }
 # Each of these took quadratic or exponential time in a text without a match. All match "1 timeout 2024".
 ORDINARY = ["regexp_extract(line, '(.*) timeout', 1) IS NOT NULL", "line REGEXP '.*timeout'", "line ~ '[^;]*[0-9]{4}'",
-            r"regexp_replace(line, '(?i)(.*?)\s+TIMEOUT', '', 'g') <> line", r"line ~ '(^|;)(\S+\s?)+2024$'"]
+            r"regexp_replace(line, '(?i)(.*?)\s+TIMEOUT', '', 'g') <> line", r"line ~ '(^|;)(\S+\s?)+2024$'",
+            "regexp_like(line, '(?=.*[at])(?=.*timeout)')", "regexp_extract(line, '([^;]+?)(?= timeout)', 1) IS NOT NULL",
+            r"regexp_count(line, '(?i)[12](?!.*(ü|\) $))') > 0",
+            r"regexp_replace(line, '(1)(?=.*(time|space))', '\1\1', 'g') <> line"]
 
 
 class Patterns(Case):
@@ -279,6 +315,11 @@ class CappedResults(Case):
                 self.assertLess(seconds, 4)
                 self.assertEqual(self.count(), 4 + 9)
 
+    def test_a_tick_only_warns_at_the_default_limit(self):
+        self.prepare({"many": plugin(hourly=True)}, hours("400" + " " * 100000, 0))
+        self.assertRegex(self.job.run(), "level=warn.*one tick of a schedule take more than 128MiB.*fails at 1GiB")
+        self.assertEqual(self.count(), 400)
+
     def test_the_largest_array_of_a_record_passes(self):
         self.prepare({"many": sql(EACH)}, ['{"items":[' + "1," * 499999 + "1]}"])
         self.run_capped()
@@ -305,6 +346,10 @@ class CappedGrowth(WindowCase):
             self.assertEqual(self.count(), 3 * count)
             return seconds
         self.check_growth(31000, measure)
+
+    def test_a_tick_fails_at_one_gibibyte(self):
+        self.prepare({"many": plugin(hourly=True)}, hours("4000" + " " * 100000, 0))
+        self.assertRegex(self.job.run(code=1), TOO_MANY.format("timer", "1GiB"))
 
     def test_ordinary_patterns(self):
         for test in ORDINARY:

@@ -16,6 +16,7 @@
 #include "base/try.h"
 #include "task/continuation.h"
 #include "task/keyed/keyed.h"
+#include "task/record_limits.h"
 #include "task/time/closing.h"
 #include "task/time/holds.h"
 #include "task/time/order.h"
@@ -495,12 +496,28 @@ struct last_timer task_last_timer(const struct task *task)
                                .is_release = task->work->released != NULL};
 }
 
+enum status task_check_failed_tick(const struct task *task, struct error *error)
+{
+    const struct tick *tick = task->work->tick;
+    const char *limit = record_limits_exceeded(task);
+    if (tick == NULL || limit == NULL || !tick_follows_exceeded(tick)) {
+        return STATUS_OK;
+    }
+    return error_set(error, STATUS_FATAL, ERROR_OPERATOR,
+                     "two successive ticks have failed for a limit, so \"on_error\" does not "
+                     "apply; raise \"%s\": %.250s",
+                     limit, task->work->failure.text);
+}
+
 enum status task_drop_timer(struct task *task, uint32_t flags, struct error *error)
 {
     ensure(task->work->failed && task->abort_reason == STATUS_OK);
     ensure(task->work->timer.data != NULL);
     if (task->work->tick != NULL) {
         pass_tick(timer_parse(task, task->work->timer, &(leat_timer){0}), task->work->tick);
+        if (record_limits_exceeded(task) != NULL) {
+            tick_note_exceeded(task->work->tick);
+        }
         return STATUS_OK;
     }
     task_clear_failure(task);

@@ -62,6 +62,10 @@ void task_note_fired(struct task *task);
  *  pending results, such as open windows (closing.h). */
 bool task_is_closed(struct task *task, uint32_t node, int64_t wall_ms);
 
+/** Call this before `on_error` is applied to a timer. Returns STATUS_FATAL for the second tick in a
+ *  row that exceeds `limits`. An undone tick leaves its work to the next, so all would fail. */
+enum status task_check_failed_tick(const struct task *task, struct error *error);
+
 /** Describes what task_run_timer has run. It is valid until the next record or timer begins. */
 struct last_timer {
     struct bytes identity; /* This is the same in each retry, and null after an input record. */

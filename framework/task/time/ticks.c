@@ -12,16 +12,17 @@
 
 #define NOT_STARTED INT64_MAX
 
-enum { STORED_SIZE = 21, FLAG_FIXED = 1, FLAG_AWAITED = 2 };
+enum { STORED_SIZE = 21, FLAG_FIXED = 1, FLAG_AWAITED = 2, FLAG_EXCEEDED = 4 };
 
 struct tick {
     leat_time_kind kind;
     uint32_t id;
     int64_t interval_ms, next_ms;
-    bool skips;   /* If several intervals have passed, it fires once. */
-    bool fixed;   /* An earlier record no longer moves its first interval. */
-    bool awaited; /* The operator has had a record since the tick last fired. */
-    bool changed; /* The store has other values. */
+    bool skips;    /* If several intervals have passed, it fires once. */
+    bool fixed;    /* An earlier record no longer moves its first interval. */
+    bool awaited;  /* The operator has had a record since the tick last fired. */
+    bool exceeded; /* The last tick has failed for one of the job's `limits`. */
+    bool changed;  /* The store has other values. */
 };
 
 struct ticks {
@@ -107,6 +108,7 @@ static void load_tick(struct tick *tick, struct bytes entry)
             tick->next_ms = (int64_t)get_u64(stored + 12);
             tick->fixed = (stored[20] & FLAG_FIXED) != 0;
             tick->awaited = (stored[20] & FLAG_AWAITED) != 0;
+            tick->exceeded = (stored[20] & FLAG_EXCEEDED) != 0;
             tick->changed = false;
         }
     }
@@ -153,7 +155,8 @@ static enum status save_ticks(struct instance *instance, struct error *error)
             put_u32(stored, tick->id);
             put_u64(stored + 4, (uint64_t)tick->interval_ms);
             put_u64(stored + 12, (uint64_t)tick->next_ms);
-            stored[20] = (tick->fixed ? FLAG_FIXED : 0) | (tick->awaited ? FLAG_AWAITED : 0);
+            stored[20] = (tick->fixed ? FLAG_FIXED : 0) | (tick->awaited ? FLAG_AWAITED : 0) |
+                         (tick->exceeded ? FLAG_EXCEEDED : 0);
             buffer_append(&entry, stored, sizeof stored);
             changed |= tick->changed;
             tick->changed = false;
@@ -301,7 +304,17 @@ void tick_pass(struct tick *tick)
 {
     tick->next_ms = one_interval_after(tick, tick->next_ms);
     tick->fixed = tick->changed = true;
-    tick->awaited = false;
+    tick->awaited = tick->exceeded = false;
+}
+
+void tick_note_exceeded(struct tick *tick)
+{
+    tick->exceeded = true;
+}
+
+bool tick_follows_exceeded(const struct tick *tick)
+{
+    return tick->exceeded;
 }
 
 int64_t tick_count_until(const struct tick *tick, int64_t until_ms)

@@ -48,6 +48,10 @@ struct tick *ticks_next(struct instance *instance, leat_time_kind kind, int64_t 
 leat_timer tick_begin(struct tick *tick, int64_t now_ms);
 /** Advances the tick by one interval, after it has fired or been skipped. */
 void tick_pass(struct tick *tick);
+/** Notes after tick_pass that the passed tick has failed for one of the job's `limits`. */
+void tick_note_exceeded(struct tick *tick);
+/** Returns whether that was noted of the tick before the next one. */
+bool tick_follows_exceeded(const struct tick *tick);
 /** Returns how often the tick would fire up to `until_ms`, or 0 if it skips intervals anyway. */
 int64_t tick_count_until(const struct tick *tick, int64_t until_ms);
 /** Skips all times of the tick up to `until_ms` but the newest. */

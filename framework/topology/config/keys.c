@@ -265,7 +265,8 @@ static const struct config_key limit_keys[] = {
      .minimum = 1 << 20,
      .maximum = 1024 * GIB,
      MEMBER(struct config, limits.result_memory),
-     .summary = "memory for all results of one record or timer"},
+     .summary = "memory for all results of one record or timer; unless it is set, a tick of a "
+                "schedule may take 1GiB"},
     {.name = "pattern_steps",
      .type = KEY_INTEGER,
      .default_text = "200000000",

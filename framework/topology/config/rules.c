@@ -67,6 +67,10 @@ static enum status fill_defaults(const struct config_reader *reader, struct conf
     config->broker.connect_timeout_given = config_node_child(broker, "connect_timeout") != NULL;
     const struct config_node *state = config_node_child(reader->root, "state");
     config->state.flush_interval_given = config_node_child(state, "flush_interval") != NULL;
+    const struct config_node *limits = config_node_child(reader->root, "limits");
+    config->limits.tick_memory = config_node_child(limits, "result_memory") != NULL
+                                     ? config->limits.result_memory
+                                     : INT64_C(1) << 30;
     const struct config_node *commit = config_node_child(reader->root, "commit");
     bool chosen = config_node_child(commit, "interval") != NULL ||
                   config_node_child(commit, "records") != NULL;
