@@ -75,8 +75,11 @@ static bool encode_missing(struct walk *walk, const struct type_field *field)
     }
     bool has_default = field->fallback.kind != LEAT_JSON_ABSENT;
     size_t dropped = walk->dropped.size;
+    const bool kept_kinds = walk->keeps_kinds;
     walk->muted++;
+    walk->keeps_kinds = true;
     bool good = encode(walk, field->type, has_default ? &field->fallback : &null, AS_DEFAULT);
+    walk->keeps_kinds = kept_kinds;
     walk->muted--;
     walk->dropped.size = dropped;
     if (good || walk->exceeded) {
@@ -215,13 +218,19 @@ static bool encode_union(struct walk *walk, const struct type *type, const leat_
     if (only != NULL) {
         return encode_branch(walk, only, value, notation);
     }
-    /* A cell is converted only if no branch takes it as it is. */
+    /* A cell or a kind is converted only if no branch takes it as it is. */
+    const bool kept_kinds = walk->keeps_kinds;
+    walk->keeps_kinds = true;
     const enum cells cells = walk->cells;
     walk->cells = CELLS_NONE;
     bool taken = (notation == AS_RECORD && try_branches(walk, type, value, notation, true)) ||
                  (!walk->strict && try_branches(walk, type, value, notation, false));
     walk->cells = cells;
-    if (taken || (cells != CELLS_NONE && try_branches(walk, type, value, notation, false))) {
+    taken = taken || (cells != CELLS_NONE && try_branches(walk, type, value, notation, false));
+    walk->keeps_kinds = kept_kinds;
+    /* For a whole value `true`, encode_by_type tries the text instead. */
+    bool may_convert = !kept_kinds && (walk->depth > 0 || is_object_or_list(value));
+    if (taken || (may_convert && try_branches(walk, type, value, notation, false))) {
         return true;
     }
     return !walk->exceeded && walk_expected(walk, "a value that fits a branch of the union", value);
@@ -251,7 +260,7 @@ static bool encode(struct walk *walk, const struct type *type, const leat_json_f
         put_fixed(walk, type->kind == TYPE_FLOAT ? 4 : 8, bits);
         return good;
     case TYPE_STRING:
-        good = parse_string(walk, value, &text);
+        good = parse_string_field(walk, value, &text);
         put_counted(walk, good ? text : text_of(""));
         return good;
     case TYPE_ENUM:

@@ -236,7 +236,7 @@ static bool convert(struct walk *walk, const struct type *type, const leat_json_
         print_real(walk, type->kind, bits);
         return good;
     case TYPE_STRING:
-        return parse_string(walk, value, &bytes) && print_string(walk, bytes);
+        return parse_string_field(walk, value, &bytes) && print_string(walk, bytes);
     case TYPE_BYTES:
         return direction == DECODE
                    ? parse_base64(walk, value, &bytes) && print_binary(walk, type, bytes)
@@ -251,6 +251,7 @@ static bool convert(struct walk *walk, const struct type *type, const leat_json_
 bool connect_decode(struct walk *walk, const struct type *type, const leat_json_field *payload,
                     bool named)
 {
+    walk->keeps_kinds = true;
     if (type->kind == TYPE_RECORD && type->logical == LOGICAL_NONE &&
         payload->kind == LEAT_JSON_OBJECT) {
         return convert_struct(walk, type, payload, DECODE, named);

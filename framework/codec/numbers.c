@@ -81,6 +81,10 @@ static bool is_padded_number(leat_bytes cell)
 
 bool parse_digits(struct walk *walk, const leat_json_field *value, struct digits *digits)
 {
+    if (is_true_or_false(value) && !walk->keeps_kinds) {
+        read_digits(text_of(value->kind == LEAT_JSON_TRUE ? "1" : "0"), digits);
+        return true;
+    }
     bool quoted = value->kind == LEAT_JSON_STRING && !walk->strict;
     if (value->kind != LEAT_JSON_NUMBER &&
         !(quoted &&

@@ -28,7 +28,7 @@ static bool parse_enum(struct walk *walk, const struct type *type, const leat_js
                        int64_t *number)
 {
     static const struct type int32 = {TYPE_INTEGER, .bits = 32};
-    if (leat_json_is_number(value->text)) {
+    if (leat_json_is_number(value->text) || is_true_or_false(value)) {
         return parse_integer(walk, &int32, value, number);
     }
     int32_t symbol = 0;
@@ -55,8 +55,8 @@ static bool parse_scalar(struct walk *walk, const struct type *type, const leat_
         return good;
     case TYPE_STRING:
     case TYPE_BYTES:
-        good = (type->kind == TYPE_STRING ? parse_string : protobuf_parse_bytes)(walk, value,
-                                                                                 &parsed->bytes);
+        good = (type->kind == TYPE_STRING ? parse_string_field
+                                          : protobuf_parse_bytes)(walk, value, &parsed->bytes);
         parsed->number = parsed->bytes.size;
         return good;
     default:

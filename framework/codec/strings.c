@@ -97,6 +97,13 @@ bool parse_string(struct walk *walk, const leat_json_field *value, leat_bytes *t
     return true;
 }
 
+bool parse_string_field(struct walk *walk, const leat_json_field *value, leat_bytes *text)
+{
+    *text = value->text;
+    return (is_object_or_list(value) && walk->depth > 0 && !walk->keeps_kinds) ||
+           parse_string(walk, value, text);
+}
+
 bool parse_symbol(struct walk *walk, const struct type *type, const leat_json_field *value,
                   int32_t *number)
 {

@@ -29,10 +29,11 @@ struct walk {
     struct buffer binary;  /* The last bytes that were parsed. */
     struct buffer dropped; /* The names, as leat_json_field, that the schema lacks. */
     int depth;
-    int64_t budget; /* Bounds the work of trying the branches of nested unions. */
-    int muted;      /* While a branch is tried, a failure needs no text. */
-    bool strict;    /* Only what decoding gives is taken, without conversions. */
-    bool exceeded;  /* A limit is the reason, so no other branch is tried. */
+    int64_t budget;   /* Bounds the work of trying the branches of nested unions. */
+    int muted;        /* While a branch is tried, a failure needs no text. */
+    bool strict;      /* Only what decoding gives is taken, without conversions. */
+    bool keeps_kinds; /* A string takes no object or list, and a number takes no boolean. */
+    bool exceeded;    /* A limit is the reason, so no other branch is tried. */
     enum cells cells;
     char path[200], reason[280];
 };
@@ -156,6 +157,16 @@ bool put_record_start(struct walk *walk, const struct type *type, bool named);
  * until the next parse_ call.
  */
 
+static inline bool is_true_or_false(const leat_json_field *value)
+{
+    return value->kind == LEAT_JSON_TRUE || value->kind == LEAT_JSON_FALSE;
+}
+
+static inline bool is_object_or_list(const leat_json_field *value)
+{
+    return value->kind == LEAT_JSON_OBJECT || value->kind == LEAT_JSON_ARRAY;
+}
+
 /* numbers.c */
 
 /** A number as digits times a power of ten. The digits have no zero at either end. */
@@ -210,6 +221,9 @@ bool parse_bits(struct walk *walk, const struct type *type, const leat_json_fiel
 
 bool print_string(struct walk *walk, leat_bytes text);
 bool parse_string(struct walk *walk, const leat_json_field *value, leat_bytes *text);
+/** As parse_string, for a field of the type string. That also takes the JSON text of an object or
+ *  a list. */
+bool parse_string_field(struct walk *walk, const leat_json_field *value, leat_bytes *text);
 bool parse_symbol(struct walk *walk, const struct type *type, const leat_json_field *value,
                   int32_t *number);
 bool print_base64(struct walk *walk, leat_bytes data);

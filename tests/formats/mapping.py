@@ -101,6 +101,17 @@ class Avro(Case):
             ("{", "not JSON"),
         )
 
+    def test_a_union_changes_a_kind_only_if_no_branch_takes_it(self):
+        self.probe.schema("avro", record(a=["string", "int", "boolean", record("S", n="int")], b=["null", "long", "string"]))
+        self.becomes(
+            ('{"a":true,"b":true}', '{"a":true,"b":1}'),
+            ('{"a":{"n":"1"},"b":{}}', '{"a":{"n":1},"b":"{}"}'),
+            ('{"a":[1]}', '{"a":"[1]","b":null}'),
+        )
+        self.probe.schema("avro", ["int", "string"])
+        self.becomes(("true", "true"))
+        self.refuses(self.probe.encode, ("{}", "fits a branch"))
+
     def test_times(self):
         self.probe.schema("avro", record(t=logical("timestamp-micros")))
         for given, expected in [

@@ -8,8 +8,8 @@ import web_mock
 from parquet_case import DATABASE, Case, read_with_duckdb
 
 MISFITS = {
-    "boolean": ["1", '"true"'], "long": ["1.5", "9223372036854775808", '"1"', "[1]"], "text": ["1", "{}"],
-    "double": ["1e999", "1e-999", "9007199254740993", "9007199254740993.00", "7" * 39, "true"],
+    "boolean": ["1", '"true"'], "long": ["1.5", "9223372036854775808", '"1"', "[1]"], "text": ["1", "true"],
+    "double": ["1e999", "1e-999", "9007199254740993", "9007199254740993.00", "7" * 39, "{}"],
     "decimal(18,2)": ["12.345", "1e16", "-1e16"],
     "date": ["19844", '"2023-02-29"', '"2024-05-01T10:00:00Z"', '""'], "date(ms)": ["1"], "date(days)": ["0.5", "1e12"],
     "timestamp": ["1", '"1714560101"', '"2024-05-01T10:00:00"', '"2024-05-01T10:00:00.1234567Z"', "true"],
@@ -51,6 +51,11 @@ class Directory(Case):
         self.load([{"a": "2024-05-01 10:00:00.123456", "b": "2024-05-01T10:00:00.1234561Z", "c": 7, "d": "true"}])
         time = datetime.datetime.fromisoformat("2024-05-01T10:00:00.123456Z")
         self.assert_rows([{"a": time, "b": time, "c": "7", "d": True}])
+
+    def test_a_text_takes_json_and_a_number_takes_a_boolean(self):
+        self.write(["a text", "b long", "c double", "d decimal(3,1)"])
+        self.load([{"a": {"x": [1]}, "b": True, "c": False, "d": True}])
+        self.assert_rows([{"a": '{"x":[1]}', "b": 1, "c": 0.0, "d": 1}])
 
     def test_what_is_not_written_gets_one_warning(self):
         self.write(["n long", "typo decimal( 4, 1 )"], path="k=:value.k")

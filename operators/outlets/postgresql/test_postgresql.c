@@ -30,6 +30,20 @@ Test(postgresql, keeps_the_promises_of_an_outlet_with_rows_that_are_replaced_and
 
 /* ---- Values ---- */
 
+Test(postgresql, a_number_takes_a_boolean_and_a_text_takes_an_object)
+{
+    struct trial trial = TRIAL;
+    (void)database_ask("CREATE TABLE t (a int, b numeric, c real, d float8[], e text)");
+    trial_start(
+        &trial,
+        PARAMS("write", "INSERT INTO t VALUES (:value.a, :value.b, :value.a, :value.d, :value.e)"));
+    trial_add(&trial, "k", "{\"a\":true,\"b\":false,\"d\":[true],\"e\":{\"x\":1}}");
+    trial_expect_written(&trial);
+    cr_expect_str_eq(database_ask("SELECT concat_ws('|', a, b, c, d, e) FROM t"),
+                     "1|0|1|{1}|{\"x\":1}");
+    trial_close(&trial);
+}
+
 Test(postgresql, the_database_turns_text_into_the_types_of_its_columns)
 {
     struct trial trial = TRIAL;

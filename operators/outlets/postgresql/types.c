@@ -179,6 +179,13 @@ static leat_bytes without_nul_escapes(leat_context *ctx, leat_bytes json)
     return (leat_bytes){text, size};
 }
 
+/* These types take a boolean as 1 or 0. */
+static bool takes_digit(Oid oid)
+{
+    return oid == TYPE_BIT || oid == TYPE_VARBIT || type_is_integer(oid) || oid == TYPE_NUMERIC ||
+           oid == TYPE_REAL || oid == TYPE_DOUBLE;
+}
+
 /* The text of a value that is not null, for a type that is no array. */
 static leat_bytes scalar(const struct type *type, struct encoding encoding, leat_context *ctx,
                          const struct query_value *value)
@@ -195,7 +202,7 @@ static leat_bytes scalar(const struct type *type, struct encoding encoding, leat
         char *text = leat_scratch(ctx, NUMBER_SIZE);
         return (leat_bytes){text, (size_t)snprintf(text, NUMBER_SIZE, "%" PRId64, whole)};
     }
-    if (value->kind == QUERY_BOOLEAN && (base == TYPE_BIT || base == TYPE_VARBIT)) {
+    if (value->kind == QUERY_BOOLEAN && takes_digit(base)) {
         return (leat_bytes){query_is_json(value, 't') ? "1" : "0", 1};
     }
     bool object = value->bytes.size > 0 && *(const char *)value->bytes.data == '{';

@@ -16,6 +16,8 @@ enum {
     TYPE_JSON = 114,
     TYPE_POINT = 600,
     TYPE_LINE = 628,
+    TYPE_REAL = 700,
+    TYPE_DOUBLE = 701,
     TYPE_CIRCLE = 718,
     TYPE_CHARACTER = 1042,
     TYPE_DATE = 1082,

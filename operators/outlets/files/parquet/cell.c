@@ -221,20 +221,24 @@ static const char *convert(leat_context *ctx, const struct column *column,
                            const leat_json_field *field, struct cell *cell)
 {
     leat_json_kind kind = field->kind;
-    if (column->type != COLUMN_JSON && (kind == LEAT_JSON_OBJECT || kind == LEAT_JSON_ARRAY)) {
-        return "; choose json, or take its parts in \"select\"";
+    if (kind == LEAT_JSON_OBJECT || kind == LEAT_JSON_ARRAY) {
+        return column->type == COLUMN_JSON || column->type == COLUMN_TEXT
+                   ? to_text(field->text, cell)
+                   : "; choose json, or take its parts in \"select\"";
     }
+    bool is_boolean = kind == LEAT_JSON_TRUE || kind == LEAT_JSON_FALSE;
+    bool is_number = is_boolean || kind == LEAT_JSON_NUMBER;
+    leat_bytes digits =
+        is_boolean ? (leat_bytes){kind == LEAT_JSON_TRUE ? "1" : "0", 1} : field->text;
     switch (column->type) {
     case COLUMN_BOOLEAN:
         cell->integer = kind == LEAT_JSON_TRUE ? 1 : 0;
-        return kind == LEAT_JSON_TRUE || kind == LEAT_JSON_FALSE ? NULL : CAST_ADVICE;
+        return is_boolean ? NULL : CAST_ADVICE;
     case COLUMN_LONG:
     case COLUMN_DECIMAL:
-        return kind == LEAT_JSON_NUMBER ? to_integer(column, field->text, &cell->integer)
-                                        : CAST_ADVICE;
+        return is_number ? to_integer(column, digits, &cell->integer) : CAST_ADVICE;
     case COLUMN_DOUBLE:
-        return kind == LEAT_JSON_NUMBER ? to_double(ctx, column, field->text, &cell->real)
-                                        : CAST_ADVICE;
+        return is_number ? to_double(ctx, column, digits, &cell->real) : CAST_ADVICE;
     case COLUMN_TEXT:
         return kind == LEAT_JSON_STRING ? to_text(leat_json_bytes(ctx, field), cell) : CAST_ADVICE;
     case COLUMN_JSON:
