@@ -6,7 +6,7 @@ add_library(operators_aggregate STATIC
     functions/deviation.c functions/distinct.c functions/extremes.c functions/functions.c functions/list_cache.c
     functions/lists.c functions/ordered.c functions/percentile.c functions/ranks.c functions/sorted.c functions/top.c
     functions/truths.c
-    windows/old_panes.c windows/pane_closing.c windows/pane_merge.c windows/pane_reading.c windows/panes.c
+    windows/long_lists.c windows/old_panes.c windows/pane_closing.c windows/pane_merge.c windows/pane_reading.c windows/panes.c
     windows/sessions.c windows/sliding.c windows/windows.c)
 set_target_properties(operators_aggregate PROPERTIES POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden)
 target_link_libraries(operators_aggregate PUBLIC operators_sql PRIVATE leat_flags)
@@ -25,8 +25,9 @@ if(LEAT_TESTS)
     leat_add_script_test(aggregate_changes LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_changes.py")
     leat_add_script_test(aggregate_closing LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_closing.py")
     leat_add_script_test(aggregate_formulas LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_formulas.py")
+    leat_add_script_test(aggregate_keywords LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_keywords.py")
     leat_add_script_test(aggregate_groups LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_groups.py")
-    leat_add_script_test(aggregate_long_lists LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_long_lists.py" LongLists)
+    leat_add_script_test(aggregate_long_lists LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_long_lists.py" LongLists OrderedLists)
     leat_add_script_test(aggregate_long_lists_cost LABEL operator prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_long_lists.py" Cost)
     leat_add_cases(aggregate_cases cases)
 endif()

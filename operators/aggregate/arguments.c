@@ -18,7 +18,7 @@ struct argument {
     size_t name, expression; /* Their places in `expressions`. */
     bool known;              /* It has been read of this record. */
     bool is_copied;
-    bool computed; /* That was by the expression. */
+    bool computed; /* The record lacks the field, so the expression gave the value. */
     bool had_member, had_result, warned_of_mix, warned_of_failure;
     struct field_watch watch;
 };
@@ -95,16 +95,14 @@ enum argument_kind arguments_kind_of(leat_context *ctx, const char *text, bool r
     if (!distinct && compiles(ctx, text)) {
         return ARGUMENT_AMBIGUOUS;
     }
-    if (strcasestr(text, " order by ") != NULL) {
+    if (distinct || strcasestr(text, " order by ") != NULL) {
         warn(ctx, "argument", text,
-             "is read as the field of that name; write ORDER BY in capitals if an order is meant");
-    } else if (computed || distinct) {
+             "is read as the field of that name, since DISTINCT or ORDER BY does not work here. If "
+             "the keyword is meant, write it in capitals to see the error");
+    } else if (computed) {
         warn(ctx, "argument", text,
-             distinct
-                 ? "is read as the field of that name; write DISTINCT in capitals if the distinct "
-                   "values are meant"
-                 : "is not a valid expression, so it is read as the field of that name. If it "
-                   "is meant as SQL, put it in a second pair of brackets to see the error");
+             "is not a valid expression, so it is read as the field of that name. If it is meant "
+             "as SQL, put it in a second pair of brackets to see the error");
     }
     return ARGUMENT_FIELD;
 }
@@ -163,6 +161,13 @@ size_t arguments_add_copied(struct arguments *arguments, enum argument_kind kind
                             const char *column)
 {
     return add(arguments, kind, text, column, kind != ARGUMENT_FIELD);
+}
+
+size_t arguments_add_optional(struct arguments *arguments, const char *text, const char *column)
+{
+    size_t index = add(arguments, ARGUMENT_FIELD, text, column, false);
+    arguments->list[index].watch.settled = true;
+    return index;
 }
 
 leat_status arguments_compile(struct arguments *arguments, leat_context *ctx)
@@ -364,6 +369,11 @@ leat_status arguments_get(struct arguments *arguments, leat_context *ctx, size_t
     }
     bool may_be_gap = argument->kind == ARGUMENT_FIELD && arguments->record->header_count > 0;
     return may_be_gap ? unchanged_check(ctx, arguments->record, found->name) : LEAT_OK;
+}
+
+bool arguments_has(const struct arguments *arguments, size_t index)
+{
+    return arguments->object && arguments->fields[index].kind != LEAT_JSON_ABSENT;
 }
 
 int arguments_count_unchanged(const struct arguments *arguments, size_t index)

@@ -33,6 +33,8 @@ size_t arguments_add(struct arguments *arguments, enum argument_kind kind, const
  *  in it, and is not 1 or 0. */
 size_t arguments_add_copied(struct arguments *arguments, enum argument_kind kind, const char *text,
                             const char *column);
+/** The same for a field that gives no warning if no record has it. */
+size_t arguments_add_optional(struct arguments *arguments, const char *text, const char *column);
 /** After the last arguments_add. LEAT_ERR_FATAL: an expression has a mistake. */
 leat_status arguments_compile(struct arguments *arguments, leat_context *ctx);
 /** Whether an argument reads `topic`, `partition` or `offset` of the record, which a repartition
@@ -45,6 +47,8 @@ leat_status arguments_bind(struct arguments *arguments, leat_context *ctx,
 /** Sets `*field` to NULL if the argument is absent or null. It lasts until the next record. */
 leat_status arguments_get(struct arguments *arguments, leat_context *ctx, size_t index,
                           const leat_json_field **field);
+/** Whether the record has a field, even as null. Call it after arguments_get. */
+bool arguments_has(const struct arguments *arguments, size_t index);
 /** How many unchanged columns (base/unchanged.h) the argument reads, or -1 if it reads more than
  *  those and the key. */
 int arguments_count_unchanged(const struct arguments *arguments, size_t index);

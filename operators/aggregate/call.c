@@ -23,7 +23,8 @@ static bool counts_records(unsigned traits, const char *argument)
 }
 
 /* A release read all in the brackets as the name of a field, as in `sum(distinct users)`. There a
- * keyword counts only in capitals. `count` has always taken DISTINCT in any case. */
+ * keyword in lower case is left to the fallback (column.h). `count` has always taken
+ * DISTINCT in any case. */
 static const char *take_keywords(struct column *column, char **arguments, char **order)
 {
     bool any_case = !column->released || (column->function->traits & TAKES_STAR) != 0;

@@ -86,10 +86,18 @@ struct column_term {
     size_t last_shape; /* ordered.c notes here how the last number was written. */
 };
 
+/*
+ * Releases have read `distinct x` in `sum(distinct x)` as the name of a field. So such a column has
+ * a *fallback*: a hidden column just before it, which reads the keywords as SQL does. The fallback
+ * takes the records that lack the field, and a result shows it if the column itself has no value.
+ * It is no part of the hash, and is stored only with a value, so the state of those releases stays
+ * valid.
+ */
 struct column {
     char *text; /* It owns the name and the texts of the arguments. */
     const struct function *function;
     unsigned parts;
+    uint32_t number; /* This stands for it in the keys of `entries`. */
     enum column_source source;
     char *call;         /* This is the text without AS, by which a formula finds the column. */
     const char *name;   /* A hidden column has that of its formula. */
@@ -105,10 +113,11 @@ struct column {
     char *separator; /* This is that of string_agg with JSON's escapes, or NULL. */
     struct numbers numbers;
     struct list_cache *list_cache; /* It may be NULL. */
-    bool released;   /* A release accepted it, and read its argument as the name of a member. */
-    bool hidden;     /* It is a call in a formula (formulas.h), and results do not show it. */
-    bool of_row;     /* Its argument is a row, as in count(DISTINCT (a, b)). */
-    bool keeps_null; /* An argument that is absent or null counts, as null. */
+    bool released; /* A release accepted it, and read its argument as the name of a member. */
+    bool hidden;   /* It is a call in a formula (formulas.h), and results do not show it. */
+    bool is_fallback, has_fallback;
+    bool of_row;               /* Its argument is a row, as in count(DISTINCT (a, b)). */
+    bool keeps_null;           /* An argument that is absent or null counts, as null. */
     bool had_number, had_text; /* These are the kinds that min or max has read in this task. */
     bool had_code;             /* It has also read a number with a leading zero. */
     bool in_entries;           /* It has counted values. */
@@ -144,11 +153,19 @@ static inline leat_bytes column_json(const leat_json_field *field)
     return (leat_bytes){(const char *)field->text.data - quote, field->text.size + 2 * quote};
 }
 
+/** The text of a field for a function of numbers, which takes a boolean as 1 or 0. */
+static inline leat_bytes column_number_text(leat_context *ctx, const leat_json_field *field)
+{
+    return field->kind == LEAT_JSON_TRUE    ? (leat_bytes){"1", 1}
+           : field->kind == LEAT_JSON_FALSE ? (leat_bytes){"0", 1}
+                                            : leat_json_bytes(ctx, field);
+}
+
 /** The `read` of a function of numbers. */
 static inline leat_status column_read_number(const struct call *call, const leat_json_field *field)
 {
     call->total->set = true;
-    return numbers_read(&call->column->numbers, call->ctx, leat_json_bytes(call->ctx, field),
+    return numbers_read(&call->column->numbers, call->ctx, column_number_text(call->ctx, field),
                         &call->total->number);
 }
 

@@ -19,6 +19,8 @@
 
 enum { ARGUMENTS_OF_COLUMN = 3 + COLUMN_TERM_LIMIT /* x, y, the filter and the terms */ };
 
+enum { FALLBACK_NUMBER = 1 << 30 /* This is added to the number of its column. */ };
+
 /* ---- One column. `text` is the column as the user wrote it, for messages. ---- */
 
 static leat_status refuse(leat_context *ctx, const char *text, const char *why)
@@ -198,12 +200,19 @@ static bool gives_argument(const struct function *function)
 }
 
 static enum argument_kind add_argument(leat_context *ctx, const struct columns *columns,
-                                       const char *text, bool released,
+                                       const char *text, const struct column *column,
                                        struct column_argument *argument)
 {
+    bool is_first = argument == &column->argument;
+    if (is_first && column->has_fallback) {
+        argument->index = arguments_add_optional(columns->arguments, argument->text, text);
+        return ARGUMENT_FIELD;
+    }
+    bool released = column->is_fallback || (is_first && column->released);
     enum argument_kind kind = arguments_kind_of(ctx, argument->text, released);
     if (kind == ARGUMENT_FIELD) {
-        fields_declare_read(ctx, LEAT_FIELD_READ, argument->text, argument->text);
+        fields_declare_read(ctx, LEAT_FIELD_READ, argument->text,
+                            column->is_fallback ? column[1].argument.text : argument->text);
     }
     argument->index = (argument->is_copied ? arguments_add_copied : arguments_add)(
         columns->arguments, kind, argument->text, text);
@@ -246,14 +255,14 @@ static leat_status add_arguments(leat_context *ctx, const struct columns *column
         column->argument.index = arguments_add(columns->arguments, kind, sql, text);
     } else if (column->source == COLUMN_OF_ARGUMENT) {
         column->numbers.computed =
-            add_argument(ctx, columns, text, column->released, &column->argument) != ARGUMENT_FIELD;
+            add_argument(ctx, columns, text, column, &column->argument) != ARGUMENT_FIELD;
     }
     if (column->shown.text != NULL) {
-        (void)add_argument(ctx, columns, text, false, &column->shown);
+        (void)add_argument(ctx, columns, text, column, &column->shown);
     }
     for (size_t i = 0; i < column->term_count; i++) {
         column->terms[i].is_field =
-            add_argument(ctx, columns, text, false, &column->terms[i].argument) == ARGUMENT_FIELD;
+            add_argument(ctx, columns, text, column, &column->terms[i].argument) == ARGUMENT_FIELD;
     }
     if (column->filter.text != NULL) {
         column->filter.index =
@@ -280,34 +289,22 @@ static unsigned parts_of(const struct columns *columns, const struct column *col
     return column->function == &functions_field_of_row && !columns->table ? 0 : parts;
 }
 
-/* For a call in a formula, `text` and `formula` are that formula and its name. Else `text` is
- * `written`, and `formula` is NULL. */
-static leat_status add_column(leat_context *ctx, struct columns *columns, const char *text,
-                              const char *written, const char *formula)
+static leat_status allocate_column(leat_context *ctx, const char *written, struct column *column)
 {
-    struct column *column = &columns->column[columns->count];
     column->text = calloc(3, part_size(written));
     if (column->text == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
     }
-    columns->count++;
     memcpy(column->text, written, strlen(written));
     column->call = column->text + part_size(written);
     column->limit = (size_t)leat_param_int(ctx, "list_limit");
-    column->hidden = formula != NULL;
-    TRY(read_column(ctx, columns, text, written, column));
-    if (column->hidden) {
-        column->name = formula;
-    } else {
-        TRY(check_name(ctx, columns, column->name));
-    }
+    return LEAT_OK;
+}
+
+static leat_status complete_column(leat_context *ctx, struct columns *columns, const char *text,
+                                   const char *written, struct column *column)
+{
     const struct function *function = column->function;
-    if ((function->traits & RANKS) != 0 && columns->ranking != NULL) {
-        return refuse(ctx, text,
-                      "is the second column with row_number or rank, and a result has one rank; "
-                      "give it a node of its own");
-    }
-    columns->ranking = (function->traits & RANKS) != 0 ? column : columns->ranking;
     column->in_entries =
         columns->retracts ? function->entry != NULL : (function->traits & IN_ENTRIES) != 0;
     column->parts = parts_of(columns, column);
@@ -320,6 +317,57 @@ static leat_status add_column(leat_context *ctx, struct columns *columns, const 
     columns->traits |= function->traits | (column->in_entries ? IN_ENTRIES : 0) |
                        (column->shown.text != NULL ? BY_TIME : 0);
     return add_arguments(ctx, columns, text, spare_room(column, written), column);
+}
+
+/* Puts a fallback before the last column, if SQL reads that as another call that works here. */
+static leat_status add_fallback(leat_context *ctx, struct columns *columns, const char *written)
+{
+    struct column *column = &columns->column[columns->count - 1];
+    struct column fallback = {.number = column->number + FALLBACK_NUMBER,
+                              .name = column->name,
+                              .member = column->member,
+                              .hidden = true,
+                              .is_fallback = true};
+    struct syntax syntax;
+    TRY(allocate_column(ctx, written, &fallback));
+    if (!syntax_read(fallback.text, &syntax) || syntax.function == NULL ||
+        call_read(&syntax, false, &fallback) != NULL ||
+        strcmp(fallback.argument.text, column->argument.text) == 0 ||
+        misfit_of_window(ctx, fallback.function->traits) != NULL) {
+        free(fallback.separator);
+        free(fallback.text);
+        return LEAT_OK;
+    }
+    column->has_fallback = true;
+    columns->column[columns->count++] = *column;
+    *column = fallback;
+    return complete_column(ctx, columns, written, written, column);
+}
+
+/* For a call in a formula, `text` and `formula` are that formula and its name. Else `text` is
+ * `written`, and `formula` is NULL. */
+static leat_status add_column(leat_context *ctx, struct columns *columns, const char *text,
+                              const char *written, const char *formula)
+{
+    struct column *column = &columns->column[columns->count];
+    TRY(allocate_column(ctx, written, column));
+    column->number = columns->count++ == 0 ? 0 : column[-1].number + 1;
+    column->hidden = formula != NULL;
+    TRY(read_column(ctx, columns, text, written, column));
+    if (column->hidden) {
+        column->name = formula;
+    } else {
+        TRY(check_name(ctx, columns, column->name));
+    }
+    bool ranks = (column->function->traits & RANKS) != 0;
+    if (ranks && columns->ranking != NULL) {
+        return refuse(ctx, text,
+                      "is the second column with row_number or rank, and a result has one rank; "
+                      "give it a node of its own");
+    }
+    columns->ranking = ranks ? column : columns->ranking;
+    TRY(add_fallback(ctx, columns, written));
+    return complete_column(ctx, columns, text, written, &columns->column[columns->count - 1]);
 }
 
 /* ---- A formula ---- */
@@ -417,7 +465,8 @@ static leat_status add_columns(leat_context *ctx, struct columns *columns, size_
     return status == LEAT_OK && columns->ranking != NULL ? check_ranking(ctx, columns) : status;
 }
 
-/* Each call of a formula has a bracket. A table adds a column, and so does a lack of `columns`. */
+/* Each call of a formula, and each column with a fallback, has a bracket. A table adds a
+ * column, and so does a lack of `columns`. */
 static size_t most_columns(leat_context *ctx, size_t count)
 {
     size_t most = count + 2;
@@ -479,7 +528,8 @@ size_t columns_of_hash(const struct columns *columns, uint32_t hash)
     if (columns->table) {
         return hash == columns->hashes[count - 1] ? columns->count : 0;
     }
-    while (count > 0 && columns->hashes[count - 1] != hash) {
+    while (count > 0 &&
+           (columns->hashes[count - 1] != hash || columns->column[count - 1].is_fallback)) {
         count--;
     }
     return count;

@@ -14,7 +14,7 @@ static leat_bytes entry_key(const struct entries *entries, int64_t time, size_t 
 {
     struct stored_key made = stored_key_begin(entries->ctx, entries->key, 8 + 4 + value.size);
     stored_key_add_time(&made, time);
-    stored_key_add_number(&made, (uint32_t)column);
+    stored_key_add_number(&made, entries->columns->column[column].number);
     memcpy(made.data + made.size, value.data, value.size);
     return (leat_bytes){made.data, made.size + value.size};
 }

@@ -144,7 +144,10 @@ static struct group *make_group(const struct formulas *formulas, leat_context *c
     }
     for (size_t i = 0; i < formulas->column_count; i++) {
         const struct column *column = &formulas->columns[i];
-        group->columns[group->column_count++] = (struct group_column){column->member, column->call};
+        if (!column->is_fallback) {
+            group->columns[group->column_count++] =
+                (struct group_column){column->member, column->call};
+        }
     }
     return group;
 }

@@ -40,7 +40,8 @@ static leat_status find_of_timer(const struct windows *windows, leat_context *ct
     if (windows->panes == NULL) {
         return LEAT_NOT_FOUND; /* It is left from windows that the node had, and has no effect. */
     }
-    stored->record_key = stored_after(timer->key, TIME_SIZE); /* It is that of old panes. */
+    /* Releases up to 0.2.0 had a timer for each key and pane. */
+    stored->record_key = stored_after(timer->key, TIME_SIZE);
     return LEAT_OK;
 }
 
@@ -68,6 +69,11 @@ leat_status record_keys_find(const struct windows *windows, leat_context *ctx, l
         *(const char *)stored->value.data == STEP_PROCESS) {
         return LEAT_OK;
     }
-    /* What is left is a key of `windows` or `entries`, or a prefix that is being removed there. */
-    return stored_find_escaped_key(ctx, stored, stored->key);
+    /* The other suspended steps have a prefix of `entries` that is being removed. */
+    if (stored_is_in(stored, "windows") || stored_is_in(stored, "entries") ||
+        stored_is_in(stored, SPLIT_SUSPENDED)) {
+        return stored_find_escaped_key(ctx, stored, stored->key);
+    }
+    return leat_fail(ctx, LEAT_ERR_FATAL, "the keys of the store \"%s\" are not known",
+                     stored->store);
 }

@@ -152,7 +152,7 @@ Test(arguments, that_named_a_member_in_a_release_stop_nothing)
         {"from->to", "a", "argument:from->to"},
         {"rating*", "a", "argument:rating*"},
         {"Rating - \\'Food\\'", "a", "argument:Rating - \"Food\""},
-        {"distinct users", "a", "argument:distinct users"},
+        {"sort order by day", "a", "argument:sort order by day"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         char text[128], result[128];

@@ -16,8 +16,8 @@ def topology(columns, **params):
             "operators": {"n": {"use": "aggregate", "from": "in", "params": {"columns": columns, **params}}}}
 
 
-def seconds_for(function, keys):
-    with harness.Job(topology([f"{function}(x) AS items"], window="session", gap="30m")) as job:
+def seconds_for(call, keys, **params):
+    with harness.Job(topology([f"{call} AS items"], window="session", gap="30m", **params)) as job:
         job.create_topics()
         job.produce("in", ({"key": f"k{i % keys}", "value": {"x": {"n": i, "a": [1, 2, 3, 4]}}, "timestamp_ms": 10**12 + i}
                            for i in range(6000)))
@@ -46,10 +46,58 @@ class LongLists(harness.TestCase):
             self.assertEqual(json.loads(result["value"]), items)
 
 
+class OrderedLists(harness.TestCase):
+    COLUMNS = ("list(x ORDER BY n DESC) AS l", "count(DISTINCT x) AS d", "string_agg(DISTINCT x, '>' ORDER BY x) AS s")
+
+    def expect(self, results, rows, limit):
+        for result in results:
+            own = [value for time, value in rows if result["window_start"] <= time < result["window_end"]]
+            texts = sorted({value["x"] for value in own})
+            items = [value["x"] for value in sorted(own, key=lambda value: (-value["n"], value["x"]))]
+            self.assertEqual((result["l"], result["d"], result["s"]), (items[:limit], len(texts), ">".join(texts[:limit])))
+
+    def feed(self, rows, *words):
+        self.job.produce("in", ({"key": "k", "value": value, "timestamp_ms": time} for time, value in rows))
+        return self.job.run(*words)
+
+    def stored(self, store):
+        return harness.objects(self.job.call("state", "scan", store, "--json").stdout)
+
+    def test_open_and_closed_windows_have_the_first_items_and_leave_nothing(self):
+        """The last record merges two long sessions. A change of `emit` meets stored chunks."""
+        chance = random.Random(1)
+        rows = [(10**12 + time, {"x": f"{chance.randrange(150):060}", "n": chance.randrange(100)})
+                for time in [0, 1500] * 400 + [700]]
+        for params, limit, emit, count in [
+            ({"window": "session", "gap": "1s"}, 1000, "close", 1), ({"window": "session", "gap": "1s"}, LIMIT, "update", 1),
+            ({"window": "tumbling", "size": "1s"}, LIMIT, "close", 2), ({"window": "tumbling", "size": "1s"}, 1000, "update", 1),
+            ({"window": "hopping", "size": "2s", "advance": "1s"}, 100, "close", 3),
+        ]:
+            with self.subTest(params, emit=emit):
+                self.job = self.enterContext(harness.Job(topology(self.COLUMNS, grace="1m", list_limit=limit, **params)))
+                self.job.create_topics()
+                self.assertEqual("was cut at `list_limit`" in self.feed(rows[:-1]), limit < 400)
+                shown = [json.loads(row["value"]) for row in self.stored("n")]
+                self.assertEqual(len(shown), max(count, 2))
+                self.expect(shown, rows[:-1], limit)
+                chunks = len(self.stored("n/entries")) - len({(time, value["x"]) for time, value in rows[:-1]})
+                self.assertIn(chunks, range(4, limit // 2))
+                self.job.write(topology(self.COLUMNS, grace="1m", list_limit=limit, emit=emit, **params))
+                self.feed([rows[-1], (10**12 + 10**6, {})])
+                results = [result for record in self.job.consume("out") if (result := json.loads(record["value"]))["l"]]
+                self.assertEqual(len(results), count)
+                self.expect(results, rows, limit)
+                self.assertEqual(self.stored("n/entries"), [])
+
+
 class Cost(unittest.TestCase):
     def test_a_hot_key_is_not_much_dearer(self):
-        for function in "list", "set":
-            self.assertLess(seconds_for(function, 1), 5 * seconds_for(function, 2000) + 0.1, function)
+        for call in "list(x)", "set(x)":
+            self.assertLess(seconds_for(call, 1), 5 * seconds_for(call, 2000) + 0.1, call)
+
+    def test_an_ordered_list_may_have_any_length(self):
+        for call in "list(x ORDER BY x.n DESC)", "set(x ORDER BY x)":
+            self.assertLess(seconds_for(call, 1, list_limit=10**6), 3 * seconds_for(call, 100) + 0.1, call)
 
 
 if __name__ == "__main__":

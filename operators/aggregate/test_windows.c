@@ -118,7 +118,7 @@ Test(columns, refuse_what_they_cannot_take)
         {"{\"amount\":1e29}", "the field \"amount\" is \"1e29\"; avg needs a number"},
         {"{\"amount\":\"x\"}", "is \"x\""},
         {"{\"amount\":\"\"}", "is \"\""},
-        {"{\"amount\":true}", "is \"true\""},
+        {"{\"amount\":\"true\"}", "is \"true\""},
         {"{\"amount\":[1]}", "is \"[1]\""},
         {"{\"amount\":100000000000000000000000000000}", "29 before the point"},
         {"[1]", "not a JSON object"},

@@ -7,10 +7,18 @@
 #include "formulas.h"
 #include "parameters.h"
 
-enum { FIXED_SIZE = 37 /* of a stored total, without its text, at most */ };
+enum { FIXED_SIZE = 38 /* of a stored total, without its text, at most */ };
 
 /* The first byte of PART_NUMBER. After HAS_TEXT the total has PART_TEXT too. */
 enum { HAS_NOTHING, HAS_NUMBER, HAS_TEXT };
+
+/* A stored fallback (column.h) begins with this byte, and the column after it never does. */
+enum { FALLBACK_MARK = 0xff };
+
+static bool is_empty(const struct total *total)
+{
+    return !total->set && total->text.size == 0;
+}
 
 struct total *totals_none(leat_context *ctx, const struct columns *columns)
 {
@@ -66,6 +74,29 @@ static leat_status read_column(leat_context *ctx, struct column *column, const l
     return status;
 }
 
+/* A job that means the field must not stop for a value that it has never read. */
+static leat_status read_fallback(leat_context *ctx, struct column *column,
+                                 const leat_record *record, struct total *total)
+{
+    const struct column_argument *name = &column[1].argument;
+    const leat_json_field *field = NULL;
+    leat_status status = arguments_get(column->arguments, ctx, name->index, &field);
+    if (status != LEAT_OK || arguments_has(column->arguments, name->index)) {
+        return status;
+    }
+    status = read_column(ctx, column, record, total);
+    if (status != LEAT_ERR_RECORD) {
+        return status;
+    }
+    *total = (struct total){0};
+    leat_warn_once(ctx, "keyword",
+                   "a record does not count for the column \"%.100s\", since it has no field "
+                   "\"%.100s\" and its \"%.100s\" does not fit; to make such records fail, write "
+                   "the keywords in capitals and give the node a new name",
+                   column->name, name->text, column->argument.text);
+    return LEAT_OK;
+}
+
 leat_status totals_refuse_null(leat_context *ctx)
 {
     return leat_fail(ctx, LEAT_ERR_RECORD,
@@ -81,7 +112,9 @@ leat_status totals_read(leat_context *ctx, const struct columns *columns, const 
         return totals_refuse_null(ctx);
     }
     for (size_t i = 0; status == LEAT_OK && i < columns->count; i++) {
-        status = read_column(ctx, &columns->column[i], record, &totals[i]);
+        struct column *column = &columns->column[i];
+        status = column->is_fallback ? read_fallback(ctx, column, record, &totals[i])
+                                     : read_column(ctx, column, record, &totals[i]);
     }
     return status;
 }
@@ -161,6 +194,12 @@ leat_bytes totals_store(leat_context *ctx, const struct columns *columns,
     for (size_t i = 0; i < columns->count && !totals[i].unknown; i++) {
         const struct total *total = &totals[i];
         unsigned parts = columns->column[i].parts;
+        if (columns->column[i].is_fallback) {
+            if (is_empty(total)) {
+                continue;
+            }
+            *at++ = FALLBACK_MARK;
+        }
         if ((parts & PART_NUMBER) != 0) {
             bool of_text = total->text.size > 0 && (parts & PART_TEXT) == 0;
             parts |= of_text ? PART_TEXT : 0;
@@ -206,6 +245,18 @@ static bool load(unsigned parts, leat_bytes *stored, struct total *total)
     return true;
 }
 
+static inline bool load_column(const struct column *column, leat_bytes *stored, struct total *total)
+{
+    if (column->is_fallback) {
+        if (stored->size == 0 || *(const unsigned char *)stored->data != FALLBACK_MARK) {
+            *total = (struct total){0};
+            return true;
+        }
+        *stored = stored_after(*stored, 1);
+    }
+    return load(column->parts, stored, total);
+}
+
 static leat_status refuse_short(leat_context *ctx)
 {
     return leat_fail(ctx, LEAT_ERR_FATAL, "a stored value ends too early");
@@ -215,7 +266,7 @@ leat_status totals_load(leat_context *ctx, const struct columns *columns, size_t
                         leat_bytes *stored, struct total *totals)
 {
     for (size_t i = 0; i < count; i++) {
-        if (!load(columns->column[i].parts, stored, &totals[i])) {
+        if (!load_column(&columns->column[i], stored, &totals[i])) {
             return refuse_short(ctx);
         }
     }
@@ -235,7 +286,7 @@ leat_status totals_add_stored(leat_context *ctx, const struct columns *columns, 
     for (size_t i = 0; status == LEAT_OK && i < count; i++) {
         struct total later = {0};
         struct column *column = &columns->column[i];
-        if (!load(column->parts, &stored, &later)) {
+        if (!load_column(column, &stored, &later)) {
             return refuse_short(ctx);
         }
         status = add_column(ctx, column, &totals[i], &later);
@@ -307,10 +358,14 @@ leat_status totals_result(leat_context *ctx, const struct columns *columns, stru
     at = mempcpy(at, bounds.data, bounds.size);
     for (size_t i = 0; i < columns->shown; i++) {
         struct column *column = &columns->column[i];
-        at = i == 0 ? mempcpy(at, "\"", 1) : mempcpy(at, ",\"", 2);
+        if (column->is_fallback) {
+            continue;
+        }
+        size_t shown = column->has_fallback && is_empty(&totals[i]) ? i - 1 : i;
+        at = column->number == 0 ? mempcpy(at, "\"", 1) : mempcpy(at, ",\"", 2);
         at = mempcpy(at, column->member, column->member_size);
         char *value = mempcpy(at, "\":", 2);
-        at = write_value(ctx, value, column, &totals[i]);
+        at = write_value(ctx, value, &columns->column[shown], &totals[shown]);
         if (values != NULL) {
             values[i] = (leat_bytes){value, (size_t)(at - value)};
         }

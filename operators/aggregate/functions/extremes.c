@@ -54,7 +54,7 @@ static void check_code(const struct call *call, leat_bytes text)
 leat_status extreme_read(const struct call *call, const leat_json_field *field)
 {
     struct column *column = call->column;
-    leat_bytes text = leat_json_bytes(call->ctx, field);
+    leat_bytes text = column_number_text(call->ctx, field);
     bool is_text = field->kind == LEAT_JSON_STRING && !numbers_is_one(text) && !is_marker(text);
     column->had_text |= is_text;
     column->had_number |= !is_text && field->kind == LEAT_JSON_NUMBER;

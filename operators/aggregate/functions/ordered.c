@@ -8,6 +8,8 @@
 #include "lists.h"
 #include "sorted.h"
 
+#include <stdlib.h>
+
 /* The first byte of the order of one term. */
 enum { NULL_FIRST, NOT_NULL, NULL_LAST };
 
@@ -154,13 +156,19 @@ leat_status ordered_read(const struct call *call, const leat_json_field *field)
     return LEAT_OK;
 }
 
+static int compare_items(const void *one, const void *other)
+{
+    const struct item *a = one, *b = other;
+    int order = equality_compare(a->order, b->order);
+    return order != 0 ? order : equality_compare(a->json, b->json);
+}
+
 static bool precedes(struct item item, struct item other)
 {
     if (item.json.size == 0 || other.json.size == 0) {
         return item.json.size > 0;
     }
-    int order = equality_compare(item.order, other.order);
-    return (order != 0 ? order : equality_compare(item.json, other.json)) < 0;
+    return compare_items(&item, &other) < 0;
 }
 
 static bool repeats(const struct call *call, struct item before, struct item item)
@@ -169,30 +177,132 @@ static bool repeats(const struct call *call, struct item before, struct item ite
            equality_compare(before.order, item.order) == 0;
 }
 
-/* It writes to new memory, so a view of the items before stays valid. */
-leat_status ordered_add(const struct call *call, const struct total *later)
+size_t ordered_skip(leat_bytes *items, size_t size)
 {
-    struct total *total = call->total;
-    leat_bytes rests[] = {total->text, later->text};
-    if (later->text.size == 0) {
-        return LEAT_OK;
+    size_t count = 0;
+    for (size_t all = items->size; items->size > 0 && all - items->size < size; count++) {
+        (void)take_item(items);
     }
-    *total = (struct total){.room = rests[0].size + rests[1].size};
-    total->own = leat_scratch(call->ctx, total->room);
+    return count;
+}
+
+static size_t count_items(leat_bytes items)
+{
+    return ordered_skip(&items, SIZE_MAX);
+}
+
+struct ordered_list ordered_split(leat_bytes text)
+{
+    struct ordered_list list = {text};
+    struct item head = take_item(&list.items);
+    if (head.order.size > 0) {
+        return (struct ordered_list){text, {"", 0}};
+    }
+    list.chains = head.json;
+    (void)stored_take(&list.chains, &list.kept, sizeof list.kept);
+    return list;
+}
+
+void ordered_join(const struct call *call, struct ordered_list list)
+{
+    unsigned char head[4 + 4 + sizeof list.kept] = {0};
+    stored_put(head + 4, sizeof list.kept + list.chains.size, 4);
+    stored_put(head + 4 + 4, list.kept, sizeof list.kept);
+    *call->total = (struct total){0};
+    total_append(call->ctx, call->total, (leat_bytes){head, sizeof head});
+    total_append(call->ctx, call->total, list.chains);
+    total_append(call->ctx, call->total, list.items);
+}
+
+/* The item is from take_item, so its sizes stand before its parts. */
+static void copy_item(const struct call *call, struct item item)
+{
+    total_append(
+        call->ctx, call->total,
+        (leat_bytes){(const char *)item.order.data - 4, 4 + item.order.size + 4 + item.json.size});
+}
+
+/* The total gets new memory, so a view of its items before stays valid. */
+static void begin_items(const struct call *call, size_t room)
+{
+    *call->total =
+        (struct total){.text = {"", 0}, .own = leat_scratch(call->ctx, room), .room = room};
+}
+
+/* Returns the number of items that the limit has left. */
+static size_t report_cut(const struct call *call, size_t count)
+{
+    size_t limit = call->column->limit;
+    if (count > limit && !keeps_one(call)) {
+        list_report_cut(call->ctx, call->column, count - limit);
+    }
+    return count < limit ? count : limit;
+}
+
+/* Sets the total to the first items of both lists. Returns how many there are without the limit. */
+static size_t merge(const struct call *call, leat_bytes one, leat_bytes other)
+{
+    leat_bytes rests[] = {one, other};
+    begin_items(call, one.size + other.size);
     struct item heads[] = {take_item(&rests[0]), take_item(&rests[1])}, before = {{"", 0}, {"", 0}};
     size_t count = 0;
     while (heads[0].json.size > 0 || heads[1].json.size > 0) {
         size_t side = precedes(heads[1], heads[0]);
         if (!repeats(call, before, heads[side]) && count++ < call->column->limit) {
-            append_item(call->ctx, total, heads[side]);
+            copy_item(call, heads[side]);
         }
         before = heads[side];
         heads[side] = take_item(&rests[side]);
     }
-    if (count > call->column->limit && !keeps_one(call)) {
-        list_report_cut(call->ctx, call->column, count - call->column->limit);
+    return count;
+}
+
+static size_t count_kept(struct ordered_list list)
+{
+    return list.chains.size > 0 ? list.kept : count_items(list.items);
+}
+
+leat_status ordered_add(const struct call *call, const struct total *later)
+{
+    if (later->text.size == 0) {
+        return LEAT_OK;
+    }
+    struct ordered_list one = ordered_split(call->total->text), other = ordered_split(later->text);
+    size_t count = merge(call, one.items, other.items);
+    bool is_long = one.chains.size + other.chains.size > 0;
+    if (!is_long || is_distinct(call)) {
+        (void)report_cut(call, count);
+    }
+    if (is_long) {
+        struct total chains = {.text = one.chains};
+        total_append(call->ctx, &chains, other.chains);
+        size_t kept = !is_distinct(call) ? report_cut(call, count_kept(one) + count_kept(other))
+                      : one.kept > other.kept ? one.kept
+                                              : other.kept;
+        ordered_join(call, (struct ordered_list){call->total->text, chains.text, kept});
     }
     return LEAT_OK;
+}
+
+/* Only here does a long set find out how many different items it has. */
+void ordered_sort(const struct call *call, leat_bytes items, uint64_t kept)
+{
+    size_t count = count_items(items), different = 0;
+    size_t limit = is_distinct(call) ? call->column->limit : kept;
+    struct item *sorted = leat_scratch(call->ctx, count * sizeof *sorted);
+    begin_items(call, items.size);
+    for (size_t i = 0; i < count; i++) {
+        sorted[i] = take_item(&items);
+    }
+    qsort(sorted, count, sizeof *sorted, compare_items);
+    for (size_t i = 0; i < count; i++) {
+        if ((i == 0 || !repeats(call, sorted[i - 1], sorted[i])) && different++ < limit) {
+            copy_item(call, sorted[i]);
+        }
+    }
+    if (is_distinct(call)) {
+        (void)report_cut(call, different);
+    }
 }
 
 char *ordered_write(const struct call *call, char *at)

@@ -214,6 +214,9 @@ static leat_status add_up(const struct windows *windows, leat_context *ctx,
     for (size_t i = 0; status == LEAT_OK && i < count; i++) {
         status = windows_add(windows, ctx, panes[i].value, totals);
     }
+    if (status == LEAT_OK) {
+        status = windows_load_lists(windows, ctx, windows->closing->merge.key, totals);
+    }
     if (status != LEAT_OK || windows->entries == NULL || count == 0) {
         return status;
     }
@@ -232,6 +235,7 @@ static leat_status remove_panes(const struct windows *windows, leat_context *ctx
     const struct entries entries = windows_entries(windows, ctx, merge->key);
     leat_status status = LEAT_OK;
     for (size_t i = 0; status == LEAT_OK && i < merge->count && merge->panes[i].time < kept; i++) {
+        TRY(windows_remove_lists(windows, ctx, merge->key, merge->panes[i].value));
         status = leat_remove(windows->panes, pane_key(ctx, merge->panes[i].time, merge->key));
         if (status == LEAT_OK && windows->entries != NULL) {
             status = entries_remove(&entries, NULL, &merge->panes[i].time);

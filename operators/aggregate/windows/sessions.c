@@ -205,10 +205,10 @@ leat_status session_timer(const struct windows *windows, leat_context *ctx, cons
         return set_timer(windows, ctx, last, timer->key);
     }
     struct total *totals = totals_none(ctx, &windows->columns);
-    status = windows_add(windows, ctx, value, totals);
-    if (status == LEAT_OK) {
-        status = leat_remove(windows->store, timer->key);
-    }
+    TRY(windows_add(windows, ctx, value, totals));
+    TRY(windows_load_lists(windows, ctx, result.key, totals));
+    TRY(windows_remove_lists(windows, ctx, result.key, value));
+    status = leat_remove(windows->store, timer->key);
     if (status == LEAT_OK && windows->entries != NULL) {
         const struct entries entries = windows_entries(windows, ctx, result.key);
         status = entries_finish(&entries, totals, NULL, 1);

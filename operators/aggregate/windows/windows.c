@@ -4,6 +4,7 @@
 #include "aggregate/functions/ranks.h"
 #include "base/stored.h"
 #include "base/try.h"
+#include "long_lists.h"
 #include "record/extensions/parts.h"
 
 #include <inttypes.h>
@@ -87,7 +88,8 @@ static uint32_t hash_of(leat_context *ctx, const struct windows *windows, size_t
                    windows->offset, windows->gap);
     uint32_t hash = stored_hash(STORED_HASH_START, text);
     for (size_t i = 0; i < column_count; i++) {
-        hash = add_column_hash(hash, &windows->columns.column[i]);
+        const struct column *column = &windows->columns.column[i];
+        hash = column->is_fallback ? hash : add_column_hash(hash, column);
     }
     int places = windows->columns.column[0].numbers.places;
     if (places != NUMBERS_DEFAULT_PLACES) { /* Stores from before the parameter have the default. */
@@ -196,6 +198,9 @@ leat_status windows_open(leat_context *ctx, struct windows *windows)
     leat_status status = open_with(ctx, "windows", windows);
     if (status == LEAT_OK && (windows->columns.traits & IN_ENTRIES) != 0) {
         status = leat_store_open(ctx, "entries", &windows->entries);
+    }
+    if (status == LEAT_OK && long_lists_may_occur(&windows->columns)) {
+        status = leat_store_open(ctx, "entries", &windows->chunks);
     }
     bool panes = windows->kind == WINDOW_TUMBLING || windows->kind == WINDOW_HOPPING;
     return status == LEAT_OK && panes ? closing_open(ctx, windows) : status;
@@ -343,6 +348,28 @@ leat_status windows_load(const struct windows *windows, leat_context *ctx, leat_
     return totals_load(ctx, &windows->columns, count, value, totals);
 }
 
+static struct long_lists lists_of(const struct windows *windows, leat_context *ctx, leat_bytes key)
+{
+    return (struct long_lists){ctx, windows->chunks, &windows->columns, key};
+}
+
+leat_status windows_load_lists(const struct windows *windows, leat_context *ctx, leat_bytes key,
+                               struct total *totals)
+{
+    return windows->chunks == NULL ? LEAT_OK : long_lists_load(lists_of(windows, ctx, key), totals);
+}
+
+leat_status windows_remove_lists(const struct windows *windows, leat_context *ctx, leat_bytes key,
+                                 leat_bytes value)
+{
+    if (windows->chunks == NULL) {
+        return LEAT_OK;
+    }
+    struct total *totals = totals_none(ctx, &windows->columns);
+    TRY(windows_load(windows, ctx, &value, totals));
+    return long_lists_remove(lists_of(windows, ctx, key), totals);
+}
+
 leat_status windows_add_record(const struct windows *windows, leat_context *ctx,
                                struct arrivals *arrivals, int64_t time, struct total *totals)
 {
@@ -352,7 +379,11 @@ leat_status windows_add_record(const struct windows *windows, leat_context *ctx,
         const struct entries entries = windows_entries(windows, ctx, arrivals->record->key);
         status = entries_count(&entries, totals, one, time, 1);
     }
-    return status == LEAT_OK ? totals_add(ctx, &windows->columns, totals, one) : status;
+    status = status == LEAT_OK ? totals_add(ctx, &windows->columns, totals, one) : status;
+    return status == LEAT_OK && windows->chunks != NULL
+               ? long_lists_store(lists_of(windows, ctx, arrivals->record->key), totals, time,
+                                  !windows->update)
+               : status;
 }
 
 /* Results of the same window often follow each other. snprintf would take 1,000 instructions. */
@@ -374,6 +405,7 @@ leat_status windows_forward(const struct windows *windows, leat_context *ctx, le
 {
     leat_bytes members = windows->kind == WINDOW_NONE ? (leat_bytes){"", 0}
                                                       : write_bounds(windows->bounds, start, end);
+    TRY(windows_load_lists(windows, ctx, record.key, totals));
     if (windows->columns.ranking != NULL) {
         return ranks_forward(&windows->columns, windows->results, ctx, record, totals, members);
     }

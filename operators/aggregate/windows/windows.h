@@ -33,6 +33,7 @@ struct windows {
     struct bounds *bounds;
     leat_store *store;
     leat_store *entries;     /* NULL unless a column has counted values. */
+    leat_store *chunks;      /* The same store, or NULL unless a column may be a long list. */
     leat_store *panes;       /* NULL unless the windows are tumbling or hopping. */
     struct closing *closing; /* The same. */
     struct results *results; /* The owner opens them, and windows_close closes them. */
@@ -58,6 +59,12 @@ leat_status windows_timer(const struct windows *windows, leat_context *ctx,
 
 /* ---- For panes, sessions and tables ---- */
 
+/** Reads the stored items of long lists (long_lists.h). windows_forward does that too. */
+leat_status windows_load_lists(const struct windows *windows, leat_context *ctx, leat_bytes key,
+                               struct total *totals);
+/** Removes those of the stored value of a pane or session. */
+leat_status windows_remove_lists(const struct windows *windows, leat_context *ctx, leat_bytes key,
+                                 leat_bytes value);
 /** LEAT_ERR_RECORD if the record lacks a key, or a timestamp that is needed. */
 leat_status windows_check_record(const struct windows *windows, leat_context *ctx,
                                  const leat_record *record);
