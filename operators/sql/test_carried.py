@@ -6,6 +6,7 @@ paths. Each must come back with its kind and its digits, and without a warning. 
 import itertools
 import json
 import random
+import re
 import sys
 import unittest
 
@@ -67,6 +68,33 @@ NUMBERS = ["0", "1", "-0", "1.0", "1.10", "0.1", "-0.0", "1e3", "1E+2", "1.5e-7"
            "1696411200.654321", "9223372036854775807", "9223372036854775808", "18446744073709551615", "1e400",
            "-123456789012345678901234567890", "123456789012345.6"]
 TEXTS = ["", "a", "1.10", "12", "12e3", "true", "null", "[1]", ' {"a": 1}', '"q"', "2024-05-01", "é\n\\", "\xff", "\0t1"]
+ARROWS = ["record.value->>'v'", "json_extract(record.value, '$.v')"]
+ID = "18446744073709551615"
+# `@` is that id, and `%` the one before it. Each of the first statements gives 2, and each of the others warns.
+BOTH = "(SELECT @ AS x FROM record UNION ALL SELECT % FROM record)"
+COMPARED = [
+    *(f"SELECT 2 AS r FROM record WHERE {test}" for test in (
+        "@ > %", f"% <> {ID}", f"% NOT IN (1, {ID})", "@ NOT BETWEEN % AND %", "CASE @ WHEN % THEN 0 ELSE 1 END",
+        "@ NOT IN (SELECT %)", "nullif(@, %) IS NOT NULL", "greatest(%, @) = @", "least(%, @) = %",
+        f"(SELECT @)::text = '{ID}'")),
+    f"SELECT count(DISTINCT x) AS r FROM {BOTH}",
+    f"SELECT count(*) AS r FROM (SELECT x FROM {BOTH} GROUP BY x)",
+    f"SELECT count(*) AS r FROM {BOTH} a JOIN {BOTH} b ON a.x = b.x",
+    f"SELECT sum(n) AS r FROM (SELECT count(*) OVER (PARTITION BY x) AS n FROM {BOTH})",
+    "SELECT count(*) AS r FROM (SELECT @ AS x FROM record UNION SELECT % FROM record)",
+]
+ROUNDED = [
+    f"SELECT x FROM {BOTH} a JOIN {BOTH} b USING (x)",
+    f"SELECT x FROM {BOTH} a NATURAL JOIN {BOTH} b",
+    f"SELECT rank() OVER (ORDER BY x) AS r FROM {BOTH}",
+    "SELECT x FROM (SELECT (@) COLLATE NOCASE AS x FROM record)",
+    "SELECT 1 AS r FROM record WHERE (@, 1) = (%, 1)",
+    "SELECT 1 AS r FROM record WHERE @ IN (SELECT % UNION SELECT 1)",
+    *(text for call in ("coalesce", "nullif", "greatest", "least") for text in (
+        f"SELECT x || '' AS key FROM (SELECT {call}(@, NULL) AS x FROM record)",
+        f"SELECT {call}(x, NULL) || '' AS key FROM (SELECT @ AS x FROM record)",
+        f"SELECT (SELECT {call}(@, NULL) FROM (SELECT 1), (SELECT 2)) || '' AS key FROM record")),
+]
 
 
 def keyed(state, result):
@@ -128,6 +156,32 @@ class Carried(harness.TestCase):
         cases = [(dice.choice(list(ENDS)[: -3 if "[" in sql else None]), sql) for sql in texts]
         for start in range(0, len(cases), 60):
             self.expect_back(cases[start : start + 60], [draw(dice) for _ in range(30)])
+
+    def test_each_path_keeps_the_digits_of_an_arrow_and_of_a_literal(self):
+        for origin in ARROWS:
+            self.expect_back([("field", compose(origin, path)) for path in PATHS] + [(end, origin) for end in ENDS], NUMBERS)
+        self.expect_back([("field", compose(ID, path)) for path in PATHS], [ID])
+
+    def test_a_key_from_a_subquery_keeps_the_bytes_that_stored_state_has(self):
+        nodes = {f"n{i}": {"use": "sql", "params": {"select": f"SELECT x AS key FROM (SELECT {origin} AS x FROM record), record"}}
+                 for i, origin in enumerate(ARROWS)}
+        self.assertEqual(sorted(self.results(nodes, ['{"n": 1, "v": 1.10}\n'])), [("n0", "1.1"), ("n1", "1.10")])
+
+    def test_long_ids_differ_or_a_warning_says_that_they_are_rounded(self):
+        record = self.job.write_file("in.jsonl", f'{{"v": {ID}, "w": {int(ID) - 1}}}\n')
+        for origin in ["value.v", *ARROWS]:
+            texts = [text.replace("@", origin).replace("%", re.sub(r"\bv\b", "w", origin)) for text in COMPARED + ROUNDED]
+            self.job.write({"application": "t", "sources": {"in": {"topic": "in"}},
+                            "operators": {f"n{i}": {"from": "in", "use": "sql", "params": {"select": text}}
+                                          for i, text in enumerate(texts)},
+                            "sinks": {f"to_{i}": {"topic": f"n{i}", "from": f"n{i}"} for i in range(len(texts))}})
+            done = self.job.call("try", record, "--output", "json")
+            values = {re.search(r"\d+", row["node"])[0]: row["value"] for row in map(json.loads, done.stdout.splitlines())}
+            for i, text in enumerate(texts):
+                with self.subTest(text):
+                    self.assertEqual(bool(re.search(rf"level=warn.*\bn{i}\b.*digits", done.stderr)), i >= len(COMPARED))
+                    if i < len(COMPARED):
+                        self.assertEqual(values.get(str(i)), {"r": 2})
 
 
 if __name__ == "__main__":

@@ -110,7 +110,7 @@ static bool evaluate_carried_part(struct node *node, struct database *database,
     return true;
 }
 
-/* Makes of the JSON that `->` gave what `->>` or json_extract would give, but keeps a numeral. */
+/* Makes of the JSON that `->` gave what `->>` or json_extract would give, or a numeral. */
 static bool read_arrow(const struct node *node, struct sql_context *context,
                        struct sql_value *value)
 {
@@ -129,7 +129,12 @@ static bool read_arrow(const struct node *node, struct sql_context *context,
                      : *text == 'f' ? LEAT_JSON_FALSE
                                     : LEAT_JSON_NULL;
     }
-    return sql_carried_of_json(context, &field, true, value);
+    bool is_carried = node->carries != CARRIES_NOTHING;
+    if (!sql_carried_of_json(context, &field, is_carried || context->wants_digits, value)) {
+        return false;
+    }
+    value->kind = value->kind == KIND_BOOLEAN && !is_carried ? KIND_INTEGER : value->kind;
+    return true;
 }
 
 /* Gives a carried value the kind that its subtype or its only origin tells. */
@@ -155,9 +160,12 @@ bool evaluate_from_sqlite(struct node *node, struct database *database, sqlite3_
         sql_unbox(context, adds_digits ? CARRIES_DIGITS : node->carries, value);
         return read;
     }
+    if (node->as_arrow && value->kind != KIND_NULL) {
+        read = read && read_arrow(node, &database->context, value);
+    }
     if (node->carries != CARRIES_NOTHING && value->kind != KIND_NULL) {
         if (node->as_arrow) {
-            return read && read_arrow(node, &database->context, value);
+            return read;
         }
         if (node->type == NODE_FIELD || node->type == NODE_PART) {
             return (node->type == NODE_FIELD ? evaluate_carried_field
@@ -193,7 +201,7 @@ static bool evaluate_digits(struct node *node, struct database *database, struct
         *numeral = (struct sql_value){KIND_JSON, .text = node->digits};
         return node->digits.data != NULL;
     }
-    if ((node->origins & ORIGIN_DATA) == 0 || context->wants_digits) {
+    if ((node->origins & ORIGINS_DIGITS) == 0 || context->wants_digits) {
         return false;
     }
     context->wants_digits = true;
@@ -315,6 +323,11 @@ static int outcome_of(int order)
     return order < 0 ? OUTCOME_LESS : order == 0 ? OUTCOME_EQUAL : OUTCOME_GREATER;
 }
 
+static bool may_be_id(const struct sql_value *value)
+{
+    return value->kind == KIND_REAL && fabs(value->real) >= 0x1p63;
+}
+
 /* Whole numbers beyond 64 bits share a REAL with their neighbours, so their digits decide. */
 static int order_of_ids(struct sql_call *call, struct database *database, struct node *a,
                         struct node *b)
@@ -327,7 +340,7 @@ static int order_of_ids(struct sql_call *call, struct database *database, struct
     }
     if (has_x && has_y) {
         (void)leat_json_compare(x.text, y.text, &order);
-    } else if (((a->origins | b->origins) & ORIGIN_DATA) != 0 && !call->context->wants_digits) {
+    } else if (((a->origins | b->origins) & ORIGINS_DIGITS) != 0 && !call->context->wants_digits) {
         sql_call_warn(call, &a->value,
                       "does not fit 64 bits, and is compared by its first digits only; if it is "
                       "an id, write x::text on both sides");
@@ -348,9 +361,24 @@ __attribute__((noinline)) static int compare_any_kinds(struct node *node, struct
     if (!sql_compare(&call, &a->value, &b->value, b->compare_options, &order)) {
         return FAILED;
     }
-    bool may_be_ids = order == 0 && a->value.kind == KIND_REAL && b->value.kind == KIND_REAL &&
-                      fabs(a->value.real) >= 0x1p63;
+    bool may_be_ids = order == 0 && may_be_id(&a->value) && may_be_id(&b->value);
     return outcome_of(may_be_ids ? order_of_ids(&call, database, a, b) : order);
+}
+
+static bool evaluate_nullif(struct node *node, struct database *database, struct sql_value *value)
+{
+    const struct sql_value *given = node->arguments + node->count;
+    if (!evaluate_call(node, database, value)) {
+        return false;
+    }
+    if (value->kind == KIND_NULL && may_be_id(&given[0]) && may_be_id(&given[1])) {
+        struct sql_call call = {&database->context, &node->site};
+        node->children[0]->value = given[0];
+        if (order_of_ids(&call, database, node->children[0], node->children[1]) != 0) {
+            *value = given[0];
+        }
+    }
+    return true;
 }
 
 /* With these options, even the comparison of a word may warn. */
@@ -557,11 +585,18 @@ static bool evaluate_check(struct node *node, struct database *database, struct 
     return true;
 }
 
-__attribute__((noinline)) static void check_key(struct node *node, struct database *database,
-                                                const struct sql_value *value)
+__attribute__((noinline)) static void check_loss(struct node *node, struct database *database,
+                                                 const struct sql_value *value)
 {
     struct sql_value numeral;
-    if (value->kind == KIND_BOOLEAN) {
+    if (node->operation == CARRY_ROUNDED) {
+        if (may_be_id(value) && evaluate_digits(node->children[0], database, &numeral) &&
+            sql_is_long_integer(&numeral)) {
+            sql_call_warn(&(struct sql_call){&database->context, &node->site}, value,
+                          "does not fit 64 bits, and keeps only its first digits here; if it is an "
+                          "id, write x::text");
+        }
+    } else if (value->kind == KIND_BOOLEAN) {
         checks_boolean_in_key(node, database, value);
     } else if (evaluate_digits(node->children[0], database, &numeral)) {
         checks_numeral_in_key(node, database, value, numeral.text);
@@ -578,12 +613,11 @@ static bool evaluate_carry(struct node *node, struct database *database, struct 
         return true;
     }
     if (node->operation == CARRY_BOX) {
-        return sql_box(&database->context,
-                       (node->origins & (ORIGIN_DATA | ORIGIN_JSON)) != ORIGIN_JSON, value);
+        return sql_box(&database->context, node->site.carries, value);
     }
     if (node->operation != CARRY_TO_JSON) {
         if (sql_is(value, KINDS_REAL | KINDS_BOOLEAN)) {
-            check_key(node, database, value);
+            check_loss(node, database, value);
         }
         return true;
     }
@@ -677,6 +711,7 @@ void evaluate_prepare(struct tree *tree, struct node *node)
     }
     if (node->type == NODE_CALL) {
         prepare_call(tree, node);
+        node->evaluate = node_calls(node, "nullif") ? evaluate_nullif : evaluate_call;
     } else if (node->type == NODE_CHECK) {
         checks_prepare(node);
     }

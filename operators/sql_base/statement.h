@@ -89,6 +89,10 @@ bool statement_check_scalar(struct database *database, const struct leat_user_fu
                             const char *text, char *error);
 /** Tells the plan which fields the rows of a SELECT or of result columns have, if that is known. */
 void statement_declare_fields(const struct statement *statement, leat_context *ctx);
+/** Tells the plan of a column `timestamp` among fields, as statement_declare_fields does too. The
+ *  time of a timer is in no field, so with `of_timer` the unchanged column counts as well. */
+void statement_declare_time_column(const struct statement *statement, leat_context *ctx,
+                                   bool of_timer);
 /** Before the database is closed. Takes one that was never prepared. */
 void statement_finish(struct statement *statement);
 

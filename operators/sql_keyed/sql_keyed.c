@@ -103,6 +103,8 @@ static leat_status keyed_init(leat_context *ctx, void **self)
     if ((keyed->select.tree == NULL) != (keyed->end.tree == NULL)) {
         statement_declare_fields(keyed->end.tree == NULL ? &keyed->select : &keyed->end, ctx);
     }
+    statement_declare_time_column(&keyed->select, ctx, false);
+    statement_declare_time_column(&keyed->end, ctx, true);
     bool sets_key = keyed->select.names_key || keyed->end.names_key;
     leat_declare_input(ctx, 0, LEAT_PORT_NEEDS_ORDER, -1);
     leat_declare_output(ctx, 0,

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Whole jobs through the `topology` program. Some use the operators of tests/engine.
-foreach(part advice clauses clusters deletions key_guard late_joins local_days long_keys look_ahead lookups names natural order partials plan plugin_calls large_result removal reset_times reset_wait seconds source_fields standby time_ahead time_warnings)
+foreach(part advice changed_kinds clauses clusters deletions key_guard late_joins local_days long_keys look_ahead lookups names natural order partials plan plugin_calls large_result removal reset_times reset_wait seconds source_fields standby time_ahead time_warnings)
     leat_add_script_test(engine_${part} LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/${part}.py")
 endforeach()
 add_executable(broker_tool broker_tool.c)
@@ -39,7 +39,7 @@ leat_add_script_test(engine_patterns LABEL engine COMMAND "${CMAKE_CURRENT_SOURC
 leat_add_script_test(engine_patterns_live LABEL engine prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/patterns.py" Live)
 leat_add_script_test(engine_partials_more LABEL engine prove TIMEOUT 900
     COMMAND env LEAT_SEEDS=6 LEAT_RECORDS=1500 "${CMAKE_CURRENT_SOURCE_DIR}/partials.py")
-leat_add_script_test(engine_record_limits LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/record_limits.py" Results Patterns Windows)
+leat_add_script_test(engine_record_limits LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/record_limits.py" Results Ticks Patterns Windows)
 if(NOT LEAT_SANITIZE)
     leat_add_script_test(engine_record_limits_capped LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/record_limits.py" CappedResults)
     leat_add_script_test(engine_record_limits_growth LABEL engine prove timed TIMEOUT 1800

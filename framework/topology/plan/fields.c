@@ -93,8 +93,7 @@ static void check_reads(struct planning *planning, uint32_t node, const struct n
             warn(planning, node, field->name, names,
                  after || planning_given(planning, node)->part == CONFIG_PART_AFTER);
         }
-        if (field->use == LEAT_FIELD_TIME && !has_name(&output, field->name) &&
-            !feeds_state(planning->graph, node)) {
+        if (field->use == LEAT_FIELD_TIME && !feeds_state(planning->graph, node)) {
             findings_doubt(findings_add(planning, PLAN_NOTE, node, "timestamp_column",
                                         "its column timestamp sets the time of the record, and is "
                                         "not written as a field; write AS \"value.timestamp\" for "

@@ -42,6 +42,8 @@ void findings_on_tables(struct planning *planning);
 /** plan/fields.c */
 void findings_on_fields(struct planning *planning);
 void findings_on_kept_fields(struct planning *planning);
+/** plan/changed_kinds.c */
+void findings_on_changed_kinds(struct planning *planning);
 /** plan/zones.c */
 void findings_on_zones(struct planning *planning);
 /** plan/table_time.c */

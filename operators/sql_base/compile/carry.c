@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-enum { ORIGINS_READ = ORIGIN_DATA | ORIGIN_DOCUMENT, ORIGINS_DIGITS = ORIGIN_DATA | ORIGIN_PATH };
+enum { ORIGINS_READ = ORIGIN_DATA | ORIGIN_DOCUMENT };
 
 struct node *carry_wrap(struct tree *tree, struct node *node, enum carry_step step)
 {
@@ -19,6 +19,7 @@ struct node *carry_wrap(struct tree *tree, struct node *node, enum carry_step st
     wrapper->carries = step == CARRY_RESTORE ? node->carries : CARRIES_NOTHING;
     wrapper->places = node->places;
     if (step == CARRY_BOX) {
+        wrapper->site.carries = (node->origins & ORIGIN_DATA) != 0 || !origins_give_json(node);
         wrapper->kinds = KINDS_TEXT;
         wrapper->affinity = AFFINITY_NONE;
     } else {
@@ -50,14 +51,17 @@ static void box(struct tree *tree, struct node *node)
     carry(tree, node, CARRIES_DOCUMENTS);
 }
 
-/* A whole number that does not fit 64 bits is an id. */
-static void carry_literal(struct node *node)
+/* Lets Leat find the digits of a number that `->>` gives, without a change of its value. */
+static void offer_digits(struct tree *tree, struct node *node)
 {
-    const struct sql_value numeral = {KIND_JSON, .text = node->digits};
-    if (node->value.kind == KIND_REAL && sql_is_long_integer(&numeral) &&
-        leat_json_is_number(node->digits)) {
-        node->type = NODE_CONSTANT;
-        node->value = numeral;
+    if (origins_reads_path(node) && !node->as_arrow) {
+        node->as_arrow = true;
+        restore(tree, node);
+    }
+    for (int i = 0; node->type == NODE_CALL && i < node->count; i++) {
+        if (origins_passes_on(node, i)) {
+            offer_digits(tree, node->children[i]);
+        }
     }
 }
 
@@ -75,7 +79,7 @@ static bool has_json_argument(const struct node *call)
 {
     bool found = false;
     for (int i = 0; i < call->count; i++) {
-        found |= (call->children[i]->origins & ORIGIN_JSON) != 0;
+        found |= origins_give_json(call->children[i]);
     }
     return found;
 }
@@ -102,8 +106,9 @@ static void carry(struct tree *tree, struct node *node, enum carries carries)
 {
     unsigned wanted =
         ORIGINS_DIGITS | (carries >= CARRIES_DOCUMENTS ? ORIGIN_DOCUMENT | ORIGIN_JSON : 0);
-    if (node->type == NODE_LITERAL) {
-        carry_literal(node);
+    if (node->type == NODE_LITERAL && (node->origins & ORIGIN_PATH) != 0) {
+        node->type = NODE_CONSTANT;
+        node->value = (struct sql_value){KIND_JSON, .text = node->digits};
     }
     if ((node->origins & wanted) == 0 || node->carries >= carries ||
         (node->type == NODE_CALL && node->origins == ORIGIN_JSON && !origins_passes_on(node, 0))) {
@@ -137,6 +142,22 @@ struct key_check {
     leat_bytes text;
 };
 
+/* A call that Leat computes of fields alone can tell the digits of the one that it has chosen. */
+static bool needs_checks_within(const struct node *node)
+{
+    if (node->type != NODE_CALL) {
+        return origins_passes_on(node, node->count - 1);
+    }
+    bool found = false;
+    for (int i = 0; i < node->count; i++) {
+        const struct node *child = node->children[i];
+        found |=
+            origins_passes_on(node, i) && (node->site.function->compute == NULL ||
+                                           (child->type != NODE_FIELD && !node_is_constant(child)));
+    }
+    return found;
+}
+
 /* The checks go to the value's origins (origins.h), since SQLite may compute what lies between. */
 static void check_origins(struct node *node, void *self)
 {
@@ -151,14 +172,24 @@ static void check_origins(struct node *node, void *self)
             origins_visit(query, (int)(slot - node_child(query, NODE_SELECT)->columns.items),
                           check_origins, self);
         }
-    } else if (node->type != NODE_CALL && origins_passes_on(node, node->count - 1)) {
+    } else if (needs_checks_within(node)) {
         for (int i = 0; i < node->count; i++) {
             if (origins_passes_on(node, i)) {
                 check_origins(node->children[i], self);
             }
         }
-    } else if ((names_field || (node->origins & ORIGIN_DATA) != 0) && !node->collated) {
+    } else if ((names_field || (node->origins & ORIGINS_DIGITS) != 0) && !node->collated) {
         carry_wrap(check->tree, node, check->step)->site.text = check->text;
+        offer_digits(check->tree, node);
+    }
+}
+
+/* Places a warning for a long id that SQLite gets as a REAL. */
+static void warn_of_rounding(struct node *node, void *tree)
+{
+    bool is_kept = node->carries != CARRIES_NOTHING || node->type == NODE_CARRY;
+    if (!is_kept && !node->in_key && (node->origins & ORIGINS_DIGITS) != 0) {
+        check_origins(node, &(struct key_check){tree, CARRY_ROUNDED, node->text});
     }
 }
 
@@ -272,7 +303,7 @@ static void write_arguments(struct tree *tree, struct node *call)
         } else if (takes_text(call, letter) || is_printed_as_text(call, i)) {
             write_as_text(tree, argument);
         } else if (call->distinct && node_calls(call, "count") &&
-                   (argument->origins & ORIGIN_DATA) != 0 && !argument->collated) {
+                   (argument->origins & ORIGINS_DIGITS) != 0 && !argument->collated) {
             box(tree, argument);
         }
     }
@@ -308,9 +339,12 @@ static void read_slot(struct tree *tree, struct node *node)
 static void box_terms(struct tree *tree, struct node *clause)
 {
     bool takes_boxes = clause->operation == CLAUSE_GROUP || clause->parent->type == NODE_QUERY;
-    for (int i = 0; takes_boxes && i < clause->count; i++) {
+    for (int i = 0; i < clause->count; i++) {
         struct node *term = clause->children[i];
-        if ((term->origins & ORIGIN_DATA) != 0 && !term->collated && !is_whole_term(term)) {
+        if (!takes_boxes) {
+            warn_of_rounding(term, tree);
+        } else if ((term->origins & ORIGINS_DIGITS) != 0 && !term->collated &&
+                   !is_whole_term(term)) {
             box(tree, term);
         }
     }
@@ -322,11 +356,40 @@ static void box_search(struct tree *tree, struct node *search)
     const struct node *select = node_child(query, NODE_SELECT);
     struct node *item = select == NULL ? NULL : origins_expression(select, 0);
     if (item != NULL && query->count == 1 && select->columns.count == 1 &&
-        ((wanted->origins | item->origins) & ORIGIN_DATA) != 0 && !search->in_key &&
+        ((wanted->origins | item->origins) & ORIGINS_DIGITS) != 0 && !search->in_key &&
         !wanted->collated && !item->collated && !node_is_row(wanted) &&
         wanted->affinity == AFFINITY_NONE && item->affinity == AFFINITY_NONE) {
         box(tree, wanted);
         box(tree, item);
+    }
+}
+
+/* Two long ids are compared by their digits. */
+static void offer_compared_digits(struct tree *tree, struct node *comparison)
+{
+    for (int i = 1; i < comparison->count; i++) {
+        if ((comparison->children[0]->origins & ORIGINS_DIGITS) != 0 &&
+            (comparison->children[i]->origins & ORIGINS_DIGITS) != 0) {
+            offer_digits(tree, comparison->children[0]);
+            offer_digits(tree, comparison->children[i]);
+        }
+    }
+}
+
+/* This follows all other rewrites, which may have kept the digits after all. */
+static void check_rounding(struct tree *tree, struct node *node)
+{
+    if (node->type == NODE_QUERY) {
+        const struct tree_columns *slots = &node_child(node, NODE_SELECT)->columns;
+        for (int i = 0; i < slots->count; i++) {
+            if (slots->items[i].rounds && !slots->items[i].is_direct) {
+                origins_visit(node, i, warn_of_rounding, tree);
+            }
+        }
+    }
+    bool takes_reals = node->type == NODE_ROW || node->type == NODE_COLLATE;
+    for (int i = 0; takes_reals && i < node->count; i++) {
+        warn_of_rounding(node->children[i], tree);
     }
 }
 
@@ -343,9 +406,15 @@ static void rewrite_node(struct tree *tree, struct node *node)
         box_collected(tree, node);
     } else if (node->type == NODE_CALL && node->site.function != NULL) {
         write_arguments(tree, node);
+        if (node_calls(node, "nullif")) {
+            offer_compared_digits(tree, node);
+        }
     } else if (node->type == NODE_CAST && (node->cast->target == CAST_JSON ||
                                            sql_cast_kinds(node->cast, false) == KINDS_TEXT)) {
         write_as_text(tree, node->children[0]);
+    } else if (node->type == NODE_COMPARE || node->type == NODE_BETWEEN || node->type == NODE_IN ||
+               node->type == NODE_MATCH) {
+        offer_compared_digits(tree, node);
     } else if (node->type == NODE_IN_QUERY) {
         box_search(tree, node);
     } else if (node->type == NODE_CLAUSE &&
@@ -416,6 +485,7 @@ void carry_values(struct statement *statement)
         write_result(statement, i);
     }
     rewrite(tree, tree->query, rewrite_node);
+    rewrite(tree, tree->query, check_rounding);
     rewrite(tree, tree->query, read_slot);
     for (const struct node *node = tree->newest; node != NULL; node = node->older) {
         statement->writes_group |=

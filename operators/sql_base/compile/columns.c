@@ -254,8 +254,24 @@ void columns_read(struct statement *statement)
     }
 }
 
+void statement_declare_time_column(const struct statement *statement, leat_context *ctx,
+                                   bool of_timer)
+{
+    bool has_column = statement->assigns_time, has_field = statement->spreads && !of_timer;
+    for (int i = 0; i < statement->column_count; i++) {
+        const struct result_column *column = &statement->columns[i];
+        has_column |= of_timer && column->role == COLUMN_TIMESTAMP &&
+                      !statement->tree->select->columns.items[i].result->is_star;
+        has_field |= column->role == COLUMN_MEMBER && strcmp(column->name, "timestamp") == 0;
+    }
+    if (has_column && !has_field && statement->member_count > 0) {
+        leat_declare_field(ctx, LEAT_FIELD_TIME, "timestamp", "");
+    }
+}
+
 void statement_declare_fields(const struct statement *statement, leat_context *ctx)
 {
+    statement_declare_time_column(statement, ctx, false);
     const struct tree *tree = statement->tree;
     bool passes = statement->member_count == 0;
     for (int i = 0; i < statement->column_count; i++) {
@@ -273,9 +289,6 @@ void statement_declare_fields(const struct statement *statement, leat_context *c
         if (statement->columns[i].role == COLUMN_MEMBER) {
             leat_declare_field(ctx, LEAT_FIELD_GIVEN, statement->columns[i].name, "");
         }
-    }
-    if (statement->assigns_time && statement->member_count > 0 && !statement->spreads) {
-        leat_declare_field(ctx, LEAT_FIELD_TIME, "timestamp", "");
     }
     if (passes) {
         leat_declare_passes_fields(ctx, 0);

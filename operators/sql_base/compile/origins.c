@@ -208,6 +208,18 @@ static void prepare(struct statement *statement, struct node *node)
     }
 }
 
+static void note_rounding_slots(const struct node *node)
+{
+    for (int i = 0; i < node->count; i++) {
+        note_rounding_slots(node->children[i]);
+    }
+    bool is_read =
+        node->type == NODE_QUERY && (node->parent == NULL || node->parent->type != NODE_EXISTS);
+    for (int i = 0; is_read && i < slots_of(node)->count; i++) {
+        slots_of(node)->items[i].rounds = slots_of(node)->items[i].is_blocked;
+    }
+}
+
 /* ---- Keys ---- */
 
 /* Returns whether the child gives the same result as JSON and as a text. */
@@ -312,14 +324,19 @@ static unsigned origins_by_kinds(const struct node *node)
            ((node->kinds & ~(unsigned)KINDS_JSON) != 0 ? ORIGIN_OTHER : 0);
 }
 
+/* A whole number that does not fit 64 bits is an id. */
+static bool is_long_literal(const struct node *node)
+{
+    const struct sql_value numeral = {KIND_JSON, .text = node->digits};
+    return node->type == NODE_LITERAL && node->value.kind == KIND_REAL &&
+           sql_is_long_integer(&numeral) && leat_json_is_number(node->digits);
+}
+
 static unsigned origins_of(const struct node *node)
 {
     const struct tree_column *slot = origins_slot(node);
     if (slot != NULL) {
-        if (!origins_need_box(slot->origins)) {
-            return slot->origins & ~(unsigned)ORIGIN_PATH;
-        }
-        return slot->is_blocked ? ORIGIN_OTHER : slot->origins;
+        return slot->is_blocked && origins_need_box(slot->origins) ? ORIGIN_OTHER : slot->origins;
     }
     if (node->type == NODE_FIELD) {
         return node->as_bytes ? ORIGIN_OTHER : ORIGIN_DATA;
@@ -345,7 +362,9 @@ static unsigned origins_of(const struct node *node)
     }
     return passes_on
                ? origins
-               : origins_by_kinds(node) | (node_calls(node, "->> json_extract") ? ORIGIN_PATH : 0);
+               : origins_by_kinds(node) |
+                     (node_calls(node, "->> json_extract") || is_long_literal(node) ? ORIGIN_PATH
+                                                                                    : 0);
 }
 
 static void add_origins(struct node *expression, void *slot)
@@ -407,6 +426,7 @@ void origins_find(struct statement *statement)
 {
     struct tree *tree = statement->tree;
     prepare(statement, tree->query);
+    note_rounding_slots(tree->query);
     prepare_outermost(statement);
     block_documents(tree);
     /* A column may stand before the query that defines it, and a WITH may be recursive. */

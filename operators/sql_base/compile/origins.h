@@ -19,7 +19,15 @@ void origins_find(struct statement *statement);
 static inline bool origins_need_box(unsigned origins)
 {
     bool may_be_json = (origins & (ORIGIN_DOCUMENT | ORIGIN_JSON)) != 0;
-    return (origins & ORIGIN_DATA) != 0 || (may_be_json && (origins & (origins - 1)) != 0);
+    return (origins & ORIGINS_DIGITS) != 0 || (may_be_json && (origins & (origins - 1)) != 0);
+}
+
+/** Returns whether JSON that is a number stays JSON in this node. That of json_extract is a numeral
+ *  instead, except in a key, which keeps the bytes that stored state has. */
+static inline bool origins_give_json(const struct node *node)
+{
+    return (node->origins & ORIGIN_JSON) != 0 &&
+           ((node->origins & ORIGIN_PATH) == 0 || node->in_key);
 }
 
 /** Returns whether the node may give the value of this child unchanged. */

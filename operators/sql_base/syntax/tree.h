@@ -82,8 +82,9 @@ enum origin {
     ORIGIN_DATA = 1,     /* It is read from JSON or a state, so it may be a boolean or a numeral. */
     ORIGIN_DOCUMENT = 2, /* It is a record's value or a state, which may hold JSON. */
     ORIGIN_JSON = 4,     /* It is JSON that the statement has made. */
-    ORIGIN_PATH = 8,     /* `->>` or json_extract gives it. It is not worth the cost of a box. */
-    ORIGIN_OTHER = 16
+    ORIGIN_PATH = 8,     /* It may be a numeral of `->>`, of json_extract or of a literal. */
+    ORIGIN_OTHER = 16,
+    ORIGINS_DIGITS = ORIGIN_DATA | ORIGIN_PATH
 };
 
 enum carry_step {
@@ -92,6 +93,7 @@ enum carry_step {
     CARRY_TO_JSON,      /* A document, or a boolean of the data, becomes JSON. */
     CARRY_WRITTEN_NULL, /* It notes that the statement has used a NULL that is written in it. */
     CARRY_TEXT_OF_KEY,  /* It warns if the text of a number in a key is not as it was written. */
+    CARRY_ROUNDED,      /* It warns of a long id that SQLite gets as a REAL. */
     CARRY_NUMBER_OF_KEY /* It warns if a key loses digits, or has a boolean as 1 or 0. */
 };
 
@@ -120,6 +122,7 @@ struct tree_column {
     /* A slot has these (compile/origins.h). */
     unsigned origins;
     bool is_boxed;
+    bool rounds;     /* It has no box because SQLite compares it, so a long id loses digits. */
     bool is_blocked; /* SQLite must see its values without boxes. */
     bool is_checked; /* Its expressions warn of what a key loses. */
     bool is_direct;  /* Its values go from their expression straight to Leat. */
