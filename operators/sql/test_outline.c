@@ -81,7 +81,7 @@ static void check_starts(struct random *random, const char *pattern, const pcre2
 {
     struct regex_starts starts = {0};
     pcre2_match_data *found = pcre2_match_data_create(1, NULL);
-    static const char *const inexact[] = {"<=", "<!", "?>", "*+", "++", "?+", "}+"};
+    static const char *const inexact[] = {"<=", "<!", "?>", "*+", "++", "?+", "}+", " +", "E+"};
     bool is_exact = true;
     for (size_t i = 0; i < sizeof inexact / sizeof *inexact; i++) {
         is_exact &= strstr(pattern, inexact[i]) == NULL;
@@ -182,6 +182,7 @@ Test(outline, answers_for_lookaheads_in_few_steps)
                                            "\\S+(?=.*ä.*7;)",
                                            " (?=(?:[^;]*;[^;]*;)*[^;]*$)",
                                            "(?<= )b(?=.*\\d(?!.*B))",
+                                           "(?x) (?=.*\\Q2.\\E) # none\n (?=.*7) . \\K",
                                            "(?m)[^;]+(?=ä b;|^)"};
     static char text[LONG_TEXT];
     char *end = text;

@@ -30,6 +30,7 @@ struct parser {
     size_t wide_count;
     struct pattern_steps *steps;
     size_t group_count, inexact_count; /* Both count up to the parser's position. */
+    bool is_quoting;                   /* The position is between \Q and \E. */
     bool has_failed;
 };
 
@@ -42,6 +43,26 @@ static int32_t give_up(struct parser *parser)
 {
     parser->has_failed = true;
     return 0;
+}
+
+/* Passes \Q and \E, and with (?x) blanks and comments. Returns whether a sign may follow. */
+static bool skip_ignored(struct parser *parser)
+{
+    for (;;) {
+        const char *at = parser->at;
+        bool is_extended = !parser->is_quoting && (parser->options & PCRE2_EXTENDED) != 0;
+        if (at[0] == '\\' && (at[1] == 'E' || (at[1] == 'Q' && !parser->is_quoting))) {
+            parser->is_quoting = at[1] == 'Q';
+            parser->at += 2;
+        } else if (is_extended && is_among(*at, "# \t\n\v\f\r")) {
+            parser->at += *at == '#' ? strcspn(at, "\n") : 1;
+        } else {
+            /* The wide blanks that (?x) ignores begin with these bytes. */
+            parser->has_failed |=
+                is_extended && (strncmp(at, "\xc2\x85", 2) == 0 || strncmp(at, "\xe2\x80", 2) == 0);
+            return !parser->is_quoting;
+        }
+    }
 }
 
 static int32_t add_pair(struct regex_tree *tree, enum regex_kind kind, int32_t first,
@@ -197,7 +218,8 @@ static int32_t parse_literal(struct parser *parser)
     while ((*parser->at & 0xc0) == 0x80) {
         parser->at++;
     }
-    if ((parser->options & PCRE2_CASELESS) != 0) {
+    bool may_be_letter = parser->at > item + 1 || regex_is_word((unsigned char)*item);
+    if (may_be_letter && (parser->options & PCRE2_CASELESS) != 0) {
         return add_item(parser, item);
     }
     return add_bytes(parser->tree, item, (size_t)(parser->at - item));
@@ -235,10 +257,13 @@ static int32_t parse_escape(struct parser *parser)
     const char *item = parser->at;
     char c = item[1];
     if (c == 0 || (unsigned char)c >= ASCII_COUNT ||
-        (regex_is_word((unsigned char)c) && !is_among(c, "AzZbBdDwWsShHvVtnrfeapPx_"))) {
+        (regex_is_word((unsigned char)c) && !is_among(c, "AzZKbBdDwWsShHvVtnrfeapPx_"))) {
         return give_up(parser);
     }
     parser->at += 2;
+    if (c == 'K') {
+        return leave_out(parser);
+    }
     if (c == 'Z') {
         struct regex_tree *tree = parser->tree;
         int32_t line_break = leat_regex_tree_add_repeat(tree, add_bytes(tree, "\n", 1), 0, 1);
@@ -269,11 +294,13 @@ static int32_t parse_choice(struct parser *parser);
 /* Reads the letters of (?i) or (?i:, up to the last sign. */
 static void parse_options(struct parser *parser)
 {
-    for (bool sets = true; is_among(*parser->at, "ims-"); parser->at++) {
+    for (bool sets = true; is_among(*parser->at, "imsx-"); parser->at++) {
         uint32_t option = *parser->at == 'i'   ? PCRE2_CASELESS
                           : *parser->at == 's' ? PCRE2_DOTALL
                           : *parser->at == 'm' ? PCRE2_MULTILINE
+                          : *parser->at == 'x' ? PCRE2_EXTENDED
                                                : 0;
+        parser->has_failed |= strncmp(parser->at, "xx", 2) == 0;
         sets &= option != 0;
         parser->options = sets ? parser->options | option : parser->options & ~option;
     }
@@ -373,13 +400,17 @@ static int32_t parse_atom(struct parser *parser)
     static const char signs[] = "([\\.^$";
     static int32_t (*const parsers[])(struct parser *) = {
         parse_group, parse_brackets, parse_escape, parse_dot, parse_anchor, parse_anchor};
-    return is_among(*parser->at, signs) ? parsers[strchr(signs, *parser->at) - signs](parser)
-                                        : parse_literal(parser);
+    return !parser->is_quoting && is_among(*parser->at, signs)
+               ? parsers[strchr(signs, *parser->at) - signs](parser)
+               : parse_literal(parser);
 }
 
 /* Versions of PCRE2 differ in whether they take `{,3}` and `{ 3}` for counts. */
 static int32_t parse_repeat(struct parser *parser, int32_t node)
 {
+    if (!skip_ignored(parser)) {
+        return node;
+    }
     const char *at = parser->at;
     int32_t least = *at == '+';
     int32_t most = *at == '?' ? 1 : REGEX_UNBOUNDED;
@@ -395,8 +426,10 @@ static int32_t parse_repeat(struct parser *parser, int32_t node)
     } else if (!is_among(*at, "*+?")) {
         return node;
     }
-    parser->inexact_count += at[1] == '+';
-    parser->at = at + 1 + is_among(at[1], "?+");
+    parser->at = at + 1;
+    if (skip_ignored(parser) && is_among(*parser->at, "?+")) {
+        parser->inexact_count += *parser->at++ == '+';
+    }
     return leat_regex_tree_add_repeat(parser->tree, node, least, most);
 }
 
@@ -406,7 +439,8 @@ static int32_t parse_choice(struct parser *parser)
     int32_t choice = leat_regex_tree_add(tree, REGEX_CHOICE, 0);
     for (bool more = true; more; parser->at += more) {
         int32_t sequence = leat_regex_tree_add(tree, REGEX_SEQUENCE, 0);
-        while (!parser->has_failed && *parser->at != 0 && !is_among(*parser->at, "|)")) {
+        while (!parser->has_failed && !(skip_ignored(parser) && is_among(*parser->at, "|)")) &&
+               *parser->at != 0) {
             leat_regex_tree_append(tree, sequence, parse_repeat(parser, parse_atom(parser)));
         }
         leat_regex_tree_append(tree, choice, sequence);

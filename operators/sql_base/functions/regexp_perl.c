@@ -287,7 +287,8 @@ int regexp_perl_search(struct regexp_perl *perl, leat_bytes text, size_t at, siz
         return code;
     }
     code = match_counting(perl, text, at, options, found);
-    if (code != PCRE2_ERROR_CALLOUT || (code = find_starts(perl, text)) != 0) {
+    if ((code != PCRE2_ERROR_CALLOUT && code != PCRE2_ERROR_HEAPLIMIT) ||
+        (code = find_starts(perl, text)) != 0) {
         return code;
     }
     return perl->has_starts ? try_starts(perl, text, at, group_count, found)
