@@ -226,9 +226,9 @@ static void on_probe_error(rd_kafka_t *rk, int code, const char *reason, void *o
     struct broker_kafka *broker = ((struct kafka_handle *)opaque)->broker;
     if (kafka_refusal_at_connection(&broker->common, reason, &broker->failure) == STATUS_OK &&
         strstr(reason, "Failed to acquire SASL OAUTHBEARER token") != NULL) {
-        (void)error_set(&broker->failure, STATUS_FATAL, ERROR_DENIED,
-                        "%s; check sasl.oauthbearer.* and https.ca.location in broker.properties",
-                        reason);
+        (void)error_set(
+            &broker->failure, STATUS_FATAL, ERROR_DENIED,
+            "%.300s; check sasl.oauthbearer.* and https.ca.location in broker.properties", reason);
     }
     broker->denied = broker->denied || kafka_error_denied(code) ||
                      (code == RD_KAFKA_RESP_ERR__SSL && atomic_load(&broker->bad_certificate));
