@@ -153,7 +153,11 @@ class DeletionJudge(Judge):
     trial_class = IncidentTrial
 
     def wrong_about_late_changes(self, job, warnings):
-        if "late" not in job.get("incident", {}):
+        incident = job.get("incident", {})
+        if incident.get("time_ms", connector.TODAY_MS) < connector.TODAY_MS:
+            # The next run reads the end of the purge, and no longer knows that no record had those keys.
+            warnings = [text for text in warnings if PURGED not in text or "if one of them" not in text]
+        if "late" not in incident:
             return super().wrong_about_late_changes(job, warnings)
         is_told = any(LATE_CHANGE in text and ("wait" in text or "idle" in text) for text in warnings)
         return [] if is_told else ["no warning of the late changes"]
