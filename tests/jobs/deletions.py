@@ -48,14 +48,16 @@ def keyed(**keys):
 
 def seconds_of(records):
     """Returns for each result, in order of time, the time of its row or None."""
-    found = (json.loads(harness.text_of(record["value"]))["row"] for record in sorted(records, key=lambda one: one["timestamp_ms"]))
+    found = (json.loads(harness.text_of(record["value"]))["row"]
+             for record in sorted(records, key=lambda one: one["timestamp_ms"]))
     return [(at - START) // 1000 if at else None for at in found]
 
 
 class Case(harness.TestCase):
     def define(self, node, partitions=1, sinks=None, **table):
         """A first run keeps the table from being loaded ahead of the events."""
-        self.job.write({"application": "t", "operators": {"n": node}, "sinks": {"out": {"topic": "out", "from": "n"}, **(sinks or {})},
+        self.job.write({"application": "t", "operators": {"n": node},
+                        "sinks": {"out": {"topic": "out", "from": "n"}, **(sinks or {})},
                         "sources": {"events": {"topic": "events", "timestamp": "at"},
                                     "rows": {"topic": "rows", "timestamp": "at", **table}}})
         self.job.create_topics(partitions=partitions)
@@ -80,7 +82,8 @@ class Case(harness.TestCase):
 
 class Order(Case):
     def test_a_deletion_has_the_time_of_the_database(self):
-        changes = list(from_debezium([row("a", 1), row("b", 2), deletion("a", 9), deletion("b", 14), row("a", 20), deletion("a", 30)]))
+        changes = list(from_debezium([row("a", 1), row("b", 2), deletion("a", 9), deletion("b", 14),
+                                      row("a", 20), deletion("a", 30)]))
         self.expect([join(), join(JOIN_BY, history="1s"), keyed(), keyed(by=KEYED_BY)], changes,
                     [("a", 5), ("a", 10), ("b", 12), ("b", 15), ("a", 25), ("a", 35)], [1, None, 2, None, 20, None], **DEBEZIUM)
 
@@ -94,7 +97,8 @@ class Order(Case):
         self.expect([join(history="1s"), join(JOIN_BY, history="1s")], changes, [("a", 5), ("a", 12), ("b", 13)], [1, None, 2])
 
     def test_a_deletion_never_precedes_its_row(self):
-        self.expect([join(history="1m"), keyed()], [row("a", 1), row("a", 10), deletion("a", 3)], [("a", 5), ("a", 11)], [1, None])
+        self.expect([join(history="1m"), keyed()], [row("a", 1), row("a", 10), deletion("a", 3)],
+                    [("a", 5), ("a", 11)], [1, None])
 
     def test_a_row_that_fails_where_keeps_its_time(self):
         node = {**join(history="1m", wait="1m"), "where": {"right": f"at <> {ms(30)}"}}
@@ -106,7 +110,8 @@ class Order(Case):
 
     def test_a_record_whose_wait_has_ended_sees_no_later_deletion(self):
         for behind in [], [row("b", 40)]:
-            self.expect([join(wait="5s")], [row("a", 1), deletion("a", 20), *behind], [("a", 5), ("c", 15), ("a", 30)], [1, None, None])
+            self.expect([join(wait="5s")], [row("a", 1), deletion("a", 20), *behind],
+                        [("a", 5), ("c", 15), ("a", 30)], [1, None, None])
 
     def test_a_deletion_from_the_future_leaves_later_runs_sorted(self):
         self.define(keyed(by=KEYED_BY))
@@ -133,7 +138,8 @@ class Order(Case):
         self.assertEqual([record["timestamp_ms"] for record in self.job.consume("copy")], [ms(9), ms(9), ms(30), ms(30)])
 
     def test_operators_and_sinks_see_no_header_of_a_repartition(self):
-        self.define({"use": "sql", "from": ["events", "rows"], "table": True, "by": "key", "params": {"select": "SELECT at FROM record"}})
+        self.define({"use": "sql", "from": ["events", "rows"], "table": True, "by": "key",
+                     "params": {"select": "SELECT at FROM record"}})
         self.run_on([row("a", 1), deletion("a", 2)], [])
         self.assertEqual([(record["value"], record.get("headers") or None) for record in self.job.consume("out")],
                          [(harness.text_of({"at": ms(1)}), None), (None, None)])
@@ -160,7 +166,8 @@ class Samples(Case):
     def test_try_keeps_the_order_of_the_changes_of_a_row(self):
         self.job.file = "job.sql"
         for view in "CREATE VIEW v AS SELECT at FROM rows; CREATE SINK out FROM v;", "CREATE SINK out FROM rows;":
-            self.job.write_file("job.sql", "CREATE SOURCE rows (k TEXT PRIMARY KEY, at TIMESTAMP, WATERMARK FOR at AS at);" + view)
+            self.job.write_file("job.sql",
+                                "CREATE SOURCE rows (k TEXT PRIMARY KEY, at TIMESTAMP, WATERMARK FOR at AS at);" + view)
             results = self.tried([row("a", 30), row("a", 10), row("b", 20)], [])
             self.assertEqual({one["key"]: one["timestamp_ms"] for one in results}, {"a": ms(10), "b": ms(20)})
 
@@ -172,14 +179,17 @@ class Samples(Case):
             CREATE VIEW counts AS SELECT k, count(*) AS n FROM rows GROUP BY k;
             CREATE VIEW sums AS SELECT k, sum(n) AS n FROM counts GROUP BY k;
             CREATE VIEW pairs AS SELECT c.k, c.n + s.n AS n FROM counts c JOIN sums s ON c.k = s.k;
-        """ + "".join(f"""CREATE VIEW of_{view} AS SELECT v.n FROM events e JOIN {view} FOR SYSTEM_TIME AS OF e.at AS v ON e.k = v.k;
+        """ + "".join(f"""CREATE VIEW of_{view} AS SELECT v.n FROM events e
+                            JOIN {view} FOR SYSTEM_TIME AS OF e.at AS v ON e.k = v.k;
                           CREATE SINK {view}_out FROM of_{view};""" for view in ("counts", "sums", "pairs")))
         self.job.create_topics(partitions=2)
         for topic, seconds in ("rows", (50, 20, 10, 40, 30)), ("events", (15, 25, 35, 45, 55)):
-            self.job.produce(topic, [{"key": None, "value": {"k": "a", "at": ms(at)}, "partition": i % 2} for i, at in enumerate(seconds)])
+            self.job.produce(topic, [{"key": None, "value": {"k": "a", "at": ms(at)}, "partition": i % 2}
+                                     for i, at in enumerate(seconds)])
         self.job.run("--close-windows")
         for view, factor in ("counts", 1), ("sums", 1), ("pairs", 2):
-            self.assertEqual(sorted((one["timestamp_ms"], json.loads(one["value"])["n"]) for one in self.job.consume(f"{view}_out")),
+            self.assertEqual(sorted((one["timestamp_ms"], json.loads(one["value"])["n"])
+                                    for one in self.job.consume(f"{view}_out")),
                              [(ms(10 * n + 5), factor * n) for n in range(1, 6)])
 
 
@@ -190,7 +200,8 @@ class LateChanges(Case):
         self.define(join(history="1m"))
         warnings = re.findall(r"level=warn.*", self.run_on(self.CHANGES, self.EVENTS))
         self.assertEqual(len(warnings), 1, warnings)
-        self.assertRegex(warnings[0], rf'row "a" at time {ms(11)} came too late for a record .* needed "wait": "30s" on this node\.')
+        self.assertRegex(warnings[0],
+                         rf'row "a" at time {ms(11)} came too late for a record .* needed "wait": "30s" on this node\.')
         self.expect([join(history="1m", wait="30s")], self.CHANGES, self.EVENTS, [11, 40])
 
     def test_a_late_deletion_is_found_after_a_restart(self):
@@ -204,7 +215,8 @@ class LateChanges(Case):
 class Live(Case):
     def start_purge(self):
         """Deletes a row every few milliseconds, until the test ends."""
-        producer, ended = self.job.start("produce", "rows", "--format", "json", stdin=subprocess.PIPE, text=True), threading.Event()
+        producer = self.job.start("produce", "rows", "--format", "json", stdin=subprocess.PIPE, text=True)
+        ended = threading.Event()
 
         def purge():
             for number in itertools.takewhile(lambda _: not ended.wait(0.005), itertools.count()):
@@ -226,7 +238,8 @@ class Live(Case):
             self.job.start("run", stderr=subprocess.DEVNULL)
             jobs.append(self.job)
         for job in jobs:
-            self.assertEqual(seconds_of(harness.objects(job.call("consume", "out", "--count", 2, "--format", "json").stdout)), [1, 1])
+            results = harness.objects(job.call("consume", "out", "--count", 2, "--format", "json").stdout)
+            self.assertEqual(seconds_of(results), [1, 1])
 
     def test_slow_tasks_take_turns_with_each_other_and_with_the_next(self):
         """The first block of one partition alone would take longer than the harness waits."""
