@@ -57,17 +57,27 @@ def difference(view, expected, found):
             f"  {len(unexpected)} are unexpected: {sorted(unexpected, key=repr)[:3]}")
 
 
+def may_miss_rows(view, pauses):
+    """A lookup does not wait for a table that is computed from an empty stream. That stream's first records may then be late."""
+    if view.construct in ("lookup", "grouped_lookup") and not (stream := view.inputs[0]).is_table:
+        first_ms = min(record["timestamp_ms"] for record in stream.records)
+        if any(first_ms <= pause < stream.records[0]["arrival"] for pause in pauses):
+            return True
+    return any(may_miss_rows(other, pauses) for other in view.inputs)
+
+
 def failure_of(job, program, way, seed, warnings):
     try:
-        found, log = ways.WAYS[way](job, program, random.Random(f"{way} {seed}"))
+        found, log, pauses = ways.WAYS[way](job, program, random.Random(f"{way} {seed}"))
     except AssertionError as error:
         return "\n".join(line for line in str(error).splitlines() if "level=info" not in line)[:1500]
     warnings.update({re.sub(r'"[^"]*"|\d+', "_", line.split("level=warn")[-1])[:140]: seed
                      for line in log.splitlines() if "warn" in line})
+    late = [line for line in log.splitlines() if "came too late for" in line]
     for view in job.sinks:
-        if wrong := difference(view, job.rows[view.name], found[view.name]):
+        if (wrong := difference(view, job.rows[view.name], found[view.name])) and not (late and may_miss_rows(view, pauses)):
             return f"{view.name} ({view.construct}): {wrong}"
-    return next((f"a false warning: {line}" for line in log.splitlines() if "came too late for" in line), None)
+    return f"a false warning: {late[0]}" if late and not any(may_miss_rows(view, pauses) for view in job.views) else None
 
 
 def run_seed(seed, options):

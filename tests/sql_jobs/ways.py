@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs a job in one way. Each function in WAYS returns the final rows of each view with a sink, and the log."""
+"""Runs a job in one way. Each function in WAYS returns the final rows of each view with a sink, the log, and the
+arrivals after which the job has seen the end of its input."""
 import itertools
 import json
 import math
@@ -23,7 +24,7 @@ def with_try(job, program, _):
     done = program.call("try", "--format", "json", "--output", "json", *inputs)
     results = harness.objects(done.stdout)
     return {view.name: [result["value"] for result in results if result["node"] == f"out_{view.name}"]
-            for view in job.sinks}, done.stderr
+            for view in job.sinks}, done.stderr, []
 
 
 def final_rows(program, view):
@@ -34,17 +35,19 @@ def final_rows(program, view):
 
 
 def kill(program, options, steps):
-    """Kills a run after so many steps of its transactions. The pipe is small, so the run cannot get far ahead."""
+    """Kills a run after so many steps of its transactions, and returns its log. A small pipe keeps it from getting ahead."""
     process = program.start("run", "--until-end", "--debug", "transaction", *options, stderr=subprocess.PIPE, pipesize=4096)
     watchdog = threading.Timer(harness.HANG_SECONDS, process.terminate)
     watchdog.start()
+    log = b""
     for line in process.stderr:
+        log += line
         steps -= b"component=transaction" in line
         if steps == 0:
             process.kill()
-            break
     process.wait()
     watchdog.cancel()
+    return log.decode(errors="replace")
 
 
 def produce(job, program, chance, partitions, span):
@@ -82,7 +85,7 @@ def after_first_run(job, program, chance, is_live):
     else:
         produce(job, program, chance, partitions, (START_MS - 1, math.inf))
     log += program.run("--close-windows")
-    return {view.name: final_rows(program, view) for view in job.sinks}, log
+    return {view.name: final_rows(program, view) for view in job.sinks}, log, []
 
 
 def on_broker(job, program, chance, cuts, kills):
@@ -100,11 +103,11 @@ def on_broker(job, program, chance, cuts, kills):
                     "broker.session_timeout=300ms")
         options = [word for setting in settings for word in ("--set", setting)]
         for _ in range(kills):
-            kill(program, [*options, *["--close-windows"] * minds_pauses], chance.randint(1, 80))
+            log += kill(program, [*options, *["--close-windows"] * minds_pauses], chance.randint(1, 80))
             if chance.random() < 0.3:
                 shutil.rmtree(program.folder / "state", ignore_errors=True)
         log += program.run(*options, *["--close-windows"] * (end == ends[-1]))
-    return {view.name: final_rows(program, view) for view in job.sinks}, log
+    return {view.name: final_rows(program, view) for view in job.sinks}, log, ends
 
 
 WAYS = {
