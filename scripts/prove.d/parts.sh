@@ -113,6 +113,7 @@ libraries 2.16.0 0.9.35
 
 each_test crash 'kills, cut cables, full disks or single faults' \
     'cluster$|^nexmark|^crash_local$|_control$|(faults|jobs|standby)_kafka$'
+suite live 'a job between PostgreSQL, Debezium and Kafka, under kills' -L '^live$'
 for server in opensearch elasticsearch hbase seaweedfs; do
     rare=yes reads=$no_pages locks=servers part "reach/$server" dev 'sinks without transactions on a real server' tests/crash/reach.py "$server"
     rare=yes reads=$no_pages locks=servers part "reach/$server-kafka" dev 'sinks without transactions, from Kafka' \
@@ -143,7 +144,7 @@ reads="scripts/setup $no_pages" part demo dev 'scripts/demo, with the release bu
 suite databases 'other servers and versions for the sinks' -j "$cores" -L '^database$' -LE '^timed$'
 load=busy each_test random_jobs 'random jobs against a batch computation' _from_
 suite expiry 'a million keys come and expire' -R '^expiry_of_a_million_keys$'
-unclaimed=(-LE '^(model|valgrind|timed|browser|package|kafka|crash|database|random_jobs)$')
+unclaimed=(-LE '^(model|valgrind|timed|browser|package|kafka|crash|database|random_jobs|live)$')
 pages='^(example|document)_' long='_(long|all|more|full)$|^fetch_content$'
 group examples 'the examples and pages that the gate leaves out' "${unclaimed[@]}" -R "$pages"
 rare=yes group long 'longer runs of tests in the gate' "${unclaimed[@]}" -R "$long" -E "$pages"

@@ -67,12 +67,12 @@ class Kafka:
     """A Kafka of this test alone, on free ports, in a directory of its own: one node, or as a `cluster` three, with
     TLS, passwords and ACLs. `host` is where it listens; who has another network needs one that can be reached."""
 
-    def __init__(self, settings=(), host="127.0.0.1", cluster=False, secure=False):
+    def __init__(self, settings=(), host="127.0.0.1", cluster=False, secure=False, port=None):
         self.secure = secure or cluster
         self.directory = tempfile.mkdtemp(prefix="leat-kafka.")
         self.nodes = [1, 2, 3] if cluster else [1]
         self.turns = itertools.cycle(self.nodes)
-        self.host, self.port = host, self.free_port(host)
+        self.host, self.port = host, port or self.free_port(host)
         self.options = ["--host", host, *(["--nodes", "3"] if cluster else []), *(["--secure"] if self.secure else [])]
         self.options += [word for setting in settings for word in ("--set", setting)]
         self.up()

@@ -1,0 +1,52 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What happens to the job while the writer writes. Each disturbance checks that it has had its effect, and describes it."""
+import itertools
+import time
+
+from application import expect
+from job import IDLE_SECONDS, INSTANCES, WAIT_SECONDS
+
+# `wait` alone must not cover an outage.
+OUTAGE_SECONDS = 2 * WAIT_SECONDS
+
+
+class Disturbances:
+    def __init__(self, job, connector, database):
+        self.job, self.connector, self.database = job, connector, database
+        self.victims = itertools.cycle(INSTANCES)
+
+    def one_round(self):
+        return [self.restart_instance, self.kill_connector, self.lose_instance, self.kill_connector_and_instance]
+
+    def restart_instance(self):
+        name = next(self.victims)
+        self.job.kill(name)
+        self.job.start(name)
+        return f"instance {name} was killed, and started with its state"
+
+    def lose_instance(self):
+        name = next(self.victims)
+        self.job.kill(name)
+        expect(self.job.application.state_directory(name).is_dir(), f"instance {name} had no state to lose")
+        self.job.application.delete_state(name)
+        self.job.catch_up()
+        self.job.start(name)
+        return f"instance {name} was killed, and started without its state after its tasks had moved"
+
+    def kill_connector(self, meanwhile=lambda: "the instances ran on"):
+        self.connector.kill()
+        killed_ms = int(time.time() * 1000)
+        time.sleep(OUTAGE_SECONDS)
+        expect(not self.connector.is_streaming(), "the connector has survived its kill")
+        also = meanwhile()
+        self.connector.restart()
+        self.job.wait_until(self.connector.is_streaming, "the connector is back")
+        seconds = round(time.time() - killed_ms / 1000)
+        expect(seconds < IDLE_SECONDS, f"this machine is too slow: the outage took {seconds} s, which `idle` does not cover")
+        deletions = self.database.number("SELECT count(*) FROM history WHERE operation = 'DELETE' "
+                                         f"AND ms(pg_xact_commit_timestamp(xmin)) > {killed_ms}")
+        expect(deletions > 0, "no price was deleted during the outage")
+        return f"the connector was down for {seconds} s and {deletions} deletions, while {also}"
+
+    def kill_connector_and_instance(self):
+        return self.kill_connector(self.restart_instance)
