@@ -7,10 +7,10 @@
 
 /* Which records of an input existed when the watermarks of the awaited tables were fetched. */
 struct coverage {
-    int64_t log_end;             /* See merge_set_log_end. */
-    int64_t noted_end, noted_us; /* This was `log_end` at a fetch that is not yet proven. */
-    int64_t proven_end;          /* This was `noted_end` when that fetch was proven. */
-    int64_t end;                 /* The tables' times count for the records below this offset. */
+    int64_t log_end;               /* See merge_set_log_end. */
+    int64_t noted_end, noted_us;   /* This was `log_end` at a fetch that is not yet proven. */
+    int64_t proven_end, proven_us; /* These were the noted ones when that fetch was proven. */
+    int64_t end;                   /* The tables' times count for the records below this offset. */
 };
 
 struct merge_buffer {
@@ -220,15 +220,19 @@ void merge_set_log_end(const struct input *input, int64_t end)
     input->buffer->coverage.log_end = larger(input->buffer->coverage.log_end, end);
 }
 
-/* While deletions keep coming, only a later fetch proves that an earlier one has missed no row. */
+/* While deletions keep coming, only a later fetch proves that an earlier one has missed no row.
+   The proof that a table is idle may be older than the fetches that found it busy. */
 static void cover(struct coverage *coverage, struct table_time time)
 {
     if (time.proven_us >= coverage->noted_us) {
         coverage->proven_end = coverage->noted_end;
+        coverage->proven_us = coverage->noted_us;
         coverage->noted_end = coverage->log_end;
         coverage->noted_us = time.asked_us;
     }
-    coverage->end = time.proven_us >= time.asked_us ? coverage->log_end : coverage->proven_end;
+    coverage->end = time.proven_us >= time.asked_us         ? coverage->log_end
+                    : time.proven_us >= coverage->proven_us ? coverage->proven_end
+                                                            : 0;
 }
 
 void merge_set_table_time(const struct input *table, struct table_time time)

@@ -5,6 +5,7 @@ target_compile_definitions(test_prepare PRIVATE LEAT_TEST_OPERATORS="${CMAKE_BIN
 add_dependencies(test_prepare aggregate)
 leat_add_test(changelog LINK leat_engine)
 leat_add_test(offset_metadata LINK leat_engine)
+leat_add_test(merge LINK leat_engine)
 leat_add_test(time LINK leat_engine)
 leat_add_test(worker LINK test_support leat_engine)
 leat_add_test(metrics LINK leat_task)
