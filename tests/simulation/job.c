@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { FEED_US = 400000 };
+enum { FEED_MS = 400 };
 
 struct job {
     struct job_world base;
@@ -18,6 +18,9 @@ struct job {
     int least_seconds; /* A live run lasts at least so long. */
     bool continues;    /* The instances do not stop before the next run. */
     int repeats;       /* This counts how often the run has fed `unmatched`. */
+    int every_ms;      /* It does so at this interval. */
+    const char *late;  /* The run must warn of a late change with this text. It may be NULL. */
+    bool has_warned;
 };
 
 /* ---- A run ---- */
@@ -31,7 +34,7 @@ static void feed_unmatched(void *subject, uint64_t run)
     }
     job_case_feed(&job->test, job->base.world->cluster, job->unmatched, true, job->repeats++);
     if (!job->base.until_end) {
-        sim_at(sim, sim_now_us(sim) + FEED_US, feed_unmatched, job, run);
+        sim_at(sim, sim_now_us(sim) + job->every_ms * INT64_C(1000), feed_unmatched, job, run);
     }
 }
 
@@ -54,10 +57,14 @@ static void start_run(struct job *job)
     int close_windows = 0;
     job->unmatched = NULL;
     job->least_seconds = 0;
+    job->every_ms = FEED_MS;
+    job->late = NULL;
+    job->has_warned = false;
     ensure(json_unpack(json_array_get(job->test.runs, job->run),
-                       "{s?o, s?o, s?b, s?b, s?b, s?i, s:o !}", "input", &input, "unmatched",
-                       &job->unmatched, "live", &live, "continues", &continues, "close_windows",
-                       &close_windows, "seconds", &job->least_seconds, "results", &results) == 0);
+                       "{s?o, s?o, s?b, s?b, s?b, s?i, s?i, s?s, s:o !}", "input", &input,
+                       "unmatched", &job->unmatched, "live", &live, "continues", &continues,
+                       "close_windows", &close_windows, "seconds", &job->least_seconds, "every_ms",
+                       &job->every_ms, "late", &job->late, "results", &results) == 0);
     job->base.until_end = !live;
     job->continues = continues;
     job->repeats = 0;
@@ -75,11 +82,27 @@ static void start_run(struct job *job)
     }
 }
 
+static void check_warning(void *owner, const char *line)
+{
+    struct job *job = owner;
+    if (strstr(line, "came too late for") == NULL) {
+        return;
+    }
+    if (job->late != NULL && strstr(line, job->late) != NULL) {
+        job->has_warned = true;
+    } else {
+        job_world_fail(&job->base, line);
+    }
+}
+
 static void check_results(struct job *job)
 {
     AUTO_FREE char *difference = job_case_compare(&job->test, job->base.world->cluster, job->run);
     if (difference != NULL) {
         job_world_fail(&job->base, difference);
+    }
+    if (job->late != NULL && !job->has_warned) {
+        job_world_fail(&job->base, "a late change gave no warning");
     }
 }
 
@@ -99,11 +122,36 @@ static void finish_run(struct job *job)
     check_results(job);
 }
 
+/* ---- A slow operator ---- */
+
+/* A plugin cannot reach the simulated clock, so its callback is wrapped. */
+static struct {
+    const struct job *job;
+    leat_operator original;
+} slow;
+
+static leat_status process_slowly(void *self, leat_context *context, const leat_record *record)
+{
+    sim_wait_us(slow.job->base.world->sim, slow.job->test.record_ms * INT64_C(1000));
+    return slow.original.process(self, context, record);
+}
+
+static void slow_down(const struct job *job)
+{
+    slow.job = job;
+    slow.original = job->base.processes[0].program->plugins[0]->descriptor;
+    for (uint32_t i = 0; i < job->base.world->options.instance_count; i++) {
+        job->base.processes[i].program->plugins[0]->descriptor.process = process_slowly;
+    }
+}
+
 /* ---- What the seed decides ---- */
 
 static void set_up(struct job *job, uint64_t seed, const char *directory, bool verbose)
 {
-    job_case_init(&job->test, seed / JOB_SEED_STEP);
+    bool of_tables = job_has_table_seed(seed);
+    job_case_init(&job->test, of_tables ? JOB_CASES_DIRECTORY "/tables" : JOB_CASES_DIRECTORY,
+                  seed / JOB_SEED_STEP);
     struct random random;
     random_init(&random, seed);
     struct job_world_options options = {
@@ -124,6 +172,10 @@ static void set_up(struct job *job, uint64_t seed, const char *directory, bool v
     options.name = name;
     job_world_init(&job->base, &options);
     job->base.owner = job;
+    job->base.read_log = of_tables ? check_warning : NULL;
+    if (job->test.record_ms > 0) {
+        slow_down(job);
+    }
     /* Each fault restarts the wait of `idle_advance`, and so could hide a clock that runs early. */
     if (random_below(&random, 3) == 0) {
         world_heal(job->base.world);

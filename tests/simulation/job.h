@@ -11,9 +11,15 @@
 
 enum { JOB_SEED_STEP = 10 };
 
+/** Whether the seed runs a case of jobs/tables/. */
+static inline bool job_has_table_seed(uint64_t seed)
+{
+    return seed % JOB_SEED_STEP == 5;
+}
+
 static inline bool job_has_seed(uint64_t seed)
 {
-    return seed % JOB_SEED_STEP == 1;
+    return seed % JOB_SEED_STEP == 1 || job_has_table_seed(seed);
 }
 
 /** Runs the case of the seed in a folder below `directory`. It adds to the verdict of the seed's

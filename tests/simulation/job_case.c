@@ -2,36 +2,53 @@
 #include "job_case.h"
 
 #include "base/hash.h"
+#include "job_time.h"
 
 #include <glob.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define START_MS INT64_C(1600002000000) /* This is a full hour, before the simulated clock. */
+enum { DEFAULT_KEY_COUNT = 6, KEY_SIZE = 48, CONNECTOR_LAG_MS = 86400000 };
 
-enum { DEFAULT_KEY_COUNT = 6, KEY_SIZE = 48 };
+static void remove_by(json_t *topology)
+{
+    const char *name;
+    json_t *node;
+    json_object_foreach(json_object_get(topology, "operators"), name, node)
+    {
+        ensure(json_object_del(node, "by") == 0);
+    }
+}
 
-void job_case_init(struct job_case *job, uint64_t number)
+void job_case_init(struct job_case *job, const char *folder, uint64_t number)
 {
     glob_t found;
-    ensure(glob(JOB_CASES_DIRECTORY "/*.json", 0, NULL, &found) == 0);
+    AUTO_FREE char *pattern = memory_format("%s/*.json", folder);
+    ensure(glob(pattern, 0, NULL, &found) == 0);
     const char *path = found.gl_pathv[number % found.gl_pathc];
     json_error_t error;
     const char *about = NULL;
     int key_count = DEFAULT_KEY_COUNT;
-    job->partition_count = job->workers = 0;
+    int optional_by = 0;
+    job->partition_count = job->workers = job->record_ms = 0;
     job->file = json_load_file(path, JSON_REJECT_DUPLICATES, &error);
     if (job->file == NULL ||
-        json_unpack_ex(job->file, &error, JSON_STRICT, "{s:s, s?i, s?i, s?i, s:o, s:o}", "about",
-                       &about, "keys", &key_count, "partitions", &job->partition_count, "workers",
-                       &job->workers, "topology", &job->topology, "runs", &job->runs) != 0) {
+        json_unpack_ex(job->file, &error, JSON_STRICT, "{s:s, s?i, s?i, s?i, s?i, s?b, s:o, s:o}",
+                       "about", &about, "keys", &key_count, "partitions", &job->partition_count,
+                       "workers", &job->workers, "record_ms", &job->record_ms, "optional_by",
+                       &optional_by, "topology", &job->topology, "runs", &job->runs) != 0) {
         (void)fprintf(stderr, "%s: %s\n", path, error.text);
         abort();
     }
     ensure(key_count > 0 && json_array_size(job->runs) > 0);
     job->key_count = (size_t)key_count;
-    job->name = memory_text(strrchr(path, '/') + 1);
+    bool without_by = optional_by && number / found.gl_pathc % 2 == 1;
+    if (without_by) {
+        remove_by(job->topology);
+    }
+    job->name = memory_format("%s%s", strrchr(path, '/') + 1, without_by ? " without by" : "");
     globfree(&found);
 }
 
@@ -70,13 +87,53 @@ static void find_unmatched_key(char key[KEY_SIZE], int32_t partition, int32_t pa
     } while (hash_partition(key, strlen(key), partition_count) != partition);
 }
 
-static void feed_at(const struct job_case *job, struct sim_cluster *cluster, const char *topic,
-                    json_int_t second, bool unmatched, int later_ms)
+/* The records that one entry of the input gives each key. */
+struct change {
+    char *value; /* It is NULL if there is only a tombstone. */
+    int64_t value_ms;
+    int64_t tombstone_ms; /* It is 0 if no tombstone follows. */
+};
+
+static struct change make_row(const struct job_case *job, const char *topic, json_int_t second)
+{
+    json_t *source = json_object_get(json_object_get(job->topology, "sources"), topic);
+    int64_t time_ms = job_time_ms(second);
+    if (json_object_get(source, "timestamp") == NULL) {
+        return (struct change){
+            memory_format("{\"at\": %lld, \"parent\": \"k%zu\"}", second, job->key_count - 1),
+            time_ms};
+    }
+    AUTO_FREE char *row = memory_format("{\"at\": %lld, \"ms\": %" PRId64 "}", second, time_ms);
+    bool unwraps = json_object_get(json_object_get(source, "format"), "unwrap") != NULL;
+    return (struct change){unwraps ? memory_format("{\"op\": \"u\", \"after\": %s}", row)
+                                   : memory_text(row),
+                           time_ms + CONNECTOR_LAG_MS};
+}
+
+static struct change make_deletion(json_t *entry)
+{
+    int deleted = -1;
+    int tombstone = -1;
+    int padding = 0;
+    ensure(json_unpack(entry, "{s?i, s?i, s?i !}", "deleted", &deleted, "tombstone", &tombstone,
+                       "padding", &padding) == 0);
+    struct change change = {.tombstone_ms = tombstone < 0 ? 0 : job_time_ms(tombstone)};
+    if (deleted >= 0) {
+        change.value = memory_format("{\"op\": \"d\", \"source\": {\"ts_ms\": %" PRId64
+                                     "}, \"padding\": \"%*s\"}",
+                                     job_time_ms(deleted), padding, "");
+        change.value_ms = job_time_ms(deleted) + CONNECTOR_LAG_MS;
+    }
+    return change;
+}
+
+static void feed_entry(const struct job_case *job, struct sim_cluster *cluster, const char *topic,
+                       json_t *entry, bool unmatched, int later_ms)
 {
     int32_t partition_count = sim_partition_count(cluster, topic);
     ensure(partition_count > 0);
-    AUTO_FREE char *value =
-        memory_format("{\"at\": %lld, \"parent\": \"k%zu\"}", second, job->key_count - 1);
+    struct change change = json_is_integer(entry) ? make_row(job, topic, json_integer_value(entry))
+                                                  : make_deletion(entry);
     for (size_t i = 0; i < (unmatched ? (size_t)partition_count : job->key_count); i++) {
         char key[KEY_SIZE];
         if (unmatched) {
@@ -84,9 +141,17 @@ static void feed_at(const struct job_case *job, struct sim_cluster *cluster, con
         } else {
             format_key(key, i);
         }
-        (void)sim_append(cluster, topic, hash_partition(key, strlen(key), partition_count),
-                         bytes_of(key), bytes_of(value), START_MS + second * 1000 + later_ms);
+        int32_t partition = hash_partition(key, strlen(key), partition_count);
+        if (change.value != NULL) {
+            (void)sim_append(cluster, topic, partition, bytes_of(key), bytes_of(change.value),
+                             change.value_ms + later_ms);
+        }
+        if (change.tombstone_ms != 0) {
+            (void)sim_append(cluster, topic, partition, bytes_of(key), (struct bytes){0},
+                             change.tombstone_ms + later_ms);
+        }
     }
+    free(change.value);
 }
 
 void job_case_feed(const struct job_case *job, struct sim_cluster *cluster, json_t *times_by_topic,
@@ -97,8 +162,7 @@ void job_case_feed(const struct job_case *job, struct sim_cluster *cluster, json
     json_object_foreach(times_by_topic, topic, times)
     {
         for (size_t i = 0; i < json_array_size(times); i++) {
-            feed_at(job, cluster, topic, json_integer_value(json_array_get(times, i)), unmatched,
-                    later_ms);
+            feed_entry(job, cluster, topic, json_array_get(times, i), unmatched, later_ms);
         }
     }
 }

@@ -17,10 +17,12 @@ struct job_case {
     size_t key_count;
     int partition_count; /* It is 0 if the case holds for any number. */
     int workers;         /* Each instance has so many. It is 0 if the seed decides. */
+    int record_ms;       /* The first operator takes so long for each record. */
 };
 
-/** Reads the case at `number` in order of name, modulo the number of cases. */
-void job_case_init(struct job_case *job, uint64_t number);
+/** Reads the case of a folder at `number` in order of name, modulo the number of cases. A case with
+ *  "optional_by" loses its `by` in every second pass through the folder. */
+void job_case_init(struct job_case *job, const char *folder, uint64_t number);
 void job_case_finish(struct job_case *job);
 void job_case_create_topics(const struct job_case *job, struct sim_cluster *cluster,
                             int32_t partition_count);

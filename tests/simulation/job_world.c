@@ -184,6 +184,9 @@ static void take_log(void *opaque, const char *line)
     if (strstr(line, "has waited a minute") != NULL) {
         job_world_fail(job, "a sorter has reached the limit of its wait");
     }
+    if (job->read_log != NULL) {
+        job->read_log(job->owner, line);
+    }
     sim_note(job->world->sim, "  log: %s", line + strcspn(line, " "));
 }
 

@@ -25,6 +25,7 @@ struct job_world {
     /* An instance may refuse to run because of an import, and does not start again then. */
     bool ends_at_import;
     void *owner; /* The conditions of job_world_wait may use this. */
+    void (*read_log)(void *owner, const char *line); /* It may be NULL. */
     struct verdict verdict;
 };
 
