@@ -424,6 +424,16 @@ static void aim_at_looks(struct scenario *scenario, struct world_options *option
     faults->pause_ms = SCENARIO_SESSION_MS - 500;
 }
 
+/* A member joins late, and another fires the timers of the tasks that it has only suspended. The
+   input pauses meanwhile, and the late one must live long enough to get those tasks back. */
+static void aim_at_suspensions(struct scenario *scenario, struct world_options *options)
+{
+    options->faults.late_join = 2000;
+    options->instance_count = 2;
+    options->instance_faults.points *= 10;
+    scenario->burst = 300;
+}
+
 static struct world_options choose_world(struct scenario *scenario, bool verbose)
 {
     struct world_options options = {.seed = scenario->seed,
@@ -448,8 +458,9 @@ static struct world_options choose_world(struct scenario *scenario, bool verbose
     } else if (scenario->topology == TOPOLOGY_WALL && one_in(scenario, 2)) {
         options.faults.rebalance_ms = 700 + (int64_t)below(scenario, 3000);
         options.faults.shuffle = !one_in(scenario, 4);
-        /* Another member then fires the timers of tasks that the late one has only suspended. */
-        options.faults.late_join = scenario->seed % 3 == 1 ? 2000 : 0;
+        if (scenario->seed % 3 == 1) {
+            aim_at_suspensions(scenario, &options);
+        }
     } else if (scenario->topology == TOPOLOGY_WINDOWS && one_in(scenario, 2)) {
         aim_at_looks(scenario, &options);
     }
