@@ -85,7 +85,10 @@ static void start_run(struct job *job)
 static void check_warning(void *owner, const char *line)
 {
     struct job *job = owner;
-    if (strstr(line, "came too late for") == NULL) {
+    /* A restart forgets the keys, so a task may then suspect the rows of `unmatched` too. */
+    bool suspects_unmatched =
+        strstr(line, "row \"other") != NULL && strstr(line, "if one of them has that key") != NULL;
+    if (strstr(line, "came too late for") == NULL || suspects_unmatched) {
         return;
     }
     if (job->late != NULL && strstr(line, job->late) != NULL) {
