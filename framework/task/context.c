@@ -624,6 +624,16 @@ static bool host_is_deletion(leat_context *context)
            instance->task->work->record_time.deletion != NO_DELETION;
 }
 
+static int64_t host_partition_time(leat_context *context)
+{
+    const struct instance *instance = instance_of(context);
+    const struct work *work = instance->task->work;
+    if (instance->phase != INSTANCE_CALLBACK) {
+        return NO_TIME;
+    }
+    return work->row_time != NULL ? work->row_time->ms : work->record_time.ms;
+}
+
 static int64_t host_wall_time(leat_context *context)
 {
     return instance_of(context)->task->wall_ms;
@@ -936,4 +946,5 @@ const leat_host context_host = {
     .outlet_declare_appends = refuse_outlet_call,
     .outlet_declare_advice = host_outlet_declare_advice,
     .is_deletion = host_is_deletion,
+    .partition_time = host_partition_time,
 };

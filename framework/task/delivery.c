@@ -266,8 +266,11 @@ static leat_status process_row(struct instance *instance, const leat_record *row
     struct task *task = instance->task;
     struct record_time before = task->work->record_time;
     late_rows_check(instance, row);
+    const struct record_time *outer = task->work->row_time;
+    task->work->row_time = outer != NULL ? outer : &before;
     task->work->record_time = (struct record_time){NO_TIME, false, before.deletion};
     leat_status returned = instance->process(instance->self, &instance->context, row);
+    task->work->row_time = outer;
     task->work->record_time = before;
     return returned;
 }

@@ -35,7 +35,8 @@ struct work {
     const leat_record *origin;      /* The record that was read from a topic; NULL for a timer. */
     const leat_record *input;       /* The running `process` has got this record; else NULL. */
     struct record_time record_time; /* This applies to the node whose callback runs. */
-    struct look *look;              /* This is set while look_ahead.c previews a record. */
+    const struct record_time *row_time; /* That of a lookup table's row, which has none above. */
+    struct look *look;                  /* This is set while look_ahead.c previews a record. */
 
     /* The timer: time/scheduler.c, with time/timer.c and time/sorting.c. */
     struct bytes timer;            /* The identity of a timer, tick or release; else null. */

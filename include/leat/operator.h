@@ -270,6 +270,7 @@ typedef struct leat_host {
     void (*outlet_declare_advice)(leat_context *, const struct leat_outlet_advice *advice);
     /* Since 0.6. */
     bool (*is_deletion)(leat_context *);
+    int64_t (*partition_time)(leat_context *);
 } leat_host;
 
 /** The public beginning of every leat_context, leat_store and leat_cursor. */
@@ -595,6 +596,12 @@ static inline bool leat_is_deletion(leat_context *ctx)
 {
     return LEAT_HOST(ctx)->is_deletion(ctx);
 }
+/** In `process`: the event time that the record's source partition had reached with it, also for a
+ *  row of a lookup table. It is negative if there is none. Since ABI 0.6. */
+static inline int64_t leat_partition_time(leat_context *ctx)
+{
+    return LEAT_HOST(ctx)->partition_time(ctx);
+}
 /** Wall time at the callback's start, Unix ms. */
 static inline int64_t leat_wall_time(leat_context *ctx)
 {
@@ -879,6 +886,6 @@ static inline void leat_report_key(leat_context *ctx, leat_bytes key, leat_key_u
  *        after a write that was refused, gives a warning. leat_declare_split, LEAT_PORT_ANY_KEY.
  *        leat_secret_read, leat_secret_run. leat_outlet_is_probing, leat_outlet_skip_probe,
  *        leat_outlet_declare_appends, leat_outlet_declare_advice.
- *   0.6  leat_is_deletion.
+ *   0.6  leat_is_deletion, leat_partition_time.
  */
 #endif

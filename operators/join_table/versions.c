@@ -5,6 +5,8 @@
 #include "base/try.h"
 #include "record/extensions/timer_roles.h"
 
+#include <string.h>
+
 enum { TIME_SIZE = 8, KEY_END_SIZE = 2, NONE = -1 };
 
 struct version {
@@ -79,80 +81,117 @@ static leat_status set_timer(const struct versions *versions, leat_context *ctx,
     return leat_timer_set(ctx, LEAT_STREAM_TIME, VERSIONS_TIMER, expiry_of(versions, place), place);
 }
 
-static leat_status remove_range(leat_store *store, leat_context *ctx, leat_bytes from,
-                                leat_bytes to)
-{
-    leat_cursor *cursor = NULL;
-    leat_bytes place, row;
-    leat_status status = leat_scan(store, from, to, 0, &cursor);
-    while (status == LEAT_OK && (status = leat_next(cursor, &place, &row)) == LEAT_OK) {
-        status = leat_remove(store, joined_bytes(ctx, place, (leat_bytes){"", 0}));
-    }
-    leat_cursor_close(cursor);
-    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
-}
-
 static leat_bytes stored_row(const leat_record *record)
 {
     return record->value.data == NULL ? (leat_bytes){"", 0} : record->value;
 }
 
-/* A deletion never precedes the row that it deletes, and a second tombstone changes nothing. */
-static leat_status put_deletion(const struct versions *versions, leat_context *ctx,
-                                const leat_record *record)
+/* Finds whether a deletion has made this version, and the running change follows that deletion in
+   its partition. The time of a partition never falls, so a change at an earlier one does not. */
+static leat_status follows_deletion(const struct versions *versions, leat_context *ctx,
+                                    leat_bytes place, bool *follows)
 {
-    leat_bytes key = record->key;
-    struct version last;
-    TRY(find(versions->store, ctx, place_of(ctx, key, 0), place_of(ctx, key, INT64_MAX),
-             LEAT_REVERSE, true, &last));
-    if (last.row.data == NULL && record->value.data == NULL) {
-        return LEAT_OK;
-    }
-    leat_bytes place = place_of(
-        ctx, key, last.time_ms > record->timestamp_ms ? last.time_ms : record->timestamp_ms);
-    TRY(leat_put(versions->store, place, stored_row(record)));
-    TRY(leat_put(versions->deletions, place, (leat_bytes){"", 0}));
-    return set_timer(versions, ctx, place);
+    leat_bytes mark;
+    leat_status status = leat_get(versions->deletions, place, &mark);
+    *follows =
+        status == LEAT_OK && (mark.size != TIME_SIZE || time_of(mark) <= leat_partition_time(ctx));
+    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
 }
 
-/* Removes the versions from `place` up to the last deletion, since the change at `place` has come
-   after them. */
-static leat_status remove_deleted(const struct versions *versions, leat_context *ctx,
-                                  leat_bytes key, leat_bytes place)
+static leat_status mark_deletion(const struct versions *versions, leat_context *ctx,
+                                 leat_bytes place)
 {
+    int64_t partition_ms = leat_partition_time(ctx);
+    leat_bytes timed = place_of(ctx, (leat_bytes){"", 0}, partition_ms < 0 ? 0 : partition_ms);
+    leat_bytes mark = {(const char *)timed.data + timed.size - TIME_SIZE,
+                       partition_ms < 0 ? 0 : TIME_SIZE};
+    return leat_put(versions->deletions, place, mark);
+}
+
+static leat_status unmark(const struct versions *versions, leat_bytes place)
+{
+    leat_status status = leat_get(versions->deletions, place, &(leat_bytes){0});
+    status = status == LEAT_OK ? leat_remove(versions->deletions, place) : status;
+    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+}
+
+/* A deletion never precedes the row that it deletes, which is no later than its partition. A second
+   tombstone takes the place of the first, and so changes nothing. */
+static leat_status find_deletion_time(const struct versions *versions, leat_context *ctx,
+                                      const leat_record *record, int64_t *time_ms)
+{
+    int64_t partition_ms = leat_partition_time(ctx);
+    int64_t until_ms = partition_ms > record->timestamp_ms ? partition_ms : record->timestamp_ms;
     struct version last;
-    TRY(find(versions->deletions, ctx, place, place_of(ctx, key, INT64_MAX), LEAT_REVERSE, false,
+    TRY(find(versions->store, ctx, place_of(ctx, record->key, 0),
+             place_of(ctx, record->key, until_ms + (until_ms < INT64_MAX)), LEAT_REVERSE, true,
              &last));
-    if (last.time_ms == NONE) {
-        return LEAT_OK;
+    bool repeats = last.time_ms != NONE && last.row.data == NULL && record->value.data == NULL;
+    *time_ms = repeats || last.time_ms > record->timestamp_ms ? last.time_ms : record->timestamp_ms;
+    return LEAT_OK;
+}
+
+static leat_status is_stored(const struct versions *versions, leat_bytes place, leat_bytes row,
+                             bool *stored)
+{
+    leat_bytes old;
+    leat_status status = leat_get(versions->store, place, &old);
+    *stored =
+        status == LEAT_OK && old.size == row.size && memcmp(old.data, row.data, row.size) == 0;
+    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+}
+
+/* Lets no deletion outlast a change that follows it. The deletions directly after `time_ms` are
+   removed. If other versions lie between, the change replaces a deletion that is the newest one. A
+   change that a connector repeats leaves older deletions alone. `*next` gets the next version. */
+static leat_status end_deletions(const struct versions *versions, leat_context *ctx,
+                                 const leat_record *record, int64_t time_ms, struct version *next)
+{
+    leat_bytes key = record->key, from = place_of(ctx, key, time_ms + 1),
+               end = place_of(ctx, key, INT64_MAX);
+    struct version last;
+    bool repeats = false, follows = false;
+    TRY(is_stored(versions, place_of(ctx, key, time_ms), stored_row(record), &repeats));
+    TRY(find(versions->store, ctx, from, end, LEAT_REVERSE, false, &last));
+    for (;;) {
+        TRY(find(versions->store, ctx, from, end, 0, false, next));
+        if (next->time_ms == NONE) {
+            return LEAT_OK;
+        }
+        leat_bytes place = place_of(ctx, key, next->time_ms);
+        TRY(follows_deletion(versions, ctx, place, &follows));
+        if (!follows || (repeats && next->time_ms != last.time_ms)) {
+            break;
+        }
+        TRY(leat_remove(versions->store, place));
+        TRY(leat_remove(versions->deletions, place));
     }
-    leat_bytes end = place_of(ctx, key, last.time_ms + 1);
-    TRY(remove_range(versions->store, ctx, place, end));
-    return remove_range(versions->deletions, ctx, place, end);
+    leat_bytes newest = place_of(ctx, key, last.time_ms);
+    TRY(follows_deletion(versions, ctx, newest, &follows));
+    return follows ? leat_put(versions->store, newest, stored_row(record)) : LEAT_OK;
 }
 
 leat_status versions_put(const struct versions *versions, leat_context *ctx,
                          const leat_record *record, bool *newest)
 {
-    leat_bytes key = record->key, place = place_of(ctx, key, record->timestamp_ms);
-    leat_bytes end = place_of(ctx, key, INT64_MAX);
-    struct version before, after;
-    TRY(stored_check_key(ctx, place, ""));
+    leat_bytes key = record->key, end = place_of(ctx, key, INT64_MAX);
+    bool is_deletion = leat_is_deletion(ctx);
+    int64_t time_ms = record->timestamp_ms;
+    TRY(stored_check_key(ctx, end, ""));
     TRY(adopt_row(versions, ctx, key));
-    if (leat_is_deletion(ctx)) {
-        *newest = true;
-        return put_deletion(versions, ctx, record);
-    }
+    TRY(is_deletion ? find_deletion_time(versions, ctx, record, &time_ms) : LEAT_OK);
+    leat_bytes place = place_of(ctx, key, time_ms);
+    struct version before, after;
     TRY(find(versions->store, ctx, place_of(ctx, key, 0), place, LEAT_REVERSE, false, &before));
     TRY(find(versions->store, ctx, place, end, 0, false, &after));
     if (after.time_ms != NONE) {
-        TRY(remove_deleted(versions, ctx, key, place));
-        TRY(find(versions->store, ctx, place_of(ctx, key, record->timestamp_ms + 1), end, 0, false,
-                 &after));
+        TRY(end_deletions(versions, ctx, record, time_ms, &after));
+        TRY(unmark(versions, place));
     }
     *newest = after.time_ms == NONE;
     TRY(leat_put(versions->store, place, stored_row(record)));
-    if (record->value.data == NULL || before.time_ms != NONE) {
+    TRY(is_deletion ? mark_deletion(versions, ctx, place) : LEAT_OK);
+    if (is_deletion || record->value.data == NULL || before.time_ms != NONE) {
         TRY(set_timer(versions, ctx, place));
     }
     return *newest ? LEAT_OK : set_timer(versions, ctx, place_of(ctx, key, after.time_ms));
@@ -181,6 +220,19 @@ leat_status versions_get(const struct versions *versions, leat_context *ctx, lea
 }
 
 /* ---- Removing ---- */
+
+static leat_status remove_range(leat_store *store, leat_context *ctx, leat_bytes from,
+                                leat_bytes to)
+{
+    leat_cursor *cursor = NULL;
+    leat_bytes place, row;
+    leat_status status = leat_scan(store, from, to, 0, &cursor);
+    while (status == LEAT_OK && (status = leat_next(cursor, &place, &row)) == LEAT_OK) {
+        status = leat_remove(store, joined_bytes(ctx, place, (leat_bytes){"", 0}));
+    }
+    leat_cursor_close(cursor);
+    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+}
 
 /* Removes the versions before the one at `last`, unless that one is gone itself. */
 static leat_status remove_ended(const struct versions *versions, leat_context *ctx, leat_bytes last)
@@ -224,8 +276,6 @@ leat_status versions_expire(const struct versions *versions, leat_context *ctx,
     if (expiry_of(versions, last) > timer->time_ms) { /* `history` has grown since. */
         return set_timer(versions, ctx, last);
     }
-    leat_status status = leat_get(versions->deletions, last, &(leat_bytes){0});
-    status = status == LEAT_OK ? leat_remove(versions->deletions, last) : status;
-    return status == LEAT_OK || status == LEAT_NOT_FOUND ? remove_ended(versions, ctx, last)
-                                                         : status;
+    TRY(unmark(versions, last));
+    return remove_ended(versions, ctx, last);
 }

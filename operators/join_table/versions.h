@@ -5,8 +5,8 @@
  * Invariants
  *  - A key has a row in `table` or versions, never both. A row in `table` counts from time 0.
  *  - A version that ends another one, and a tombstone, have a timer that removes what has ended.
- *  - A version that a deletion has made (leat_is_deletion) is the newest when it is stored. A later
- *    change with an earlier time removes it, and the versions that it had ended (rule D2).
+ *  - A version that a deletion has made (leat_is_deletion) is marked, since a change with an
+ *    earlier time may still follow it (D2 in docs/internals/protocol.md).
  */
 #ifndef LEAT_OPERATORS_VERSIONS_H
 #define LEAT_OPERATORS_VERSIONS_H
@@ -17,7 +17,7 @@ enum { VERSIONS_TIMER = 1 };
 
 struct versions {
     leat_store *store;     /* K T -> the row from that time on, or no bytes for a tombstone */
-    leat_store *deletions; /* K T -> no bytes, for each version that a deletion has made */
+    leat_store *deletions; /* K T of a deletion's version -> T of its partition, or no bytes */
     leat_store *table;     /* key -> a row that was stored without `history` */
     int64_t keep_ms;       /* how long a version is kept behind its end */
 };

@@ -103,7 +103,8 @@ static leat_status every_process(void *self, leat_context *ctx, const leat_recor
         leat_secret_run(ctx, "echo token", &secret) != LEAT_OK) {
         return leat_fail(ctx, LEAT_ERR_RETRY, "%s", secret);
     }
-    if (leat_extension(ctx, "leat.none/1") != NULL || record->flags != 0 || leat_is_deletion(ctx)) {
+    if (leat_extension(ctx, "leat.none/1") != NULL || record->flags != 0 || leat_is_deletion(ctx) ||
+        leat_partition_time(ctx) < 0) {
         return LEAT_ERR_RETRY;
     }
     return status == LEAT_OK ? leat_forward(ctx, 0, &out) : LEAT_ERR_RECORD;

@@ -100,6 +100,26 @@ class Order(Case):
         self.expect([join(history="1m"), keyed()], [row("a", 1), row("a", 10), deletion("a", 3)],
                     [("a", 5), ("a", 11)], [1, None])
 
+    def test_changes_that_a_connector_repeats_leave_the_versions_as_they_are(self):
+        changes = [row("a", 1), deletion("a", 9), row("a", 20), deletion("a", 30), row("a", 29), deletion("a", 40), row("a", 50)]
+        self.define(join(history="1h"), **DEBEZIUM)
+        repeated = [{**change, "key": str(first)} for first in range(len(changes)) for change in changes + changes[first:]]
+        self.run_on(list(from_debezium(repeated)), [])
+        self.run_on([], [(str(first), at) for at in (5, 12, 25, 35, 45, 55) for first in range(len(changes))])
+        self.assertEqual(self.found(), [at for at in (1, None, 20, 29, None, 50) for _ in changes])
+
+    def test_a_row_that_comes_back_with_an_old_time_erases_no_version(self):
+        self.expect([join(history="1m", wait="1m")], [row("a", 10), row("a", 20), deletion("a", 30), row("a", 5)],
+                    [("a", 12), ("a", 25), ("a", 35)], [10, 20, 5])
+
+    def test_the_changes_of_a_key_in_two_partitions_go_by_their_times(self):
+        self.define(join(JOIN_BY, history="1h"), partitions=2)
+        for partition, changes in enumerate(([row("c", 8), deletion("b", 9), row("a", 20)],
+                                             [row("a", 1), row("b", 2), deletion("a", 9)])):
+            self.run_on([{**change, "partition": partition} for change in changes], [])
+        self.run_on([], [("a", 5), ("b", 6), ("a", 12), ("b", 13), ("a", 25)])
+        self.assertEqual(self.found(), [1, 2, None, None, 20])
+
     def test_a_row_that_fails_where_keeps_its_time(self):
         node = {**join(history="1m", wait="1m"), "where": {"right": f"at <> {ms(30)}"}}
         self.expect([node], [row("a", 1), row("a", 30), row("a", 20)], [("a", 25), ("a", 35)], [20, None])
@@ -211,6 +231,11 @@ class LateChanges(Case):
                 self.assertNotIn("idle", self.run_on([row("a", 1)], self.EVENTS))
                 self.assertRegex(self.run_on([deletion("a", 10)], []), r'level=warn.*"idle": "\w+" on source "rows"')
 
+    def test_a_deletion_that_waits_behind_a_later_one_is_named(self):
+        self.define(keyed())
+        changes = [row("a", 1), deletion("b", 100), deletion("a", 9), row("c", 20)]
+        self.assertIn("follows a later deletion", self.run_on(changes, [("a", 12)]))
+
 
 class Live(Case):
     def start_purge(self):
@@ -240,6 +265,17 @@ class Live(Case):
         for job in jobs:
             results = harness.objects(job.call("consume", "out", "--count", 2, "--format", "json").stdout)
             self.assertEqual(seconds_of(results), [1, 1])
+
+    def test_a_record_that_comes_after_a_later_deletion_is_named(self):
+        self.define(keyed())
+        self.job.produce("rows", [row("a", 1), deletion("a", 9)])
+        self.job.produce("events", [row("b", 2)])
+        run = self.job.start("run", stderr=subprocess.PIPE, text=True)
+        self.job.call("consume", "out", "--count", 1)
+        self.job.produce("events", [row("a", 5)])
+        self.job.call("consume", "out", "--count", 2)
+        run.terminate()
+        self.assertRegex(run.stderr.read(), r'level=warn.*"idle": "6s" on source "events"')
 
     def test_slow_tasks_take_turns_with_each_other_and_with_the_next(self):
         """The first block of one partition alone would take longer than the harness waits."""

@@ -240,6 +240,7 @@ pub struct Host {
     pub outlet_declare_appends: unsafe extern "C" fn(*mut Context),
     pub outlet_declare_advice: unsafe extern "C" fn(*mut Context, *const c_void),
     pub is_deletion: unsafe extern "C" fn(*mut Context) -> bool,
+    pub partition_time: unsafe extern "C" fn(*mut Context) -> i64,
 }
 
 #[repr(C)]
@@ -354,6 +355,10 @@ impl Context {
 
     pub fn is_deletion(&mut self) -> bool {
         unsafe { (self.host.is_deletion)(self) }
+    }
+
+    pub fn partition_time(&mut self) -> i64 {
+        unsafe { (self.host.partition_time)(self) }
     }
 
     pub fn wall_time(&mut self) -> i64 {

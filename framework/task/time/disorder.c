@@ -30,6 +30,7 @@ struct last_record {
     struct sort_source source;
     uint32_t value_hash; /* The order of exact duplicates does not matter. */
     uint32_t input;
+    bool is_deletion; /* Only the records of other inputs are compared with it. */
 };
 
 struct disorder {
@@ -197,8 +198,8 @@ static void assume_released(const struct disorder *disorder, struct last_record 
     }
 }
 
-/* Compares a tombstone that has missed its turn. No tombstone is remembered, since its timestamp
-   may be years after those of the rows that follow. */
+/* Compares a tombstone that has missed its turn. It is not remembered, since its timestamp may be
+   years after those of the rows that follow. */
 static bool tombstone_goes_back(struct disorder *disorder, const leat_record *record,
                                 const struct sort_key *key, int64_t time_ms, int64_t missed_ms)
 {
@@ -206,7 +207,7 @@ static bool tombstone_goes_back(struct disorder *disorder, const leat_record *re
                               larger(record->timestamp_ms, key->time_ms)};
     struct last_record last = disorder->keys[now.hash % KEYS];
     assume_released(disorder, &last, &now, now.timestamp_ms);
-    return sort_key_source(key, &now.source) && last.hash == now.hash &&
+    return sort_key_source(key, &now.source) && last.hash == now.hash && !last.is_deletion &&
            goes_back(disorder, &last, &now, time_ms, missed_ms);
 }
 
@@ -242,6 +243,10 @@ bool disorder_take(struct disorder *disorder, struct leat_shared_picks *shared,
         return last.hash == now.hash && last.lead_ms > 0 &&
                goes_back(disorder, &last, &now, time_ms, missed_ms);
     }
+    if (last.is_deletion && last.hash == now.hash) {
+        return last.input != now.input &&
+               goes_back(disorder, &last, &now, time_ms, last.timestamp_ms - now.timestamp_ms);
+    }
     assume_released(disorder, &last, &now, key->time_ms);
     if (last.hash != now.hash || last.timestamp_ms < now.timestamp_ms) {
         return false;
@@ -258,4 +263,25 @@ bool disorder_take(struct disorder *disorder, struct leat_shared_picks *shared,
     }
     return (other_partition || disorder->node->disorder.in_partition) &&
            goes_back(disorder, &last, &now, time_ms, missed_ms);
+}
+
+bool disorder_take_deletion(struct disorder *disorder, const leat_record *record, int64_t time_ms,
+                            bool was_delayed)
+{
+    const struct last_record now = {hash_key(disorder, record), time_ms, .input = record->input,
+                                    .is_deletion = true};
+    struct last_record *slot = &disorder->keys[now.hash % KEYS];
+    if (slot->hash != now.hash || slot->timestamp_ms <= time_ms) {
+        *slot = now;
+        return false;
+    }
+    bool back = was_delayed && slot->input != now.input;
+    if (back) {
+        warnings_once(disorder->warnings, disorder->node->name, "deletions out of order",
+                      "a deletion of time %" PRId64 " came after a record of time %" PRId64
+                      ", because it follows a later deletion in its partition; give all tombstones "
+                      "of a topic their timestamps from one clock",
+                      time_ms, slot->timestamp_ms);
+    }
+    return back;
 }

@@ -27,5 +27,9 @@ struct disorder *disorder_create(const struct graph *graph, uint32_t node,
 bool disorder_take(struct disorder *disorder, struct leat_shared_picks *shared,
                    const leat_record *record, const struct sort_key *key, int64_t time_ms,
                    int64_t missed_ms);
+/** Takes a deletion that leaves a sorter, and whose own time is `time_ms`. `was_delayed` says that
+ *  it has waited for a later deletion before it. Returns whether it is out of order for that. */
+bool disorder_take_deletion(struct disorder *disorder, const leat_record *record, int64_t time_ms,
+                            bool was_delayed);
 
 #endif

@@ -316,7 +316,8 @@ static void append_table_source(const struct graph *graph, uint32_t node, struct
     }
 }
 
-/* `idle` helps only a table that has paused, and only Leat's own joins have `wait`. */
+/* `idle` helps only a table that has paused, and only Leat's own joins have `wait`. Such a join
+   is readable unless it has `history`, without which a record that waits would see later rows. */
 static void append_row_advice(const struct graph *graph, uint32_t index, const struct late_row *row,
                               struct buffer *text)
 {
@@ -330,8 +331,13 @@ static void append_row_advice(const struct graph *graph, uint32_t index, const s
     if (has_wait && is_sql) {
         buffer_format(text, "a wait of %s, as the interval in the WATERMARK of ", wait);
         append_table_source(graph, index, text);
+        buffer_append_text(text, node->readable ? " with AS OF a time column"
+                                 : node->waiting.table.waits
+                                     ? " (a join or group of tables does not pass it on)"
+                                     : "");
     } else if (has_wait) {
-        buffer_format(text, "\"wait\": \"%s\" on this node", wait);
+        buffer_format(text, "\"wait\": \"%s\"%s on this node", wait,
+                      node->readable ? " with a \"history\"" : "");
     } else if (!can_idle) {
         buffer_format(text,
                       "a wait of %s, which \"idle\" cannot give: look the row up with join_table "

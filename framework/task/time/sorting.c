@@ -44,9 +44,10 @@ struct sorter {
     char *name;
     struct sort_queue *queue;
     struct sort_deletions deletions;
-    int64_t order_ms; /* It also repairs this much disorder within a partition. */
-    bool passes;      /* Records come in order anyway, so none waits. */
-    bool is_optional; /* It serves only timers of event time, and none was set so far. */
+    int64_t deleted_ms; /* The last release was that of a deletion at this time; or 0. */
+    int64_t order_ms;   /* It also repairs this much disorder within a partition. */
+    bool passes;        /* Records come in order anyway, so none waits. */
+    bool is_optional;   /* It serves only timers of event time, and none was set so far. */
     bool is_off; /* The operator uses the wall clock, so no record waits while `is_optional`. */
     bool behind_timers; /* A record waits only if it would overtake a timer, or one that waits. */
     bool draining;      /* All records are due, until none is left. */
@@ -695,6 +696,23 @@ uint32_t task_released_number(const struct task *task)
     return task->work->released->pack_number;
 }
 
+/* Watches the order of a deletion that is released. If idle inputs release it ahead of its time, an
+   earlier record may still come. That is reported as far as `idle` could have prevented it. */
+static void watch_deletion(struct instance *instance, const struct sort_item *item)
+{
+    enum { IDLE_LIMIT_MS = 3600000 };
+    struct sorter *sorter = instance->sorter;
+    int64_t released_ms = instance->task->sorting->releasing.time_ms;
+    int64_t due_ms = sort_deletions_next(&sorter->deletions, sorter->queue).time_ms;
+    if (sorter->disorder != NULL &&
+        disorder_take_deletion(sorter->disorder, &item->record,
+                               due_ms - released_ms < IDLE_LIMIT_MS ? due_ms : released_ms,
+                               released_ms < sorter->deleted_ms)) {
+        meters_add(instance->task->meters, sorter->disorder_slot, 1);
+    }
+    sorter->deleted_ms = larger(sorter->deleted_ms, released_ms);
+}
+
 /* Processes the released record. Its results get its sort time plus `order_ms`, or they would be
    late for the next sorter. The record time advances by at most `order_ms`, so a record that came
    too late for an upstream sorter keeps a record time earlier than its sort time. */
@@ -721,7 +739,10 @@ enum status task_release(struct task *task, uint32_t flags)
     task->shared.value = task->exact_loans ? (leat_bytes){0} : record.value;
     task->shared.picks.scanned = NULL;
     if (task->sorting->releasing.queue == instance->sorter->queue) {
+        instance->sorter->deleted_ms = 0;
         watch_order(instance, &record, &item->key, item->time_ms, -1);
+    } else if (record.value.data == NULL && record.key.data != NULL) {
+        watch_deletion(instance, item);
     }
 
     uint32_t taken = node_times_input(task->times);
