@@ -59,6 +59,7 @@ struct assigned_task {
     const struct changelog_reader *changelog; /* NULL unless the task restores */
     /* merge.c */
     const struct input *put_back; /* Its first buffered record is the task's next; or NULL. */
+    bool has_had_deletion;        /* Until then, the merge need not look for any. */
     /* turns.c */
     struct task_pace pace;
     /* process.c */

@@ -906,8 +906,10 @@ enum status inputs_throttle(struct inputs *inputs, const struct input *input, bo
     return changes ? set_paused(inputs, input, paused, error) : STATUS_OK;
 }
 
-static void pass_deletion(const struct input *input, leat_record record)
+__attribute__((noinline)) static void pass_deletion(const struct input *input,
+                                                    const leat_record *deletion)
 {
+    leat_record record = *deletion;
     struct deletions *deletions = &input->private->deletions;
     if (deletions->from == BROKER_NO_OFFSET) {
         deletions->from = input->next + (input->done > 0);
@@ -921,7 +923,7 @@ void inputs_advance(const struct input *input, const struct broker_record *recor
                     const leat_record *deletion, bool failed)
 {
     if (deletion != NULL) {
-        pass_deletion(input, *deletion);
+        pass_deletion(input, deletion);
     } else {
         input->private->deletions.from = BROKER_NO_OFFSET;
     }

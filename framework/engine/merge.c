@@ -110,7 +110,10 @@ static void hurry_deletions_before(const struct input *table, const struct buffe
 
 void merge_push(const struct input *input, const struct buffered_record *record, uint32_t number)
 {
-    hurry_deletions_before(input, record);
+    if (record->is_deletion) {
+        input->assigned->has_had_deletion = true;
+        hurry_deletions_before(input, record);
+    }
     grow_if_full(input);
     struct buffered_record *kept = buffered(input, writable(input)->buffered++);
     *kept = *record;
@@ -351,7 +354,8 @@ const struct input *merge_next(const struct assigned_task *assigned, int64_t now
     }
     bool read_first = merge_reads_first(assigned);
     const struct input *input = earliest(assigned, read_first, now_us);
-    if (input == NULL || find_missing_row(input, read_first, now_us) != NULL) {
+    if (input == NULL ||
+        (assigned->has_had_deletion && find_missing_row(input, read_first, now_us) != NULL)) {
         return NULL;
     }
     return assigned->task->sub->awaits && !read_first ? await_tables(input) : input;

@@ -38,7 +38,8 @@ struct process {
     struct batches *batches;
     bool may_call; /* The task that advances may prepare one more batch. */
     struct turns turns;
-    bool has_turn; /* The task that advances is slow, and may run its records. */
+    bool has_turn;    /* The task that advances is slow, and may run its records. */
+    bool awaits_turn; /* A slow task has left records in this advance. */
     enum process_urge urge;
     int64_t advance_began_us; /* when the worker began to advance its tasks */
     int64_t resume_us;        /* While input waits, interrupted tasks do not go on before this. */
@@ -536,6 +537,7 @@ static enum status run_buffered(struct process *process, struct assigned_task *a
     while (!assigned->interrupted && (input = merge_next(assigned, env->now_us))) {
         if (takes_turns(assigned) &&
             (!process->has_turn || env->now_us >= process->turns.until_us || env_stop(env))) {
+            process->awaits_turn = true;
             raise_urge(process, URGE_WHEN_DRAINED);
             break;
         }
@@ -809,10 +811,16 @@ const enum process_urge *process_urge(const struct process *process)
     return &process->urge;
 }
 
+bool process_awaits_turn(const struct process *process)
+{
+    return process->awaits_turn;
+}
+
 void process_begin_advance(struct process *process)
 {
     process->advance_began_us = process->env->now_us;
     process->resumes = process->advance_began_us >= process->resume_us;
     turns_begin_slice(&process->turns);
+    process->awaits_turn = false;
     process->urge = URGE_NONE;
 }

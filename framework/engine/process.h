@@ -54,5 +54,7 @@ enum status process_advance(struct process *process, struct consumer *consumer,
 const enum process_urge *process_urge(const struct process *process);
 /** Call it before all tasks advance. It resets the urge. */
 void process_begin_advance(struct process *process);
+/** Whether a slow task (turns.h) has records to run, so that the worker is not idle. */
+bool process_awaits_turn(const struct process *process);
 
 #endif

@@ -7,7 +7,8 @@ void pace_add_time(struct task_pace *pace, int64_t took_us)
 {
     pace->spent_us += took_us;
     if (pace->spent_us >= SLICE_US) {
-        pace->is_slow = pace->records < SLOW_RECORDS;
+        pace->is_slow = pace->was_slow && pace->records < SLOW_RECORDS;
+        pace->was_slow = pace->records < SLOW_RECORDS;
         pace->spent_us = pace->records = 0;
     }
 }

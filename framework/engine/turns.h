@@ -3,8 +3,8 @@
  * Turns: shares a worker's time among its tasks. The consumer delivers a partition in blocks of
  * thousands of records, which is fair enough while each takes microseconds.
  *
- *   slow   a task that takes fewer than 1,000 records in 200 ms. It buffers its records, so that
- *          the worker gets past them to the blocks of other tasks.
+ *   slow   a task that takes fewer than 1,000 records in 200 ms, twice in a row. It buffers its
+ *          records, so that the worker gets past them to the blocks of other tasks.
  *   slice  the 200 ms between two polls in which slow tasks run
  *   round  the slices in which each slow task that has a record gets one turn
  */
@@ -18,6 +18,7 @@
 struct task_pace {
     int64_t spent_us, records; /* since `is_slow` was last decided */
     uint64_t round;            /* of its last turn */
+    bool was_slow;             /* in the last 200 ms, which a single stall can cause */
     bool is_slow;
 };
 

@@ -344,7 +344,7 @@ static enum status turn(struct worker *worker, struct error *error)
     if (env->options.shows_timers && env->now_us >= worker->count_timers_us) {
         TRY(open_timers_refresh(env, worker->assignment, &worker->count_timers_us, error));
     }
-    return idle ? on_idle(worker, error) : STATUS_OK;
+    return idle && !process_awaits_turn(worker->process) ? on_idle(worker, error) : STATUS_OK;
 }
 
 /* ---- After a failure ---- */

@@ -286,7 +286,7 @@ class Live(Case):
         self.job.create_topics(partitions=2)
         self.job.produce("events", [{"key": str(i % 2), "value": "", "partition": i % 2} for i in range(4000)])
         self.job.start("run", stderr=subprocess.DEVNULL)
-        results = harness.objects(self.job.call("consume", "out", "--count", 6, "--format", "json").stdout)
+        results = harness.objects(self.job.call("consume", "out", "--count", 8, "--format", "json").stdout)
         self.assertEqual({record["key"] for record in results}, {"0", "1"})
 
 
