@@ -14,7 +14,7 @@ if(LEAT_SANITIZE)
     return()
 endif()
 set(tester "${CMAKE_CURRENT_SOURCE_DIR}/random_jobs.py")
-leat_add_script_test(random_jobs LABEL random_jobs TIMEOUT 900 COMMAND "${tester}" --seeds 1..64 --parallel 6)
+leat_add_script_test(random_jobs LABEL random_jobs TIMEOUT 900 COMMAND "${tester}" --seeds 1..80 --parallel 6)
 leat_add_script_test(random_graphs LABEL random_jobs TIMEOUT 900 COMMAND "${tester}" --kind graphs --seeds 1..12 --parallel 6)
 leat_add_script_test(random_plugins LABEL random_jobs TIMEOUT 900 COMMAND "${tester}" --kind plugins --seeds 1..30 --parallel 6)
 leat_add_script_test(random_plugin_graphs LABEL random_jobs TIMEOUT 900 COMMAND "${tester}" --kind plugin_graphs --seeds 1..6 --parallel 6)
@@ -33,7 +33,7 @@ leat_add_script_test(random_swarm LABEL random_jobs prove TIMEOUT 1800 COMMAND "
 leat_add_script_test(random_jobs_planted LABEL random_jobs COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/planted.py" Planted)
 leat_add_script_test(random_deletions_planted LABEL random_jobs prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/planted.py" PlantedInDeletions)
 # Each is a part of scripts/prove, which has 30 minutes.
-foreach(first RANGE 65 2064 500)
+foreach(first RANGE 81 2080 500)
     math(EXPR last "${first} + 499")
     leat_add_script_test(random_jobs_from_${first} LABEL random_jobs prove TIMEOUT 1800
         COMMAND "${tester}" --seeds ${first}..${last} --parallel 8 --shrink)
