@@ -31,15 +31,25 @@ def send(chance, records, is_debezium):
 def versions_of(changes):
     """For the changes of one key, the row from each time on, or None.
 
-    A deletion never precedes the newest version, and never outlasts a row that follows it.
+    A deletion never precedes the newest row, and never outlasts a change that follows it. It goes away if no version lies
+    between them. Otherwise the change takes its place, if that is the newest.
     """
-    versions = {}
+    versions, deleted, newest_ms = {}, set(), 0
     for change in changes:
-        time_ms = change.get("time_ms", change["timestamp_ms"])
-        if change["row"] is not None:
-            deleted_ms = max((since_ms for since_ms, row in versions.items() if row is None), default=0)
-            versions = {since_ms: row for since_ms, row in versions.items() if not time_ms < since_ms <= deleted_ms}
-            versions[time_ms] = change["row"]
-        elif not versions or versions[max(versions)] is not None:
-            versions[max([time_ms, *versions])] = None
+        time_ms, row = change.get("time_ms", change["timestamp_ms"]), change["row"]
+        if row is None:
+            time_ms = max(time_ms, newest_ms)
+            last_ms = max((since_ms for since_ms in versions if since_ms <= time_ms), default=time_ms)
+            time_ms = last_ms if versions.get(last_ms) is None else time_ms
+            deleted.add(time_ms)
+        else:
+            newest_ms = max(newest_ms, time_ms)
+            deleted.discard(time_ms)
+        later = sorted(since_ms for since_ms in versions if since_ms > time_ms)
+        while later and later[0] in deleted:
+            deleted.remove(later[0])
+            del versions[later.pop(0)]
+        if later and later[-1] in deleted:
+            versions[later[-1]] = row
+        versions[time_ms] = row
     return versions
