@@ -144,6 +144,8 @@ struct config_pattern {
     struct config_regex *compiled;
 };
 
+enum { CONFIG_IDLE_LIMIT_MS = 3600000 };
+
 struct config_source {
     const char *name;
     struct config_pattern pattern;

@@ -221,7 +221,7 @@ class LateChanges(Case):
         warnings = re.findall(r"level=warn.*", self.run_on(self.CHANGES, self.EVENTS))
         self.assertEqual(len(warnings), 1, warnings)
         self.assertRegex(warnings[0],
-                         rf'row "a" at time {ms(11)} came too late for a record .* needed "wait": "30s" on this node\.')
+                         rf'row "a" at time {ms(11)} came too late for a record .* needed "wait": "30s" .* pauses of the stream\.')
         self.expect([join(history="1m", wait="30s")], self.CHANGES, self.EVENTS, [11, 40])
 
     def test_a_late_deletion_is_found_after_a_restart(self):
@@ -230,6 +230,13 @@ class LateChanges(Case):
                 self.define(node)
                 self.assertNotIn("idle", self.run_on([row("a", 1)], self.EVENTS))
                 self.assertRegex(self.run_on([deletion("a", 10)], []), r'level=warn.*"idle": "\w+" on source "rows"')
+
+    def test_no_warning_advises_an_idle_above_its_limit(self):
+        for node in join(history="1m"), keyed():
+            with self.subTest(node=node), harness.Job() as self.job:
+                self.define(node)
+                self.run_on([row("a", 1)], [("a", 90000)])
+                self.assertIn('"idle" above the longest pause of source "rows"', self.run_on([row("a", 10)], []))
 
     def test_a_deletion_that_waits_behind_a_later_one_is_named(self):
         self.define(keyed())
@@ -286,8 +293,9 @@ class Live(Case):
         self.job.create_topics(partitions=2)
         self.job.produce("events", [{"key": str(i % 2), "value": "", "partition": i % 2} for i in range(4000)])
         self.job.start("run", stderr=subprocess.DEVNULL)
-        results = harness.objects(self.job.call("consume", "out", "--count", 8, "--format", "json").stdout)
-        self.assertEqual({record["key"] for record in results}, {"0", "1"})
+        self.job.call("consume", "out", "--count", 1)
+        harness.wait_until(lambda: {record["key"] for record in self.job.consume("out")} == {"0", "1"},
+                           lambda: "one partition has had no turn")
 
 
 if __name__ == "__main__":

@@ -101,10 +101,14 @@ static void append_reason(const struct disorder *disorder, const char *source, i
     char duration[DURATION_TEXT_SIZE];
     const char *setting = disorder->node->disorder.setting;
     if (missed_ms >= 0) {
-        value_print_duration(missed_ms + PAUSE_MS, duration);
-        buffer_format(why,
-                      ", because its partition had paused; set \"idle\": \"%s\" on source \"%s\"",
-                      duration, source);
+        buffer_append_text(why, ", because its partition had paused; set \"idle\"");
+        /* In a replay, a short pause can span days of event time. */
+        if (missed_ms > CONFIG_IDLE_LIMIT_MS - PAUSE_MS) {
+            buffer_format(why, " above the longest pause of source \"%s\"", source);
+        } else {
+            value_print_duration(missed_ms + PAUSE_MS, duration);
+            buffer_format(why, ": \"%s\" on source \"%s\"", duration, source);
+        }
         behind_ms = larger(behind_ms, disorder->node->waiting.order_ms + missed_ms + 1);
     } else {
         buffer_format(why, ", because a partition of source \"%s\" is not in order of time",

@@ -316,38 +316,60 @@ static void append_table_source(const struct graph *graph, uint32_t node, struct
     }
 }
 
-/* `idle` helps only a table that has paused, and only Leat's own joins have `wait`. Such a join
-   is readable unless it has `history`, without which a record that waits would see later rows. */
+/* A join is readable unless it has `history`, without which a record that waits would see later
+   rows. With `wait`, the table advances the time, so the history must cover an idle stream. */
+static void append_wait(const struct graph *graph, uint32_t index, const char *wait,
+                        struct buffer *text)
+{
+    const struct graph_node *node = &graph->nodes[index];
+    if (node->place->view == NULL) {
+        buffer_format(text,
+                      "\"wait\": \"%s\" on this node, with a \"history\" that covers the pauses of "
+                      "the stream",
+                      wait);
+        return;
+    }
+    buffer_format(text, "a wait of %s, as the interval in the WATERMARK of ", wait);
+    append_table_source(graph, index, text);
+    buffer_format(text, "%s, with %san interval for the stream that covers its pauses",
+                  node->waiting.table.waits ? " (a join or group of tables does not pass it on)"
+                                            : "",
+                  node->readable ? "AS OF a time column and " : "");
+}
+
+/* In a replay, a short pause can span more event time than `idle` takes. */
+static void append_idle(const struct graph *graph, uint32_t index, int64_t pause_ms,
+                        struct buffer *text)
+{
+    bool is_sql = graph->nodes[index].place->view != NULL;
+    char idle[DURATION_TEXT_SIZE];
+    value_print_duration(round_duration_above(pause_ms), idle);
+    if (pause_ms >= CONFIG_IDLE_LIMIT_MS) {
+        buffer_append_text(text, "\"idle\" above the longest pause of ");
+    } else {
+        buffer_format(text, is_sql ? "idle = '%s' in the WITH of " : "\"idle\": \"%s\" on ", idle);
+    }
+    append_table_source(graph, index, text);
+}
+
+/* `idle` helps only a table that has paused, and only Leat's own joins have `wait`. */
 static void append_row_advice(const struct graph *graph, uint32_t index, const struct late_row *row,
                               struct buffer *text)
 {
-    enum { IDLE_LIMIT_MS = 3600000 };
-    const struct graph_node *node = &graph->nodes[index];
-    bool is_sql = node->place->view != NULL, has_wait = node->time_use.shipped;
-    bool can_idle = row->pause_ms >= 0 && row->pause_ms < IDLE_LIMIT_MS;
-    char wait[DURATION_TEXT_SIZE], idle[DURATION_TEXT_SIZE];
+    bool has_paused = row->pause_ms >= 0;
+    char wait[DURATION_TEXT_SIZE];
     value_print_duration(round_duration_above(row->wait_ms), wait);
-    value_print_duration(round_duration_above(row->pause_ms), idle);
-    if (has_wait && is_sql) {
-        buffer_format(text, "a wait of %s, as the interval in the WATERMARK of ", wait);
-        append_table_source(graph, index, text);
-        buffer_append_text(text, node->readable ? " with AS OF a time column"
-                                 : node->waiting.table.waits
-                                     ? " (a join or group of tables does not pass it on)"
-                                     : "");
-    } else if (has_wait) {
-        buffer_format(text, "\"wait\": \"%s\"%s on this node", wait,
-                      node->readable ? " with a \"history\"" : "");
-    } else if (!can_idle) {
-        buffer_format(text,
-                      "a wait of %s, which \"idle\" cannot give: look the row up with join_table "
-                      "and its \"wait\", or write the table earlier",
-                      wait);
+    if (has_paused) {
+        append_idle(graph, index, row->pause_ms, text);
     }
-    if (can_idle) {
-        buffer_format(text, is_sql ? "%sidle = '%s' in the WITH of " : "%s\"idle\": \"%s\" on ",
-                      has_wait ? ", or " : "", idle);
-        append_table_source(graph, index, text);
+    if (graph->nodes[index].time_use.shipped) {
+        buffer_append_text(text, has_paused ? ", or " : "");
+        append_wait(graph, index, wait, text);
+    } else if (!has_paused) {
+        buffer_format(text,
+                      "a wait of %s, since the table is out of order: look the row up with "
+                      "join_table and its \"wait\", or write the table in order",
+                      wait);
     }
 }
 

@@ -700,13 +700,12 @@ uint32_t task_released_number(const struct task *task)
    earlier record may still come. That is reported as far as `idle` could have prevented it. */
 static void watch_deletion(struct instance *instance, const struct sort_item *item)
 {
-    enum { IDLE_LIMIT_MS = 3600000 };
     struct sorter *sorter = instance->sorter;
     int64_t released_ms = instance->task->sorting->releasing.time_ms;
     int64_t due_ms = sort_deletions_next(&sorter->deletions, sorter->queue).time_ms;
     if (sorter->disorder != NULL &&
         disorder_take_deletion(sorter->disorder, &item->record,
-                               due_ms - released_ms < IDLE_LIMIT_MS ? due_ms : released_ms,
+                               due_ms - released_ms < CONFIG_IDLE_LIMIT_MS ? due_ms : released_ms,
                                released_ms < sorter->deleted_ms)) {
         meters_add(instance->task->meters, sorter->disorder_slot, 1);
     }

@@ -340,7 +340,7 @@ static const struct config_key source_keys[] = {
      .type = KEY_DURATION,
      .default_text = "0ms",
      .minimum = 0,
-     .maximum = HOUR_MS,
+     .maximum = CONFIG_IDLE_LIMIT_MS,
      MEMBER(struct config_source, idle_ms),
      .summary = "when a partition has no more records: how long to wait for new ones before later "
                 "records of other partitions are processed"},
@@ -494,7 +494,7 @@ static const struct config_key repartition_keys[] = {
      .type = KEY_DURATION,
      .default_text = "0ms",
      .minimum = 0,
-     .maximum = HOUR_MS,
+     .maximum = CONFIG_IDLE_LIMIT_MS,
      MEMBER(struct config_repartition, idle_ms),
      .summary = "as in sources"},
     {0}};
