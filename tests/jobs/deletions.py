@@ -221,7 +221,7 @@ class LateChanges(Case):
         warnings = re.findall(r"level=warn.*", self.run_on(self.CHANGES, self.EVENTS))
         self.assertEqual(len(warnings), 1, warnings)
         self.assertRegex(warnings[0],
-                         rf'row "a" at time {ms(11)} came too late for a record .* needed "wait": "30s" .* pauses of the stream\.')
+                         rf'row "a" at time {ms(11)} came too late for a record .* needed "wait": "30s" .* the stream\.')
         self.expect([join(history="1m", wait="30s")], self.CHANGES, self.EVENTS, [11, 40])
 
     def test_a_late_deletion_is_found_after_a_restart(self):
