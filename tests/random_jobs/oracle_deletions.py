@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """Gives each deletion of a source with `timestamp` its place in time.
 
-A deletion stands at its own time, but not before the earlier changes of its key, and not after the later rows of its key.
+A deletion stands at its own time, but not before the earlier changes of its key, and not after its later changes.
 That place is its timestamp in the oracle. A join with `history` goes by it alone.
 
 Other nodes take a deletion no later than the next row of its partition, or when all input is idle. So the partitions and the
 pauses of a run decide where it stands within a span, and a job has one result only if nothing of its key lies in that span.
 """
+import itertools
 import math
 
 from expressions import parse
@@ -43,6 +44,8 @@ def placed(source, records):
         change = Change(source, offset, time_ms, record["arrival"])
         if record["value"] is None:
             next_ms = min(times_of_rows(records[offset:], key), default=math.inf)
+            own = (other for other in records[offset:] if other["key"] == key)
+            time_ms = min(other["timestamp_ms"] for other in itertools.takewhile(lambda other: other["value"] is None, own))
             time_ms = max(min(time_ms, next_ms), newest_ms.get(key, 0))
             ahead_ms = max(other["timestamp_ms"] for other in records[last_row.get(key, 0):offset + 1])
             change = change._replace(earliest_ms=min(time_ms, record["arrival"] - disorder_ms),
