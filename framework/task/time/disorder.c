@@ -15,6 +15,7 @@
 #include "base/hash.h"
 #include "base/try.h"
 #include "leat/json.h"
+#include "record/utf8.h"
 #include "task/table_cause.h"
 
 #include <inttypes.h>
@@ -183,12 +184,16 @@ static void warn_equal(const struct disorder *disorder, const struct last_record
         now->timestamp_ms, source_name(disorder->graph, now->source));
 }
 
-/* The inputs of a user's plugin share their keys, since it may join them in any way. */
+/* A user's plugin may join its inputs in any way, so they share their keys. */
+static bool joins_inputs(const struct graph_node *node)
+{
+    return node->time_use.keyed || (!node->time_use.shipped && node->needs_order);
+}
+
 static uint64_t hash_key(const struct disorder *disorder, const leat_record *record)
 {
-    const struct graph_node *node = disorder->node;
-    bool joins = node->time_use.keyed || (!node->time_use.shipped && node->needs_order);
-    return hash_table(record->key.data, record->key.size) + (joins ? 0 : record->input);
+    return hash_table(record->key.data, record->key.size) +
+           (joins_inputs(disorder->node) ? 0 : record->input);
 }
 
 /* The table does not cover records released before the check began. This assumes that one of those
@@ -210,9 +215,24 @@ static bool tombstone_goes_back(struct disorder *disorder, const leat_record *re
     struct last_record now = {hash_key(disorder, record),
                               larger(record->timestamp_ms, key->time_ms)};
     struct last_record last = disorder->keys[now.hash % KEYS];
-    assume_released(disorder, &last, &now, now.timestamp_ms);
-    return sort_key_source(key, &now.source) && last.hash == now.hash && !last.is_deletion &&
-           goes_back(disorder, &last, &now, time_ms, missed_ms);
+    if (!sort_key_source(key, &now.source)) {
+        return false;
+    }
+    if (last.hash == now.hash) {
+        return !last.is_deletion && goes_back(disorder, &last, &now, time_ms, missed_ms);
+    }
+    if (now.timestamp_ms >= disorder->passed_ms || !joins_inputs(disorder->node)) {
+        return false;
+    }
+    AUTO(buffer_finish) struct buffer why = {0};
+    append_reason(disorder, source_name(disorder->graph, now.source), 0, missed_ms, &why);
+    warnings_once(disorder->warnings, disorder->node->name, "late tombstone",
+                  "the tombstone of key \"%s\" at time %" PRId64
+                  " came too late for the records of "
+                  "an earlier run, if one of them has that key%s",
+                  leat_utf8_excerpt(record->key.data, record->key.size).text, now.timestamp_ms,
+                  buffer_text(&why));
+    return true;
 }
 
 /* Compares a record with the last one of its key, and remembers it. Returns whether it is out of
