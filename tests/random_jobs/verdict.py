@@ -25,6 +25,13 @@ def is_false(warning):
     return any(text in warning for text in BROKEN_CONDITION)
 
 
+def names_late_tombstone(job, warning):
+    """A sorter rightly warns of a tombstone that arrives after the time which it names."""
+    found = re.search(r'the tombstone of key ".*" at time (\d+)', warning)
+    return found and any(record["value"] is None and record["timestamp_ms"] <= int(found[1]) < record["arrival"]
+                         for records in job["records"].values() for record in records)
+
+
 def is_about_local_days(job, warning):
     """Such a warning is right only downstream of a window in a zone that is not UTC. It leaves the results as they are."""
     found = re.match(r'node "(\w+)": .*(counts 24 hours for each day|are aligned to UTC)', warning)
@@ -60,7 +67,8 @@ class Judge:
             [f"no warning of the timers of {name}" for name in self.unfinished_plugins(job) - expiring - warned]
 
     def wrong_about_late_changes(self, job, warnings):
-        return [warning for warning in warnings if LATE_CHANGE in warning and not oracle.may_come_late(job)]
+        return [warning for warning in warnings
+                if LATE_CHANGE in warning and not oracle.may_come_late(job) and not names_late_tombstone(job, warning)]
 
     def shrink(self, failure):
         return shrink(self, failure)
