@@ -165,14 +165,17 @@ bool graph_has_one_path(const struct graph *graph, uint32_t node, const int32_t 
 }
 
 /* A timed node that does not wait for its lookup table looks rows up by time, so a row must be
-   there before a record of the same timestamp. Other tables keep the order of the file. */
+   there before a record of the same timestamp. So does a join with `wait` that expires rows, for
+   the records that are too old to wait. Other tables keep the order of the file. */
 static bool feeds_versions(const struct graph *graph, uint32_t index)
 {
     const struct graph_node *node = &graph->nodes[index];
     for (uint32_t o = 0; o < node->output_count; o++) {
         for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
             const struct graph_edge *edge = &node->outputs[o].edges[e];
-            if (!edge->counts && graph->nodes[edge->node].pulls) {
+            const struct graph_node *reader = &graph->nodes[edge->node];
+            bool expires = edge->lookup && reader->time_use.shipped && reader->time_use.expires;
+            if ((!edge->counts || expires) && reader->pulls) {
                 return true;
             }
         }

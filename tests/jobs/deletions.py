@@ -120,6 +120,14 @@ class Order(Case):
         self.run_on([], [("a", 5), ("b", 6), ("a", 12), ("b", 13), ("a", 25)])
         self.assertEqual(self.found(), [1, 2, None, None, 20])
 
+    def test_a_record_that_is_too_old_to_wait_finds_a_row_of_its_own_time(self):
+        """An event that `where` drops makes it too old. The table's topic sorts after the repartition."""
+        self.define({**join({"left": "key"}, history="1m", wait="2s"), "where": {"left": "key = 'a'"}}, topic="updates")
+        self.job.produce("events", [row("b", 20), row("a", 10)])
+        self.job.produce("updates", [row("a", 10)])
+        self.job.run("--close-windows")
+        self.assertEqual(self.found(), [10])
+
     def test_a_row_that_fails_where_keeps_its_time(self):
         node = {**join(history="1m", wait="1m"), "where": {"right": f"at <> {ms(30)}"}}
         self.expect([node], [row("a", 1), row("a", 30), row("a", 20)], [("a", 25), ("a", 35)], [20, None])
