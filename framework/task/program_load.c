@@ -13,11 +13,13 @@
  */
 #include "base/bytes.h"
 #include "base/try.h"
+#include "record/extensions/notes.h"
 #include "task/dry_run.h"
 #include "task/input_end.h"
 #include "task/keyed/keyed.h"
 #include "task/program_functions.h"
 #include "task/shared.h"
+#include "topology/sql_facts.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -421,6 +423,13 @@ static void warn(const struct program *program, uint32_t sub_topology)
 
 void program_warn(const struct program *program)
 {
+    for (const struct sql_message *message = sql_first_message(program->config->sql);
+         message != NULL; message = message->next) {
+        if (message->is_warning) {
+            AUTO_FREE char *id = memory_format(WARNING_PASSES_STRICT "%s", message->text);
+            warnings_once(program->warnings, message->statement, id, "%s", message->text);
+        }
+    }
     warn(program, GRAPH_NONE);
 }
 

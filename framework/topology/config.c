@@ -85,7 +85,8 @@ static enum status parse(struct config_reader *reader, const char *text, size_t 
     const char *json = NULL;
     enum status status =
         config_is_sql(reader->file)
-            ? config_read_sql(reader, (struct bytes){(const uint8_t *)text, size}, &json, error)
+            ? config_read_sql(reader, (struct bytes){(const uint8_t *)text, size}, &json,
+                              &config->sql, error)
             : config_read_json(reader, text, size, reader->file, reader->root, error);
     if (status == STATUS_NOT_FOUND) {
         return status;
@@ -268,9 +269,11 @@ enum status config_compile(const char *file, char **json, struct error *error)
     const struct config_reader reader = {file, directory_of(&arena, file), &arena,
                                          config_node_add(&arena, NULL, NULL)};
     const char *compiled = NULL;
+    struct sql_facts *facts = NULL;
     enum status status = read_file(file, &text, error);
     if (status == STATUS_OK) {
-        status = config_read_sql(&reader, (struct bytes){text.data, text.size}, &compiled, error);
+        status = config_read_sql(&reader, (struct bytes){text.data, text.size}, &compiled, &facts,
+                                 error);
     }
     *json = status == STATUS_OK ? memory_text(compiled) : NULL;
     arena_finish(&arena);

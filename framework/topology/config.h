@@ -296,6 +296,7 @@ struct config {
     struct config_repartition *repartitions;
     struct config_sink *sinks;
     size_t source_count, operator_count, repartition_count, sink_count; /* in file order */
+    struct sql_facts *sql; /* See sql_facts.h. It is NULL for a job in JSON. */
 };
 
 /** A `--set PATH=VALUE` each; `broker` is the value of --broker or NULL. */

@@ -39,6 +39,13 @@ static void refuse(struct leat_sql_job *job, size_t offset, const char *text)
     host->has_error = true;
 }
 
+static void tell(struct leat_sql_job *job, size_t offset, bool is_warning, const char *statement,
+                 const char *text)
+{
+    (void)is_warning;
+    ensure(offset <= ((struct host *)job)->size && statement != NULL && text[0] != 0);
+}
+
 static void add_line(struct leat_sql_job *job, size_t offset, const char *view, const char *line)
 {
     struct host *host = (struct host *)job;
@@ -51,7 +58,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     char *text = strndup(size == 0 ? "" : (const char *)data, size);
     ensure(text != NULL);
     struct host host = {{text, "job", add_directory, load_functions, .refuse = refuse,
-                         .add_line = add_line, .expand = expand},
+                         .add_line = add_line, .expand = expand, .tell = tell},
                         strlen(text)};
     leat_sql_job_compile_1(&host.job);
     ensure(host.has_error != host.has_line);

@@ -139,9 +139,11 @@ static bool print_good(const struct command_line *line, const struct program *pr
         print_lines("note: ", notes);
     }
     warnings_each(program->warnings, add_warning, warnings); /* The log has shown them as text. */
-    size_t advice = 0;
+    json_t *sql_notes = describe_sql_notes(config);
+    size_t advice = json_array_size(sql_notes);
+    json_decref(sql_notes);
     warnings_each(program->warnings, count_advice, &advice);
-    size_t messages = json_array_size(warnings) - online_count - advice + json_array_size(notes);
+    size_t messages = json_array_size(warnings) - online_count + json_array_size(notes) - advice;
     bool repeatable = messages == count_repeatable(program->plan);
     bool passes = messages == count_passing(program->plan);
     if (!command_json(line)) {

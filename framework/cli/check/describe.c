@@ -9,6 +9,7 @@
 #include "cli/text.h"
 #include "plugin/parameter_secrets.h"
 #include "topology/config/keys.h"
+#include "topology/sql_facts.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -145,9 +146,21 @@ json_t *describe_text(const char *text)
     return json;
 }
 
-json_t *describe_notes(const struct program *program)
+json_t *describe_sql_notes(const struct config *config)
 {
     json_t *notes = json_array();
+    for (const struct sql_message *message = sql_first_message(config->sql); message != NULL;
+         message = message->next) {
+        if (!message->is_warning) {
+            (void)json_array_append_new(notes, describe_text(message->text));
+        }
+    }
+    return notes;
+}
+
+json_t *describe_notes(const struct program *program)
+{
+    json_t *notes = json_array(), *of_sql = describe_sql_notes(program->config);
     for (size_t i = 0; i < program->plan->finding_count; i++) {
         const struct plan_finding *note = &program->plan->findings[i];
         if (note->level == PLAN_NOTE) {
@@ -159,6 +172,8 @@ json_t *describe_notes(const struct program *program)
             free(line);
         }
     }
+    (void)json_array_extend(notes, of_sql);
+    json_decref(of_sql);
     return notes;
 }
 

@@ -13,6 +13,7 @@
 #include "task/program.h"
 #include "topology/config/sql.h"
 #include "topology/patterns.h"
+#include "topology/sql_facts.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -129,6 +130,16 @@ static enum status run_job(struct command_job *job, struct runtime_options *opti
     return status;
 }
 
+static void log_sql_notes(const struct config *config)
+{
+    for (const struct sql_message *message = sql_first_message(config->sql); message != NULL;
+         message = message->next) {
+        if (!message->is_warning) {
+            log_info("runtime", "note: %s", message->text);
+        }
+    }
+}
+
 static int run_main(const struct command_line *line)
 {
     struct error error;
@@ -167,6 +178,7 @@ static int run_main(const struct command_line *line)
     }
     if (status == STATUS_OK) {
         program_warn(job.program);
+        log_sql_notes(job.config);
     }
     if (status == STATUS_OK && http == NULL) {
         ensure(value_parse_address(job.config->http, &shown.http));

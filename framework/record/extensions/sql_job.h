@@ -31,6 +31,9 @@ struct leat_sql_job {
     /** Replaces a text by one with the values of its variables, which lasts until the compiler
      *  returns. Returns NULL, or why it could not. */
     const char *(*expand)(struct leat_sql_job *job, const char **text);
+    /** Takes a note or a warning on the statement of that name. The host drops repeated ones. */
+    void (*tell)(struct leat_sql_job *job, size_t offset, bool is_warning, const char *statement,
+                 const char *text);
 };
 
 typedef void leat_sql_job_compile(struct leat_sql_job *job);

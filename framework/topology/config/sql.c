@@ -29,6 +29,7 @@ struct compilation {
     struct buffer origins;      /* An origin for each line of the JSON. */
     struct buffer directories;  /* A pointer to each folder of plugins. */
     struct position *positions; /* One for each byte of the text, and one for its end. */
+    struct sql_facts *facts;
     struct error first_error;
     bool has_failed;
 };
@@ -96,6 +97,27 @@ static void refuse(struct leat_sql_job *job, size_t offset, const char *text)
     compilation->first_error = compilation->has_failed ? compilation->first_error : error;
     compilation->has_failed = true;
     (void)error_collect(reader->mistakes, STATUS_BAD_CONFIG, &error);
+}
+
+static void tell(struct leat_sql_job *job, size_t offset, bool is_warning, const char *statement,
+                 const char *text)
+{
+    const struct compilation *compilation = (struct compilation *)job;
+    struct arena *arena = compilation->reader->arena;
+    struct position position = compilation->positions[offset];
+    AUTO_FREE char *line = memory_format("%s:%d:%d: %s", compilation->reader->file, position.line,
+                                         position.column, text);
+    struct sql_message **link = &compilation->facts->messages;
+    for (; *link != NULL && (*link)->offset <= offset; link = &(*link)->next) {
+        if ((*link)->offset == offset && strcmp((*link)->text, line) == 0) {
+            return;
+        }
+    }
+    struct sql_message *message = config_take(arena, sizeof *message);
+    *message = (struct sql_message){*link, offset, is_warning,
+                                    config_copy(arena, statement, strlen(statement)),
+                                    config_copy(arena, line, strlen(line))};
+    *link = message;
 }
 
 static void add_line(struct leat_sql_job *job, size_t offset, const char *view, const char *line)
@@ -203,7 +225,7 @@ static enum status compile(struct compilation *compilation, size_t size, struct 
 }
 
 enum status config_read_sql(const struct config_reader *reader, struct bytes sql, const char **json,
-                            struct error *error)
+                            struct sql_facts **facts, struct error *error)
 {
     static const char byte_order_mark[] = "\xef\xbb\xbf";
     if (sql.size > LEAT_SQL_JOB_SIZE_LIMIT) {
@@ -216,10 +238,13 @@ enum status config_read_sql(const struct config_reader *reader, struct bytes sql
         strncmp(text, byte_order_mark, strlen(byte_order_mark)) == 0 ? strlen(byte_order_mark) : 0;
     const char *slash = strrchr(reader->file, '/'),
                *name = slash == NULL ? reader->file : slash + 1;
+    *facts = config_take(reader->arena, sizeof **facts);
     struct compilation compilation = {
         {text + skipped, config_copy(reader->arena, name, strlen(name) - strlen(ending)),
-         add_directory, load_functions, .refuse = refuse, .add_line = add_line, .expand = expand},
+         add_directory, load_functions, .refuse = refuse, .add_line = add_line, .expand = expand,
+         .tell = tell},
         reader,
+        .facts = *facts,
         .positions = list_positions(text + skipped, sql.size - skipped)};
     enum status status = compile(&compilation, sql.size - skipped, error);
     *json = config_copy(reader->arena, (const char *)compilation.json.data, compilation.json.size);

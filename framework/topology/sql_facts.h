@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the compiler of a job in SQL tells beside the topology file. It lives as long as the config.
+ */
+#ifndef LEAT_TOPOLOGY_SQL_FACTS_H
+#define LEAT_TOPOLOGY_SQL_FACTS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+/** A note or warning on a job that may be right, so it passes `check --strict`. */
+struct sql_message {
+    struct sql_message *next;
+    size_t offset; /* The list is in the order of the file. */
+    bool is_warning;
+    const char *statement; /* This is the name of the source, view, operator or sink. */
+    const char *text;      /* It begins with the file, line and column. */
+};
+
+struct sql_facts {
+    struct sql_message *messages;
+};
+
+/** Takes NULL, which a job in JSON has. */
+static inline const struct sql_message *sql_first_message(const struct sql_facts *facts)
+{
+    return facts == NULL ? NULL : facts->messages;
+}
+
+#endif
