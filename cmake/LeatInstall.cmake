@@ -40,13 +40,27 @@ write_basic_package_version_file(leat-config-version.cmake COMPATIBILITY AnyNewe
     ARCH_INDEPENDENT)
 install(FILES "${CMAKE_CURRENT_BINARY_DIR}/install/leat-config.cmake"
     "${CMAKE_CURRENT_BINARY_DIR}/leat-config-version.cmake" DESTINATION ${leat_cmake_dir})
-# The paths of leat.pc begin at that file, so that they are also right after `cmake --install --prefix`.
-cmake_path(RELATIVE_PATH CMAKE_INSTALL_PREFIX BASE_DIRECTORY "${CMAKE_INSTALL_FULL_LIBDIR}/pkgconfig"
-    OUTPUT_VARIABLE leat_pc_to_prefix)
 cmake_path(APPEND leat_pc_includedir "\${prefix}" "${CMAKE_INSTALL_INCLUDEDIR}")
 cmake_path(APPEND leat_pc_libdir "\${prefix}" "${CMAKE_INSTALL_LIBDIR}")
-configure_file(cmake/leat.pc.in leat.pc @ONLY)
-install(FILES "${CMAKE_CURRENT_BINARY_DIR}/leat.pc" DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
+set(leat_pc_files leat.pc)
+if(TARGET leat_testing_bundle)
+    list(APPEND leat_pc_files leat-testing.pc)
+endif()
+if(LEAT_RUNTIME) # The portable archive brings LMDB and jansson.
+    set(leat_pc_runtime "-L\${libdir}/leat/runtime/lib -Wl,-rpath,\${libdir}/leat/runtime/lib")
+endif()
+# The system looks in its own folder of libraries, such as lib64, and the manual names lib/pkgconfig.
+set(leat_pc_folders lib/pkgconfig ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
+list(REMOVE_DUPLICATES leat_pc_folders)
+foreach(folder ${leat_pc_folders})
+    # The paths begin at the file itself, so that they are also right after `cmake --install --prefix`.
+    cmake_path(ABSOLUTE_PATH folder BASE_DIRECTORY "${CMAKE_INSTALL_PREFIX}" OUTPUT_VARIABLE full_folder)
+    cmake_path(RELATIVE_PATH CMAKE_INSTALL_PREFIX BASE_DIRECTORY "${full_folder}" OUTPUT_VARIABLE leat_pc_to_prefix)
+    foreach(file ${leat_pc_files})
+        configure_file(cmake/${file}.in install/${folder}/${file} @ONLY)
+        install(FILES "${CMAKE_CURRENT_BINARY_DIR}/install/${folder}/${file}" DESTINATION ${folder})
+    endforeach()
+endforeach()
 install(PROGRAMS scripts/new-operator DESTINATION ${CMAKE_INSTALL_DATADIR}/leat)
 install(DIRECTORY scripts/new-operator.d DESTINATION ${CMAKE_INSTALL_DATADIR}/leat)
 

@@ -13,6 +13,8 @@ function(leat_add_operator name)
         set_target_properties(${name} PROPERTIES
             LIBRARY_OUTPUT_DIRECTORY "${LEAT_OPERATOR_OUTPUT_DIRECTORY}")
     endif()
+    # A static library's names stay visible, so a library of the host could replace them without this.
+    target_link_options(${name} PRIVATE -Wl,-Bsymbolic)
     # A typo in a call is a link error; the sanitizers' runtime lives in the executable (clang).
     if(NOT LEAT_SANITIZE)
         target_link_options(${name} PRIVATE -Wl,-z,defs)

@@ -14,7 +14,7 @@
 /** Two arrays of texts. */
 struct advice_texts {
     json_t *warnings;
-    json_t *hints; /* These settings cost only time, so they never change an exit code. */
+    json_t *hints; /* The job may be right with these, so they never change an exit code. */
 };
 
 /** Appends a text for each such setting. It adds nothing for the embedded

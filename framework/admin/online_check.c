@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/online_check.h"
 
+#include "admin/output_keys.h"
 #include "base/try.h"
 #include "engine/setup/prepare.h"
 #include "engine/setup/settings.h"
@@ -103,6 +104,7 @@ enum status online_check(const struct program *program, struct error_list *mista
     topics.compatibility = (struct compatibility){0};
     prepare_finish(&topics);
     if (status == STATUS_OK) {
+        output_keys_check(program->graph, broker, advice.hints);
         status = advice_give(program, broker, advice, error);
     }
     broker_close(broker);

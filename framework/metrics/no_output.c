@@ -81,7 +81,7 @@ static void append_counted(struct buffer *out, int64_t count, const char *one, c
 static void explain_timers(const struct graph_node *planned, const struct open_timers *timers,
                            struct buffer *out)
 {
-    bool windows = node_has_windows(planned);
+    bool windows = node_has_waiting_results(planned) && !node_has_own_timers(planned);
     buffer_append_text(out, timers->incomplete ? "at least " : "");
     append_counted(out, timers->event_time, windows ? "window is open" : "timer has not fired",
                    windows ? "windows are open" : "timers have not fired");
@@ -130,7 +130,7 @@ static void explain_operator(const struct graph *graph, const struct graph_node 
     } else if (node->sort_waiting > 0) {
         append_counted(out, node->sort_waiting, "record waits", "records wait");
         buffer_append_text(out, " in its sorter for the watermark");
-    } else if (joins && !(node_has_windows(planned) && node->timers.event_time > 0)) {
+    } else if (joins && !(node_has_waiting_results(planned) && node->timers.event_time > 0)) {
         explain_join(node, out);
     } else if (node->timers.event_time > 0) {
         buffer_append_text(out, joins ? "nothing joined, " : "");

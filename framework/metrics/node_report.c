@@ -136,7 +136,7 @@ static void fill_row(const struct node_report *report, uint32_t index, struct bu
     for (int c = 0; c < NUMBER_COLUMNS; c++) {
         text_print_count(&cells[NAME_COLUMN + 1 + c], numbers.values[c]);
     }
-    if (!node_has_windows(planned)) {
+    if (!node_has_waiting_results(planned)) {
         return;
     }
     text_print_count(&cells[WINDOWS_COLUMN], timers->event_time);
@@ -164,6 +164,20 @@ static void print_row(struct buffer cells[COLUMNS], const size_t widths[COLUMNS]
     buffer_append_text(out, "\n");
 }
 
+static const char *heading_of(const struct graph *graph, int column)
+{
+    bool timers = false, windows = false;
+    for (uint32_t i = 0; i < graph->node_count; i++) {
+        bool own = node_has_own_timers(&graph->nodes[i]);
+        timers |= own;
+        windows |= !own && node_has_waiting_results(&graph->nodes[i]);
+    }
+    if (timers && column == WINDOWS_COLUMN) {
+        return windows ? "open windows or timers" : "timers";
+    }
+    return timers && column == CLOSE_COLUMN ? "next due" : headings[column];
+}
+
 void node_report_print(const struct node_report *report, struct buffer *out)
 {
     const struct graph *graph = report->graph;
@@ -171,7 +185,7 @@ void node_report_print(const struct node_report *report, struct buffer *out)
         memory_allocate(((size_t)graph->node_count + 1) * COLUMNS * sizeof *cells);
     size_t rows = 1;
     for (int c = 0; c < COLUMNS; c++) {
-        buffer_append_text(&cells[c], headings[c]);
+        buffer_append_text(&cells[c], heading_of(graph, c));
     }
     for (uint32_t i = 0; i < graph->node_count; i++) {
         if (is_listed(report, graph->order[i])) {
@@ -190,12 +204,12 @@ void node_report_print(const struct node_report *report, struct buffer *out)
     }
 }
 
-static void append_windows(const struct open_timers *timers, struct buffer *line)
+static void append_waiting(const struct open_timers *timers, bool own, struct buffer *line)
 {
-    buffer_format(line, " open_windows=%" PRId64 "%s", timers->event_time,
+    buffer_format(line, " %s=%" PRId64 "%s", own ? "timers" : "open_windows", timers->event_time,
                   timers->incomplete ? "+" : "");
     if (timers->next_ms != INT64_MAX) {
-        buffer_append_text(line, " next_close=");
+        buffer_append_text(line, own ? " next_due=" : " next_close=");
         text_print_time(line, timers->next_ms);
     }
     if (timers->next_ms != INT64_MAX && timers->watermark_ms >= 0) {
@@ -222,8 +236,9 @@ void node_report_log(const struct node_report *report)
                               numbers.values[c]);
             }
         }
-        if (node_has_windows(&graph->nodes[index])) {
-            append_windows(&report->nodes[index].timers, &line);
+        if (node_has_waiting_results(&graph->nodes[index])) {
+            append_waiting(&report->nodes[index].timers, node_has_own_timers(&graph->nodes[index]),
+                           &line);
         }
         log_info("nodes", "%s", buffer_text(&line));
     }

@@ -35,9 +35,14 @@ static inline int64_t node_results(const struct node_figures *node)
     return node->counts[METER_OUT] - node->counts[METER_UNREAD];
 }
 /** Whether the timers of a node are windows, or results that wait like those of a window. */
-static inline bool node_has_windows(const struct graph_node *node)
+static inline bool node_has_waiting_results(const struct graph_node *node)
 {
     return node->kind == GRAPH_OPERATOR && node->has_timers && node->time_use.releases;
+}
+/** Whether a user's code sets the node's timers, so that no text calls them windows. */
+static inline bool node_has_own_timers(const struct graph_node *node)
+{
+    return graph_has_event_timers(node) && (!node->time_use.shipped || node->time_use.user_timers);
 }
 
 /** Appends a table with a heading and one row for each node. Each line ends with a newline. */

@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "plugin/catalogue.h"
 #include "plugin/descriptor.h"
+#include "plugin/loaded_files.h"
 
 #include <dlfcn.h>
 #include <errno.h>
@@ -119,8 +120,8 @@ static const char *fix_of_loading(const char *why)
         {"undefined symbol: __asan", "it was built with a sanitizer, which the program needs too"},
         {"undefined symbol: ", "add the source file or the library with that symbol to the end of "
                                "the cc line"},
-        {"only ET_DYN", "build it with -shared -fPIC, and without -c"},
-        {"executable", "build it with -shared -fPIC"},
+        {"only ET_DYN", "build it with -shared -fPIC -Wl,-Bsymbolic, and without -c"},
+        {"executable", "build it with -shared -fPIC -Wl,-Bsymbolic"},
         {"cannot open shared object", "install that library, or add its folder to LD_LIBRARY_PATH"},
     };
     for (size_t i = 0; i < sizeof fixes / sizeof *fixes; i++) {
@@ -128,7 +129,8 @@ static const char *fix_of_loading(const char *why)
             return fixes[i].fix;
         }
     }
-    return "build it for this machine, with cc -shared -fPIC or with leat_add_operator";
+    return "build it for this machine, with cc -shared -fPIC -Wl,-Bsymbolic or with "
+           "leat_add_operator";
 }
 
 static enum status open_file(struct plugin *plugin, struct error *error)
@@ -145,6 +147,7 @@ static enum status open_file(struct plugin *plugin, struct error *error)
                          "operator %s: cannot be loaded: %s; %s", plugin->file, why,
                          fix_of_loading(why));
     }
+    loaded_files_add(plugin->file);
     void *symbol = dlsym(plugin->handle, "leat_operator_entry");
     void *outlet = dlsym(plugin->handle, "leat_outlet_entry");
     void *functions = dlsym(plugin->handle, "leat_functions_entry");
@@ -167,8 +170,8 @@ static enum status open_file(struct plugin *plugin, struct error *error)
     }
     return error_set(error, STATUS_BAD_CONFIG, ERROR_OPERATOR,
                      "operator %s: not an operator: it exports no leat_operator_entry; end the "
-                     "source with LEAT_KEYED_OPERATOR (leat/keyed.h), or define "
-                     "that function with LEAT_EXPORT (leat/operator.h). Functions for SQL need "
+                     "source with LEAT_KEYED_OPERATOR (leat/keyed.h), or with "
+                     "LEAT_OPERATOR (leat/operator.h). Functions for SQL need "
                      "LEAT_FUNCTIONS (leat/function.h)",
                      plugin->file);
 }

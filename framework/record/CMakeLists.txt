@@ -3,7 +3,7 @@
 add_library(leat_json STATIC
     base64.c partitioner.c sql_lexer.c utf8.c
     json/json.c json/json_escape.c json/json_layouts.c json/json_writer.c json/number.c json/path.c json/picks.c
-        json/print.c json/similar.c
+        json/checked.c json/print.c json/similar.c
     net/loopback.c
     regex/automaton.c regex/backtrack.c regex/parse_posix.c regex/perl_syntax.c regex/posix.c regex/program.c
         regex/tree.c

@@ -108,14 +108,14 @@ static void print_windows(struct page *page)
     family(page, "leat_open_windows", "gauge",
            "Windows of a node that are open in the tasks here.");
     for (uint32_t n = 0; n < graph->node_count; n++) {
-        if (node_has_windows(&graph->nodes[n])) {
+        if (node_has_waiting_results(&graph->nodes[n])) {
             integer(page, "node", graph->nodes[n].name, nodes[n].timers.event_time);
         }
     }
     family(page, "leat_next_close_seconds", "gauge",
            "Watermark at which the first open window of a node closes, as Unix time.");
     for (uint32_t n = 0; n < graph->node_count; n++) {
-        if (node_has_windows(&graph->nodes[n]) && nodes[n].timers.next_ms != INT64_MAX) {
+        if (node_has_waiting_results(&graph->nodes[n]) && nodes[n].timers.next_ms != INT64_MAX) {
             series(page, "", "node", graph->nodes[n].name);
             buffer_format(page->out, "} %.3f\n", (double)nodes[n].timers.next_ms / 1000);
         }

@@ -159,8 +159,9 @@ static void put_nodes(struct buffer *out, const struct view *view)
         }
         put_counts(out, view->report.nodes[graph->order[i]].counts);
         buffer_format(out, ",\"busy\":%.3f", node->busy);
-        if (node_has_windows(planned)) {
+        if (node_has_waiting_results(planned)) {
             put_windows(out, &view->report.nodes[graph->order[i]].timers);
+            buffer_append_text(out, node_has_own_timers(planned) ? ",\"own_timers\":true" : "");
         }
         put_event_time(out, view, graph->order[i]);
         if (node->reads) {

@@ -173,6 +173,10 @@ static leat_status host_fail(leat_context *context, leat_status status, const ch
 
 static leat_status host_fail_checked(leat_context *context, leat_status status, const char *text)
 {
+    if (text == NULL) {
+        instance_of(context)->failed_call = "leat_json_read";
+        return status;
+    }
     (void)host_fail(context, status, text);
     instance_of(context)->failed_call = status == LEAT_OK ? NULL : "leat_fail";
     return status;

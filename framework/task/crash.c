@@ -4,6 +4,7 @@
 #include "task/crash.h"
 
 #include "leat/version.h"
+#include "plugin/loaded_files.h"
 #include "task/task.h"
 #include "task/time/sorting.h"
 #include "task/work.h"
@@ -204,7 +205,15 @@ static void report_signal(int number, siginfo_t *info, void *context)
     struct line line = {.size = 0};
     bool sent = info->si_code <= 0; /* The signal came from abort, raise or kill. */
     (void)context;
-    if (!add_operator(&line, number) && !sent) { /* A caller of abort prints its own reason. */
+    const char *overwritten = loaded_files_find_overwritten();
+    if (overwritten != NULL) {
+        add(&line, "topology:");
+        add_signal(&line, number);
+        add(&line, " after the plugin ");
+        add(&line, overwritten);
+        add(&line, " was overwritten while it was loaded; start the job again, and replace such a "
+                   "file with mv or install, not with cp\n");
+    } else if (!add_operator(&line, number) && !sent) { /* A caller of abort prints its reason. */
         add(&line, "topology:");
         add_signal(&line, number);
         add(&line, " outside the callbacks of operators; unless your own code did that, it is a "

@@ -2,6 +2,7 @@
 #include "task/guards.h"
 
 #include "plugin/descriptor.h"
+#include "record/extensions/notes.h"
 #include "task/work.h"
 
 #include <stdio.h>
@@ -32,6 +33,13 @@ void instance_warn_of_ignored_failure(struct instance *instance)
         warnings_once(program->warnings, instance->graph_node->name, "fail_without_return",
                       "a callback has called leat_fail (%s) and then returned LEAT_OK, so nothing "
                       "has failed; write \"return leat_fail(...)\", or call leat_reject",
+                      instance->fail_text);
+    } else if (strcmp(call, "leat_json_read") == 0) {
+        warnings_once(program->warnings, instance->graph_node->name,
+                      WARNING_PASSES_STRICT "ignored_json",
+                      "leat_json_read or leat_json_object has failed (%s), but the callback has "
+                      "ignored that and returned LEAT_OK; return its status, or call "
+                      "leat_json_find if such values are expected",
                       instance->fail_text);
     } else {
         warnings_once(program->warnings, instance->graph_node->name, "ignored_failure",

@@ -14,6 +14,7 @@
  * `topology try` does the same for a user's plugins. There the last expired loans are freed late,
  * or malloc would hand their memory out again, and a stale pointer would find plausible bytes.
  */
+#include "task/shared_offsets.h"
 #include "task/task.h"
 
 #include <stdlib.h>
@@ -142,6 +143,10 @@ static leat_status process_exactly(void *self, leat_context *context, const leat
     struct loans *loans = &instance->loans;
     const leat_bytes read = instance->task->shared.value;
     leat_record exact = *record;
+    /* Only `try` has a quarantine. An operator with batches has seen the offset in `prepare`. */
+    if (loans->quarantine != NULL && instance->answers == NULL) {
+        exact.offset = shared_offsets_imitate(instance->task->program, record);
+    }
     exact.key = lend(loans, &loans->exact, 0, loans_copy(record->key))->bytes;
     if (!instance->task->exact_loans || record->value.data != read.data ||
         record->value.size != read.size) {

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "task/program_functions.h"
 
+#include "base/log.h"
 #include "base/try.h"
-#include "plugin/plugin.h"
+#include "plugin/collisions.h"
 
 #include <string.h>
 
@@ -25,6 +26,10 @@ static enum status add_rows(const struct plugin *plugin, const struct place *pla
                                    plugin->file, plugin->functions[f].name);
             }
         }
+    }
+    AUTO_FREE char *collisions = collisions_describe(plugin);
+    if (collisions != NULL) {
+        log_warn("plugin", "%s", collisions);
     }
     size_t size = plugin->function_count * sizeof *plugin->functions;
     functions->rows =

@@ -13,6 +13,7 @@
  */
 #include "base/bytes.h"
 #include "base/try.h"
+#include "plugin/collisions.h"
 #include "record/extensions/notes.h"
 #include "task/dry_run.h"
 #include "task/input_end.h"
@@ -428,6 +429,17 @@ void program_warn(const struct program *program)
         if (message->is_warning) {
             AUTO_FREE char *id = memory_format(WARNING_PASSES_STRICT "%s", message->text);
             warnings_once(program->warnings, message->statement, id, "%s", message->text);
+        }
+    }
+    const struct config *config = program->config;
+    for (size_t i = 0; i < plugin_node_count(config); i++) {
+        AUTO_FREE char *text =
+            program->plugins[i] == NULL ? NULL : collisions_describe(program->plugins[i]);
+        if (text != NULL) {
+            const char *name = i < config->operator_count
+                                   ? config->operators[i].name
+                                   : config->sinks[i - config->operator_count].name;
+            warnings_once(program->warnings, name, WARNING_PASSES_STRICT "collisions", "%s", text);
         }
     }
     warn(program, GRAPH_NONE);

@@ -105,6 +105,19 @@ leat_status leat_json_read(leat_context *ctx, leat_bytes value, leat_json_field 
 bool leat_json_next(leat_bytes container, size_t *at, leat_json_field *name,
                     leat_json_field *value);
 
+/** An operator's calls of leat_json_read and leat_json_object go to these two. The node then warns
+ *  of a field that no record has, and of a callback that returns LEAT_OK after a value was neither
+ *  null nor an object. Code that expects such values calls leat_json_find, or defines
+ *  LEAT_HANDLES_FAILURES before it includes Leat's headers. */
+leat_status leat_json_read_checked(leat_context *ctx, leat_bytes value, leat_json_field *fields,
+                                   size_t count);
+leat_status leat_json_object_checked(leat_context *ctx, leat_bytes value, leat_json_field *fields,
+                                     size_t count);
+#ifndef LEAT_HANDLES_FAILURES
+#define leat_json_read leat_json_read_checked
+#define leat_json_object leat_json_object_checked
+#endif
+
 /* ---- Numbers, with any exponent and any count of digits ---- */
 
 /** Whether all of the text is one JSON number. The two functions below also take "007". */

@@ -33,7 +33,8 @@
  * otherwise.
  *
  * **Linking.** An operator links against nothing: the host hands it a table of functions through
- * the context. It exports one symbol, leat_operator_entry. 64-bit platforms only.
+ * the context. It exports one symbol, leat_operator_entry. 64-bit platforms only. Link it with
+ * -Wl,-Bsymbolic, or a library of the host replaces each global name that both have.
  *
  * Compiles as C11 and as C++17. The change log of the ABI stands at the end of this file.
  */
@@ -256,7 +257,8 @@ typedef struct leat_host {
     leat_bytes (*prepared)(leat_context *);
     leat_status (*outlet_reject)(leat_context *, size_t index, const char *text);
     /* Since 0.5. */
-    /** As `fail`, but the node warns if the callback then returns LEAT_OK. */
+    /** As `fail`, but the node warns if the callback then returns LEAT_OK. Since 0.6, leat/json.h
+     *  passes NULL after its own call of `fail`. */
     leat_status (*fail_checked)(leat_context *, leat_status status, const char *text);
     const struct leat_keyed_host *(*keyed)(leat_context *);
     /** leat/json.h reports each use of a field, so that one which no record has gets a warning. */
@@ -369,6 +371,18 @@ enum { LEAT_KIND_KEYED = 1, LEAT_KIND_SHIPPED = 2 };
 
 /** The one symbol that a plugin exports. Any thread; always the same pointer. */
 LEAT_EXPORT const leat_operator *leat_operator_entry(void);
+
+#ifndef __cplusplus /* leat/operator.hpp has the macro for C++, where it also catches exceptions. */
+/** Defines the plugin's one operator, and leat_operator_entry. Its arguments are designated members
+ *  of leat_operator from `name` on: LEAT_OPERATOR(.name = "mine", .process = process); */
+#define LEAT_OPERATOR(...)                                                                         \
+    static const leat_operator leat_written_descriptor = {LEAT_OPERATOR_HEAD, __VA_ARGS__};        \
+    const leat_operator *leat_operator_entry(void)                                                 \
+    {                                                                                              \
+        return &leat_written_descriptor;                                                           \
+    }                                                                                              \
+    struct leat_operator
+#endif
 
 /* ---- Parameters: in init only -------------------------------------------------------------- */
 
@@ -886,6 +900,7 @@ static inline void leat_report_key(leat_context *ctx, leat_bytes key, leat_key_u
  *        after a write that was refused, gives a warning. leat_declare_split, LEAT_PORT_ANY_KEY.
  *        leat_secret_read, leat_secret_run. leat_outlet_is_probing, leat_outlet_skip_probe,
  *        leat_outlet_declare_appends, leat_outlet_declare_advice.
- *   0.6  leat_is_deletion, leat_partition_time.
+ *   0.6  LEAT_OPERATOR in C. leat_json_read and leat_json_object warn of ignored failures.
+ *        leat_is_deletion, leat_partition_time.
  */
 #endif

@@ -386,6 +386,8 @@ def check_write_an_operator(work, binary):
     new = "topology new"
     run_shell(f"{new} some-name && ! {new} some-name && ! {new} test && ! {new} Some && ! {new}", work, binary)
     assert "0 tests failed out of 2" in run_shell(readme_commands(work / "some-name" / "README.md"), work / "some-name", binary)
+    [line] = re.findall(r"`(cc test_mine.*?)`", page)
+    run_shell(f"{new} mine && cd mine && {line} && ./test_mine", work, binary)
 
 
 def check_write_an_outlet(work, binary):

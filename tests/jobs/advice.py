@@ -18,6 +18,7 @@ SCRIPT, PREPARING = DECLARING.with_name("script.so"), DECLARING.with_name("prepa
 LISTING = DECLARING.with_name("listing_first.so")
 LOCAL = {"sources": {"a": {"timestamp": "at", "timestamp_zone": "Asia/Kolkata"}}}
 LOCAL_DAYS = {"size": "1d", "time_zone": "Europe/Berlin"}
+ANY_KEY = {"input_flags": 32}
 ALARMS = DECLARING.with_name("alarms.so")
 
 
@@ -66,6 +67,11 @@ CASES = [
     setting("mixed_table", 'in place of "ttl"', REKEYED | {"j": lookup("k", TTL, by=BOTH)}, "j", params=HISTORY),
     Case("lookup_repartition", 'replace it with "by"', {"top": {"repartitions": {"r": {"from": "b"}}}, "j": lookup("r", HISTORY)},
          {"top": None, "j": lookup("b", HISTORY, by={"right": "key"})}),
+    *(Case("lookup_repartition", 'give both inputs "by"',
+           {"top": {"repartitions": {"r": {"from": "b"} | way}}, "j": lookup("r", HISTORY)},
+           {"top": None, "j": lookup("b", HISTORY, by=BOTH)}) for way in ({"partition": "all"}, {"partitioner": "crc32"})),
+    Case("partial_table", '"partition": "all"', {"n": node(DECLARING, "a", ANY_KEY, by="x")},
+         {"top": {"repartitions": {"r": {"from": "a", "partition": "all"}}}, "n": node(DECLARING, "r", ANY_KEY)}),
     setting("small_batches", '"by": "key" on "h"', {"k": keyed("a"), "h": node("http_lookup", "k", LOOKUP)}, "h", by="key"),
     setting("small_batches", "its sorter releases", {"h": node(PREPARING, ["a", "b"], order="time")}, "h", by="key"),
     setting("looped_table", 'the other inputs "by"', {"j": lookup("a", HISTORY, by={"right": "key"})}, "j", by=BOTH),

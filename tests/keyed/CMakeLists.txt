@@ -9,6 +9,7 @@ leat_add_test(keyed SOURCES commands.c LINK leat_testing)
 leat_add_script_test(engine_keyed LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/jobs.py" Time Versions Reading)
 leat_add_script_test(engine_keyed_large LABEL engine prove TIMEOUT 600 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/jobs.py" Large)
 leat_add_script_test(engine_guards LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/guards.py")
+leat_add_script_test(engine_authors LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/authors.py")
 if(NOT LEAT_SANITIZE) # ASan in a C program cannot intercept a throw of a C++ library that is loaded later.
     leat_add_script_test(engine_cpp LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/bindings.py" Cpp)
 endif()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Builds a plugin from source text, with the command line that the README gives."""
+"""Builds a plugin from source text, with only the options that a test gives."""
 import subprocess
 
 import harness

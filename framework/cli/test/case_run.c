@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/test/case_run.h"
 
+#include "base/try.h"
 #include "base/value.h"
 #include "cli/json_text.h"
+#include "cli/test/static_watch.h"
 #include "cli/text.h"
 #include "topology/patterns.h"
 
@@ -314,7 +316,8 @@ static void compare_step(const struct case_run *run, struct step *step)
 
 /* Does what the line asks for. Without a timestamp a record has the present time, as from a
  * broker. */
-static leat_status take_step(const struct case_run *run, const struct case_line *line)
+static leat_status take_step(const struct case_run *run, const struct case_line *line,
+                             const struct static_watch *watch)
 {
     const struct record_input *input = &line->record;
     const leat_record record = {
@@ -325,10 +328,14 @@ static leat_status take_step(const struct case_run *run, const struct case_line 
         .timestamp_ms = line->has_time ? input->timestamp_ms : leat_driver_wall_time(run->driver),
     };
     run->driver->undated = !line->has_time;
+    static_watch_begin_step(watch);
     leat_status status = line->kind == CASE_TO ? leat_driver_send(run->driver, line->topic, &record)
                          : line->kind == CASE_WAIT ? leat_driver_advance(run->driver, line->wait_ms)
                          : line->kind == CASE_CLOSE ? driver_close_windows(run->driver)
                                                     : leat_driver_restart(run->driver);
+    if (line->kind != CASE_RESTART) {
+        static_watch_end_step(watch);
+    }
     return status == LEAT_OK && run->restart_between ? leat_driver_restart(run->driver) : status;
 }
 
@@ -364,9 +371,22 @@ static void bless(struct case_run *run, const struct step *step)
     }
 }
 
+static bool has_restart(const struct case_run *run)
+{
+    bool has = run->restart_between;
+    for (size_t i = 0; i < run->steps->count; i++) {
+        has |= run->steps->lines[i].kind == CASE_RESTART;
+    }
+    return has;
+}
+
 void case_run(struct case_run *run)
 {
     const struct case_steps *steps = run->steps;
+    AUTO(static_watch_finish) struct static_watch watch = {0};
+    if (has_restart(run)) {
+        static_watch_init(&watch, run->driver->program);
+    }
     size_t next;
     for (size_t i = 0; i < steps->count && !run->stopped; i = next) {
         struct step step = {.lines = &steps->lines[i]};
@@ -376,7 +396,7 @@ void case_run(struct case_run *run)
         step.count = next - i;
         size_t before = run->driver->output_count;
         if (step.lines->kind != CASE_NOTE) {
-            run->stopped = take_step(run, step.lines) != LEAT_OK;
+            run->stopped = take_step(run, step.lines, &watch) != LEAT_OK;
         }
         collect(run->driver, before, &step);
         if (!run->stopped) {

@@ -4,14 +4,13 @@
 #include "base/log.h"
 #include "broker/pack.h"
 #include "engine/packs/peers.h"
-#include "record/extensions/notes.h"
+#include "task/shared_offsets.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 enum {
     BATCH_OVERHEAD = 256, /* A topic's limit also counts the broker's own fields. */
-    FIRST_ABI_WITH_PACKS = 4,
     FIRST_PAUSE_US = 500000,
     LONGEST_PAUSE_US = 8000000
 };
@@ -43,26 +42,6 @@ struct packer {
     uint64_t unpacked_work;   /* So many records and timers go without packs after a refusal. */
 };
 
-/* The records of a pack share an offset. SQL that reads it, and a plugin from before there were
-   packs, may rely on it to tell records apart. */
-static bool needs_own_offsets(const struct program *program, const struct graph_topic *topic)
-{
-    for (uint32_t i = 0; i < program->graph->node_count; i++) {
-        if ((program->graph->nodes[i].flags & NODE_READS_POSITION) != 0) {
-            return true;
-        }
-    }
-    const struct graph_sub_topology *sub = &program->graph->sub_topologies[topic->sub_topology];
-    for (uint32_t i = 0; i < sub->node_count; i++) {
-        const struct graph_node *node = &program->graph->nodes[sub->nodes[i]];
-        if (node->kind == GRAPH_OPERATOR &&
-            program->plugins[node->config_index]->descriptor.abi_version < FIRST_ABI_WITH_PACKS) {
-            return true;
-        }
-    }
-    return false;
-}
-
 struct packer *packer_create(struct environment *env, struct packer_sender sender)
 {
     struct packer *packer = memory_allocate(sizeof *packer);
@@ -70,8 +49,7 @@ struct packer *packer_create(struct environment *env, struct packer_sender sende
                               memory_allocate(env->graph->topic_count * sizeof *packer->topics)};
     for (uint32_t t = 0; t < env->graph->topic_count; t++) {
         const struct graph_topic *topic = &env->graph->topics[t];
-        packer->topics[t].undescribed =
-            topic->role == TOPIC_REPARTITION && !needs_own_offsets(env->options.program, topic);
+        packer->topics[t].undescribed = shared_offsets_allowed(env->options.program, topic);
         packer->wanted = packer->wanted || packer->topics[t].undescribed;
     }
     return packer;

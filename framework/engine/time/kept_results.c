@@ -6,6 +6,7 @@
 #include "base/try.h"
 #include "engine/time/fetch.h"
 #include "task/time/holds.h"
+#include "topology/by_advice.h"
 
 #include <inttypes.h>
 
@@ -116,8 +117,11 @@ void kept_results_look(struct kept_results *kept, struct task *task, int64_t now
         by_hold = by_hold == NULL && is_kept_by_hold(instance) ? instance : by_hold;
     }
     if (has_stalled(&kept->by_partition_ms, by_partition, now_ms)) {
-        late_warn_quiet(task->program->warnings, by_partition->graph_node,
-                        by_partition->plugin->input_count, task->partition);
+        AUTO(buffer_finish) struct buffer fix = {0};
+        by_advice_append(task->program->graph, by_partition->node, by_partition->plugin->inputs,
+                         by_partition->plugin->input_count, &fix);
+        late_warn_quiet(task->program->warnings, by_partition->graph_node, buffer_text(&fix),
+                        task->partition);
     }
     if (has_stalled(&kept->by_hold_ms, by_hold, now_ms)) {
         warn_of_hold(by_hold);

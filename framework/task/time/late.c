@@ -14,6 +14,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/try.h"
+#include "metrics/node_report.h"
 #include "record/utf8.h"
 #include "task/table_cause.h"
 
@@ -402,16 +403,14 @@ int64_t late_note_watermark(struct late *late, uint32_t node, int64_t watermark)
     return atomic_load(&late->nodes[node].watermark);
 }
 
-void late_warn_quiet(struct warnings *warnings, const struct graph_node *node, uint32_t input_count,
+void late_warn_quiet(struct warnings *warnings, const struct graph_node *node, const char *fix,
                      int32_t partition)
 {
     warnings_once(warnings, node->name, "kept by a quiet partition",
                   "partition %" PRId32 " is quiet, and has kept results back for a minute although "
-                  "other partitions are past their time; set \"by\": %s on \"%s\". An application "
+                  "other partitions are past their time; set %s. An application "
                   "that has state needs a reset for that",
-                  partition,
-                  input_count > 1 ? "{\"left\": \"key\", \"right\": \"key\"}" : "\"key\"",
-                  node->name);
+                  partition, fix);
 }
 
 bool late_is_first_pause(struct late *late, uint32_t node)
@@ -452,7 +451,7 @@ static void warn_of_timers(const struct graph_node *node, int64_t count, const c
 
 void late_warn_open(const struct graph_node *node, int64_t timers, int64_t wall_timers)
 {
-    if (timers > 0 && node->time_use.keyed && node->time_use.releases) {
+    if (timers > 0 && node_has_own_timers(node) && node->time_use.releases) {
         warn_of_timers(node, timers,
                        "a timer fires once newer records pass its time. If the input is complete, "
                        "run again with --until-end --close-windows");

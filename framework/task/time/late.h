@@ -40,7 +40,7 @@ void late_warn_backlog(struct late *late, struct warnings *warnings, uint32_t no
 int64_t late_note_watermark(struct late *late, uint32_t node, int64_t watermark);
 /** Warns that a partition without new records has held a result back for a minute, while other
  *  tasks are past its time. */
-void late_warn_quiet(struct warnings *warnings, const struct graph_node *node, uint32_t input_count,
+void late_warn_quiet(struct warnings *warnings, const struct graph_node *node, const char *fix,
                      int32_t partition);
 /** Returns true to the first task that finds the node's results waiting for idle input. */
 bool late_is_first_pause(struct late *late, uint32_t node);

@@ -2,7 +2,9 @@
 #include "topology/plan/findings.h"
 
 #include "base/bytes.h"
+#include "base/try.h"
 #include "record/regex/perl_syntax.h"
+#include "topology/by_advice.h"
 #include "topology/config/keys.h"
 
 #include <stdarg.h>
@@ -137,13 +139,6 @@ static void check_lookup(struct planning *planning, uint32_t index, uint32_t inp
                      "order them by timestamp%s",
                      port, declared->time_use.expires ? ", in place of \"ttl\"" : "");
     }
-    if (flow->repartition != GRAPH_NONE && !waits) {
-        findings_add(
-            planning, PLAN_NOTE, index, "lookup_repartition",
-            "its input \"%s\" comes through the repartition \"%s\", so a record may come "
-            "before its row; replace it with \"by\" on that input, which waits for the table",
-            port, findings_name(planning, flow->repartition));
-    }
 }
 
 /* The nearest node in front through which the host cannot look ahead, or GRAPH_NONE. */
@@ -173,22 +168,24 @@ static bool reads_repartition(const struct graph *graph, uint32_t index)
 static void warn_of_small_batches(struct planning *planning, uint32_t index)
 {
     const struct graph *graph = planning->graph;
-    if (!planning_declared(planning, index)->prepares) {
+    const struct declared *declared = planning_declared(planning, index);
+    if (!declared->prepares) {
         return;
     }
     uint32_t upstream = find_impure_upstream(graph, index);
-    const char *name = findings_name(planning, index);
+    AUTO(buffer_finish) struct buffer fix = {0};
+    by_advice_append(graph, index, declared->descriptor->inputs, declared->input_count, &fix);
     if (graph->nodes[index].waiting.sorter && !reads_repartition(graph, index)) {
         findings_add(planning, PLAN_WARNING, index, "small_batches",
                      "its sorter releases records one by one, so each is prepared alone; write "
-                     "\"by\": \"key\" on \"%s\" to get batches",
-                     name)
+                     "%s to get batches",
+                     buffer_text(&fix))
             ->passes_strict = graph->nodes[index].waiting.only_for_timers;
     } else if (!graph->nodes[index].waiting.sorter && upstream != GRAPH_NONE) {
         findings_add(planning, PLAN_WARNING, index, "small_batches",
                      "it cannot look ahead through \"%s\", so each record from there is prepared "
-                     "alone; write \"by\": \"key\" on \"%s\" to get batches",
-                     findings_name(planning, upstream), name);
+                     "alone; write %s to get batches",
+                     findings_name(planning, upstream), buffer_text(&fix));
     }
 }
 
@@ -252,5 +249,6 @@ void findings_on_nodes(struct planning *planning)
                 check_lookup(planning, i, input);
             }
         }
+        findings_on_table_routes(planning, i);
     }
 }

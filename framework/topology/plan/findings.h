@@ -46,6 +46,8 @@ void findings_on_kept_fields(struct planning *planning);
 void findings_on_changed_kinds(struct planning *planning);
 /** plan/zones.c */
 void findings_on_zones(struct planning *planning);
+/** plan/table_routes.c */
+void findings_on_table_routes(struct planning *planning, uint32_t node);
 /** plan/table_time.c */
 void findings_on_table_time(struct planning *planning);
 /** plan/quiet.c */

@@ -9,6 +9,7 @@
  */
 #include "base/bytes.h"
 #include "base/try.h"
+#include "topology/by_advice.h"
 #include "topology/plan/findings.h"
 
 #include <stdlib.h>
@@ -60,28 +61,12 @@ static bool minds_late_records(const struct planning *planning, uint32_t index)
                      (declared->parts & LEAT_PARTS_SORTER));
 }
 
-/* Appends `"by": "key"`, or its form for several inputs. An input that has `by` keeps its own. */
 static void append_fix(const struct planning *planning, uint32_t index, struct buffer *text)
 {
     const struct declared *declared = planning_declared(planning, index);
-    const struct config_operator *given = planning_given(planning, index);
-    buffer_append_text(text, "\"by\": ");
-    if (declared->input_count == 1) {
-        buffer_append_text(text, "\"key\"");
-    } else {
-        const char *before = "{";
-        for (size_t i = 0; i < given->input_count; i++) {
-            const char *port = given->inputs[i].port;
-            if (given->inputs[i].repartition == NULL) {
-                buffer_format(text, "%s\"%s\": \"key\"", before,
-                              port != NULL ? port : declared->descriptor->inputs[0].name);
-                before = ", ";
-            }
-        }
-        buffer_append_text(text, given->by.count > 0 ? ", ...}" : "}");
-    }
-    buffer_format(text, " on \"%s\" (an application that has state needs a reset for that)",
-                  given->name);
+    by_advice_append(planning->graph, index, declared->descriptor->inputs, declared->input_count,
+                     text);
+    buffer_append_text(text, " (an application that has state needs a reset for that)");
 }
 
 /* Whether a quiet partition only puts off tombstones that no node with state reads. */

@@ -11,10 +11,13 @@
 
 #include <stdlib.h>
 
+/* Rows that have event time, and are sorted together with the records, count as a stream. */
 static bool is_table(const struct planning *planning, uint32_t node, uint32_t input)
 {
-    return (flow_input_flags(planning, node, input) & LEAT_PORT_TABLE) != 0 ||
-           !flow_is_sorted(planning, node, input);
+    uint32_t flags = flow_input_flags(planning, node, input);
+    bool is_stream =
+        (flags & LEAT_PORT_NEEDS_ORDER) != 0 && planning->nodes[node].inputs[input].timestamped;
+    return ((flags & LEAT_PORT_TABLE) != 0 && !is_stream) || !flow_is_sorted(planning, node, input);
 }
 
 /* Returns a bit for each input that is a table. */
@@ -58,14 +61,16 @@ static bool *follow_time(const struct graph *graph, uint32_t from, uint32_t to, 
     return reached;
 }
 
-/* Returns the first node, from this one on, whose timers or sorter wait for event time. */
-static uint32_t find_timed(const struct graph *graph, uint32_t from)
+/* Returns the first node, from this one on, whose timers, sorter or grace go by event time. */
+static uint32_t find_timed(const struct planning *planning, uint32_t from)
 {
+    const struct graph *graph = planning->graph;
     AUTO_FREE bool *reached = follow_time(graph, from, GRAPH_NONE, &(uint64_t){0});
     for (uint32_t i = 0; i < graph->node_count; i++) {
         const struct graph_node *node = &graph->nodes[graph->order[i]];
         if (reached[graph->order[i]] &&
-            (graph_has_event_timers(node) || node->waiting.order_ms > 0)) {
+            (graph_has_event_timers(node) || node->waiting.order_ms > 0 || node->waiting.sorter ||
+             (node->kind == GRAPH_OPERATOR && flow_has_history(planning, graph->order[i])))) {
             return graph->order[i];
         }
     }
@@ -79,7 +84,8 @@ static void report(struct planning *planning, uint32_t node, uint32_t input, uin
         planning, PLAN_WARNING, node, PLAN_TABLE_TIME,
         "its input \"%s\" is a table, but the rows of source \"%s\" move the event time of \"%s\", "
         "so a new row can make older records late; let the operator call "
-        "leat_declare_time(ctx, LEAT_TIME_LOOKUP, %u)",
+        "leat_declare_time(ctx, LEAT_TIME_LOOKUP, %u), which neither LEAT_PORT_TABLE nor \"first\" "
+        "implies",
         planning_declared(planning, node)->descriptor->inputs[input].name,
         findings_name(planning, source), findings_name(planning, timed), input));
 }
@@ -87,7 +93,7 @@ static void report(struct planning *planning, uint32_t node, uint32_t input, uin
 static void check_node(struct planning *planning, uint32_t node)
 {
     const struct graph *graph = planning->graph;
-    uint32_t timed = find_timed(graph, node);
+    uint32_t timed = find_timed(planning, node);
     for (uint32_t source = 0; timed != GRAPH_NONE && source < graph->config->source_count;
          source++) {
         uint64_t inputs = 0;

@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "topology/by_advice.h"
+
+#include "base/try.h"
+
+#include <string.h>
+
+/* These flags tell what the feeds of a node or an input have. */
+enum { BROADCAST = 1, PARTITIONED = 2, ANY_KEY = 4 };
+
+static uint8_t sent_by(const struct graph *graph, const struct graph_node *node, uint8_t received)
+{
+    bool broadcasts = node->kind == GRAPH_REPARTITION
+                          ? graph->topics[node->topic].partition == CONFIG_PARTITION_ALL
+                          : received == BROADCAST;
+    return broadcasts ? BROADCAST : PARTITIONED;
+}
+
+static unsigned feeds_of(const struct graph *graph, uint32_t to, uint32_t input)
+{
+    AUTO_FREE uint8_t *received = memory_allocate(graph->node_count);
+    unsigned feeds = 0;
+    for (uint32_t i = 0; i < graph->node_count; i++) {
+        const struct graph_node *node = &graph->nodes[graph->order[i]];
+        uint8_t sent = sent_by(graph, node, received[graph->order[i]]);
+        for (uint32_t o = 0; o < node->output_count; o++) {
+            for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
+                const struct graph_edge *edge = &node->outputs[o].edges[e];
+                received[edge->node] |= sent;
+                if (edge->node == to && edge->input == input) {
+                    feeds |= sent | (edge->any_key ? ANY_KEY : 0U);
+                }
+            }
+        }
+    }
+    return feeds;
+}
+
+bool by_advice_is_broadcast(const struct graph *graph, uint32_t node, uint32_t input)
+{
+    return (feeds_of(graph, node, input) & (BROADCAST | PARTITIONED)) == BROADCAST;
+}
+
+static uint32_t find_port(const leat_port *ports, uint32_t count, const char *name)
+{
+    uint32_t port = 0;
+    while (name != NULL && port + 1 < count && strcmp(ports[port].name, name) != 0) {
+        port++;
+    }
+    return port;
+}
+
+void by_advice_append(const struct graph *graph, uint32_t node, const leat_port *ports,
+                      uint32_t port_count, struct buffer *text)
+{
+    const struct config_operator *given =
+        &graph->config->operators[graph->nodes[node].config_index];
+    AUTO(buffer_finish) struct buffer items = {0};
+    AUTO(buffer_finish) struct buffer tables = {0};
+    for (size_t i = 0; i < given->input_count; i++) {
+        uint32_t port = find_port(ports, port_count, given->inputs[i].port);
+        unsigned feeds = feeds_of(graph, node, port);
+        if (feeds == (PARTITIONED | ANY_KEY) && port_count > 1) {
+            buffer_format(&tables,
+                          ", and send \"%s\" through a repartition with \"partition\": \"all\"",
+                          ports[port].name);
+        } else if ((feeds & BROADCAST) == 0 && given->inputs[i].repartition == NULL) {
+            buffer_format(&items, "%s\"%s\": \"key\"", items.size > 0 ? ", " : "",
+                          ports[port].name);
+        }
+    }
+    if (items.size == 0) {
+        buffer_format(text, "a repartition for each feed directly before \"%s\"", given->name);
+    } else if (port_count == 1) {
+        buffer_format(text, "\"by\": \"key\" on \"%s\"", given->name);
+    } else {
+        buffer_format(text, "\"by\": {%s%s} on \"%s\"", buffer_text(&items),
+                      given->by.count > 0 ? ", ..." : "", given->name);
+    }
+    buffer_append_text(text, buffer_text(&tables));
+}
