@@ -277,6 +277,18 @@ def check_on_kafka(name, build, address, work):
         run_shell(f"topology topics topology.json delete {topic}", work / name, binary)
 
 
+def check_from_librdkafka(binary, address, work):
+    """After the page's way back, Leat takes over once more, and has nothing to add."""
+    os.environ["KAFKA"] = address
+    try:
+        check_page("from-librdkafka", work, binary)
+        again = "topology run masking.json --until-end && topology consume masking.json masked-cards --until-end"
+        assert sorted(run_shell(again, work, binary).split()) == sorted(["****0001", "****0002", "****0003"] * 3)
+    finally:
+        for topic in "plain-cards", "masked-cards":
+            run_shell(f"topology topics masking.json delete {topic} || true", work, binary)
+
+
 def check_readme(work):
     """Runs its commands in a tree that looks like a clone with a release build."""
     (work / "include").symlink_to(ROOT / "include")
@@ -471,7 +483,9 @@ def main():
             subprocess.run(["cmake", "--install", str(build), "--prefix", str(work / "prefix")],
                            check=True, stdout=subprocess.DEVNULL)
             binary = work / "prefix" / "bin"
-        if "--kafka" in sys.argv:
+        if name == "from-librdkafka":
+            check_from_librdkafka(binary, os.environ.get("LEAT_KAFKA", sys.argv[3]), work)
+        elif "--kafka" in sys.argv:
             check_on_kafka(name, binary, sys.argv[3], work)
         elif name in EXAMPLES:
             check(name, binary, work)
