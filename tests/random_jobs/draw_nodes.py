@@ -176,8 +176,8 @@ def window(drawing):
     bounds = {"window_start": "integer", "window_end": "integer"}
     if "fill" not in params and drawing.chance(0.12):
         params |= {"emit": "update", "window_key": True}
-        if params["window"] == "hopping":  # Leat refuses updates of a sum of distinct values there.
-            choices = [(text.replace("sum(DISTINCT ", "sum("), *kinds) for text, *kinds in choices]
+        if params["window"] == "hopping":  # Leat refuses updates of any function with DISTINCT there.
+            choices = [(text.replace("(DISTINCT ", "("), *kinds) for text, *kinds in choices]
         fields = add_columns(drawing, node, flow, choices)
         return node, replace(flow, fields=bounds | fields, is_table=True, placement="together")
     fields = add_columns(drawing, node, flow, choices + PERCENTILES)
