@@ -4,7 +4,9 @@
  * compiles the CREATE statements in their order, and applies the SET statements. A refusal ends one
  * statement, and the others go on.
  */
+#include "dialect.h"
 #include "dry_run.h"
+#include "foreign_syntax.h"
 #include "record/sql_lexer.h"
 #include "statements.h"
 #include "window_joins.h"
@@ -17,6 +19,7 @@ struct compiler {
     struct leat_sql_job *host;
     struct job job;
     struct parser parser;
+    struct token first_token; /* The statement that is being parsed begins with it. */
     struct definition *current;
     bool has_failed;
 };
@@ -49,11 +52,16 @@ static void parse_one(struct tree *tree, void *argument)
     compiler->current->has_failed = false;
 }
 
-/* The lexer takes a square bracket for a quote, which could hide a semicolon. */
+static void explain_refusal(struct tree *tree, void *argument)
+{
+    foreign_syntax_explain(tree, ((struct compiler *)argument)->first_token);
+    refuse(tree, tree->refused_at, "%s", tree->error);
+}
+
 static struct token skip_statement(struct token token)
 {
     while (token.kind != TOKEN_END && !token_is(token, ";")) {
-        token = token_read(token.at + (*token.at == '[' ? 1 : token.size), true);
+        token = job_next_token(token);
     }
     return token;
 }
@@ -74,8 +82,13 @@ static void parse_all(struct compiler *compiler)
             return;
         }
         compiler->parser = (struct parser){tree, token, {TOKEN_END, token.at}, .subscripts = true};
-        token = run_step(compiler, parse_one, token.at) ? compiler->parser.token
-                                                        : skip_statement(token);
+        compiler->first_token = token;
+        if (tree_try(tree, parse_one, compiler)) {
+            token = compiler->parser.token;
+        } else {
+            (void)run_step(compiler, explain_refusal, token.at);
+            token = skip_statement(token);
+        }
     }
 }
 
@@ -149,6 +162,13 @@ static void begin_file(struct tree *tree, void *argument)
     if (compiler->job.definitions.count == 0) {
         refuse(tree, tree->begin, "the file has no statement; a job begins with CREATE SOURCE");
     }
+    for (int i = 0; i < compiler->job.definitions.count; i++) {
+        const struct option *option = option_of(&compiler->job.definitions.items[i]);
+        if (option != NULL && dialect_is_option(option)) {
+            dialect_set(&compiler->job, option);
+        }
+    }
+    foreign_syntax_warn_of_hints(&compiler->job);
 }
 
 static void create_one(struct tree *tree, void *argument)
@@ -200,7 +220,8 @@ static void compile_all(struct compiler *compiler)
     bool has_all_nodes = !compiler->has_failed && run_step(compiler, share_time, begin);
     for (int i = 0; has_all_nodes && i < job->definitions.count; i++) {
         compiler->current = &job->definitions.items[i];
-        if (option_of(compiler->current) != NULL) {
+        if (option_of(compiler->current) != NULL &&
+            !dialect_is_option(option_of(compiler->current))) {
             (void)run_step(compiler, set_one, compiler->current->statement->at);
         }
     }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Infers the types of expressions. Where it cannot tell, the type is unknown, and nothing is
  * cast. */
-#include "scope.h"
+#include "dialect.h"
 #include "sql_base/functions/table.h"
 #include "sql_base/functions/user.h"
 
@@ -192,7 +192,8 @@ static const struct type *type_of_call(const struct scope *scope, const struct n
                          "date_add timestampsub epoch_ms")) {
         return type_of_time_call(scope, call);
     }
-    return type_of_kinds(function->result);
+    const struct type *type = dialect_type(scope, call);
+    return type != NULL ? type : type_of_kinds(function->result);
 }
 
 const struct type *infer_type(const struct scope *scope, const struct node *node)

@@ -33,6 +33,22 @@ static const struct column *find_column(struct job *job, struct columns columns,
     return found;
 }
 
+static void add_step_from_one(struct job *job, struct reference *reference, const char *name,
+                              bool is_index)
+{
+    struct tree *tree = job->tree;
+    const char *outer = reference->from_one;
+    if (is_index) {
+        outer = outer != NULL
+                    ? outer
+                    : tree_format(tree, "%s%s", reference->column->path, reference->steps);
+        reference->from_one = tree_format(tree, "item_at(%s, %s)", outer, name);
+        reference->has_positive_index |= *name != '-' && name[strspn(name, "0")] != 0;
+    } else if (outer != NULL) {
+        reference->from_one = tree_format(tree, "%s[%s]", outer, text_quoted(tree, name, '\''));
+    }
+}
+
 static void add_step(struct job *job, struct reference *reference, struct step step)
 {
     const struct type *outer = reference->type;
@@ -56,6 +72,7 @@ static void add_step(struct job *job, struct reference *reference, struct step s
         refuse(job->tree, step.at, "no column \"%s\" in the ROW \"%s\"; declare it there", name,
                reference->name);
     }
+    add_step_from_one(job, reference, name, step.is_index);
     reference->steps = step.is_index
                            ? tree_format(job->tree, "%s[%s]", reference->steps, name)
                            : tree_format(job->tree, "%s%s", reference->steps, path_step(job, name));

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The grammar of queries. It refuses by name what other engines have and the compiler has not. */
-#include "syntax.h"
+#include "foreign_syntax.h"
 
 #include <stdlib.h>
 
@@ -168,7 +168,7 @@ static void parse_table(struct parser *parser, struct table *table)
         parse_relation(parser, table);
     }
     parse_as_of(parser, table);
-    table->alias = parse_alias(parser);
+    table->alias = foreign_syntax_is_join(parser) ? NULL : parse_alias(parser);
     if (table->alias != NULL && token_is(parser->token, "(")) {
         table->column_names = job_parse_names(parser);
     }
@@ -237,13 +237,15 @@ static void parse_item(struct parser *parser, struct select *select)
 static void parse_groups(struct parser *parser, struct select *select)
 {
     parser_expect(parser, "BY");
-    if (token_is(parser->token, "all") || (token_is(parser->token, "grouping rollup cube") &&
-                                           token_is(parser_peek(parser, 1), "( sets"))) {
-        refuse(parser->tree, parser->token.at,
-               "this form of GROUP BY is not supported; list the groups, in one view for each set");
+    if (token_is(parser->token, "all")) {
+        refuse(parser->tree, parser->token.at, "GROUP BY ALL is not supported; list the groups");
     }
     job_parse_expressions(parser, &select->groups);
     for (int i = 0; i < select->groups.count; i++) {
+        if (node_calls(select->groups.items[i], "rollup cube")) {
+            refuse(parser->tree, select->groups.items[i]->text.data,
+                   "ROLLUP and CUBE are not supported; list the groups, in one view for each set");
+        }
         if (node_calls(select->groups.items[i], "tumble hop session")) {
             refuse(parser->tree, select->groups.items[i]->text.data,
                    "TUMBLE in GROUP BY is not supported, and neither are HOP and SESSION; write "

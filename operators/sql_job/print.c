@@ -4,7 +4,9 @@
  * with each column replaced by its path and type. State is checked by this text, so it is a stored
  * format.
  */
+#include "dialect.h"
 #include "dry_run.h"
+#include "foreign_syntax.h"
 #include "sql_base/functions/table.h"
 #include "sql_base/functions/user.h"
 
@@ -46,6 +48,7 @@ static void check_function(const struct printer *printer, const struct node *cal
     bool is_users = sql_user_find(functions, call->name, -1) != NULL;
     if (!is_users && sql_function_find(call->name, -1) == NULL) {
         char fix[256];
+        foreign_syntax_refuse_lambda(printer->tree, call);
         sql_function_suggest(functions, call->name, fix, sizeof fix);
         refuse(printer->tree, at, "no such function: %s; %s", call->name,
                fix[0] != 0 ? fix : "see the list of functions, or load it with SET functions");
@@ -225,11 +228,16 @@ static void print_node(struct printer *printer, const struct node *node)
         print_column(printer, column, node->text.data);
         return;
     }
+    check_node(printer, node);
+    const char *rewritten = dialect_print(printer->scope, node);
+    if (rewritten != NULL) {
+        add(printer, rewritten, false);
+        return;
+    }
     if (node->type == NODE_NAME && !names_is_boolean(node)) {
         print_name(printer, node);
         return;
     }
-    check_node(printer, node);
     const struct type *type =
         node->type == NODE_ARITHMETIC ? infer_type(printer->scope, node) : NULL;
     if (type != NULL && node->operation == '/' && type_is_number(type)) {

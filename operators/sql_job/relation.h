@@ -100,6 +100,7 @@ struct job {
     struct dry_run *dry_run; /* It is NULL until an expression needs it. */
     struct leat_sql_job *host;
     bool has_dead_letters;
+    bool has_dialect, is_standard; /* SET dialect gives these. */
     bool follows_error; /* The refusal comes from an earlier one, so it is not reported. */
 };
 

@@ -20,6 +20,9 @@ struct reference {
     const char *steps; /* It is empty for the column itself. */
     const char *name;
     const struct type *type;
+    /* If a step is an index, this is the SQL of the field with indexes from 1 on, and else NULL. */
+    const char *from_one;
+    bool has_positive_index;
 };
 
 /** Looks a name up. The column is NULL if there is none. An ambiguous name is refused. */

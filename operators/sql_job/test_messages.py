@@ -67,7 +67,7 @@ class Messages(harness.TestCase):
         self.assertEqual(json.loads(self.job.call("compile").stdout)["operators"]["v"]["from"], "z")
 
     def test_an_alias_may_have_any_characters_unless_it_names_state(self):
-        self.job.write_file("job.sql", SOURCES + 'CREATE VIEW v AS SELECT x FROM (SELECT lower(k) AS x FROM s) "é x";'
+        self.job.write_file("job.sql", SOURCES + 'CREATE VIEW v AS SELECT x FROM (SELECT lcase(k) AS x FROM s) "é x";'
                                                  "CREATE SINK out FROM v;")
         self.assertEqual(self.job.call("check").stderr, "")
 

@@ -141,6 +141,7 @@ class Queries(harness.TestCase):
         self.job.write_file("job.sql", JOB)
 
     def test_each_view_has_the_rows_of_its_query(self):
+        self.job.write_file("job.sql", JOB + "SET dialect = 'leat';")
         inputs = [f"--input={name}=" + self.job.write_file(f"{name}.jsonl", harness.json_lines(
             {"key": key, "value": harness.text_of(value)} for key, value in records)) for name, records in INPUTS.items()]
         done = self.job.call("try", *inputs, "--format", "json", "--output", "json")

@@ -245,7 +245,8 @@ static bool builds_json(const struct node *call, char letter)
 /* Some functions convert their arguments by themselves. A subscript takes no number. */
 static bool takes_text(const struct node *call, char letter)
 {
-    return letter == 't' || letter == 's' || (letter == 'j' && !node_calls(call, "#subscript")) ||
+    return letter == 't' || letter == 's' ||
+           (letter == 'j' && !node_calls(call, "#subscript item_at")) ||
            (letter == 'x' &&
             node_calls(
                 call,

@@ -90,7 +90,7 @@ static struct result_column read_column(struct tree *tree, const struct tree_col
         .field = is_field_alone(column) && !expression->as_bytes ? expression->field : -1,
         .site = {tree->label, column->result->text, .lenient = true},
         .writes_booleans =
-            origin != NULL && (origin->cast != NULL || node_calls(origin, "#subscript"))};
+            origin != NULL && (origin->cast != NULL || node_calls(origin, "#subscript item_at"))};
     if (column->table == NULL && column->result->is_star) {
         made.role = COLUMN_SPREAD;
     } else if (!is_named_by_path && strcasecmp(made.name, HEADER) == 0) {

@@ -77,8 +77,9 @@ static void find_in(struct statement *statement, struct node *node, bool is_resu
     }
     nulls->reads_state |= reads_state(node);
     nulls->computes |= is_result && computes_with_state(node);
-    nulls->copies |= is_result && node->type != NODE_PART &&
-                     (node_reads_field(node) || node_calls(node, "-> ->> json_extract #subscript"));
+    nulls->copies |=
+        is_result && node->type != NODE_PART &&
+        (node_reads_field(node) || node_calls(node, "-> ->> json_extract #subscript item_at"));
     nulls->is_implied |= lacks_else(node) || node->type == NODE_SUBQUERY ||
                          node_calls(node, "nullif") || (node->cast != NULL && node->cast->tries);
     if (node->type == NODE_LITERAL && node->value.kind == KIND_NULL && !expects_null(node)) {

@@ -225,8 +225,9 @@ static void note_rounding_slots(const struct node *node)
 /* Returns whether the child gives the same result as JSON and as a text. */
 static bool is_document_of(const struct node *node, int index)
 {
-    return index == 0 && (node_calls(node, "#subscript #items #fields -> ->> json_extract") ||
-                          node->type == NODE_TABLE);
+    return index == 0 &&
+           (node_calls(node, "#subscript item_at #items #fields -> ->> json_extract") ||
+            node->type == NODE_TABLE);
 }
 
 /* `*shapes` says that the kind of the node's value may decide the bytes of the key. A box would
@@ -349,7 +350,7 @@ static unsigned origins_of(const struct node *node)
     if (node->type == NODE_COLUMN) {
         return node->column != NULL && node->column->is_item ? ORIGIN_DATA : ORIGIN_OTHER;
     }
-    if (node_calls(node, "#subscript array_max list_max array_min list_min")) {
+    if (node_calls(node, "#subscript item_at array_max list_max array_min list_min")) {
         return ORIGIN_DATA;
     }
     unsigned origins = 0;

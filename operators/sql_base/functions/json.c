@@ -236,6 +236,24 @@ static bool call_subscript(struct sql_call *call)
     return sql_carried_of_json(call->context, &child, sql_call_keeps_digits(call), call->result);
 }
 
+static bool call_item_at(struct sql_call *call)
+{
+    struct sql_value *step = &call->arguments[1];
+    if (leat_json_root(call->arguments[0].text).kind == LEAT_JSON_OBJECT) {
+        return sql_make_text(call->context, step) && call_subscript(call);
+    }
+    if (step->kind == KIND_TEXT) {
+        (void)sql_parse_text(call->context, step, KINDS_NUMBER);
+    }
+    if (step->kind == KIND_INTEGER && step->integer == 0) {
+        return sql_return(call, (struct sql_value){KIND_NULL});
+    }
+    if (step->kind == KIND_INTEGER && step->integer > 0) {
+        *step = sql_integer(step->integer - 1);
+    }
+    return call_subscript(call);
+}
+
 /* Returns the second argument as a path with a NUL, or NULL after an error. */
 static const char *read_path(struct sql_call *call)
 {
@@ -406,6 +424,8 @@ const struct sql_function sql_json_functions[] = {
      "\"a\""},
     {"#items", "x", KINDS_JSON, 0, call_items},
     {"#fields", "j", KINDS_JSON, 0, call_fields},
+    {"item_at", "jx", KINDS_FIELD, 0, call_item_at, "item_at(array, n)",
+     "Gives an item, counted from 1 or from -1 backwards.", "item_at(ARRAY[7, 8], 1)", "7"},
     {"json_value", "jt", KINDS_TEXT, 0, call_json_value, "json_value(json, path)",
      "Gives the scalar at a path as a text. An array or object gives NULL.",
      "json_value('{\"a\": [7]}', '$.a[0]')", "\"7\"", check_path},

@@ -192,21 +192,31 @@ static bool call_like_of_pattern_first(struct sql_call *call)
     return call_like(&swapped);
 }
 
-static bool call_ilike(struct sql_call *call)
+static bool match_with_case(struct sql_call *call, leat_bytes default_escape)
 {
-    struct sql_value *texts = call->arguments;
-    for (int i = 0; i < call->count; i++) {
-        if (!sql_change_case(call, CASE_LOWER, &texts[i])) {
-            return false;
-        }
-    }
-    leat_bytes escape = call->count > 2 ? texts[2].text : (leat_bytes){"\\", 1};
+    const struct sql_value *texts = call->arguments;
+    leat_bytes escape = call->count > 2 ? texts[2].text : default_escape;
     if (escape.size > 1) {
         return sql_call_mismatch(call, &call->given[2], "is not one ASCII character");
     }
     int byte = escape.size == 0 ? NO_ESCAPE : *(const unsigned char *)escape.data;
     bool matches = is_like(texts[0].text, texts[1].text, byte, false, call->context->pattern_steps);
     return is_within_limit(call) && sql_return(call, sql_boolean(matches));
+}
+
+static bool call_like_with_case(struct sql_call *call)
+{
+    return match_with_case(call, (leat_bytes){"", 0});
+}
+
+static bool call_ilike(struct sql_call *call)
+{
+    for (int i = 0; i < call->count; i++) {
+        if (!sql_change_case(call, CASE_LOWER, &call->arguments[i])) {
+            return false;
+        }
+    }
+    return match_with_case(call, (leat_bytes){"\\", 1});
 }
 
 static bool call_glob(struct sql_call *call)
@@ -514,6 +524,9 @@ const struct sql_function sql_pattern_functions[] = {
     {"#ilike", "tt?t", KINDS_BOOLEAN, 0, call_ilike, "text ILIKE pattern [ESCAPE character]",
      "Matches with `%` and `_`, and ignores the case of all letters.", "'KÖLN' ILIKE 'kö%'",
      "true"},
+    {"like_with_case", "tt?t", KINDS_BOOLEAN, 0, call_like_with_case,
+     "like_with_case(text, pattern[, escape])", "Matches with `%` and `_`, and respects case.",
+     "like_with_case('error', 'ERR%')", "false"},
     {"#glob", "xx", KINDS_BOOLEAN, FUNCTION_LENIENT | FUNCTION_TAKES_NULL, call_glob,
      "text GLOB pattern", "Matches with `*`, `?` and `[a-z]`, and respects case.",
      "'error' GLOB 'ERR*'", "false"},
