@@ -27,6 +27,7 @@ static struct {
     size_t secret_count;
     atomic_bool any_debug;
     bool json;
+    const char *const *hidden; /* See log_hide. It may be NULL. */
 } sink = {.lock = PTHREAD_MUTEX_INITIALIZER, .level = LOG_INFO};
 
 static const char *const level_names[] = {"error", "warn", "info", "debug"};
@@ -80,6 +81,23 @@ void log_set_sink(void (*write_line)(void *opaque, const char *line), void *opaq
     sink.write_line = write_line;
     sink.opaque = opaque;
     pthread_mutex_unlock(&sink.lock);
+}
+
+void log_hide(const char *const *starts)
+{
+    pthread_mutex_lock(&sink.lock);
+    sink.hidden = starts;
+    pthread_mutex_unlock(&sink.lock);
+}
+
+/* With the lock held. */
+static bool is_hidden(const char *from_component)
+{
+    bool hidden = false;
+    for (const char *const *start = sink.hidden; start != NULL && *start != NULL; start++) {
+        hidden |= strncmp(from_component, *start, strlen(*start)) == 0;
+    }
+    return hidden;
 }
 
 void log_redact(const char *secret)
@@ -264,6 +282,10 @@ void log_write(enum log_level level, const char *component, const char *format, 
     va_end(arguments);
 
     pthread_mutex_lock(&sink.lock);
+    if (level == LOG_INFO && is_hidden(line + used - strlen(component) - 1)) {
+        pthread_mutex_unlock(&sink.lock);
+        return;
+    }
     clean_line(line);
     if (sink.json) {
         struct buffer object = {0};

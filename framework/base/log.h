@@ -22,6 +22,9 @@ bool log_enabled(enum log_level level, const char *component);
 void log_set_json(bool json);
 /** Replaces stderr; `write_line` gets one finished line without newline. NULL restores stderr. */
 void log_set_sink(void (*write_line)(void *opaque, const char *line), void *opaque);
+/** Leaves out the lines of LOG_INFO that begin with one of these texts, each a component and a
+ * blank, and perhaps the first words. The list ends with NULL, and is not copied. */
+void log_hide(const char *const *starts);
 /** Hides `secret` in every later line (copied; at most 64 of them, of at least 4 bytes). */
 void log_redact(const char *secret);
 /** Makes a text that is shown elsewhere as clean as a line: no secrets, no control characters. */

@@ -19,7 +19,7 @@ add_executable(topology
     spool/external_sort.c spool/spool.c spool/spooled_record.c
     stores/state.c stores/state_save.c stores/state_tasks.c
     test/case_run.c test/case_steps.c test/static_watch.c test/test.c
-    topics/consume.c topics/csv_output.c topics/input_options.c topics/produce.c topics/produce_input.c
+    topics/consume.c topics/csv_output.c topics/declared_input.c topics/input_options.c topics/produce.c topics/produce_input.c
         topics/produce_target.c topics/time_sort.c topics/topic_format.c topics/topics.c
     try/arguments.c try/job.c try/last.c try/origins.c try/print.c try/results.c try/sample.c try/sample_topics.c
         try/save.c try/table.c try/try.c try/workspace.c)

@@ -7,4 +7,5 @@ leat_room(task
         time/timer_chains.c time/timer_heap.c guards.c
         schema_headers.c transfer.c split/heirs.c split/key_finder.c split/placement.c split/waiting.c
         keyed/calls.c keyed/fired_timers.c keyed/items.c keyed/key_state.c keyed/keyed.c keyed/timers.c
+        row_check.c rows/row_edits.c rows/row_key.c rows/row_times.c
     LINK leat_policy leat_metrics leat_json leat_topology leat_plugin leat_state leat_base)

@@ -14,6 +14,7 @@
 #include "record/utf8.h"
 #include "task/continuation.h"
 #include "task/record_limits.h"
+#include "task/row_check.h"
 #include "task/source_fields.h"
 #include "task/task.h"
 #include "task/time/late_rows.h"
@@ -380,11 +381,33 @@ static enum status sort_or_call(struct instance *instance, const struct graph_ed
                : call_with_key(instance, record, edge->lookup, outcome == SORT_IN_TURN);
 }
 
+/* Gives the checked row, unless it is NULL, to the readers that take rows, and the record to the
+   others. */
+__attribute__((noinline)) static enum status deliver_both(struct task *task,
+                                                          const struct graph_output *output,
+                                                          const leat_record *record,
+                                                          const leat_record *row)
+{
+    if (row == NULL && task->work->failed) {
+        return task->work->failure.status;
+    }
+    for (uint32_t i = 0; i < output->edge_count; i++) {
+        const struct graph_output one = {.edges = &output->edges[i], .edge_count = 1};
+        const leat_record *given = output->edges[i].takes_rows ? row : record;
+        TRY(given == NULL ? STATUS_OK : task_deliver(task, &one, given));
+    }
+    return STATUS_OK;
+}
+
 /* Gives a record to each node that reads the output. Once an operator has suspended its record
    (continuation.h), the deliveries are stored instead, so that they keep their order. */
 enum status task_deliver(struct task *task, const struct graph_output *output,
                          const leat_record *record)
 {
+    const leat_record *row = row_check(task, output, record);
+    if (row != record) {
+        return deliver_both(task, output, record, row);
+    }
     for (uint32_t i = 0; i < output->edge_count; i++) {
         if (task->work->continuations_stored > 0) {
             TRY(continuation_postpone(task, &output->edges[i], record));

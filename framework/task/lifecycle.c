@@ -12,6 +12,7 @@
 #include "base/try.h"
 #include "task/crash.h"
 #include "task/guards.h"
+#include "task/row_check.h"
 #include "task/shared.h"
 #include "task/source_fields.h"
 #include "task/task.h"
@@ -139,6 +140,7 @@ void task_destroy(struct task *task)
     free(task->by_node);
     task_destroy_work(task);
     source_fields_destroy(task);
+    row_checks_destroy(task);
     combiner_destroy(task->combiner);
     codec_destroy(task->codec);
     node_times_destroy(task->times);

@@ -15,6 +15,7 @@
 
 #include "base/try.h"
 #include "task/record_limits.h"
+#include "task/row_check.h"
 #include "task/source_fields.h"
 #include "task/time/sort_queue.h"
 #include "task/time/sorting.h"
@@ -92,11 +93,15 @@ static void run_pure(struct instance *instance, const leat_record *record)
 static void deliver(struct task *task, const struct graph_output *output, const leat_record *record)
 {
     struct instance *target = task->work->look->target;
+    const leat_record *row = row_check(task, output, record);
     for (uint32_t e = 0;
          e < output->edge_count && !task->work->failed && !task->work->look->blocked; e++) {
         const struct graph_edge *edge = &output->edges[e];
         struct instance *next = task->by_node[edge->node];
-        leat_record given = *record;
+        if (edge->takes_rows && row == NULL) {
+            continue;
+        }
+        leat_record given = edge->takes_rows ? *row : *record;
         given.input = edge->input;
         if (enters_target(target, edge)) {
             answers_add(target, task->work->look->turn.lane, &given);

@@ -144,6 +144,35 @@ struct config_pattern {
     struct config_regex *compiled;
 };
 
+/** What the framework needs to know of the type of a declared column. */
+enum column_kind {
+    COLUMN_OTHER,
+    COLUMN_TEXT,
+    COLUMN_NUMBER,
+    COLUMN_BOOLEAN,
+    COLUMN_DATE,
+    COLUMN_TIMESTAMP
+};
+
+struct config_column {
+    const char *name;
+    enum column_kind kind;
+};
+
+struct config_columns {
+    const char **texts; /* As the file has them. */
+    size_t count;
+    struct config_column *items;
+};
+
+/** The key `row` of a source or an operator, which task/row_check.h applies. */
+struct config_row {
+    struct config_columns columns; /* There are none if the node has no `row`. */
+    struct config_columns key, times;
+    const char **except;
+    size_t except_count;
+};
+
 enum { CONFIG_IDLE_LIMIT_MS = 3600000 };
 
 struct config_source {
@@ -164,6 +193,7 @@ struct config_source {
     size_t field_count;
     int64_t max_ahead_ms; /* 0 = no limit */
     const struct place *place;
+    struct config_row row;
 };
 
 /** The same job must have the same plan, however many topics a pattern finds. */
@@ -193,6 +223,7 @@ struct config_operator {
     bool routes; /* The plan has added it in front of a sink, for `topic_by`. */
     enum config_part part;
     const struct config_operator *owner; /* The node that this is a part of, or NULL. */
+    struct config_row row;
 };
 
 struct config_repartition {

@@ -113,10 +113,11 @@ enum graph_reach {
 struct graph_edge {
     uint32_t node;
     uint32_t input;
-    bool lookup;  /* that input is a lookup table */
-    bool any_key; /* That input has LEAT_PORT_ANY_KEY. The plan writes it. */
-    bool counts;  /* its records matter to the reader's time */
-    bool awaited; /* it is a lookup table that the reader's sorter waits for */
+    bool lookup;     /* that input is a lookup table */
+    bool any_key;    /* That input has LEAT_PORT_ANY_KEY. The plan writes it. */
+    bool counts;     /* its records matter to the reader's time */
+    bool awaited;    /* it is a lookup table that the reader's sorter waits for */
+    bool takes_rows; /* It gets checked rows, by the `row` of its output. The plan writes it. */
 };
 
 struct graph_output {
@@ -128,6 +129,8 @@ struct graph_output {
     bool to_table;    /* Its rows keep their key up to a table input. The plan writes it. */
     bool keeps_key;   /* It has LEAT_PORT_KEEPS_KEY. The plan writes it. */
     int64_t delay_ms; /* as the operator has declared it with leat_declare_output */
+    /* If an edge takes rows, this is the node with their `row`; else NULL. The plan writes it. */
+    const struct graph_node *rows_of;
 };
 
 /** How the records in a node's sorter wait for its lookup tables (plan/lookups.c). */

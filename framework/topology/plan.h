@@ -46,6 +46,7 @@ struct plan_node {
     uint32_t delayed_by;       /* The node whose delay is the reason for the extra grace. */
     enum plan_rows rows;       /* Of a sink. */
     uint32_t table_by;         /* Of a sink plugin: the node whose table it gets, or GRAPH_NONE. */
+    int64_t tolerated_ms; /* Of an operator: the disorder that it repairs, or INT64_MAX for any. */
 };
 
 enum plan_level {

@@ -2,11 +2,14 @@
 #include "topology/source_time.h"
 
 #include "base/hash.h"
+#include "record/json/json.h"
+#include "record/json/similar.h"
 #include "record/utf8.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 /* As seconds these are the years 2001 and 2286. As milliseconds both lie in early 1970. */
 static const int64_t seconds_from = INT64_C(1000000000);
@@ -74,6 +77,21 @@ __attribute__((cold)) static enum status refuse(const struct config_source *sour
                      expected, quote, found.text, quote, fix);
 }
 
+__attribute__((cold)) static enum status refuse_absent(const struct config_source *source,
+                                                       const leat_json_field *field,
+                                                       leat_bytes value, struct error *error)
+{
+    struct leat_similar similar = {0};
+    char fix[2 * LEAT_SIMILAR_SIZE] = "";
+    if (leat_json_root(value).kind != LEAT_JSON_OBJECT) {
+        (void)snprintf(fix, sizeof fix, "; the value is not a JSON object");
+    } else if (leat_json_similar(value, source->timestamp, &similar) &&
+               strcasecmp(similar.path, source->timestamp) == 0) {
+        (void)snprintf(fix, sizeof fix, "; the record spells it %s, so write that", similar.path);
+    }
+    return refuse(source, field, fix, error);
+}
+
 static enum status check_ahead(const struct config_source *source, int64_t now_ms, int64_t ms,
                                bool number, struct error *error)
 {
@@ -127,6 +145,9 @@ static enum status read_field(const struct config_source *source, struct source_
     const leat_time_options options = {source->timestamp_unit, source->zone,
                                        source->timestamp_format};
     leat_time_result result = leat_json_time(&field, &options, ms);
+    if (field.kind == LEAT_JSON_ABSENT) {
+        return refuse_absent(source, &field, value, error);
+    }
     if (result < 0 || *ms < 0) {
         return refuse(source, &field, cure_of(source, &field, result), error);
     }

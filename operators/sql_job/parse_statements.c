@@ -63,9 +63,11 @@ bool job_read_interval(struct tree *tree, const struct node *node, int64_t *ms)
         refuse(tree, node->text.data, "this is no interval; write it as INTERVAL '5' MINUTE");
     }
     if (interval.months != 0 || interval.us % 1000 != 0) {
-        refuse(tree, node->text.data,
-               "this interval needs a fixed length of whole milliseconds; write days in place of "
-               "months or years");
+        refuse(
+            tree, node->text.data,
+            "this interval needs a fixed length of whole milliseconds; for windows of months or "
+            "years, write CREATE OPERATOR ... WITH (use = 'aggregate', from = '...', by = '...', "
+            "params.window = 'tumbling', params.size = '1mo', params.columns = ARRAY['...'])");
     }
     *ms = (int64_t)interval.days * (SQL_DAY_US / 1000) + interval.us / 1000;
     return true;
@@ -100,13 +102,13 @@ static void parse_option(struct parser *parser, struct job_statement *statement)
     struct tree *tree = parser->tree;
     struct option option = {parser->token.at};
     if (parser->token.kind != TOKEN_NAME && parser->token.kind != TOKEN_PATH) {
-        parser_refuse(parser, "expected a key of the topology file, without single quotes");
+        parser_refuse(parser, "expected the name of an option, without single quotes");
     }
     struct token path = parser_advance(parser);
     struct step step;
     for (const char *at = NULL; token_step(path, &at, &step);) {
         if (step.is_index || option.path.count == PATH_LIMIT) {
-            refuse(tree, step.at, "no key of the topology file has such a path; set a whole list");
+            refuse(tree, step.at, "no option has such a path; set a whole list");
         }
         *list_add(tree, option.path) = tree_name(tree, step);
     }
@@ -198,7 +200,9 @@ static void parse_column(struct parser *parser, struct job_statement *statement)
     (void)parser_end(parser, name);
     if (token_is(parser->token, "as")) {
         refuse(parser->tree, parser->token.at,
-               "a computed column is not supported; compute it in a view");
+               "a computed column is not supported; compute it in a view. For a time column, "
+               "declare the field itself as TIMESTAMP, and say how it is written: WITH "
+               "(timestamp_unit = 's') or WITH (timestamp_format = '%%d.%%m.%%Y')");
     }
     if (statement->columns.count == COLUMN_LIMIT) {
         refuse(parser->tree, column.at,

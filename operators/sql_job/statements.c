@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "statements.h"
 
+#include "declared_rows.h"
+#include "messages.h"
 #include "record/sql_lexer.h"
 #include "select.h"
 #include "table_keys.h"
@@ -53,6 +55,26 @@ static bool have_same_path(const struct option *one, const struct option *other)
     return same;
 }
 
+/* Refuses the names that Flink has for formats, with their counterparts. */
+static void check_format(struct job *job, const struct option *option)
+{
+    static const char *const fixes[][2] = {
+        {"json", "leave it out, since JSON needs no format"},
+        {"avro-confluent", "write format = 'avro'"},
+        {"debezium debezium-json debezium_json",
+         "write format.unwrap = 'debezium' in its place, and declare the PRIMARY KEY"},
+        {"debezium-avro debezium-avro-confluent",
+         "write format = 'avro', format.unwrap = 'debezium', and declare the PRIMARY KEY"}};
+    bool is_format = option->path.count == 1 && strcmp(option->path.items[0], "format") == 0 &&
+                     option->value.kind == ENTRY_TEXT;
+    for (size_t i = 0; is_format && i < sizeof fixes / sizeof *fixes; i++) {
+        if (is_one_of(option->value.text, fixes[i][0])) {
+            refuse(job->tree, option->at, "there is no format '%s'; %s", option->value.text,
+                   fixes[i][1]);
+        }
+    }
+}
+
 /* The compiler sets the keys in `reserved`. */
 static void put_options(struct job *job, struct entry *node, const struct job_statement *statement,
                         const char *reserved)
@@ -61,17 +83,19 @@ static void put_options(struct job *job, struct entry *node, const struct job_st
     const struct option *options = statement->options.items;
     for (int i = 0; i < statement->options.count; i++) {
         if (i == OPTION_LIMIT || is_one_of(options[i].path.items[0], reserved)) {
-            refuse(job->tree, options[i].at, "%s",
-                   i == OPTION_LIMIT
-                       ? "this is one option too many; a node takes 500"
-                       : "the statement itself gives this key; write FROM for a sink's "
-                         "input, and WATERMARK FOR for a source's timestamp");
+            refuse(
+                job->tree, options[i].at, "%s",
+                i == OPTION_LIMIT
+                    ? "this is one option too many; a node takes 500"
+                    : "the statement itself gives this key; write FROM for a sink's "
+                      "input, the columns for its row, and WATERMARK FOR for a source's timestamp");
         }
         for (int j = 0; j < i; j++) {
             if (have_same_path(&options[i], &options[j])) {
                 refuse(job->tree, options[i].at, "this option is given twice; keep one");
             }
         }
+        check_format(job, &options[i]);
         put_option(job, node, &options[i], 0);
     }
 }
@@ -121,6 +145,13 @@ void statements_set(struct job *job, const struct option *option)
     if (count == 3 && is_one_of(path[2], "topic topics")) {
         entry_remove(node, strcmp(path[2], "topic") == 0 ? "topics" : "topic");
         entry_remove(node, "pattern");
+    }
+    if (is_one_of(path[2], "timestamp_zone timestamp_unit timestamp_format") &&
+        entry_find(entry_find(node, "row"), "times") == NULL) {
+        job_note(job, option->at,
+                 "after SET, %s applies only to the timestamps of the records; to read the columns "
+                 "by it too, write it in the WITH of %s",
+                 path[2], path[1]);
     }
     put_option(job, node, option, 2);
 }
@@ -195,22 +226,13 @@ static struct relation declare_columns(struct job *job, const struct job_stateme
     return relation;
 }
 
-/* A cast reads only ISO 8601 in UTC and milliseconds. Other times get that form from the record. */
-static void rewrite_time(struct job *job, const struct job_statement *statement,
-                         struct relation *relation, const struct column *time)
-{
-    const char *sql = tree_format(job->tree, "epoch_ms(record.timestamp)%s", time->type->cast);
-    (void)relation_select(
-        job, relation, job_free_name(job, tree_format(job->tree, "%s__time", statement->name)),
-        tree_format(job->tree, "*, %s", result_sql(job, sql, time->name)), "", statement->at);
-}
-
 static struct relation create_source(struct job *job, const struct job_statement *statement)
 {
     struct relation relation = declare_columns(job, statement);
     struct entry *node = job_add_entry(job, "sources", statement->name, statement->at);
-    put_options(job, node, statement, "timestamp");
+    put_options(job, node, statement, "timestamp row");
     default_to_own_topic(job, node);
+    declared_rows_write(job, node, &relation);
     if (statement->time == NULL) {
         return relation;
     }
@@ -218,16 +240,10 @@ static struct relation create_source(struct job *job, const struct job_statement
     if (column_is_timestamp(time)) {
         return relation;
     }
-    bool has_other_form = entry_find(node, "timestamp_unit") != NULL ||
-                          entry_find(node, "timestamp_format") != NULL ||
-                          entry_find(node, "timestamp_zone") != NULL;
     const char *step = path_step(job, time->name) + 1;
     entry_set_text(job->tree, node, "timestamp", step)->at = statement->time->text.data;
     if (entry_find(node, "timestamp_zone") == NULL) {
         (void)entry_set_text(job->tree, node, "timestamp_zone", "UTC");
-    }
-    if (has_other_form && type_is_time(time->type)) {
-        rewrite_time(job, statement, &relation, time);
     }
     return relation;
 }
@@ -252,10 +268,10 @@ static const char *output_of(struct job *job, const char *name, const char *port
     return tree_format(job->tree, "%s.%s", definition->statement->name, port);
 }
 
-static void resolve_inputs(struct job *job, struct entry *from)
+static void resolve_inputs(struct job *job, struct entry *from, const char *reader)
 {
     for (int i = 0; i < from->children.count; i++) {
-        resolve_inputs(job, from->children.items[i]);
+        resolve_inputs(job, from->children.items[i], reader);
     }
     if (from->kind == ENTRY_TEXT) {
         const char *wrong = job->host->expand(job->host, &from->text);
@@ -266,6 +282,7 @@ static void resolve_inputs(struct job *job, struct entry *from)
         const char *name =
             tree_format(job->tree, "%.*s", (int)strcspn(from->text, "."), from->text);
         from->text = output_of(job, name, dot == NULL ? NULL : dot + 1, from->at);
+        declared_rows_except(job, job_find(job, name, from->at), reader);
     }
 }
 
@@ -273,13 +290,14 @@ static struct relation create_operator(struct job *job, const struct job_stateme
 {
     struct relation relation = declare_columns(job, statement);
     struct entry *node = job_add_entry(job, "operators", statement->name, statement->at);
-    put_options(job, node, statement, "");
+    put_options(job, node, statement, "row");
+    declared_rows_write(job, node, &relation);
     if (entry_find(node, "use") == NULL || entry_find(node, "from") == NULL) {
         refuse(
             job->tree, statement->name_at,
             "an operator needs its plugin and its input; write WITH (use = 'NAME', from = 'VIEW')");
     }
-    resolve_inputs(job, entry_find(node, "from"));
+    resolve_inputs(job, entry_find(node, "from"), statement->name);
     const struct column *column =
         statement->time == NULL ? NULL : find_declared(job, relation.columns, statement->time);
     /* The operator may have given its results other timestamps. */
@@ -327,8 +345,16 @@ static void create_sink(struct job *job, const struct job_statement *statement)
         refuse(job->tree, statement->partition->text.data,
                "PARTITION BY needs the columns of a first output; leave it out here");
     }
+    const struct definition *read = job_find(job, name, from.at);
     if (statement->partition != NULL) {
-        input = add_key(job, statement, job_find(job, name, from.at)->relation, name);
+        input = add_key(job, statement, read->relation, name);
+    }
+    /* PARTITION BY may read a time, which it then needs converted. */
+    if (statement->partition != NULL && !declared_rows_convert_times(job, read)) {
+        declared_rows_except(job, read, input);
+    }
+    if (port == NULL) {
+        declared_rows_note_sink(job, read, from.at);
     }
     struct entry *node = job_add_entry(job, "sinks", statement->name, statement->at);
     entry_set_text(job->tree, node, "from", input)->at = from.at;

@@ -18,6 +18,8 @@ struct column {
     char *name;       /* as a JSON string, with its quotes */
     size_t name_size; /* 0 = the header's cell is blank */
     enum cell_type type;
+    const struct declared_cell *declared; /* It may be NULL, and then so is the next. */
+    char *declared_name;                  /* as a JSON string */
     /* The first lines with numbers like 12,5 and like 1.234; 0 = none so far. */
     uint64_t comma_line, point_line;
     bool has_fraction;     /* One of those points cannot group thousands. */
@@ -49,13 +51,16 @@ struct csv {
     bool padded;          /* The header has blanks after its separators, as in "a, b". */
     bool warned_padded, warned_repeated;
     uint64_t total_line; /* of the latest row if it looks like a sum of the others; else 0 */
-    struct buffer object, scratch;
+    struct csv_row row;  /* the latest */
+    bool is_untyped;     /* csv_untyped reads that row again, without warnings. */
+    struct buffer object, untyped, scratch;
 };
 
 #define warn(csv, line, format, ...)                                                               \
-    ((csv)->options.name == NULL ? (void)0                                                         \
-                                 : log_warn("produce", "%s: line %" PRIu64 ": " format,            \
-                                            (csv)->options.name, (line), __VA_ARGS__))
+    ((csv)->options.name == NULL || (csv)->is_untyped                                              \
+         ? (void)0                                                                                 \
+         : log_warn("produce", "%s: line %" PRIu64 ": " format, (csv)->options.name, (line),       \
+                    __VA_ARGS__))
 
 struct csv *csv_create(const struct csv_options *options)
 {
@@ -71,11 +76,13 @@ void csv_destroy(struct csv *csv)
     }
     for (size_t i = 0; i < csv->column_count; i++) {
         free(csv->columns[i].name);
+        free(csv->columns[i].declared_name);
     }
     free(csv->columns);
     csv_rows_destroy(csv->rows);
     buffer_finish(&csv->header);
     buffer_finish(&csv->object);
+    buffer_finish(&csv->untyped);
     buffer_finish(&csv->scratch);
     free(csv);
 }
@@ -93,11 +100,16 @@ static void append_string(struct csv *csv, const struct csv_cell *cell, struct b
     text_print_json(out, csv_cell_unquoted(cell, text, &csv->scratch));
 }
 
+static bool is_ignored(const struct csv *csv, const struct column *column)
+{
+    return column->declared == NULL && csv->options.types.ignores_others;
+}
+
 /* Where the comma is the decimal sign, the point groups thousands, so 1.234 may mean 1234. */
 static void note_decimal_sign(struct csv *csv, struct column *column, uint64_t *first,
                               uint64_t line)
 {
-    if (*first != 0) {
+    if (*first != 0 || csv->is_untyped || is_ignored(csv, column)) {
         return;
     }
     *first = line;
@@ -299,6 +311,25 @@ static void warn_at_end(const struct csv *csv)
     }
 }
 
+/* A text loses its blanks only if the header shows that they belong to the separator. */
+static void append_declared(struct csv *csv, const struct csv_row *row, size_t index)
+{
+    const struct csv_cell *cell = &row->cells[index];
+    struct column *column = &csv->columns[index];
+    bool is_text = column->type == CELL_ANY ? column->declared->is_text : column->type == CELL_TEXT;
+    struct bytes text = !cell->quoted && (csv->padded || !is_text)
+                            ? csv_cell_trimmed(row, index)
+                            : (struct bytes){row->text + cell->begin, cell->size};
+    bool is_boolean = column->type == CELL_ANY && column->declared->is_boolean;
+    if (text.size == 0) {
+        buffer_append_text(&csv->object, "null");
+    } else if (is_boolean && (is_word(text, "true") || is_word(text, "false"))) {
+        buffer_append_text(&csv->object, is_word(text, "true") ? "true" : "false");
+    } else if (is_text || !append_number(csv, column, text, row->line)) {
+        append_string(csv, cell, text, &csv->object);
+    }
+}
+
 static void append_value(struct csv *csv, const struct csv_row *row, size_t index)
 {
     const struct csv_cell *cell = &row->cells[index];
@@ -310,7 +341,8 @@ static void append_value(struct csv *csv, const struct csv_row *row, size_t inde
     }
     struct column *column = &csv->columns[index];
     bool number = column->type != CELL_TEXT && append_number(csv, column, bare, row->line);
-    if (column->type == CELL_ANY) {
+    bool warns = !csv->is_untyped && !is_ignored(csv, column);
+    if (column->type == CELL_ANY && warns) {
         note_grouping(csv, column, bare, number, row->line);
         note_code(csv, column, bare, number, row->line);
         note_width(csv, column, bare, number, row->line);
@@ -321,7 +353,7 @@ static void append_value(struct csv *csv, const struct csv_row *row, size_t inde
     if (number) {
         return;
     }
-    if (bare.size != text.size && !csv->warned_padded) {
+    if (bare.size != text.size && warns && !csv->warned_padded) {
         csv->warned_padded = true;
         warn(csv, row->line,
              "the blanks around \"%s\" stay part of the text, as in all such cells; remove them or "
@@ -370,16 +402,59 @@ static bool looks_like_data(const struct csv_row *row)
 static enum cell_type type_of_column(struct csv *csv, const struct csv_cell *cell,
                                      struct bytes name)
 {
-    if (csv->options.target == NULL) {
+    if (csv->options.types.format == NULL) {
         return CELL_ANY;
     }
     name = csv_cell_unquoted(cell, name, &csv->scratch);
-    enum cell_type type = format_cell_type(csv->options.target, (leat_bytes){name.data, name.size});
+    enum cell_type type =
+        format_cell_type(csv->options.types.format, (leat_bytes){name.data, name.size});
     if (type ==
         CELL_DECIMAL_COMMA) { /* With semicolons the file writes numbers as the topic does. */
         return csv->layout.separator == ';' ? CELL_TEXT : CELL_ANY;
     }
     return type;
+}
+
+/* Returns the column of this name, or else the only one that differs from it in case, or NULL. */
+static struct column *find_column(const struct csv *csv, const char *name)
+{
+    struct column *similar = NULL;
+    size_t count = 0;
+    for (struct column *column = csv->columns; column < csv->columns + csv->column_count;
+         column++) {
+        if (strcmp(column->name, name) == 0) {
+            return column;
+        }
+        if (strcasecmp(column->name, name) == 0) {
+            similar = column;
+            count += 1;
+        }
+    }
+    return count == 1 ? similar : NULL;
+}
+
+/* Of two sources that declare a column, the one with the header's spelling counts, and then the one
+   with a text, which the other can still convert. */
+static void find_declared(struct csv *csv)
+{
+    for (size_t i = 0; i < csv->options.types.declared_count; i++) {
+        const struct declared_cell *declared = &csv->options.types.declared[i];
+        csv->scratch.size = 0;
+        text_print_json(&csv->scratch, bytes_of(declared->name));
+        const char *name = buffer_text(&csv->scratch);
+        struct column *column = find_column(csv, name);
+        if (column == NULL) {
+            continue;
+        }
+        bool is_exact = strcmp(column->name, name) == 0;
+        if (column->declared == NULL                   ? is_exact || column->type == CELL_ANY
+            : strcmp(column->declared_name, name) == 0 ? declared->is_text
+                                                       : is_exact) {
+            free(column->declared_name);
+            column->declared_name = memory_text(name);
+            column->declared = declared;
+        }
+    }
 }
 
 static enum status read_header(struct csv *csv, const struct csv_row *row, struct error *error)
@@ -397,6 +472,7 @@ static enum status read_header(struct csv *csv, const struct csv_row *row, struc
         size_t begin = i == 0 ? 0 : row->cells[i].begin - (row->cells[i].quoted ? 2 : 0);
         csv->padded = csv->padded || (i > 0 && name.size > 0 && row->text[begin] == ' ');
     }
+    find_declared(csv);
     buffer_append(&csv->header, row->text, row->size);
     if (csv->layout.rival != 0) {
         warn(csv, row->line, "the separator is taken to be %s; if it is %s, give --separator",
@@ -453,9 +529,10 @@ static enum status read_object(struct csv *csv, const struct csv_row *row, struc
                               "cell %zu is filled, but the header gives its column no name", i + 1);
         }
         buffer_append(&csv->object, csv->object.size == 0 ? "{" : ",", 1);
-        buffer_append_text(&csv->object, column->name);
+        bool is_declared = column->declared != NULL && !csv->is_untyped;
+        buffer_append_text(&csv->object, is_declared ? column->declared_name : column->name);
         buffer_append(&csv->object, ":", 1);
-        append_value(csv, row, i);
+        (is_declared ? append_declared : append_value)(csv, row, i);
     }
     buffer_append(&csv->object, "}", 1);
     return STATUS_OK;
@@ -567,9 +644,22 @@ enum status csv_next(struct csv *csv, struct window *window, struct parsed *obje
     if (status != STATUS_OK) {
         return status;
     }
+    csv->row = row;
     warn_if_header(csv, &row);
     csv->total_line = looks_like_total(&row) ? row.line : 0;
     status = read_object(csv, &row, error);
     *object = (struct parsed){{csv->object.data, csv->object.size}, row.line};
     return status;
+}
+
+struct bytes csv_untyped(struct csv *csv)
+{
+    const struct buffer typed = csv->object;
+    csv->object = csv->untyped;
+    csv->is_untyped = true;
+    ensure(read_object(csv, &csv->row, &(struct error){0}) == STATUS_OK);
+    csv->is_untyped = false;
+    csv->untyped = csv->object;
+    csv->object = typed;
+    return (struct bytes){csv->untyped.data, csv->untyped.size};
 }

@@ -48,7 +48,7 @@ struct reader *reader_open(int file, const struct reader_options *options)
     arena_init(&reader->arena, ARENA_KEEP);
     if (options->format == RECORD_CSV) {
         reader->csv = csv_create(&(struct csv_options){options->name, options->separator,
-                                                       options->tabs_expected, options->target});
+                                                       options->tabs_expected, options->types});
     } else if (options->format == RECORD_OBJECTS) {
         reader->objects = objects_create();
     } else {
@@ -206,6 +206,27 @@ enum status reader_next(struct reader *reader, int timeout_ms, struct record_inp
     if (status != STATUS_OK) {
         return error_prefix(error, "line %" PRIu64, parsed.line);
     }
-    return reader->options.key_field == NULL ? STATUS_OK
-                                             : take_key(reader, record, parsed.line, error);
+    status = reader->options.key_field == NULL ? STATUS_OK
+                                               : take_key(reader, record, parsed.line, error);
+    if (status != STATUS_OK && reader->csv != NULL) { /* --key may have the header's spelling. */
+        record->key = reader_untyped(reader, record).key;
+        return record->key.data != NULL ? STATUS_OK : status;
+    }
+    return status;
+}
+
+struct record_input reader_untyped(struct reader *reader, const struct record_input *record)
+{
+    struct record_input untyped = *record;
+    if (reader->csv == NULL || reader->options.types.declared_count == 0) {
+        return untyped;
+    }
+    untyped.value = csv_untyped(reader->csv);
+    leat_json_field field = {.name = reader->options.key_field};
+    const leat_bytes value = {untyped.value.data, untyped.value.size};
+    if (field.name != NULL && leat_json_find(value, &field, 1, &(size_t){0}) == NULL &&
+        field.kind != LEAT_JSON_ABSENT && field.kind != LEAT_JSON_NULL) {
+        untyped.key = text_of(reader, &field);
+    }
+    return untyped;
 }

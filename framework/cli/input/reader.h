@@ -3,10 +3,9 @@
 #ifndef LEAT_CLI_INPUT_READER_H
 #define LEAT_CLI_INPUT_READER_H
 
+#include "cli/input/csv.h"
 #include "cli/input/stream.h"
 #include "cli/topics/record_format.h"
-
-struct format;
 
 struct reader_options {
     const char *name; /* of the input, for warnings; NULL = they were given before */
@@ -18,7 +17,7 @@ struct reader_options {
     const char *key_field;     /* of the value; NULL = the key is what the format gives */
     bool never_pauses;         /* Nobody waits for a record, so a slow pipe reads as a file does. */
     struct stream_options stream;
-    const struct format *target; /* Its schema types the cells of RECORD_CSV. It may be NULL. */
+    struct cell_types types; /* of RECORD_CSV */
 };
 
 struct reader;
@@ -31,6 +30,9 @@ void reader_close(struct reader *reader);
  * STATUS_BAD_RECORD names the line. STATUS_FATAL: I/O. */
 enum status reader_next(struct reader *reader, int timeout_ms, struct record_input *record,
                         uint64_t *line, struct error *error);
+/** Returns the last record as it is without the columns that a job declares. Stored checksums are
+ *  made of this, so that an edit of the job leaves them valid. */
+struct record_input reader_untyped(struct reader *reader, const struct record_input *record);
 /** The text that the last reader_next took, even if it was no valid record; else null. */
 struct bytes reader_text(const struct reader *reader);
 /** Whether that text is a last line without a newline, which may have been cut off. */

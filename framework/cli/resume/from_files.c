@@ -92,7 +92,8 @@ static enum status read_records(const struct files *files, struct file *file, en
                                         writing ? name : NULL)) {
             continue;
         }
-        prefix_extend(&file->read, &record);
+        const struct record_input untyped = reader_untyped(reader, &record);
+        prefix_extend(&file->read, &untyped);
         if (pass == PASS_ONLY && file->read.count == file->start.prefix.count) {
             return STATUS_OK;
         }
@@ -112,7 +113,7 @@ static enum status read_file(const struct files *files, struct file *file, enum 
                              struct error *error)
 {
     struct topic_format *format = loader_target(files->loader)->format;
-    const struct format *cells = NULL;
+    struct cell_types cells = {0};
     if (file->options.format == RECORD_CSV && format != NULL) {
         TRY(topic_format_take_cells(format, &cells, error));
     }

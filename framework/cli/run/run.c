@@ -17,6 +17,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 static const struct option_spec run_options[] = {
     {"until-end", NULL, "stop when the group has committed everything that is there now", NULL},
@@ -140,6 +141,18 @@ static void log_sql_notes(const struct config *config)
     }
 }
 
+/* These lines grow with the partitions, and on a terminal the status line tells the same. */
+static void hide_routine_on_terminal(const struct command_line *line)
+{
+    static const char *const routine[] = {
+        "topics created ",    "group assigned ", "group revoked", "group all members read packs",
+        "recovery restored ", "task running ",   "task resumed ", NULL};
+    if (isatty(STDERR_FILENO) && command_choice(line, "log-format") == 0 &&
+        command_option(line, "log-level") == NULL && command_option(line, "debug") == NULL) {
+        log_hide(routine);
+    }
+}
+
 static int run_main(const struct command_line *line)
 {
     struct error error;
@@ -167,6 +180,7 @@ static int run_main(const struct command_line *line)
                              "\"%s\"",
                              http);
     }
+    hide_routine_on_terminal(line);
     stop_at_once(false); /* until the runtime takes the signals: a broker may be waited for */
     enum status status = command_config(line, 0, &job.config, &error);
     status = status == STATUS_OK ? program_load(job.config, &job.program, &error) : status;

@@ -252,12 +252,12 @@ static enum status read_input(struct produce *produce, enum pass pass, const str
                               struct error *error)
 {
     struct reader *reader = NULL;
-    const struct format *target = NULL;
+    struct cell_types types = {0};
     if (input->csv && produce->target.format != NULL &&
-        topic_format_take_cells(produce->target.format, &target, error) != STATUS_OK) {
+        topic_format_take_cells(produce->target.format, &types, error) != STATUS_OK) {
         return error->status;
     }
-    enum status status = produce_input_begin(input->passes, pass, target, &reader, error);
+    enum status status = produce_input_begin(input->passes, pass, types, &reader, error);
     if (status == STATUS_OK) {
         status = take_records(produce, pass, input, reader, error);
     }
@@ -307,7 +307,9 @@ static enum status write_records(struct produce *produce, struct error *error)
         return read_inputs(produce, PASS_WRITE, error);
     }
     const char *name = produce->input_count == 1 ? name_of(produce->inputs) : produce->target.name;
-    TRY(time_sort_end(produce->sort, "produce", name, error));
+    /* Only the plan knows whether the WATERMARK of a job in SQL is enough. */
+    int64_t tolerated_ms = produce->target.config->sql != NULL ? INT64_MAX : 0;
+    TRY(time_sort_end(produce->sort, "produce", name, tolerated_ms, error));
     enum status status = write_sorted(produce, error);
     if (status != STATUS_OK && !produce->transactional) {
         struct error late; /* The count of what was written must be right. */

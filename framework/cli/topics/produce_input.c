@@ -126,7 +126,7 @@ static enum status open_pass(struct produce_input *input, enum pass pass, int *f
 }
 
 enum status produce_input_begin(struct produce_input *input, enum pass pass,
-                                const struct format *target, struct reader **reader,
+                                struct cell_types types, struct reader **reader,
                                 struct error *error)
 {
     ensure(input->reader == NULL && (pass == PASS_WRITE || !input->checked));
@@ -136,7 +136,7 @@ enum status produce_input_begin(struct produce_input *input, enum pass pass,
         return status;
     }
     struct reader_options options = input->options;
-    options.target = target;
+    options.types = types;
     options.never_pauses = pass != PASS_WRITE;
     bool warns = input->defers_warnings ? input->checked : !input->checked;
     options.name = warns ? options.name : NULL;

@@ -28,10 +28,10 @@ struct produce_input *produce_input_create(const char *path, const struct reader
 void produce_input_destroy(struct produce_input *input);
 /** Moves the warnings about the content from the first pass to the second, which may never come. */
 void produce_input_defer_warnings(struct produce_input *input);
-/** Begins a pass; PASS_CHECK may be left out. `target` is as in struct reader_options.
+/** Begins a pass; PASS_CHECK may be left out.
  *  The reader lives until produce_input_end. */
 enum status produce_input_begin(struct produce_input *input, enum pass pass,
-                                const struct format *target, struct reader **reader,
+                                struct cell_types types, struct reader **reader,
                                 struct error *error);
 /** During a pass: shows its progress (progress_bar.h). */
 void produce_input_show(const struct produce_input *input, const char *verb);

@@ -150,17 +150,25 @@ static enum status end_by_key(struct time_sort *sort, struct error *error)
 }
 
 enum status time_sort_end(struct time_sort *sort, const char *component, const char *name,
-                          struct error *error)
+                          int64_t tolerated_ms, struct error *error)
 {
     TRY(sort->by_key == NULL ? STATUS_OK : end_by_key(sort, error));
     if (sort->moved > 0) {
         char disorder[DURATION_TEXT_SIZE];
         value_print_duration(sort->disorder_ms, disorder);
+        AUTO_FREE char *need =
+            sort->source->row.columns.count > 0
+                ? memory_format("INTERVAL '%" PRId64 "' SECOND in the WATERMARK of source \"%s\"",
+                                (sort->disorder_ms + 999) / 1000, sort->source->name)
+                : memory_format("\"grace\": \"%s\" on windows and joins, and the same \"order\" on "
+                                "other nodes that depend on time",
+                                disorder);
+        bool lacks = sort->disorder_ms > tolerated_ms;
         log_info(component,
                  "%s: sorted by time, since %" PRIu64 " of %" PRIu64 " records were out of order "
-                 "by up to %s; a live run on that order would need \"grace\": \"%s\" on windows "
-                 "and joins, and the same \"order\" on other nodes that depend on time",
-                 name, sort->moved, sort->count, disorder, disorder);
+                 "by up to %s%s%s",
+                 name, sort->moved, sort->count, disorder,
+                 lacks ? "; a live run on that order would need " : "", lacks ? need : "");
     }
     return external_sort_spill(sort->records, error);
 }

@@ -27,9 +27,10 @@ void time_sort_destroy(struct time_sort *sort);
 /** Takes a record as the topic has it. Inputs are numbered from 0. */
 enum status time_sort_add(struct time_sort *sort, const struct spooled_record *record,
                           struct error *error);
-/** Follows the last record. Logs how far `name` was out of order, if it was sorted for that. */
+/** Follows the last record. Logs how far `name` was out of order, if it was sorted for that.
+ *  Above `tolerated_ms`, it adds what a live run would need. */
 enum status time_sort_end(struct time_sort *sort, const char *component, const char *name,
-                          struct error *error);
+                          int64_t tolerated_ms, struct error *error);
 uint64_t time_sort_count(const struct time_sort *sort);
 /** The record is valid until the next call. STATUS_NOT_FOUND at the end. */
 enum status time_sort_next(struct time_sort *sort, struct spooled_record *record,

@@ -3,6 +3,7 @@
 
 #include "base/log.h"
 #include "cli/stop.h"
+#include "cli/topics/declared_input.h"
 #include "engine/setup/settings.h"
 #include "record/json/json.h"
 #include "record/utf8.h"
@@ -25,6 +26,7 @@ struct topic_format {
     struct codec *codec;
     struct codec *source_codec; /* of topic_format_read */
     bool key_bound, value_bound;
+    struct declared_input declared;
     uint64_t undecoded;
     char letter_topic[BROKER_TOPIC_SIZE + 1]; /* where the last dead letter came from */
 };
@@ -52,6 +54,11 @@ struct topic_format *topic_format_create(const struct config *config, const char
         .codec = codec_create(NULL),
         .source_codec = codec_create(NULL)};
     format->source = find_source(config, topic);
+    for (size_t i = 0; i < config->source_count; i++) {
+        if (patterns_source_reads(config, &config->sources[i], topic)) {
+            declared_input_add(&format->declared, config, &config->sources[i]);
+        }
+    }
     for (size_t i = 0; i < config->sink_count && format->sink == NULL; i++) {
         const struct config_sink *sink = &config->sinks[i];
         if (formats_used(config_compiled(&sink->formats)) &&
@@ -67,6 +74,9 @@ struct topic_format *topic_format_of_source(const struct config *config,
 {
     struct topic_format *format = topic_format_create(config, topic);
     format->source = formats_used(config_compiled(&source->formats)) ? &source->formats : NULL;
+    if (!patterns_source_reads(config, source, topic)) {
+        declared_input_add(&format->declared, config, source);
+    }
     return format;
 }
 
@@ -79,6 +89,7 @@ void topic_format_destroy(struct topic_format *format)
         log_warn("consume", "%s: %" PRIu64 " records in all were shown raw", format->topic,
                  format->undecoded);
     }
+    declared_input_finish(&format->declared);
     registry_destroy(format->registry);
     codec_destroy(format->codec);
     codec_destroy(format->source_codec);
@@ -190,7 +201,7 @@ static enum status prepare(struct topic_format *format, const struct config_form
     return registry_bind(format->registry, format->patience, given, format->topic, true, error);
 }
 
-enum status topic_format_take_cells(struct topic_format *format, const struct format **value,
+enum status topic_format_take_cells(struct topic_format *format, struct cell_types *types,
                                     struct error *error)
 {
     const struct config_formats *given = format->sink != NULL ? format->sink : format->source;
@@ -202,7 +213,7 @@ enum status topic_format_take_cells(struct topic_format *format, const struct fo
     if (compiled != NULL) {
         format_take_cells(compiled, NULL);
     }
-    *value = compiled;
+    *types = declared_input_types(&format->declared, compiled);
     return STATUS_OK;
 }
 
@@ -243,8 +254,8 @@ static bool is_text(struct bytes data)
     return data.size == 0 || leat_utf8_is_text(data.data, data.size);
 }
 
-enum status topic_format_encode(struct topic_format *format, struct record_input *record,
-                                struct error *error)
+static enum status encode(struct topic_format *format, struct record_input *record,
+                          struct error *error)
 {
     const struct config_formats *given = format->sink != NULL ? format->sink : format->source;
     if (given == NULL) {
@@ -268,4 +279,53 @@ enum status topic_format_encode(struct topic_format *format, struct record_input
     record->headers = (const struct header *)(const void *)encoded.headers;
     record->header_count = encoded.header_count;
     return STATUS_OK;
+}
+
+/* A line of a format with columns must be decoded for its fields. */
+static struct bytes fields_of(struct topic_format *format, struct bytes value)
+{
+    leat_record row = {.value = {value.data, value.size}};
+    if (format_has(format->declared.table->formats.value.options.type, TAKES_COLUMNS) &&
+        leat_json_root(row.value).kind != LEAT_JSON_OBJECT) {
+        (void)topic_format_read(format, &row, &(struct error){0});
+    }
+    return (struct bytes){row.value.data, row.value.size};
+}
+
+/* Returns whether the key's format takes the key. */
+static bool fits_key_format(struct topic_format *format, struct bytes key, struct error *why)
+{
+    struct record_input only_key = {.key = key};
+    enum status status = encode(format, &only_key, why);
+    format->key_bound &= status == STATUS_OK || status == STATUS_BAD_RECORD;
+    return status == STATUS_OK;
+}
+
+/* The key is what --key or Debezium would give, unless the key's format needs the other form. */
+static struct bytes make_key(struct topic_format *format, struct bytes value)
+{
+    const struct config_source *table = format->declared.table;
+    bool bare = !table->formats.value.options.unwrap;
+    struct error why;
+    value = fields_of(format, value);
+    for (int attempt = 0; attempt < 2; attempt++, bare = !bare) {
+        const struct bytes key = declared_input_key(&format->declared, value, bare);
+        if (key.data == NULL || table->formats.key.compiled == NULL ||
+            fits_key_format(format, key, &why)) {
+            return key;
+        }
+    }
+    log_warn("produce", "from now on, records get no key from the PRIMARY KEY of source \"%s\": %s",
+             table->name, why.text);
+    format->declared.table = NULL;
+    return (struct bytes){0};
+}
+
+enum status topic_format_encode(struct topic_format *format, struct record_input *record,
+                                struct error *error)
+{
+    if (record->key.data == NULL && record->value.size > 0 && format->declared.table != NULL) {
+        record->key = make_key(format, record->value);
+    }
+    return encode(format, record, error);
 }

@@ -4,6 +4,7 @@
 #ifndef LEAT_CLI_TOPIC_FORMAT_H
 #define LEAT_CLI_TOPIC_FORMAT_H
 
+#include "cli/input/csv.h"
 #include "cli/topics/record_format.h"
 #include "topology/config.h"
 
@@ -23,6 +24,7 @@ void topic_format_destroy(struct topic_format *format);
 /** A record that does not decode stays as it is, with a warning. */
 enum status topic_format_decode(struct topic_format *format, int32_t partition,
                                 struct broker_record *record, struct error *error);
+/** A record without a key gets the primary key that a source of the topic declares. */
 enum status topic_format_encode(struct topic_format *format, struct record_input *record,
                                 struct error *error);
 /** Decodes as the topic's source does, and leaves the views of the two above valid.
@@ -32,9 +34,9 @@ enum status topic_format_read(struct topic_format *format, leat_record *record,
 /** Whether the line holds just the names of the `columns` of a source's `csv`. A single name may
  *  as well be data, and is no header. */
 bool topic_format_is_header(const struct topic_format *format, struct bytes line);
-/** Prepares for values that are made of the cells of a CSV file, and gives their format, or NULL.
+/** Prepares for values that are made of the cells of a CSV file, and gives their types.
  *  It may wait for the registry. */
-enum status topic_format_take_cells(struct topic_format *format, const struct format **value,
+enum status topic_format_take_cells(struct topic_format *format, struct cell_types *types,
                                     struct error *error);
 
 #endif

@@ -272,16 +272,13 @@ bool try_job_feeds_only_tables(const struct try_job *job, size_t source)
     return ends[source] == ENDS_IN_TABLE;
 }
 
-/* A job in SQL does
-   not say whether a source that goes straight to a sink is a table, so it may be one. */
-static bool takes_changes(const struct try_job *job, const struct graph_edge *edge,
-                          bool from_source)
+static bool takes_changes(const struct try_job *job, const struct graph_edge *edge)
 {
     const struct graph *graph = job->program->graph;
     const struct graph_node *reader = &graph->nodes[edge->node];
     const struct plan_input *inputs = job->program->plan->nodes[reader->owner].inputs;
     if (reader->kind == GRAPH_SINK) {
-        return from_source && config_is_sql(job->config->file);
+        return false;
     }
     if (graph_is_part(graph, edge->node)) {
         return reader->kind == GRAPH_OPERATOR &&
@@ -294,18 +291,42 @@ bool try_job_reads_changes(const struct try_job *job, uint32_t source)
 {
     const struct graph *graph = job->program->graph;
     AUTO_FREE bool *reached = memory_allocate(graph->node_count * sizeof *reached);
-    bool changes = job->config->sources[source].formats.value.options.unwrap;
+    bool changes = job->config->sources[source].formats.value.options.unwrap ||
+                   job->config->sources[source].row.key.count > 0;
     reached[source] = true;
     for (uint32_t i = 0; i < graph->node_count; i++) {
         const struct graph_node *node = &graph->nodes[graph->order[i]];
         for (uint32_t o = 0; reached[graph->order[i]] && !node->has_store && o < node->output_count;
              o++) {
             for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
-                changes |=
-                    takes_changes(job, &node->outputs[o].edges[e], node->kind == GRAPH_SOURCE);
+                changes |= takes_changes(job, &node->outputs[o].edges[e]);
                 reached[node->outputs[o].edges[e].node] = true;
             }
         }
     }
     return changes;
+}
+
+/* A node that depends on time gives its results in order, so those after it do not count. */
+int64_t try_job_tolerated_disorder(const struct try_job *job, uint32_t source)
+{
+    const struct graph *graph = job->program->graph;
+    AUTO_FREE bool *reached = memory_allocate(graph->node_count * sizeof *reached);
+    int64_t least_ms = INT64_MAX;
+    reached[source] = true;
+    for (uint32_t i = 0; i < graph->node_count; i++) {
+        uint32_t index = graph->order[i];
+        const struct graph_node *node = &graph->nodes[index];
+        const struct plan_node *planned = &job->program->plan->nodes[index];
+        if (reached[index] && planned->inputs != NULL && planned->tolerated_ms != INT64_MAX) {
+            least_ms = planned->tolerated_ms < least_ms ? planned->tolerated_ms : least_ms;
+            reached[index] = !graph_has_event_timers(node) && node->waiting.order_ms == 0;
+        }
+        for (uint32_t o = 0; reached[index] && o < node->output_count; o++) {
+            for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
+                reached[node->outputs[o].edges[e].node] |= !node->outputs[o].edges[e].lookup;
+            }
+        }
+    }
+    return least_ms;
 }

@@ -39,5 +39,7 @@ uint32_t try_job_node(const struct try_job *job, const struct shown *shown);
 bool try_job_feeds_only_tables(const struct try_job *job, size_t source);
 /** Whether the records of a source are changes of rows, of which the last one counts. */
 bool try_job_reads_changes(const struct try_job *job, uint32_t source);
+/** How many milliseconds the records of a source may be out of order, or INT64_MAX. */
+int64_t try_job_tolerated_disorder(const struct try_job *job, uint32_t source);
 
 #endif

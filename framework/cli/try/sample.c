@@ -99,7 +99,8 @@ static enum status check_subjects(const struct sample *sample, struct config *co
 {
     for (size_t i = 0; i < config->source_count; i++) {
         struct config_source *source = &config->sources[i];
-        if (may_have_keys(sample, i)) {
+        if (may_have_keys(sample, i) ||
+            (source->row.key.count > 0 && sample_has_files(sample, i))) {
             TRY(drop_if_unknown(config, source, &source->formats.key, error));
         }
         if (sample_has_files(sample, i)) {
@@ -143,13 +144,13 @@ static enum status read_file(struct filling *filling, const struct sample_file *
     const char *name = file->reading.name;
     const struct spooled_record blank = {.input =
                                              add_input(filling, memory_format("%s: line", name))};
-    const struct format *target = NULL;
+    struct cell_types types = {0};
     if (file->reading.format == RECORD_CSV) {
-        TRY(topic_format_take_cells(filling->format, &target, error));
+        TRY(topic_format_take_cells(filling->format, &types, error));
     }
     struct produce_input *input = produce_input_create(file->path, &file->reading);
     struct reader *reader = NULL;
-    enum status status = produce_input_begin(input, PASS_ONLY, target, &reader, error);
+    enum status status = produce_input_begin(input, PASS_ONLY, types, &reader, error);
     if (status == STATUS_OK) {
         status = read_records(filling, input, reader, blank, name, error);
     }
@@ -169,7 +170,8 @@ static enum status read_files(struct filling *filling, struct error *error)
             buffer_format(&names, "%s%s", names.size == 0 ? "" : ", ", file->reading.name);
         }
     }
-    return time_sort_end(filling->sort, "try", buffer_text(&names), error);
+    return time_sort_end(filling->sort, "try", buffer_text(&names),
+                         try_job_tolerated_disorder(filling->job, filling->topic->node), error);
 }
 
 /* ---- Real topics ---- */

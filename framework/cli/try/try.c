@@ -117,7 +117,9 @@ static void log_hints(const struct try_run *run)
             log_info("try", "each line of standard input was a value; for CSV, add --format csv");
         }
         if (file->reading.key_field == NULL && format != RECORD_KEY_VALUE &&
-            format != RECORD_JSON && try_job_feeds_only_tables(&run->job, file->source)) {
+            format != RECORD_JSON &&
+            run->job.config->sources[file->source].row.columns.count == 0 &&
+            try_job_feeds_only_tables(&run->job, file->source)) {
             log_info("try",
                      "the rows of %s have no keys; unless \"by\" sets them, add --key %s=FIELD",
                      file->reading.name, run->job.config->sources[file->source].name);

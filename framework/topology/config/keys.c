@@ -290,6 +290,27 @@ static const struct config_key internal_keys[] = {
      .summary = "topic settings of changelogs and repartitions when they are created"},
     {0}};
 
+static const struct config_key row_keys[] = {
+    {.name = "columns",
+     .type = KEY_STRINGS,
+     COUNTED(struct config_row, columns.texts, columns.count),
+     .summary = "the fields of the value, each with a blank and its kind: `text`, `number`, "
+                "`boolean`, `date`, `timestamp` or `other`"},
+    {.name = "primary_key",
+     .type = KEY_STRINGS,
+     COUNTED(struct config_row, key.texts, key.count),
+     .summary = "the names of the columns that the record's key holds"},
+    {.name = "times",
+     .type = KEY_STRINGS,
+     COUNTED(struct config_row, times.texts, times.count),
+     .summary = "of a source: the times that are read as its `timestamp` is, each as a path with a "
+                "blank and `date` or `timestamp`; the step `*` means all items"},
+    {.name = "except",
+     .type = KEY_STRINGS,
+     COUNTED(struct config_row, except, except_count),
+     .summary = "the operators that get the records unchecked, as all sinks do"},
+    {0}};
+
 static const struct config_key source_keys[] = {
     {.name = "topic",
      .type = KEY_TOPIC,
@@ -378,6 +399,11 @@ static const struct config_key source_keys[] = {
      MEMBER(struct config_source, max_ahead_ms),
      .summary = "a record whose timestamp is further ahead of the clock fails; 0ms = no limit; "
                 "`1h` with `timestamp` and no limit without it when absent"},
+    {.name = "row",
+     .type = KEY_OBJECT,
+     .keys = row_keys,
+     MEMBER(struct config_source, row),
+     .summary = "the columns that a job in SQL declares"},
     {0}};
 
 static const struct config_key operator_keys[] = {
@@ -461,6 +487,11 @@ static const struct config_key operator_keys[] = {
      .summary =
          "`time` sorts the node's records by time, a duration also repairs so much disorder within "
          "a partition, and `arrival` sorts nothing; `time` when absent if the node needs order"},
+    {.name = "row",
+     .type = KEY_OBJECT,
+     .keys = row_keys,
+     MEMBER(struct config_operator, row),
+     .summary = "the columns that a job in SQL declares"},
     {0}};
 
 static const struct config_key repartition_keys[] = {

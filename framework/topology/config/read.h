@@ -118,4 +118,8 @@ enum status config_check_sinks(const struct config_reader *reader, const struct 
 /** Fills what follows from other keys. */
 void config_fill_sinks(const struct config_reader *reader, struct config *config);
 
+/** Fills the columns of each `row` from their texts (config/rows.c). */
+enum status config_read_rows(const struct config_reader *reader, struct config *config,
+                             struct error *error);
+
 #endif

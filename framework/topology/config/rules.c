@@ -455,6 +455,9 @@ enum status config_check_rules(const struct config_reader *reader, struct config
         status = config_open_times(reader, config, error);
     }
     if (status == STATUS_OK) {
+        status = config_read_rows(reader, config, error);
+    }
+    if (status == STATUS_OK) {
         status = config_open_formats(reader, config, error);
     }
     for (size_t i = 0; i < sizeof rules / sizeof *rules && status == STATUS_OK; i++) {

@@ -4,6 +4,7 @@
 #include "base/try.h"
 #include "plugin/plugin.h"
 #include "record/extensions/sql_job.h"
+#include "record/sql_lexer.h"
 #include "record/utf8.h"
 
 #include <stdlib.h>
@@ -187,6 +188,36 @@ static const char *load_functions(struct leat_sql_job *job, const char *use)
 
 /* ---- The file ---- */
 
+/* Returns the size of a space that web pages and word processors write, or 0. */
+static size_t size_of_other_space(const char *at)
+{
+    uint32_t point = 0;
+    size_t size = leat_utf8_decode((const uint8_t *)at, strnlen(at, 4), &point);
+    bool is_space = point == 0xa0 || (point >= 0x2000 && point <= 0x200b) || point == 0x202f ||
+                    point == 0x3000 || point == 0xfeff;
+    return is_space ? size : 0;
+}
+
+/* Outside of quotes, makes a line end of each lone CR, or else blanks of the other spaces.
+   Positions are counted between the two, so that such a space is one column. */
+static void normalise_spaces(char *text, bool of_lines)
+{
+    for (char *at = text; *at != 0;) {
+        struct sql_token token = leat_sql_token(at, SQL_SQLITE);
+        char *end = at + (*at == '[' ? 1 : token.size); /* The bracket of an array is no quote. */
+        bool is_comment = token.kind == SQL_SPACE && *at == '-';
+        for (; token.kind != SQL_STRING && token.kind != SQL_NAME && at < end; at++) {
+            if (of_lines && at[0] == '\r' && at[1] != '\n') {
+                *at = '\n';
+                end = is_comment ? at + 1 : end;
+            } else if (!of_lines) {
+                memset(at, ' ', size_of_other_space(at));
+            }
+        }
+        at = end;
+    }
+}
+
 static enum status compile(struct compilation *compilation, size_t size, struct error *error)
 {
     struct leat_sql_job *job = &compilation->job;
@@ -233,7 +264,8 @@ enum status config_read_sql(const struct config_reader *reader, struct bytes sql
                          "%s:1:1: the file has more than %d KiB; split it into several jobs",
                          reader->file, LEAT_SQL_JOB_SIZE_LIMIT / 1024);
     }
-    const char *text = config_copy(reader->arena, (const char *)sql.data, sql.size);
+    char *text = config_copy(reader->arena, (const char *)sql.data, sql.size);
+    normalise_spaces(text, true);
     size_t skipped =
         strncmp(text, byte_order_mark, strlen(byte_order_mark)) == 0 ? strlen(byte_order_mark) : 0;
     const char *slash = strrchr(reader->file, '/'),
@@ -246,6 +278,7 @@ enum status config_read_sql(const struct config_reader *reader, struct bytes sql
         reader,
         .facts = *facts,
         .positions = list_positions(text + skipped, sql.size - skipped)};
+    normalise_spaces(text, false);
     enum status status = compile(&compilation, sql.size - skipped, error);
     *json = config_copy(reader->arena, (const char *)compilation.json.data, compilation.json.size);
     free(compilation.job.functions.rows);

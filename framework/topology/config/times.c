@@ -10,7 +10,7 @@ static enum status open_source(const struct config_reader *reader, const struct 
     const struct config_node *zone = config_node_child(node, "timestamp_zone");
     const struct config_node *format = config_node_child(node, "timestamp_format");
     const struct config_node *any = unit != NULL ? unit : zone != NULL ? zone : format;
-    if (any != NULL && source->timestamp == NULL) {
+    if (any != NULL && source->timestamp == NULL && source->row.times.count == 0) {
         return config_node_error(reader, any, error,
                                  "expected it beside \"timestamp\", which names the field with the "
                                  "time, found it alone");

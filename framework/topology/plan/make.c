@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Plan make: derives the flows, checks `order` against them, and keeps what others need. */
+#include "base/bounds.h"
 #include "base/bytes.h"
 #include "topology/plan/findings.h"
 #include "topology/plan/queries.h"
@@ -52,6 +53,16 @@ static enum status check_order(const struct planning *planning, uint32_t index, 
     return STATUS_OK;
 }
 
+static int64_t find_tolerated(const struct planning *planning, uint32_t index)
+{
+    const struct graph_node *node = &planning->graph->nodes[index];
+    const struct declared *declared = planning_declared(planning, index);
+    int64_t grace_ms = declared->input_count > 0 ? declared->inputs[0].grace_ms : -1;
+    bool minds = grace_ms >= 0 || planning->nodes[index].ordered_for == index ||
+                 graph_has_event_timers(node);
+    return minds ? larger(grace_ms, node->waiting.order_ms) : INT64_MAX;
+}
+
 static void keep_node(struct planning *planning, uint32_t index)
 {
     const struct flow_node *node = &planning->nodes[index];
@@ -63,6 +74,7 @@ static void keep_node(struct planning *planning, uint32_t index)
     planning->graph->nodes[index].expires_rows = flow_expires_rows(planning, index);
     planning->graph->nodes[index].table_time = flow_table_time(planning, index);
     planning->graph->nodes[index].needs_order = node->ordered_for != GRAPH_NONE;
+    kept->tolerated_ms = find_tolerated(planning, index);
     kept->inputs = memory_allocate((node->input_count + 1) * sizeof *kept->inputs);
     for (uint32_t i = 0; i < node->input_count; i++) {
         const struct flow *flow = &node->inputs[i];
@@ -160,6 +172,7 @@ enum status plan_make(struct graph *graph, const struct declared *declared, stru
     findings_on_changed_kinds(&planning);
     findings_on_kept_fields(&planning);
     findings_on_tables(&planning);
+    findings_on_declared_rows(&planning);
     findings_on_zones(&planning);
     findings_on_table_time(&planning);
     findings_on_quiet_partitions(&planning);

@@ -1,0 +1,173 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "task/rows/row_key.h"
+
+#include "base/text.h"
+#include "base/try.h"
+#include "record/sql_lexer.h"
+#include "record/utf8.h"
+
+#include <stdlib.h>
+#include <strings.h>
+
+struct row_key {
+    const struct config_columns *columns;
+    struct warnings *warnings;
+    const char *node;
+    bool has_warned;
+    leat_zone *utc;
+    struct leat_picks picks; /* They scan the keys. */
+    struct {
+        struct row_field in_key, in_value;
+    } parts[];
+};
+
+struct row_key *row_key_create(const struct config_columns *columns, struct warnings *warnings,
+                               const char *node)
+{
+    struct row_key *check = memory_allocate(sizeof *check + columns->count * sizeof *check->parts);
+    check->columns = columns;
+    check->warnings = warnings;
+    check->node = node;
+    ensure(leat_zone_open("UTC", &check->utc) == NULL);
+    for (size_t i = 0; i < columns->count; i++) {
+        const char *name = columns->items[i].name;
+        check->parts[i].in_key.name = check->parts[i].in_value.name =
+            (leat_bytes){name, strlen(name)};
+    }
+    return check;
+}
+
+void row_key_destroy(struct row_key *check)
+{
+    if (check != NULL) {
+        leat_zone_close(check->utc);
+        leat_picks_clear(&check->picks);
+        free(check);
+    }
+}
+
+/* ---- Values ---- */
+
+static bool is_missing(const leat_json_field *field)
+{
+    return field->kind == LEAT_JSON_ABSENT || field->kind == LEAT_JSON_NULL;
+}
+
+/* Reads a time or a boolean as a number, and returns whether it is one. */
+static bool read_scalar(const struct row_key *check, enum column_kind kind,
+                        const leat_json_field *field, int64_t *number)
+{
+    if (kind != COLUMN_BOOLEAN) {
+        return leat_json_time(field, &(leat_time_options){.zone = check->utc}, number) > 0;
+    }
+    *number = leat_sql_is_one_of(field->text.data, field->text.size, "true t 1");
+    return *number == 1 || leat_sql_is_one_of(field->text.data, field->text.size, "false f 0");
+}
+
+/* Returns whether both fields hold the same value of that kind, in any spelling. */
+static bool are_equal(const struct row_key *check, enum column_kind kind,
+                      const leat_json_field *one, const leat_json_field *other)
+{
+    if (kind == COLUMN_TEXT) {
+        return leat_json_same(one->text, one->escaped, other->text, other->escaped);
+    }
+    if (kind == COLUMN_NUMBER) {
+        int order = 0;
+        return leat_json_compare(one->text, other->text, &order) && order == 0;
+    }
+    if (kind == COLUMN_OTHER) { /* A UUID has no case. */
+        return one->text.size == other->text.size &&
+               strncasecmp(one->text.data, other->text.data, one->text.size) == 0;
+    }
+    int64_t first = 0, second = 0;
+    return read_scalar(check, kind, one, &first) && read_scalar(check, kind, other, &second) &&
+           first == second;
+}
+
+static bool is_same_part(const struct row_key *check, enum column_kind kind,
+                         const leat_json_field *part, const leat_json_field *field)
+{
+    return !is_missing(part) &&
+           ((part->text.size == field->text.size && !field->escaped &&
+             memcmp(part->text.data, field->text.data, part->text.size) == 0) ||
+            are_equal(check, kind, part, field));
+}
+
+/* Gives the value a part of the key, unless its cast would fail the record. */
+static bool copy_part(const struct row_key *check, const struct config_column *column,
+                      const leat_json_field *part, const leat_json_field *field,
+                      struct row_edits *edits)
+{
+    const leat_bytes text = part->text;
+    if (is_missing(part) || !leat_utf8_is_text(text.data, text.size) ||
+        !are_equal(check, column->kind, part, part)) {
+        return part->kind == LEAT_JSON_NULL;
+    }
+    struct buffer *json = field->kind == LEAT_JSON_NULL ? row_edits_replace(edits, field)
+                                                        : row_edits_add(edits, column->name);
+    if (part->escaped) {
+        buffer_format(json, "\"%.*s\"", (int)text.size, (const char *)text.data);
+    } else if (part->kind != LEAT_JSON_STRING ||
+               (column->kind != COLUMN_TEXT && leat_json_is_number(text))) {
+        buffer_append(json, text.data, text.size);
+    } else {
+        text_print_json(json, (struct bytes){text.data, text.size});
+    }
+    return true;
+}
+
+/* ---- Keys ---- */
+
+__attribute__((cold)) static void warn(struct row_key *check, leat_bytes key, const char *column,
+                                       const leat_json_field *field)
+{
+    AUTO(buffer_finish) struct buffer names = {0};
+    for (size_t i = 0; i < check->columns->count; i++) {
+        buffer_format(&names, "%s%s", i == 0 ? "" : ", ", check->columns->items[i].name);
+    }
+    AUTO_FREE char *found =
+        key.data == NULL
+            ? memory_text("no key")
+            : memory_format("the key \"%s\"", leat_utf8_excerpt(key.data, key.size).text);
+    check->has_warned = true;
+    if (is_missing(field)) {
+        warnings_once(
+            check->warnings, check->node, "primary_key",
+            "a record with %s has the column %s of its PRIMARY KEY neither in its key nor "
+            "in its value; declare the column with the name and type that the records have",
+            found, column);
+        return;
+    }
+    warnings_once(
+        check->warnings, check->node, "primary_key",
+        "a row with %s = %s has %s, which is not its PRIMARY KEY (%s). Rows with one key "
+        "replace each other, and joins find a row by its key; write the records with that "
+        "key, or leave PRIMARY KEY out and, if rows change, keep the last one by "
+        "ROW_NUMBER() OVER (PARTITION BY %s ORDER BY the time column DESC)",
+        column, leat_utf8_excerpt(field->text.data, field->text.size).text, found,
+        buffer_text(&names), buffer_text(&names));
+}
+
+void row_key_check(struct row_key *check, leat_bytes key, struct leat_picks *picks,
+                   leat_bytes value, struct row_edits *edits)
+{
+    size_t count = check->columns->count;
+    const leat_json_field bare = {
+        .kind = key.data != NULL && count == 1 ? LEAT_JSON_STRING : LEAT_JSON_ABSENT, .text = key};
+    check->picks.scanned = NULL;
+    bool is_object = key.data != NULL && key.size > 0 &&
+                     (*(const char *)key.data == '{' || count > 1) &&
+                     leat_picks_scan(&check->picks, key);
+    for (size_t i = 0; i < count; i++) {
+        const struct config_column *column = &check->columns->items[i];
+        const leat_json_field *field = row_field_find(&check->parts[i].in_value, picks, value);
+        const leat_json_field *part =
+            is_object ? row_field_find(&check->parts[i].in_key, &check->picks, key) : &bare;
+        bool fits = is_missing(field)
+                        ? copy_part(check, column, part, field, edits)
+                        : check->has_warned || is_same_part(check, column->kind, part, field);
+        if (!fits && !check->has_warned) {
+            warn(check, key, column->name, field);
+        }
+    }
+}

@@ -1,0 +1,153 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "declared_rows.h"
+
+#include "messages.h"
+
+#include <string.h>
+
+static const char *kind_of(const struct type *type)
+{
+    if (type_is_time(type)) {
+        return type->kind == TYPE_DATE ? "date" : "timestamp";
+    }
+    return type_is_number(type)              ? "number"
+           : type->kind == TYPE_BOOLEAN      ? "boolean"
+           : type == type_of_kind(TYPE_TEXT) ? "text"
+                                             : "other";
+}
+
+static void add_item(struct job *job, struct entry *node, const char *list, const char *text)
+{
+    struct tree *tree = job->tree;
+    (void)entry_set_text(tree, entry_list(tree, entry_member(tree, node, "row"), list), NULL, text);
+}
+
+static bool is_field(const struct column *column)
+{
+    return !column_is_timestamp(column);
+}
+
+/* ---- Times ---- */
+
+/* Lists the times in a value of this type. Returns whether one of them is a TIMESTAMP. */
+static bool add_times(struct job *job, struct entry *node, const char *path,
+                      const struct type *type)
+{
+    struct tree *tree = job->tree;
+    bool has_timestamp = type->kind == TYPE_TIMESTAMP;
+    if (type_is_time(type)) {
+        add_item(job, node, "times", tree_format(tree, "%s %s", path, kind_of(type)));
+    }
+    if (type->element != NULL) {
+        has_timestamp |= add_times(job, node, tree_format(tree, "%s.*", path), type->element);
+    }
+    for (int i = 0; i < type->fields.count; i++) {
+        const struct row_field *field = &type->fields.items[i];
+        has_timestamp |=
+            add_times(job, node, tree_format(tree, "%s.%s", path, field->name), field->type);
+    }
+    return has_timestamp;
+}
+
+/* A column of the key keeps its value, since joins and sinks read it from the record's key. */
+static void write_times(struct job *job, struct entry *node, struct columns columns)
+{
+    const struct entry *zone = entry_find(node, "timestamp_zone");
+    bool is_local = zone != NULL && zone->kind == ENTRY_TEXT && strcmp(zone->text, "UTC") != 0;
+    bool has_timestamp = false;
+    for (int i = 0; i < columns.count; i++) {
+        const struct column *column = &columns.items[i];
+        bool is_date = column->type->kind == TYPE_DATE;
+        bool is_key = column->meaning.key_part != 0 && type_is_time(column->type) && !is_date;
+        if (is_local && is_key) {
+            job_warn(
+                job, zone->at,
+                "timestamp_zone does not apply to the PRIMARY KEY, so there %s stays a local "
+                "time, while other times are in UTC; compare it with convert_tz(x, 'UTC', '%s')",
+                column->name, zone->text);
+        }
+        if (is_local && is_date && column->meaning.is_time) {
+            job_note(job, zone->at,
+                     "%s keeps its day, but windows and joins go by the time in UTC at which that "
+                     "day begins in %s; to let them go by the day, leave timestamp_zone out",
+                     column->name, zone->text);
+        }
+        if (is_field(column) && (!is_local || !is_key || column->meaning.is_time)) {
+            has_timestamp |= add_times(job, node, column->name, column->type);
+        }
+    }
+    if (is_local && has_timestamp) {
+        job_note(job, zone->at,
+                 "with timestamp_zone, queries get each TIMESTAMP of %s in UTC, also for HOUR and "
+                 "for a comparison with a literal; convert_tz(x, 'UTC', '%s') gives the local time",
+                 node->key, zone->text);
+    }
+}
+
+/* ---- Nodes ---- */
+
+void declared_rows_write(struct job *job, struct entry *node, const struct relation *relation)
+{
+    const struct columns columns = relation->columns;
+    for (int i = 0; i < columns.count; i++) {
+        if (is_field(&columns.items[i])) {
+            add_item(job, node, "columns",
+                     tree_format(job->tree, "%s %s", columns.items[i].name,
+                                 kind_of(columns.items[i].type)));
+        }
+    }
+    for (int part = 1; part <= relation->key.count; part++) {
+        for (int i = 0; i < columns.count; i++) {
+            if (columns.items[i].meaning.key_part == part && is_field(&columns.items[i])) {
+                add_item(job, node, "primary_key", columns.items[i].name);
+            }
+        }
+    }
+    if (entry_find(node, "timestamp_unit") != NULL ||
+        entry_find(node, "timestamp_format") != NULL ||
+        entry_find(node, "timestamp_zone") != NULL) {
+        write_times(job, node, columns);
+    }
+}
+
+/* Returns NULL for a view. */
+static struct entry *node_of(const struct job *job, const struct definition *definition)
+{
+    enum statement_kind kind = definition->statement->kind;
+    return kind == STATEMENT_VIEW
+               ? NULL
+               : entry_find(
+                     entry_find(&job->root, kind == STATEMENT_SOURCE ? "sources" : "operators"),
+                     definition->statement->name);
+}
+
+void declared_rows_except(struct job *job, const struct definition *input, const char *reader)
+{
+    struct entry *node = node_of(job, input);
+    if (entry_find(node, "row") != NULL) {
+        add_item(job, node, "except", reader);
+    }
+}
+
+bool declared_rows_convert_times(const struct job *job, const struct definition *input)
+{
+    return entry_find(entry_find(node_of(job, input), "row"), "times") != NULL;
+}
+
+void declared_rows_note_sink(struct job *job, const struct definition *input, const char *at)
+{
+    enum { SHOWN_COLUMNS = 12 };
+    if (input->statement->kind == STATEMENT_VIEW) {
+        return;
+    }
+    const struct columns columns = input->relation.declared;
+    struct text names = {0};
+    for (int i = 0; i < columns.count && i <= SHOWN_COLUMNS; i++) {
+        text_format(job->tree, &names, "%s%s", i == 0 ? "" : ", ",
+                    i == SHOWN_COLUMNS ? "..." : columns.items[i].name);
+    }
+    job_note(job, at,
+             "the sink writes the records of %s as they are; for the declared columns (%s) with "
+             "their types, let it read a view with SELECT * FROM %s",
+             input->statement->name, text_string(&names), input->statement->name);
+}

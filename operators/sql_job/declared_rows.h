@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Writes the key `row` of sources and operators, by which the framework checks their records. */
+#ifndef LEAT_SQL_JOB_DECLARED_ROWS_H
+#define LEAT_SQL_JOB_DECLARED_ROWS_H
+
+#include "relation.h"
+
+/** Gives the node, which has its options, the columns and the key of the relation. */
+void declared_rows_write(struct job *job, struct entry *node, const struct relation *relation);
+/** Lets the node `reader` get the records of a source or operator unchecked. Ignores a view. */
+void declared_rows_except(struct job *job, const struct definition *input, const char *reader);
+/** Notes that a sink writes the records of a source or operator as they are. Ignores a view. */
+void declared_rows_note_sink(struct job *job, const struct definition *input, const char *at);
+/** Returns whether the times of a source are converted. */
+bool declared_rows_convert_times(const struct job *job, const struct definition *input);
+
+#endif
