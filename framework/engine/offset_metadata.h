@@ -55,11 +55,12 @@ enum metadata_entry {
         'n', /* 1: an import has moved the input, so a table there is read first. Its hash is 0. */
     METADATA_EXPORT =
         'e', /* 1: an import has set the offset. Its hash is the manifest's checksum. */
-    METADATA_SHAPE = 'f',     /* Its hash is the shape, and its number the version. */
-    METADATA_TASK = 't',      /* Its hash is of the sub-topology's name. 0: some 'h' did not fit. */
-    METADATA_STATE = 'h',     /* Twice the node's signature, plus 1 if it has state. */
-    METADATA_SUMMARY = 's',   /* the smallest fired time of the nodes without 'p' behind a clock */
-    METADATA_PUBLISHED = 'p', /* the fired time of a timed node or repartition; else <published> */
+    METADATA_SHAPE = 'f', /* Its hash is the shape, and its number the version. */
+    METADATA_TASK = 't',  /* Its hash is of the sub-topology's name. 0: some 'h' did not fit. */
+    METADATA_STATE = 'h', /* Twice the node's signature, plus 1 if it has state. */
+    METADATA_DEPENDENCY = 'l', /* What the state of a node in SQL depends on (dependencies.h). */
+    METADATA_SUMMARY = 's',    /* the smallest fired time of the nodes without 'p' behind a clock */
+    METADATA_PUBLISHED = 'p',  /* the fired time of a timed node or repartition; else <published> */
     METADATA_ASSIGNED = 'a', /* the largest time that the node assigned; else the smaller of both */
     METADATA_EARLIEST = 'b', /* on a source: the earliest timestamp of a clock, for schedules */
     METADATA_GROUPING = 'g', /* on a source: the grouping of a node downstream of it; else 0 */

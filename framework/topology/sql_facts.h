@@ -4,8 +4,7 @@
 #ifndef LEAT_TOPOLOGY_SQL_FACTS_H
 #define LEAT_TOPOLOGY_SQL_FACTS_H
 
-#include <stdbool.h>
-#include <stddef.h>
+#include "record/extensions/sql_job.h"
 
 /** A note or warning on a job that may be right, so it passes `check --strict`. */
 struct sql_message {
@@ -16,7 +15,16 @@ struct sql_message {
     const char *text;      /* It begins with the file, line and column. */
 };
 
+/** A node, and what its state depends on. */
+struct sql_dependent {
+    const struct sql_dependent *next;
+    const char *name;
+    const struct leat_sql_dependency *items;
+    size_t count;
+};
+
 struct sql_facts {
+    const struct sql_dependent *dependents;
     struct sql_message *messages;
 };
 
@@ -24,6 +32,12 @@ struct sql_facts {
 static inline const struct sql_message *sql_first_message(const struct sql_facts *facts)
 {
     return facts == NULL ? NULL : facts->messages;
+}
+
+/** Takes NULL. */
+static inline const struct sql_dependent *sql_first_dependent(const struct sql_facts *facts)
+{
+    return facts == NULL ? NULL : facts->dependents;
 }
 
 #endif

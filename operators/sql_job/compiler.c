@@ -4,9 +4,11 @@
  * compiles the CREATE statements in their order, and applies the SET statements. A refusal ends one
  * statement, and the others go on.
  */
+#include "dependencies.h"
 #include "dialect.h"
 #include "dry_run.h"
 #include "foreign_syntax.h"
+#include "lineage.h"
 #include "record/sql_lexer.h"
 #include "statements.h"
 #include "window_joins.h"
@@ -176,6 +178,10 @@ static void create_one(struct tree *tree, void *argument)
     struct compiler *compiler = argument;
     (void)tree;
     statements_create(&compiler->job, compiler->current);
+    enum statement_kind kind = compiler->current->statement->kind;
+    if (kind == STATEMENT_SOURCE || kind == STATEMENT_OPERATOR) {
+        lineage_declare(&compiler->job, compiler->current);
+    }
 }
 
 static void share_time(struct tree *tree, void *argument)
@@ -195,6 +201,7 @@ static void set_one(struct tree *tree, void *argument)
 static void print_file(struct tree *tree, void *argument)
 {
     struct compiler *compiler = argument;
+    dependencies_report(&compiler->job);
     document_print(tree, &compiler->job.root, compiler->host);
 }
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The items of FROM: names, subqueries, windows and UNNEST. */
+#include "lineage.h"
 #include "narrow.h"
 
 #include <string.h>
@@ -256,7 +257,9 @@ void from_compile(struct selection *selection)
     }
     for (int i = 1; i < count; i++) {
         if (tables[i].array != NULL) {
+            const struct scope before = selection_scope(selection);
             unnest(selection, &tables[i]);
+            lineage_unnest(&before, &selection->relation, tables[i].array);
         } else {
             joins_compile(selection, &tables[i], read_table(selection, &tables[i]));
         }

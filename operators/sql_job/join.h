@@ -12,6 +12,7 @@ struct equality {
     const struct column *left_column, *right_column; /* These are NULL for other expressions. */
     const char *sql; /* This is the whole equality, over the results of the join. */
     const char *at;
+    const struct node *left_node, *right_node; /* These are NULL after USING. */
 };
 
 /** This stands for a missing bound. */
@@ -27,6 +28,7 @@ struct join {
     /* The right record's time, less the left one's, lies between these two. */
     int64_t least_ms, most_ms;
     struct nodes bounds; /* These terms say so. */
+    int64_t early_terms; /* Each term of WHERE that applies before the join sets a few bits. */
 };
 
 /** Adds the node of the join, with its inputs and its type. */

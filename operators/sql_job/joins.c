@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reads the condition of a join, and joins two streams. */
-#include "join.h"
+#include "dependencies.h"
+#include "lineage.h"
 #include "narrow.h"
 
 #include <inttypes.h>
@@ -31,6 +32,7 @@ struct entry *join_add_node(struct join *join, const char *use)
     (void)entry_set_text(tree, entry_member(tree, node, "params"), "type",
                          types[join->table->join]);
     join->result.from = node->key;
+    dependencies_of_join(join, node);
     return node;
 }
 
@@ -149,7 +151,9 @@ static bool take_equality(struct join *join, const struct node *term)
                            scope_column(&of_left, left),
                            scope_column(&of_right, right),
                            print_expression(&both, term),
-                           term->text.data});
+                           term->text.data,
+                           left,
+                           right});
     return true;
 }
 
@@ -231,6 +235,7 @@ static void read_on(struct join *join)
         if (join->table->join != JOIN_FULL &&
             (scope_sides(&both, term) | SIDE_RIGHT) == SIDE_RIGHT) {
             relation_add_filter(join->job, &join->right, print_expression(&right, term));
+            lineage_filter(&right, &join->right, term);
         } else {
             join_filter_results(join, print_expression(&both, term), term->text.data);
         }
@@ -284,6 +289,7 @@ static void filter_inputs(struct join *join)
             struct relation *input = sides == SIDE_LEFT ? &join->left : &join->right;
             const struct scope scope = scope_of(join, input);
             relation_add_filter(join->job, input, print_expression(&scope, term));
+            dependencies_filter_early(join, term);
         }
     }
 }

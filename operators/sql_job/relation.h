@@ -35,6 +35,7 @@ struct column {
     bool is_time_of_side;    /* It was the time column of that input. */
     const struct node *node; /* It is the result of this group, aggregate or call with OVER. */
     const char *grouped_sql; /* It is the result of the group or bound with this SQL. */
+    struct lineage *lineage; /* See lineage.h. */
 };
 
 /** A part of the key of a table. */
@@ -55,10 +56,17 @@ struct updating_node {
     const struct updating_node *inputs[2]; /* The nodes that update its input tables, or NULL. */
 };
 
+/** Which rows a relation has (lineage.h). */
+struct row_lineage {
+    uint32_t hash;
+    const char *conditions; /* Messages quote these, which the rows have passed. It may be NULL. */
+};
+
 struct relation {
     const char *from;   /* This is the node. */
     const char *filter; /* The next node must apply this condition. It may be NULL. */
     struct columns columns;
+    struct row_lineage rows;
     bool is_table;
     int64_t disorder_ms;
     int64_t delay_ms;          /* Nodes upstream give a record up to so long after its timestamp. */
@@ -96,6 +104,7 @@ struct job {
     const char *view;       /* This is the view that is being compiled, or NULL. */
     struct names generated; /* These are the operators that the compiler has made. */
     LIST(struct timed_node) timed_nodes;
+    LIST(struct dependent) dependents; /* These belong to dependencies.c. */
     const struct leat_user_functions *functions;
     struct dry_run *dry_run; /* It is NULL until an expression needs it. */
     struct leat_sql_job *host;

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "select.h"
 
+#include "dependencies.h"
+#include "lineage.h"
+
 #include <string.h>
 #include <strings.h>
 
@@ -185,6 +188,8 @@ static void project(struct selection *selection, const char *name)
         column.meaning = source != NULL
                              ? source->meaning
                              : (struct meaning){is_later_time(&scope, result->expression)};
+        column.lineage = source != NULL ? lineage_of_column(job, source)
+                                        : lineage_of_expression(&scope, result->expression);
         *list_add(job->tree, columns) = column;
     }
     (void)relation_select(job, &selection->relation, name, text_string(&sql), "",
@@ -210,7 +215,8 @@ static bool pick_columns(struct selection *selection)
                                                                    source->before,
                                                                    source->path,
                                                                    source->after,
-                                                                   source->meaning};
+                                                                   source->meaning,
+                                                                   .lineage = source->lineage};
     }
     selection->relation.columns = columns;
     return true;
@@ -234,6 +240,7 @@ static void remove_duplicates(struct selection *selection)
     relation_feed(job, relation, node, NULL);
     (void)entry_set_text(job->tree, node, "by", key_sql(job, fields));
     relation->from = node->key;
+    dependencies_of_distinct(selection, node);
 }
 
 /* ---- A SELECT, and a query ---- */
@@ -244,6 +251,7 @@ static void add_condition(struct selection *selection, const struct node *condit
     if (condition != NULL) {
         relation_add_filter(selection->job, &selection->relation,
                             print_expression(&scope, condition));
+        lineage_filter(&scope, &selection->relation, condition);
     }
 }
 
@@ -257,9 +265,12 @@ static struct relation compile_select(struct job *job, const struct select *sele
     from_compile(&selection);
     list_results(&selection, column_names);
     add_condition(&selection, select->where);
+    const struct relation ungrouped = selection.relation;
     groups_compile(&selection);
+    dependencies_of_groups(&selection, &ungrouped);
     add_condition(&selection, select->having);
     over_compile(&selection);
+    dependencies_of_over(&selection);
     if (surroundings->is_only_projected && select->distinct_at == NULL &&
         pick_columns(&selection)) {
         return selection.relation;
@@ -293,9 +304,12 @@ static void add_branch(struct job *job, struct relation *all, const struct relat
             meaning.step_ms != other->meaning.step_ms) {
             meaning.bound = BOUND_NONE;
         }
+        struct lineage *lineage = column->lineage;
         *column = column_of_field(job, "value", column->name, type);
         column->meaning = meaning;
+        column->lineage = lineage;
     }
+    lineage_unite(job, all, branch);
     all->disorder_ms = larger(all->disorder_ms, branch->disorder_ms);
     all->delay_ms = larger(all->delay_ms, branch->delay_ms);
     all->is_held |= branch->is_held;

@@ -5,7 +5,7 @@ static const struct type plain_types[] = {
     {TYPE_UNKNOWN, "a value of an unknown type", ""},
     {TYPE_NULL, "NULL", ""},
     {TYPE_INTEGER, "BIGINT", "::bigint"},
-    {TYPE_DECIMAL, "DECIMAL", "::decimal"},
+    {TYPE_DECIMAL, "DECIMAL", "::decimal", .places = TYPE_ANY_PLACES},
     {TYPE_DOUBLE, "DOUBLE", "::double"},
     {TYPE_TEXT, "TEXT", "::text"},
     {TYPE_BOOLEAN, "BOOLEAN", "::boolean"},
@@ -21,6 +21,14 @@ static const struct type plain_types[] = {
 const struct type *type_of_kind(enum type_kind kind)
 {
     return &plain_types[kind];
+}
+
+const struct type *type_of_decimal(struct tree *tree, int places)
+{
+    struct type *type = tree_allocate(tree, sizeof *type);
+    *type = plain_types[TYPE_DECIMAL];
+    type->places = places;
+    return type;
 }
 
 const struct type *type_of_cast(const struct sql_cast *cast)
@@ -101,6 +109,7 @@ static const struct type *parse_container(struct parser *parser)
         type->element = type_parse(parser);
     }
     if (token_is(word, "map")) {
+        type->is_map = true;
         parser_expect(parser, ",");
         type->element = type_parse(parser);
     }
@@ -118,14 +127,19 @@ static const struct type *parse_scalar(struct parser *parser)
         refuse(parser->tree, node->token.at,
                "a column of JSON cannot be a BLOB; declare it as TEXT, and decode it in a query");
     }
-    if (cast->target != CAST_UUID && (cast->target != CAST_DECIMAL || cast->precision < 0)) {
+    if (cast->target != CAST_UUID && cast->precision < 0) {
         return type_of_cast(cast);
     }
     struct type *type = tree_allocate(parser->tree, sizeof *type);
     *type = *type_of_cast(cast);
-    type->cast = cast->target == CAST_UUID
-                     ? "::uuid"
-                     : tree_format(parser->tree, "::decimal(%d,%d)", cast->precision, cast->scale);
+    if (cast->target == CAST_UUID) {
+        type->cast = "::uuid";
+    } else if (cast->target == CAST_DECIMAL) {
+        type->cast = tree_format(parser->tree, "::decimal(%d,%d)", cast->precision, cast->scale);
+        type->places = cast->scale;
+    } else if (type_is_time(type)) {
+        type->places = cast->precision;
+    }
     return type;
 }
 

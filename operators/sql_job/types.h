@@ -28,15 +28,23 @@ struct row_field {
     const struct type *type;
 };
 
+/** A DECIMAL without a scale may have any places. A quotient has as many as a double gives. */
+enum { TYPE_ANY_PLACES = 1000, TYPE_INEXACT_PLACES };
+
 struct type {
     enum type_kind kind;
     const char *name;           /* Messages use it. */
     const char *cast;           /* This follows each use of a column, as "::text" does. */
     const struct type *element; /* An ARRAY or a MAP has one. */
     LIST(struct row_field) fields;
+    bool is_map;
+    bool is_canonical; /* Equal values of this ROW, MAP or ARRAY have equal texts. */
+    int places; /* These are the most of a DECIMAL, or the declared ones of the seconds of a time. */
 };
 
 const struct type *type_of_kind(enum type_kind kind);
+/** The type of a computed DECIMAL. Its cast does not round. */
+const struct type *type_of_decimal(struct tree *tree, int places);
 /** The type that a cast gives. It has no precision, since the cast has applied that. */
 const struct type *type_of_cast(const struct sql_cast *cast);
 /** The type of a function whose result has this set of kinds (sql_base/values/value.h). */
@@ -49,6 +57,12 @@ const struct type *type_parse(struct parser *parser);
 static inline bool type_is_number(const struct type *type)
 {
     return type->kind >= TYPE_INTEGER && type->kind <= TYPE_DOUBLE;
+}
+
+/** Whether it is a ROW, a MAP or an ARRAY. */
+static inline bool type_is_container(const struct type *type)
+{
+    return type->element != NULL || type->fields.count > 0;
 }
 
 static inline bool type_is_time(const struct type *type)

@@ -46,6 +46,15 @@ static void tell(struct leat_sql_job *job, size_t offset, bool is_warning, const
     ensure(offset <= ((struct host *)job)->size && statement != NULL && text[0] != 0);
 }
 
+static void add_dependencies(struct leat_sql_job *job, const char *node,
+                             const struct leat_sql_dependency *items, size_t count)
+{
+    ensure(job != NULL && node[0] != 0 && count > 0);
+    for (size_t i = 0; i < count; i++) {
+        ensure(items[i].value >= 0 && items[i].subject[0] != 0);
+    }
+}
+
 static void add_line(struct leat_sql_job *job, size_t offset, const char *view, const char *line)
 {
     struct host *host = (struct host *)job;
@@ -58,7 +67,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     char *text = strndup(size == 0 ? "" : (const char *)data, size);
     ensure(text != NULL);
     struct host host = {{text, "job", add_directory, load_functions, .refuse = refuse,
-                         .add_line = add_line, .expand = expand, .tell = tell},
+                         .add_line = add_line, .expand = expand,
+                         .add_dependencies = add_dependencies, .tell = tell},
                         strlen(text)};
     leat_sql_job_compile_1(&host.job);
     ensure(host.has_error != host.has_line);

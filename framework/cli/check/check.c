@@ -319,6 +319,9 @@ static int run_check(const struct command_line *line)
     } else {
         bool clean_online = json_array_size(warnings) == 0;
         (void)json_array_extend(warnings, hints);
+        for (size_t i = 0; i < compatibility.warning_count; i++) {
+            (void)json_array_append_new(warnings, describe_text(compatibility.warnings[i]));
+        }
         bool clean = print_good(line, program, warnings, unchecked, &compatibility) && clean_online;
         code = !clean && command_flag(line, "strict") ? EXIT_USAGE : EXIT_DONE;
     }

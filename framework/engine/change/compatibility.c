@@ -15,11 +15,14 @@
 #include "engine/change/compatibility.h"
 
 #include "base/log.h"
+#include "engine/change/dependencies.h"
 #include "engine/change/growth.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#define RECOMPUTE "empty the outputs and run topology reset FILE --to beginning --execute"
 
 struct committed_offset {
     const struct broker_group_offset *offset;
@@ -398,11 +401,12 @@ static void check_signature(const struct graph_node *node, const struct graph_si
         break;
     case SIGNATURE_OTHER:
         if (node->place->view != NULL) {
-            raise_verdict(
-                change, VERDICT_REFUSED,
-                "its aggregates, window or ranks changed; undo that and append new "
-                "aggregates after all others, or rename the view \"%s\" to start it empty",
-                node->place->view);
+            raise_verdict(change, VERDICT_REFUSED,
+                          "its aggregates, their types, its window or its ranks changed, which its "
+                          "state cannot follow; undo that (only an aggregate that is appended "
+                          "after all others keeps the state), or rename the view \"%s\" to start "
+                          "it empty. To compute all rows again, " RECOMPUTE,
+                          node->place->view);
             break;
         }
         /* Only a hash of the old values is stored, so the one that differs is not known. */
@@ -445,6 +449,19 @@ static enum status check_state(struct check *check, const struct committed_offse
     return STATUS_OK;
 }
 
+/* Refuses the node, if it has state, for an error that another check gives. `topic` may be NULL. */
+static void refuse_state(struct compatibility *compatibility, const struct graph_node *node,
+                         const char *topic)
+{
+    struct node_change *change =
+        shape_is_stateful(node) ? find_change(compatibility, node->name_hash) : NULL;
+    if (change != NULL && change->verdict >= VERDICT_KEPT && change->verdict != VERDICT_REFUSED) {
+        change->has_own_error = true;
+        raise_verdict(change, VERDICT_REFUSED, "it cannot go on with its state; see the error%s%s",
+                      topic == NULL ? "" : " on topic ", topic == NULL ? "" : topic);
+    }
+}
+
 /* ---- A state that has lost all of its inputs ---- */
 
 /* Returns whether the sub-topology reads `topic`, directly or through a repartition. */
@@ -476,6 +493,9 @@ static void check_inputs(const struct check *check, const struct committed_offse
             reaches_task(graph, sub, other->topic)) {
             return;
         }
+    }
+    for (uint32_t i = 0; i < sub->node_count; i++) {
+        refuse_state(check->compatibility, &graph->nodes[sub->nodes[i]], committed->offset->topic);
     }
     (void)error_set(&check->compatibility->lost_input, STATUS_FATAL, ERROR_MISMATCH,
                     "the state in %s holds topic %s, which sub-topology \"%s\" no longer reads. To "
@@ -539,6 +559,120 @@ static void check_tables(const struct check *check)
     }
 }
 
+/* ---- State that no longer answers its query in SQL ---- */
+
+/* Returns whether the job has read records that lead to the node. With `while_removed`, only a file
+ * without the node counts. */
+static bool has_read_input(const struct check *check, uint32_t node, bool while_removed)
+{
+    const struct graph *graph = check->graph;
+    FOR_EACH_COMMITTED (committed, check) {
+        if (committed->topic != GRAPH_NONE && committed->metadata.known &&
+            committed->offset->offset > 0 &&
+            (!while_removed || metadata_find(committed->offset->metadata, METADATA_REMOVED,
+                                             graph->nodes[node].name_hash, -1) >= 0) &&
+            graph_reaches(graph, graph->topics[committed->topic].node, node, GRAPH_ANYWHERE)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum staleness compare_query(const struct check *check, const struct sql_dependent *node,
+                                    bool has_state, struct buffer *text)
+{
+    AUTO(buffer_finish) struct buffer texts = {0};
+    FOR_EACH_COMMITTED (committed, check) {
+        const char *metadata = committed->offset->metadata;
+        if (committed->metadata.known && !is_outdated(check, committed)) {
+            buffer_append(&texts, (const void *)&metadata, sizeof metadata);
+        }
+    }
+    return dependencies_compare(node, (const char *const *)(void *)texts.data,
+                                texts.size / sizeof(const char *), has_state, text);
+}
+
+static void check_stored_rows(const struct check *check, const struct sql_dependent *dependent,
+                              uint32_t index)
+{
+    const struct graph_node *node = &check->graph->nodes[index];
+    struct node_change *change = find_change(check->compatibility, node->name_hash);
+    AUTO(buffer_finish) struct buffer text = {0};
+    bool has_state = change->verdict >= VERDICT_KEPT;
+    enum staleness staleness = compare_query(check, dependent, has_state, &text);
+    if (has_state && has_read_input(check, index, true)) {
+        raise_verdict(change, VERDICT_STALE,
+                      "it has missed the records that were read while the file lacked it; to "
+                      "compute all rows again, " RECOMPUTE);
+    } else if (change->verdict == VERDICT_EXTENDED && node->place->view != NULL &&
+               staleness < STALE_CHANGED) {
+        (void)snprintf(change->text, sizeof change->text,
+                       "%s%s; the old file cannot read this state afterwards%s", buffer_text(&text),
+                       staleness == STALE_NOT ? "a DECIMAL is wider, or an aggregate is appended"
+                       : staleness == STALE_MISSING
+                           ? ", and lacks each stored row until that changes"
+                           : "; new columns count from now on",
+                       staleness == STALE_NOT ? "" : ". To compute all rows again, " RECOMPUTE);
+    } else if (staleness >= STALE_EARLIER) {
+        change->is_told = staleness == STALE_EARLIER && change->verdict < VERDICT_STALE;
+        raise_verdict(change, VERDICT_STALE,
+                      "%s, so what it has stored does not answer the query; the edit applies only "
+                      "to later records. To compute all rows again, " RECOMPUTE "%s",
+                      buffer_text(&text),
+                      change->verdict == VERDICT_EXTENDED
+                          ? ". The old file cannot read this state afterwards"
+                          : "");
+    }
+}
+
+/* A verdict upstream tells the same, with the same fix. */
+static void check_written_rows(const struct check *check, const struct sql_dependent *view,
+                               uint32_t index)
+{
+    struct compatibility *compatibility = check->compatibility;
+    for (size_t i = 0; i < compatibility->change_count; i++) {
+        const struct node_change *change = &compatibility->changes[i];
+        if (change->node != NULL && change->verdict >= VERDICT_STALE && !change->is_told &&
+            graph_reaches(check->graph, graph_find(check->graph, change->node), index,
+                          GRAPH_ANYWHERE)) {
+            return;
+        }
+    }
+    AUTO(buffer_finish) struct buffer text = {0};
+    if (compare_query(check, view, true, &text) != STALE_NOT) {
+        compatibility->warnings = (char **)memory_resize((void *)compatibility->warnings,
+                                                         (compatibility->warning_count + 1) *
+                                                             sizeof *compatibility->warnings);
+        compatibility->warnings[compatibility->warning_count++] =
+            memory_format("view \"%s\": %s, so each row that it has written stays stale until that "
+                          "row changes; to write all rows again, " RECOMPUTE,
+                          view->name, buffer_text(&text));
+    }
+}
+
+/* Checks the nodes with state first, and then the views that write a table. */
+static void check_queries(const struct check *check)
+{
+    const struct graph *graph = check->graph;
+    for (int of_views = 0; of_views < 2; of_views++) {
+        for (const struct sql_dependent *dependent = sql_first_dependent(graph->config->sql);
+             dependent != NULL; dependent = dependent->next) {
+            uint32_t index = graph_find(graph, dependent->name);
+            if (index == GRAPH_NONE || !has_read_input(check, index, false)) {
+                continue;
+            }
+            const struct graph_node *node = &graph->nodes[index];
+            if (!of_views && shape_is_stateful(node)) {
+                check_stored_rows(check, dependent, index);
+            } else if (of_views && !shape_is_stateful(node) && node->place->view != NULL) {
+                check_written_rows(check, dependent, index);
+            }
+        }
+    }
+}
+
+/* ---- All nodes ---- */
+
 /* Gives each stateful node its verdict. A verdict begins as new or unknown, and each committed node
    entry can only make it more severe. */
 static enum status check_nodes(struct check *check, const struct topic_facts *topics,
@@ -559,11 +693,14 @@ static enum status check_nodes(struct check *check, const struct topic_facts *to
             TRY(entry.has_state || committed->unread ? check_state(check, committed, entry, error)
                                                      : STATUS_OK);
         }
+    }
+    FOR_EACH_COMMITTED (committed, check) {
         if (committed->valid && topics != NULL) {
             check_inputs(check, committed, topics);
         }
     }
     check_tables(check);
+    check_queries(check);
     check->compatibility->made = true;
     return STATUS_OK;
 }
@@ -599,6 +736,10 @@ enum status compatibility_check_export(struct compatibility *compatibility,
 
 void compatibility_finish(struct compatibility *compatibility)
 {
+    for (size_t i = 0; i < compatibility->warning_count; i++) {
+        free(compatibility->warnings[i]);
+    }
+    free((void *)compatibility->warnings);
     free(compatibility->changes);
     *compatibility = (struct compatibility){0};
 }
@@ -613,11 +754,24 @@ void compatibility_refuse(struct compatibility *compatibility, const struct grap
     raise_verdict(change, VERDICT_REFUSED, "%s", text);
 }
 
+void compatibility_refuse_readers(struct compatibility *compatibility, const struct graph *graph,
+                                  uint32_t topic)
+{
+    const struct graph_topic *cause = topic == GRAPH_NONE ? NULL : &graph->topics[topic];
+    for (uint32_t n = 0; n < graph->node_count; n++) {
+        if (cause == NULL || graph->nodes[n].sub_topology == cause->sub_topology ||
+            (cause->role == TOPIC_REPARTITION &&
+             graph_reaches(graph, cause->node, n, GRAPH_ANYWHERE))) {
+            refuse_state(compatibility, &graph->nodes[n], cause == NULL ? NULL : cause->name);
+        }
+    }
+}
+
 enum status compatibility_enforce(const struct compatibility *compatibility, struct error *error)
 {
     for (size_t i = 0; i < compatibility->change_count; i++) {
         const struct node_change *change = &compatibility->changes[i];
-        if (change->verdict == VERDICT_REFUSED) {
+        if (change->verdict == VERDICT_REFUSED && !change->has_own_error) {
             log_info("runtime", "to discard the state and compute all anew with this file, run: "
                                 "topology reset FILE --to beginning --execute (without --execute "
                                 "it tells what would be lost)");
@@ -638,13 +792,18 @@ void compatibility_warn(const struct compatibility *compatibility)
         if (change->node == NULL) {
             log_warn("runtime", "%s", change->text);
         } else if (*change->text != 0) {
-            log_warn("runtime", "node \"%s\": %s", change->node, change->text);
+            log_write(change->is_told ? LOG_INFO : LOG_WARN, "runtime", "node \"%s\": %s",
+                      change->node, change->text);
         }
+    }
+    for (size_t i = 0; i < compatibility->warning_count; i++) {
+        log_warn("runtime", "%s", compatibility->warnings[i]);
     }
 }
 
 const char *compatibility_verdict_name(enum change_verdict verdict)
 {
-    static const char *const names[] = {"new", "unknown", "kept", "extended", "unused", "refused"};
+    static const char *const names[] = {"new",   "unknown", "kept",   "extended",
+                                        "stale", "unused",  "refused"};
     return names[verdict];
 }

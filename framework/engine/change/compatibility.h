@@ -19,6 +19,7 @@ enum change_verdict {
     VERDICT_UNKNOWN, /* The offsets do not describe the state, as in older releases. */
     VERDICT_KEPT,
     VERDICT_EXTENDED, /* The node goes on with state of an older signature. */
+    VERDICT_STALE,    /* The node goes on with state that no longer answers its query. */
     VERDICT_UNUSED,   /* The state stays in the changelog, but no node reads it. */
     VERDICT_REFUSED
 };
@@ -27,12 +28,16 @@ struct node_change {
     const char *node; /* This is the node's name, or NULL if the file no longer has the node. */
     uint32_t name_hash;
     enum change_verdict verdict;
-    char text[400];
+    bool has_own_error; /* It is refused by another check, which gives the error. */
+    bool is_told;       /* An earlier run has warned of it. */
+    char text[800];
 };
 
 struct compatibility {
     struct node_change *changes; /* The file's stateful nodes, and then those that are gone. */
     size_t change_count;
+    char **warnings; /* These are on the rows that views have written with another query. */
+    size_t warning_count;
     bool made;               /* The check has run to its end. */
     bool same_shape;         /* The shape is unchanged, so the process may join running members. */
     bool uses_continue_from; /* Without that option a node would be refused. */
@@ -74,9 +79,14 @@ enum status compatibility_mark_reset(const struct graph *graph, struct broker *b
 /** Records a refusal that another check has found. */
 void compatibility_refuse(struct compatibility *compatibility, const struct graph_node *node,
                           const char *text);
+/** Refuses each node with state that depends on this topic, which another check has refused. With
+ *  GRAPH_NONE, that is every node with state. */
+void compatibility_refuse_readers(struct compatibility *compatibility, const struct graph *graph,
+                                  uint32_t topic);
 /** Returns STATUS_BAD_CONFIG for the first refused node, or else `lost_input`. */
 enum status compatibility_enforce(const struct compatibility *compatibility, struct error *error);
-/** Logs a warning for each state that is extended or unused, and each table that lacks rows. */
+/** Logs a warning for each state that is extended, stale or unused, and each table that lacks
+ *  rows. */
 void compatibility_warn(const struct compatibility *compatibility);
 /** Returns the word that users see for a verdict. */
 const char *compatibility_verdict_name(enum change_verdict verdict);

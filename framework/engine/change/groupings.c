@@ -285,7 +285,8 @@ static enum status refuse_state(const struct graph *graph, const struct graph_no
             error, STATUS_FATAL, ERROR_MISMATCH,
             "node \"%s\" has state in %s, but its groups, its keys or their names changed. "
             "Nothing was processed. Undo that and only append aggregates, or rename the "
-            "view \"%s\" to start it empty",
+            "view \"%s\" to start it empty. To compute all rows again, empty the outputs and run "
+            "topology reset FILE --to beginning --execute",
             node->name, topic, node->place->view);
     }
     return error_set(

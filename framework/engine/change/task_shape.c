@@ -13,6 +13,7 @@
  */
 #include "engine/change/task_shape.h"
 
+#include "engine/change/dependencies.h"
 #include "engine/change/growth.h"
 #include "engine/change/shape.h"
 #include "engine/stores/checkpoint.h"
@@ -29,6 +30,7 @@ struct task_shape {
     bool had_state;             /* The offsets had a task entry of this sub-topology. */
     struct node_entry *entries; /* These node entries followed that task entry. */
     size_t entry_count;
+    char *dependencies; /* These are the entries of dependencies.h, or NULL. */
 };
 
 struct task_shape *task_shape_create(const struct environment *env)
@@ -42,6 +44,7 @@ struct task_shape *task_shape_create(const struct environment *env)
 
 void task_shape_destroy(struct task_shape *shape)
 {
+    free(shape->dependencies);
     free(shape->entries);
     free(shape);
 }
@@ -126,6 +129,13 @@ static enum status check_shape(const struct assigned_task *assigned, struct erro
     return STATUS_OK;
 }
 
+static void set_dependencies(const struct assigned_task *assigned, const char *committed)
+{
+    struct task_shape *own = assigned->shape;
+    free(own->dependencies);
+    own->dependencies = dependencies_make_entries(own->env->graph, assigned->task->sub, committed);
+}
+
 /* Keeps the node entries of the offset with the latest shape. The offset of an input topic that was
    removed from the file and added again has outdated entries. */
 static void read_entries(const struct assigned_task *assigned, const struct broker_offset *offsets)
@@ -141,6 +151,7 @@ static void read_entries(const struct assigned_task *assigned, const struct brok
     own->had_state = latest != NULL && !inputs_were_reset(assigned);
     own->entry_count = 0;
     const char *text = own->had_state ? offsets[latest - assigned->inputs].metadata : "";
+    set_dependencies(assigned, text);
     for (struct node_entry entry; shape_next_entry(&text, &entry);) {
         own->entries = memory_resize(own->entries, (own->entry_count + 1) * sizeof entry);
         own->entries[own->entry_count++] = entry;
@@ -269,11 +280,14 @@ enum status task_shape_write(struct assigned_task *assigned, char metadata[BROKE
     bool fits = metadata_add(metadata, METADATA_SHAPE, own->shape.hash, own->shape.version) &&
                 (task->stateful || own->had_state) &&
                 metadata_add(metadata, METADATA_TASK, shape_name_hash(task->sub->name), 1);
-    if (!fits) {
-        return STATUS_OK;
+    if (fits) {
+        char *whole = metadata + strlen(metadata) - 1; /* This digit ends the task entry. */
+        TRY(write_entries(assigned, metadata, &fits, error));
+        *whole = fits ? '1' : '0';
     }
-    char *whole = metadata + strlen(metadata) - 1; /* This digit ends the task entry. */
-    TRY(write_entries(assigned, metadata, &fits, error));
-    *whole = fits ? '1' : '0';
+    if (own->dependencies == NULL || assigned->override.replacing) {
+        set_dependencies(assigned, "");
+    }
+    dependencies_write(own->dependencies, metadata);
     return STATUS_OK;
 }

@@ -48,9 +48,10 @@ struct survey {
     struct broker *broker;
     struct prepared_topics *topics;
     const struct graph_node **regrouped; /* It gets the node that groupings_check refuses. */
-    struct error *missing; /* If set, it gets the error of a missing topic that no task reads. */
-    bool *deleted;         /* If set, it marks the topics that the survey takes as deleted. */
-    const int32_t *counts; /* If set, a count above 0 replaces the default of a new topic. */
+    struct error *missing;   /* If set, it gets the error of a missing topic that no task reads. */
+    bool *deleted;           /* If set, it marks the topics that the survey takes as deleted. */
+    const int32_t *counts;   /* If set, a count above 0 replaces the default of a new topic. */
+    uint32_t *refused_topic; /* If set, it gets the first topic that does not fit the state. */
 };
 
 /* ---- Partition counts ---- */
@@ -313,6 +314,13 @@ enum status prepare_check_settings(const struct config *config, const struct gra
     return STATUS_OK;
 }
 
+static void note_refused_topic(const struct survey *survey, const struct graph_topic *topic)
+{
+    if (survey->refused_topic != NULL && *survey->refused_topic == GRAPH_NONE) {
+        *survey->refused_topic = (uint32_t)(topic - survey->graph->topics);
+    }
+}
+
 static enum status refuse_count(const struct survey *survey, const struct graph_topic *topic,
                                 int32_t found, int32_t needed, struct error *error)
 {
@@ -354,6 +362,7 @@ static enum status compare(const struct survey *survey, const struct graph_topic
         }
     }
     if (partitions != 0 && found->partition_count != partitions) {
+        note_refused_topic(survey, topic);
         return refuse_count(survey, topic, found->partition_count, partitions, error);
     }
     return prepare_check_settings(survey->program->config, topic, found, error);
@@ -619,9 +628,10 @@ static enum status read_offsets(const struct survey *survey, bool *foreign, stru
         topics->items[topic].committed = true;
         topics->begun = topics->begun || metadata.known || metadata.reset;
         *foreign = *foreign || !(metadata.known || metadata.reset);
-        if (metadata.known) {
-            TRY(partitioners_check(survey->graph, &survey->graph->topics[topic], &offsets[i],
-                                   survey->broker, error));
+        if (metadata.known && partitioners_check(survey->graph, &survey->graph->topics[topic],
+                                                 &offsets[i], survey->broker, error) != STATUS_OK) {
+            note_refused_topic(survey, &survey->graph->topics[topic]);
+            return error->status;
         }
     }
     return groupings_check(survey->graph, offsets, count, survey->broker, survey->regrouped, error);
@@ -892,7 +902,9 @@ enum status prepare_survey(const struct program *program, struct broker *broker,
 {
     ensure(program->graph != NULL && broker != NULL);
     const struct graph_node *regrouped = NULL;
-    const struct survey survey = {program, program->graph, broker, topics, &regrouped};
+    uint32_t refused_topic = GRAPH_NONE;
+    const struct survey survey = {program, program->graph, broker,
+                                  topics,  &regrouped,     .refused_topic = &refused_topic};
     struct compatibility *compatibility = &topics->compatibility;
     prepare_finish(topics);
     TRY(stand_ins_check_offsets(survey.graph, broker, error));
@@ -902,11 +914,18 @@ enum status prepare_survey(const struct program *program, struct broker *broker,
         return compatibility_enforce(compatibility, error);
     }
     struct error ignored;
-    if (error->code == ERROR_MISMATCH &&
-        compatibility_check(compatibility, survey.graph, broker, topics->items, from, &ignored) ==
-            STATUS_OK &&
-        regrouped != NULL) {
-        compatibility_refuse(compatibility, regrouped, GROUPINGS_CHANGED);
+    if (error->code != ERROR_MISMATCH ||
+        compatibility_check(compatibility, survey.graph, broker, topics->items, from, &ignored) !=
+            STATUS_OK) {
+        return status;
+    }
+    if (regrouped != NULL) {
+        compatibility_refuse(compatibility, regrouped,
+                             regrouped->place->view == NULL
+                                 ? GROUPINGS_CHANGED
+                                 : "its groups, its keys or their names changed; see the error");
+    } else {
+        compatibility_refuse_readers(compatibility, survey.graph, refused_topic);
     }
     return status;
 }

@@ -13,6 +13,21 @@
 
 enum { LEAT_SQL_JOB_SIZE_LIMIT = 256 * 1024 };
 
+/** Says which values of a dependency are still answered by state that was made with another one. */
+enum leat_sql_comparison { LEAT_SQL_EQUAL, LEAT_SQL_AT_MOST, LEAT_SQL_MORE_BITS };
+
+/** One thing that the state of a node depends on, such as the expression that feeds a column. */
+struct leat_sql_dependency {
+    uint32_t id;
+    int64_t value;       /* It is not negative. */
+    const char *subject; /* It begins a sentence for the user. */
+    enum leat_sql_comparison comparison;
+    bool is_read;         /* A stored column that no query reads makes nothing stale. */
+    bool lasts;           /* The state that depends on it never expires. */
+    bool chooses_rows;    /* With another value, an empty node might have had state. */
+    bool may_be_appended; /* State from before it was there is not stale. */
+};
+
 /** The host implements these calls. All texts last only for the call. An `offset` counts the bytes
  *  of the user's text before a place. */
 struct leat_sql_job {
@@ -31,6 +46,11 @@ struct leat_sql_job {
     /** Replaces a text by one with the values of its variables, which lasts until the compiler
      *  returns. Returns NULL, or why it could not. */
     const char *(*expand)(struct leat_sql_job *job, const char **text);
+    /** Takes what the state of a node depends on. For the last node of a view, that state is the
+     *  table that it has written. There is at least one item, and edits keep the id of the
+     *  first. */
+    void (*add_dependencies)(struct leat_sql_job *job, const char *node,
+                             const struct leat_sql_dependency *items, size_t count);
     /** Takes a note or a warning on the statement of that name. The host drops repeated ones. */
     void (*tell)(struct leat_sql_job *job, size_t offset, bool is_warning, const char *statement,
                  const char *text);

@@ -121,6 +121,22 @@ static void tell(struct leat_sql_job *job, size_t offset, bool is_warning, const
     *link = message;
 }
 
+static void add_dependencies(struct leat_sql_job *job, const char *node,
+                             const struct leat_sql_dependency *items, size_t count)
+{
+    const struct compilation *compilation = (struct compilation *)job;
+    struct arena *arena = compilation->reader->arena;
+    struct leat_sql_dependency *copies = config_take(arena, count * sizeof *copies);
+    for (size_t i = 0; i < count; i++) {
+        copies[i] = items[i];
+        copies[i].subject = config_copy(arena, items[i].subject, strlen(items[i].subject));
+    }
+    struct sql_dependent *dependent = config_take(arena, sizeof *dependent);
+    *dependent = (struct sql_dependent){compilation->facts->dependents,
+                                        config_copy(arena, node, strlen(node)), copies, count};
+    compilation->facts->dependents = dependent;
+}
+
 static void add_line(struct leat_sql_job *job, size_t offset, const char *view, const char *line)
 {
     struct compilation *compilation = (struct compilation *)job;
@@ -274,7 +290,7 @@ enum status config_read_sql(const struct config_reader *reader, struct bytes sql
     struct compilation compilation = {
         {text + skipped, config_copy(reader->arena, name, strlen(name) - strlen(ending)),
          add_directory, load_functions, .refuse = refuse, .add_line = add_line, .expand = expand,
-         .tell = tell},
+         .add_dependencies = add_dependencies, .tell = tell},
         reader,
         .facts = *facts,
         .positions = list_positions(text + skipped, sql.size - skipped)};

@@ -1,0 +1,470 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The labels of the dependencies are a stored format. */
+#include "dependencies.h"
+
+#include "base/stored.h"
+#include "lineage.h"
+#include "messages.h"
+
+#include <string.h>
+
+/* With six digits of a hash, more dependencies fit into the metadata of an offset. */
+enum { HASH_LIMIT = 1000000, TERM_BITS = 48, BITS_OF_TERM = 3 };
+
+struct dependency {
+    struct leat_sql_dependency shown;
+    const struct lineage *column; /* It matters only if this is read. NULL: it always matters. */
+};
+
+struct dependent {
+    const struct entry *node;
+    bool expires;       /* A window or the bounds of a join remove its state. */
+    const char *growth; /* This says what the state grows with, or is NULL. */
+    const char *at;
+    LIST(struct dependency) dependencies;
+};
+
+static const struct entry *find_operator(const struct job *job, const char *name)
+{
+    return entry_find(entry_find(&job->root, "operators"), name);
+}
+
+static const struct entry *find_step(const struct selection *selection, const char *suffix)
+{
+    return find_operator(selection->job, tree_format(selection->job->tree, "%s_%s",
+                                                     selection->surroundings->prefix, suffix));
+}
+
+static bool has_parameter(const struct entry *node, const char *name)
+{
+    return entry_find(entry_find(node, "params"), name) != NULL;
+}
+
+/* The functions below add to the node that was begun last. */
+static struct dependent *begin_node(struct job *job, const struct entry *node)
+{
+    struct dependent *dependent = list_add(job->tree, job->dependents);
+    *dependent = (struct dependent){node, has_parameter(node, "window"), .at = node->at};
+    return dependent;
+}
+
+static struct dependency *add(struct job *job, const char *label, uint32_t hash,
+                              const char *subject)
+{
+    struct dependent *dependent = &job->dependents.items[job->dependents.count - 1];
+    struct dependency *dependency = list_add(job->tree, dependent->dependencies);
+    uint32_t node =
+        stored_hash(STORED_HASH_START, text_in_lower_case(job->tree, dependent->node->key));
+    dependency->shown = (struct leat_sql_dependency){stored_hash(node, label), hash % HASH_LIMIT,
+                                                     subject, .lasts = true};
+    return dependency;
+}
+
+/* `input` is "rows", "left rows" or "right rows". */
+static void add_rows(struct job *job, const char *input, struct row_lineage rows)
+{
+    add(job, input, rows.hash,
+        tree_format(job->tree, "the choice of its %s (%s%s)", input,
+                    rows.conditions == NULL ? "FROM, JOIN or WHERE" : "FROM, JOIN, or WHERE ",
+                    rows.conditions == NULL ? "" : rows.conditions))
+        ->shown.chooses_rows = true;
+}
+
+/* The node stores this column under its path. Rows that only wait in it do not last. */
+static void add_column(struct job *job, struct column *column, bool lasts)
+{
+    column->lineage = lineage_of_column(job, column);
+    struct dependency *dependency = add(job, column->path, column->lineage->hash,
+                                        tree_format(job->tree, "column \"%s\"", column->name));
+    dependency->column = column->lineage;
+    dependency->shown.lasts = lasts;
+}
+
+static uint32_t read_expression(const struct scope *scope, const struct node *node)
+{
+    return lineage_read(lineage_of_expression(scope, node));
+}
+
+static void set_lineage(struct job *job, struct column *column, uint32_t hash)
+{
+    column->lineage = tree_allocate(job->tree, sizeof *column->lineage);
+    column->lineage->hash = hash;
+}
+
+/* Names an expression by the result that it stands in. */
+static const char *describe(const struct selection *selection, const struct node *node)
+{
+    struct tree *tree = selection->job->tree;
+    const struct node *root = node;
+    while (root->parent != NULL) {
+        root = root->parent;
+    }
+    for (int i = 0; i < selection->results.count; i++) {
+        const struct result *result = &selection->results.items[i];
+        if (result->expression == root && result->name != NULL) {
+            return tree_format(tree, "column \"%s\" (%s)", result->name,
+                               sql_quote(node->text).text);
+        }
+    }
+    return tree_format(tree, "the value of %s", sql_quote(node->text).text);
+}
+
+/* ---- GROUP BY and DISTINCT ---- */
+
+static uint32_t add_window(const struct selection *selection, const struct scope *scope)
+{
+    const struct window_call *window = &selection->window->window;
+    uint32_t time = read_expression(scope, window->time);
+    (void)add(selection->job, "time", time, describe(selection, window->time));
+    return lineage_mix(lineage_mix(time, (uint64_t)window->size_ms), (uint64_t)window->step_ms);
+}
+
+void dependencies_of_groups(struct selection *selection, const struct relation *input)
+{
+    struct job *job = selection->job;
+    struct relation *relation = &selection->relation;
+    if (!selection->is_grouped) {
+        return;
+    }
+    const struct scope scope = {job, selection->ungrouped};
+    struct dependent *dependent = begin_node(job, find_step(selection, "groups"));
+    add_rows(job, "rows", input->rows);
+    uint32_t groups = selection->window == NULL ? 0 : add_window(selection, &scope);
+    for (int i = 0; i < relation->columns.count; i++) {
+        struct column *column = &relation->columns.items[i];
+        if (column->node == NULL) { /* It is a bound of the window. */
+            set_lineage(job, column, stored_hash(groups, column->name));
+            continue;
+        }
+        bool is_group = column->grouped_sql != NULL;
+        uint32_t hash = read_expression(&scope, column->node);
+        add(job, column->path, hash, describe(selection, column->node))->shown.may_be_appended =
+            !input->is_table;
+        set_lineage(job, column, hash);
+        groups += is_group ? hash : 0;
+        if (!input->is_table && dependent->growth == NULL &&
+            (is_group ? column->type->kind != TYPE_BOOLEAN : column->node->distinct)) {
+            dependent->growth = is_group ? "GROUP BY without a window keeps each group"
+                                         : "DISTINCT without a window keeps each value";
+            dependent->at = column->node->text.data;
+        }
+    }
+    relation->rows =
+        (struct row_lineage){lineage_mix(input->rows.hash, groups), input->rows.conditions};
+}
+
+void dependencies_of_distinct(struct selection *selection, const struct entry *node)
+{
+    struct job *job = selection->job;
+    struct relation *relation = &selection->relation;
+    begin_node(job, node)->growth = "SELECT DISTINCT keeps each row";
+    add_rows(job, "rows", relation->rows);
+    for (int i = 0; i < relation->columns.count; i++) {
+        add_column(job, &relation->columns.items[i], true);
+        relation->rows.hash =
+            lineage_mix(relation->rows.hash, lineage_read(relation->columns.items[i].lineage));
+    }
+}
+
+/* ---- OVER ---- */
+
+static bool is_over_call(const struct column *column)
+{
+    return column->node != NULL && column->node->is_window;
+}
+
+/* Hashes what the node stores for a call. The frame and the default of LAG are no part of that. */
+static uint32_t read_over(const struct scope *scope, const struct node *call,
+                          struct over_clause over)
+{
+    uint32_t hash =
+        call->children[0]->type == NODE_CLAUSE ? 0 : read_expression(scope, call->children[0]);
+    for (int i = 0; i < over.partition.count; i++) {
+        hash = lineage_mix(hash, read_expression(scope, over.partition.items[i]));
+    }
+    for (int i = 0; i < over.order.count; i++) {
+        const struct order_term *term = &over.order.items[i];
+        hash = lineage_mix(lineage_mix(hash, read_expression(scope, term->expression)),
+                           2U * term->descending + term->nulls_first);
+    }
+    return hash;
+}
+
+static void add_call(struct selection *selection, struct dependent *dependent,
+                     struct column *column)
+{
+    struct job *job = selection->job;
+    const struct scope scope = selection_scope(selection);
+    const struct node *call = column->node;
+    const struct over_clause over = job_parse_over(job->tree, call);
+    uint32_t hash = read_over(&scope, call, over);
+    add(job, column->path, hash, describe(selection, call))->shown.may_be_appended = true;
+    for (int i = 1; i < call->count && call->children[i]->type != NODE_CLAUSE; i++) {
+        hash = lineage_mix(hash, read_expression(&scope, call->children[i]));
+    }
+    hash = stored_hash(stored_hash(hash, call->name), over.frame == NULL ? "" : over.frame);
+    set_lineage(job, column, lineage_mix(hash, selection->relation.rows.hash));
+    if (over.partition.count > 0) {
+        dependent->growth = "OVER keeps each key of PARTITION BY";
+        dependent->at = call->token.at;
+    }
+}
+
+static bool is_known(const struct job *job, const struct entry *node)
+{
+    bool found = false;
+    for (int i = 0; i < job->dependents.count; i++) {
+        found |= job->dependents.items[i].node == node;
+    }
+    return found;
+}
+
+void dependencies_of_over(struct selection *selection)
+{
+    enum { OVER, FIRST, LAST, RANKS };
+    static const char *const suffixes[] = {"over", "first", "last", "ranks"};
+    struct job *job = selection->job;
+    struct relation *relation = &selection->relation;
+    for (int step = OVER; step <= RANKS; step++) {
+        const struct entry *node = find_step(selection, suffixes[step]);
+        if (node == NULL || node->view != job->view || is_known(job, node)) {
+            continue;
+        }
+        struct dependent *dependent = begin_node(job, node);
+        add_rows(job, "rows", relation->rows);
+        for (int i = 0; i < relation->columns.count; i++) {
+            struct column *column = &relation->columns.items[i];
+            if (is_over_call(column) && node_calls(column->node, "row_number") == (step != OVER)) {
+                add_call(selection, dependent, column);
+            } else if (column->lineage != NULL &&
+                       (step >= LAST || entry_find(node, "order") != NULL)) {
+                add_column(job, column, step >= LAST);
+            }
+        }
+    }
+}
+
+/* ---- Joins ---- */
+
+void dependencies_filter_early(struct join *join, const struct node *term)
+{
+    const struct scope both = {join->job, join->result.columns};
+    uint32_t hash = read_expression(&both, term) + (uint32_t)scope_sides(&both, term);
+    for (uint64_t i = 0; i < BITS_OF_TERM; i++) {
+        join->early_terms |= INT64_C(1) << lineage_mix(hash, i) % TERM_BITS;
+    }
+}
+
+static uint32_t read_time(const struct relation *relation)
+{
+    for (int i = 0; i < relation->columns.count; i++) {
+        if (relation->columns.items[i].meaning.is_time) {
+            return relation->columns.items[i].lineage->hash;
+        }
+    }
+    return 0;
+}
+
+/* Adds the equalities that make the key. A lookup stores nothing under its left key. */
+static uint32_t add_key(const struct join *join, bool is_stored)
+{
+    struct job *job = join->job;
+    struct text subject = {0};
+    uint32_t sum = 0;
+    for (int i = 0; i < join->equalities.count; i++) {
+        const struct equality *equality = &join->equalities.items[i];
+        const struct node *left = equality->left_node, *right = equality->right_node;
+        sum += left == NULL
+                   ? lineage_mix(lineage_read(equality->left_column->lineage),
+                                 lineage_read(equality->right_column->lineage))
+                   : lineage_mix(read_expression(&(struct scope){job, join->left.columns}, left),
+                                 read_expression(&(struct scope){job, join->right.columns}, right));
+        text_format(job->tree, &subject, "%s%s", i == 0 ? "its key (" : " AND ",
+                    left == NULL ? equality->left_column->name
+                                 : tree_format(job->tree, "%s = %s", sql_quote(left->text).text,
+                                               sql_quote(right->text).text));
+    }
+    text_format(job->tree, &subject, ")");
+    if (is_stored) {
+        add(job, "key", sum, text_string(&subject))->shown.chooses_rows = true;
+    }
+    return sum;
+}
+
+static void add_limit(struct job *job, const char *label, enum leat_sql_comparison comparison,
+                      int64_t value, const char *subject)
+{
+    struct leat_sql_dependency *shown = &add(job, label, 0, subject)->shown;
+    shown->comparison = comparison;
+    shown->value = value;
+}
+
+/* The stored records still answer narrower bounds and a stricter WHERE. But an outer join has set
+ * its timers by the bounds. */
+static void add_bounds(const struct join *join, uint32_t terms)
+{
+    struct job *job = join->job;
+    if (join->table->join != JOIN_INNER) {
+        add(job, "bounds", terms, "a bound of its times")->shown.may_be_appended = true;
+    }
+    add_limit(job, "before", LEAT_SQL_AT_MOST, -join->least_ms, "the lower bound of its times");
+    add_limit(job, "after", LEAT_SQL_AT_MOST, join->most_ms, "the upper bound of its times");
+    add_limit(job, "where", LEAT_SQL_MORE_BITS, join->early_terms,
+              "the choice of its rows (WHERE)");
+}
+
+/* Hashes the terms of ON that are no equalities of the key. */
+static uint32_t read_other_terms(const struct join *join)
+{
+    struct nodes terms = {0};
+    uint32_t sum = 0;
+    select_add_terms(join->job->tree, join->table->on, &terms);
+    for (int i = 0; i < terms.count; i++) {
+        bool is_key = false;
+        for (int j = 0; j < join->equalities.count; j++) {
+            is_key |= join->equalities.items[j].at == terms.items[i]->text.data;
+        }
+        sum += is_key ? 0
+                      : read_expression(&(struct scope){join->job, join->result.columns},
+                                        terms.items[i]);
+    }
+    return sum;
+}
+
+/* `partners` tells the right columns from equal ones of the left input, or of another join. */
+static void add_joined_columns(struct join *join, bool is_lookup, uint32_t partners)
+{
+    bool left_waits = join->right.disorder_ms > 0 ||
+                      (join->right.updater != NULL && !node_calls(join->table->as_of, "proctime"));
+    for (int i = 0; i < join->result.columns.count; i++) {
+        struct column *column = &join->result.columns.items[i];
+        bool is_stored = !is_lookup || column->side == SIDE_RIGHT;
+        if (is_stored || left_waits) {
+            add_column(join->job, column, is_stored);
+        }
+        if (column->side == SIDE_RIGHT) {
+            column->lineage->hash = lineage_mix(column->lineage->hash, partners);
+        }
+    }
+}
+
+void dependencies_of_join(struct join *join, const struct entry *node)
+{
+    struct job *job = join->job;
+    const struct table *table = join->table;
+    bool is_lookup = table->as_of != NULL,
+         has_history = is_lookup && !node_calls(table->as_of, "proctime");
+    bool is_bounded = !join->right.is_table && join->least_ms > -JOIN_FOREVER_MS &&
+                      join->most_ms < JOIN_FOREVER_MS;
+    begin_node(job, node)->expires = is_bounded;
+    add_rows(job, "right rows", join->right.rows);
+    if (!is_lookup) {
+        add_rows(job, "left rows", join->left.rows);
+        (void)add(job, "kind", table->join, "the kind of the join (inner, LEFT or FULL)");
+    }
+    if (has_history || is_bounded) {
+        add(job, "time",
+            lineage_mix(is_lookup ? 0 : read_time(&join->left), read_time(&join->right)),
+            "its time column")
+            ->shown.may_be_appended = true;
+    }
+    uint32_t partners = lineage_mix(add_key(join, !is_lookup) + has_history, join->right.rows.hash);
+    add_joined_columns(join, is_lookup, partners);
+    uint32_t terms = read_other_terms(join);
+    if (!join->right.is_table) {
+        add_bounds(join, terms);
+    }
+    join->result.rows = join->left.rows;
+    if (!join->right.is_table || table->join != JOIN_LEFT) { /* Else each left row stays one row. */
+        join->result.rows.hash += lineage_mix(lineage_mix(partners, terms), table->join);
+    }
+}
+
+/* ---- The report ---- */
+
+/* An output of a table holds the rows that the view has written, much as a store does. */
+static void add_output(struct job *job, const struct definition *view)
+{
+    struct columns columns = columns_copy(job, view->relation.columns);
+    if (view->relation.is_table) {
+        begin_node(job, find_operator(job, view->statement->name))->expires = true;
+        add_rows(job, "rows", view->relation.rows);
+    }
+    for (int i = 0; i < columns.count; i++) {
+        if (view->relation.is_table) {
+            add_column(job, &columns.items[i], false);
+        }
+        (void)lineage_read(columns.items[i].lineage);
+    }
+}
+
+/* Nothing tells which columns an operator stores, or for how long. */
+static void add_operator(struct job *job, const struct definition *definition)
+{
+    struct tree *tree = job->tree;
+    const struct definition *input = NULL;
+    uint32_t rows = 0;
+    begin_node(job, find_operator(job, definition->statement->name))->expires = true;
+    for (int i = 0; (input = lineage_find_input(job, definition, i)) != NULL; i++) {
+        rows += input->relation.rows.hash;
+    }
+    add_rows(job, "rows", (struct row_lineage){rows});
+    for (int i = 0; (input = lineage_find_input(job, definition, i)) != NULL; i++) {
+        const char *view = text_in_lower_case(tree, input->statement->name);
+        for (int j = 0;
+             input->statement->kind == STATEMENT_VIEW && j < input->relation.columns.count; j++) {
+            const struct column *column = &input->relation.columns.items[j];
+            add(job, tree_format(tree, "%s.%s", view, column->name), column->lineage->hash,
+                tree_format(tree, "column \"%s\"", column->name))
+                ->shown.may_be_appended = true;
+        }
+    }
+}
+
+static bool has_ttl(const struct entry *node)
+{
+    const struct entry *ttl = entry_find(entry_find(node, "params"), "ttl");
+    return ttl != NULL && ttl->text != NULL && strpbrk(ttl->text, "123456789$") != NULL;
+}
+
+static void report_node(struct job *job, const struct dependent *dependent)
+{
+    const char *name = dependent->node->key;
+    bool expires = dependent->expires || has_ttl(dependent->node);
+    LIST(struct leat_sql_dependency) list = {0};
+    for (int i = 0; i < dependent->dependencies.count; i++) {
+        const struct dependency *dependency = &dependent->dependencies.items[i];
+        bool is_repeated = false; /* An aggregate may stand in several results. */
+        for (int j = 0; j < list.count; j++) {
+            is_repeated |= list.items[j].id == dependency->shown.id;
+        }
+        if (!is_repeated) {
+            struct leat_sql_dependency *shown = list_add(job->tree, list);
+            *shown = dependency->shown;
+            shown->lasts &= !expires;
+            shown->is_read = dependency->column == NULL || dependency->column->is_read;
+        }
+    }
+    job->host->add_dependencies(job->host, name, list.items, (size_t)list.count);
+    if (dependent->growth != NULL && !expires) {
+        job_note(job, dependent->at,
+                 "%s forever, so the state of view \"%s\" grows with each new one; if old ones may "
+                 "be forgotten, write SET operators.%s.params.ttl = '7d'",
+                 dependent->growth, dependent->node->view, name);
+    }
+}
+
+void dependencies_report(struct job *job)
+{
+    for (int i = 0; i < job->definitions.count; i++) {
+        const struct definition *definition = &job->definitions.items[i];
+        if (definition->statement->kind == STATEMENT_VIEW && definition->output != NULL) {
+            add_output(job, definition);
+        } else if (definition->statement->kind == STATEMENT_OPERATOR) {
+            add_operator(job, definition);
+        }
+    }
+    for (int i = 0; i < job->dependents.count; i++) {
+        report_node(job, &job->dependents.items[i]);
+    }
+}

@@ -1,0 +1,253 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "lineage.h"
+
+#include "base/stored.h"
+#include "dialect.h"
+#include "record/sql_lexer.h"
+
+#include <string.h>
+
+enum { ROW_CONDITIONS_SIZE = 80 };
+
+uint32_t lineage_mix(uint32_t hash, uint64_t number)
+{
+    const uint64_t odd = UINT64_C(0x9e3779b97f4a7c15);
+    uint64_t mixed = (((uint64_t)hash + 1) * odd + number) * odd;
+    return (uint32_t)((mixed ^ mixed >> 32) * odd >> 32);
+}
+
+/* The precision of a DECIMAL only limits its values, while its scale rounds them. */
+static uint32_t add_type(uint32_t hash, const struct type *type)
+{
+    return lineage_mix(stored_hash(hash, type_of_kind(type->kind)->name),
+                       type->kind == TYPE_DECIMAL ? (uint64_t)type->places : 0);
+}
+
+/* ---- Expressions ---- */
+
+/* Only a bound of a window that is not computed yet has no lineage. */
+static uint32_t add_column(struct job *job, struct lineage *result, const struct column *column)
+{
+    if (column->lineage == NULL) {
+        return stored_hash(STORED_HASH_START, column->name);
+    }
+    *list_add(job->tree, result->inputs) = column->lineage;
+    return column->lineage->hash;
+}
+
+static uint32_t add_token(struct tree *tree, uint32_t hash, struct token token)
+{
+    const char *text =
+        token_is(token, "!=") ? "<>" : tree_format(tree, "%.*s", token.size, token.at);
+    return token_is(token, "( )")
+               ? hash
+               : stored_hash(hash,
+                             token.kind == TOKEN_NAME ? text_in_lower_case(tree, text) : text);
+}
+
+static uint32_t add_node(const struct scope *scope, struct lineage *result,
+                         const struct node *node);
+
+/* Hashes the node's own tokens, with its operands in their places. */
+static uint32_t add_spelling(const struct scope *scope, struct lineage *result,
+                             const struct node *node)
+{
+    const struct nodes operands = print_operands(scope->job->tree, node);
+    const char *at = node->text.data, *end = at + node->text.size;
+    uint32_t hash = STORED_HASH_START;
+    for (int next = 0; at < end;) {
+        struct token token = token_read(at, true);
+        if (next < operands.count && (const char *)operands.items[next]->text.data <= token.at) {
+            const struct node *operand = operands.items[next++];
+            hash = lineage_mix(hash, add_node(scope, result, operand));
+            at = (const char *)operand->text.data + operand->text.size;
+        } else {
+            token.size = *token.at == '[' || token.kind == TOKEN_PARAMETER ? 1 : token.size;
+            hash = add_token(scope->job->tree, hash, token);
+            at = token.at + token.size;
+        }
+    }
+    return hash;
+}
+
+static uint32_t add_node(const struct scope *scope, struct lineage *result, const struct node *node)
+{
+    const struct column *column = scope_column(scope, node);
+    if (column != NULL) {
+        return add_column(scope->job, result, column);
+    }
+    uint32_t hash = 0;
+    if (node->type == NODE_NAME && !names_is_boolean(node)) {
+        const struct reference field = names_require(scope->job, scope->columns, node);
+        hash = add_type(stored_hash(add_column(scope->job, result, field.column), field.steps),
+                        field.type);
+    } else if (node->type == NODE_COMPARE && node->operation == OUTCOME_EQUAL) {
+        hash = lineage_mix(add_node(scope, result, node->children[0]) +
+                               add_node(scope, result, node->children[1]),
+                           '=');
+    } else if (node->type == NODE_CAST && node->cast->target == CAST_DECIMAL &&
+               node->cast->precision >= 0 && !node->cast->tries) {
+        hash = lineage_mix(add_node(scope, result, node->children[0]), (uint64_t)node->cast->scale);
+    } else {
+        hash = add_spelling(scope, result, node);
+    }
+    return dialect_rewrites(scope, node) ? stored_hash(hash, "standard") : hash;
+}
+
+struct lineage *lineage_of_expression(const struct scope *scope, const struct node *node)
+{
+    struct lineage *lineage = tree_allocate(scope->job->tree, sizeof *lineage);
+    lineage->hash = add_node(scope, lineage, node);
+    return lineage;
+}
+
+struct lineage *lineage_of_column(struct job *job, const struct column *column)
+{
+    struct lineage *lineage = tree_allocate(job->tree, sizeof *lineage);
+    lineage->hash = add_column(job, lineage, column);
+    return lineage;
+}
+
+uint32_t lineage_read(struct lineage *lineage)
+{
+    for (int i = 0; !lineage->is_read && i < lineage->inputs.count; i++) {
+        (void)lineage_read(lineage->inputs.items[i]);
+    }
+    lineage->is_read = true;
+    return lineage->hash;
+}
+
+/* ---- Sources and operators ---- */
+
+static uint32_t add_value(uint32_t hash, const struct entry *value)
+{
+    for (int i = 0; i < value->children.count; i++) {
+        hash = add_value(hash, value->children.items[i]);
+    }
+    return value->text == NULL ? hash : stored_hash(hash, value->text);
+}
+
+/* Hashes the values of the options that have one of these names in their path. */
+static uint32_t hash_options(const struct job_statement *statement, const char *names)
+{
+    uint32_t sum = 0;
+    for (int i = 0; i < statement->options.count; i++) {
+        const struct option *option = &statement->options.items[i];
+        for (int j = 0; j < option->path.count; j++) {
+            if (leat_sql_is_one_of(option->path.items[j], strlen(option->path.items[j]), names)) {
+                sum += add_value(STORED_HASH_START, &option->value);
+            }
+        }
+    }
+    return sum;
+}
+
+static bool names_node(const struct entry *from, const char *node)
+{
+    bool found = from->kind == ENTRY_TEXT && strcmp(from->text, node) == 0;
+    for (int i = 0; i < from->children.count; i++) {
+        found |= names_node(from->children.items[i], node);
+    }
+    return found;
+}
+
+struct definition *lineage_find_input(struct job *job, const struct definition *reader, int index)
+{
+    const struct entry *from = entry_find(
+        entry_find(entry_find(&job->root, "operators"), reader->statement->name), "from");
+    for (struct definition *other = job->definitions.items; from != NULL && other < reader;
+         other++) {
+        if (other->output != NULL && names_node(from, other->output) && index-- == 0) {
+            return other;
+        }
+    }
+    return NULL;
+}
+
+/* Nothing tells which columns an operator reads, so all of them count. */
+static uint32_t hash_operator(struct job *job, const struct definition *definition)
+{
+    uint32_t sum = hash_options(definition->statement, "use where by having select");
+    const struct definition *input = NULL;
+    for (int i = 0; (input = lineage_find_input(job, definition, i)) != NULL; i++) {
+        sum += input->relation.rows.hash;
+        for (int j = 0;
+             input->statement->kind == STATEMENT_VIEW && j < input->relation.columns.count; j++) {
+            sum += input->relation.columns.items[j].lineage->hash;
+        }
+    }
+    return sum;
+}
+
+/* A source is known by its topic, so it may get another name. */
+static uint32_t hash_source(const struct job_statement *statement)
+{
+    uint32_t topics = hash_options(statement, "topic topics pattern");
+    return (topics != 0 ? topics : stored_hash(STORED_HASH_START, statement->name)) +
+           hash_options(statement, "unwrap");
+}
+
+void lineage_declare(struct job *job, struct definition *definition)
+{
+    const struct job_statement *statement = definition->statement;
+    struct relation *relation = &definition->relation;
+    relation->rows.hash = statement->kind == STATEMENT_SOURCE ? hash_source(statement)
+                                                              : hash_operator(job, definition);
+    for (int i = 0; i < relation->key.count; i++) {
+        relation->rows.hash = stored_hash(relation->rows.hash, relation->key.items[i].name);
+    }
+    uint32_t time_form = hash_options(statement, "timestamp_zone timestamp_unit timestamp_format");
+    for (int i = 0; i < relation->columns.count; i++) {
+        struct column *column = &relation->columns.items[i];
+        uint32_t name =
+            stored_hash(STORED_HASH_START, column_is_timestamp(column) ? "" : column->name);
+        column->lineage = tree_allocate(job->tree, sizeof *column->lineage);
+        column->lineage->hash =
+            add_type(name, column->type) +
+            (type_is_time(column->type) || column->meaning.is_time ? time_form : 0);
+    }
+}
+
+/* ---- Steps without state ---- */
+
+void lineage_filter(const struct scope *scope, struct relation *relation,
+                    const struct node *condition)
+{
+    const char *earlier = relation->rows.conditions;
+    if (condition->type == NODE_AND && scope_column(scope, condition) == NULL) {
+        for (int i = 0; i < condition->count; i++) {
+            lineage_filter(scope, relation, condition->children[i]);
+        }
+        return;
+    }
+    relation->rows.hash += lineage_mix(lineage_read(lineage_of_expression(scope, condition)), 0);
+    if (earlier == NULL || strlen(earlier) < ROW_CONDITIONS_SIZE) {
+        relation->rows.conditions =
+            tree_format(scope->job->tree, "%s%s%s", earlier == NULL ? "" : earlier,
+                        earlier == NULL ? "" : " AND ", sql_quote(condition->text).text);
+    }
+}
+
+void lineage_unnest(const struct scope *scope, struct relation *relation, const struct node *array)
+{
+    uint32_t hash = lineage_read(lineage_of_expression(scope, array));
+    relation->rows.hash = lineage_mix(relation->rows.hash, hash);
+    for (int i = scope->columns.count; i < relation->columns.count; i++) {
+        struct column *column = &relation->columns.items[i];
+        column->lineage = tree_allocate(scope->job->tree, sizeof *column->lineage);
+        column->lineage->hash =
+            add_type(lineage_mix(hash, (uint64_t)(i - scope->columns.count)), column->type);
+    }
+}
+
+void lineage_unite(struct job *job, struct relation *all, const struct relation *branch)
+{
+    for (int i = 0; i < all->columns.count; i++) {
+        struct lineage *both = lineage_of_column(job, &all->columns.items[i]);
+        both->hash =
+            lineage_mix(both->hash, all->rows.hash) +
+            lineage_mix(add_column(job, both, &branch->columns.items[i]), branch->rows.hash);
+        all->columns.items[i].lineage = both;
+    }
+    all->rows.hash = lineage_mix(all->rows.hash, 0) + lineage_mix(branch->rows.hash, 0);
+}
