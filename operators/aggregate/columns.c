@@ -482,8 +482,7 @@ leat_status columns_open(leat_context *ctx, struct columns *columns)
 {
     size_t count = leat_param_count(ctx, "columns"), most = most_columns(ctx, count);
     *columns = (struct columns){.column = calloc(most, sizeof *columns->column),
-                                .hashes = calloc(most, sizeof *columns->hashes),
-                                .windowed = parameters_window(ctx) != WINDOW_NONE,
+                                .hashes = calloc(most, sizeof *columns->hashes), .windowed = parameters_window(ctx) != WINDOW_NONE,
                                 .arguments = arguments_create(most * ARGUMENTS_OF_COLUMN),
                                 .table = leat_param_bool(ctx, "table")};
     columns->retracts = columns->table || parameters_window(ctx) == WINDOW_SLIDING;
@@ -519,20 +518,28 @@ void columns_close(struct columns *columns)
     }
     free(columns->column);
     free(columns->hashes);
+    free(columns->older_hashes);
+    free(columns->older_widths);
 }
 
-/* The rows of a table are not read again, so a new column of it would stay wrong. */
+static void move_to_front(uint32_t *items, size_t index)
+{
+    uint32_t item = items[index];
+    memmove(items + 1, items, index * sizeof item);
+    items[0] = item;
+}
+
+/* There may be thousands of hashes, of which a store has few. */
 size_t columns_of_hash(const struct columns *columns, uint32_t hash)
 {
-    size_t count = columns->shown;
-    if (columns->table) {
-        return hash == columns->hashes[count - 1] ? columns->count : 0;
+    for (size_t i = 0; i < columns->older_count; i++) {
+        if (columns->older_hashes[i] == hash) {
+            move_to_front(columns->older_hashes, i);
+            move_to_front(columns->older_widths, i);
+            return columns->older_widths[0];
+        }
     }
-    while (count > 0 &&
-           (columns->hashes[count - 1] != hash || columns->column[count - 1].is_fallback)) {
-        count--;
-    }
-    return count;
+    return 0;
 }
 
 leat_status columns_refuse_loss(leat_context *ctx)

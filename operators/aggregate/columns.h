@@ -11,6 +11,10 @@ struct columns {
     size_t shown; /* A table has one more column than it shows: the number of rows in the group. */
     /* Item i is the hash of the parameters with only i + 1 columns. windows.c fills it. */
     uint32_t *hashes;
+    /* The hashes of the earlier parameters whose state can be read, and for each how many columns
+     * that state has. windows.c fills them. */
+    uint32_t *older_hashes, *older_widths;
+    size_t older_count;
     struct arguments *arguments;
     struct formulas *formulas; /* It is NULL if no column is one. */
     unsigned traits;           /* Each trait that one of the columns has. */
@@ -25,8 +29,8 @@ struct columns {
 /** Reads and checks the parameter. Close them also after a failure. */
 leat_status columns_open(leat_context *ctx, struct columns *columns);
 void columns_close(struct columns *columns);
-/** How many of the columns a stored value or partials with this hash have. It is less than their
- *  count if columns were appended since, and 0 if other parameters wrote it. */
+/** How many of the columns a stored value or partials with this older hash have. It is less than
+ *  their count if columns were appended since, and 0 if other parameters wrote it. */
 size_t columns_of_hash(const struct columns *columns, uint32_t hash);
 /** LEAT_ERR_FATAL, for a row that leaves a group which does not have it. */
 leat_status columns_refuse_loss(leat_context *ctx);

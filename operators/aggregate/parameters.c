@@ -35,6 +35,8 @@ const leat_param aggregate_parameters[] = {
      "ever"},
     {"places", LEAT_PARAM_INT, "9", "digits after the point to which numbers are rounded, 0 to 18"},
     {"list_limit", LEAT_PARAM_INT, "1000", "how many items a list or set keeps at most"},
+    {"extend", LEAT_PARAM_BOOL, "false",
+     "with table: columns may be appended, and lack each stored row until that changes"},
     {"window_key", LEAT_PARAM_BOOL, "false",
      "the key of a result is KEY@START, with the start of its window in ms"},
     {"table", LEAT_PARAM_BOOL, "false",

@@ -273,6 +273,11 @@ leat_status totals_load(leat_context *ctx, const struct columns *columns, size_t
     for (size_t i = count; i < columns->count; i++) {
         totals[i] = (struct total){.unknown = columns->windowed};
     }
+    /* The number of a table's rows follows the columns that the value was written with. */
+    if (columns->table && count < columns->count &&
+        !load_column(&columns->column[columns->shown], stored, &totals[columns->shown])) {
+        return refuse_short(ctx);
+    }
     return LEAT_OK;
 }
 

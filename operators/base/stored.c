@@ -5,12 +5,17 @@
 
 enum { NULL_SIZE = -1 /* as 32 bits: ffffffff */ };
 
+uint32_t stored_hash_bytes(uint32_t hash, const char *text, size_t size)
+{
+    for (size_t i = 0; i < size; i++) {
+        hash = (hash ^ (unsigned char)text[i]) * UINT32_C(16777619);
+    }
+    return hash;
+}
+
 uint32_t stored_hash(uint32_t hash, const char *text)
 {
-    do {
-        hash = (hash ^ (unsigned char)*text) * UINT32_C(16777619);
-    } while (*text++ != 0);
-    return hash;
+    return stored_hash_bytes(hash, text, strlen(text) + 1);
 }
 
 leat_status stored_find_any(leat_store *store)

@@ -73,6 +73,8 @@ leat_status stored_check_key(leat_context *ctx, leat_bytes key, const char *need
 #define STORED_HASH_START UINT32_C(2166136261)
 /** Adds a text with its NUL to a hash of parameters (FNV-1a). Stores and signatures hold these. */
 uint32_t stored_hash(uint32_t hash, const char *text);
+/** Adds a part of such a text. */
+uint32_t stored_hash_bytes(uint32_t hash, const char *text, size_t size);
 /** LEAT_OK if the store has a key, else LEAT_NOT_FOUND or an error. */
 leat_status stored_find_any(leat_store *store);
 

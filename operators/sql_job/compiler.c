@@ -4,13 +4,14 @@
  * compiles the CREATE statements in their order, and applies the SET statements. A refusal ends one
  * statement, and the others go on.
  */
-#include "dependencies.h"
 #include "dialect.h"
 #include "dry_run.h"
 #include "foreign_syntax.h"
 #include "lineage.h"
 #include "record/sql_lexer.h"
+#include "select.h"
 #include "statements.h"
+#include "updates.h"
 #include "window_joins.h"
 
 #include <string.h>
@@ -201,6 +202,7 @@ static void set_one(struct tree *tree, void *argument)
 static void print_file(struct tree *tree, void *argument)
 {
     struct compiler *compiler = argument;
+    updates_warn_of_streams(&compiler->job);
     dependencies_report(&compiler->job);
     document_print(tree, &compiler->job.root, compiler->host);
 }

@@ -1,8 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The labels of the dependencies are a stored format. */
-#include "dependencies.h"
-
+/*
+ * Lists what the state of each node depends on: its rows, keys, aggregates and stored columns, each
+ * by its lineage (lineage.h). The host commits these, and so finds the state that an edit makes
+ * stale. Their labels are a stored format.
+ *
+ * Each dependencies_of_ function follows one step of a SELECT, and gives its results their lineage.
+ */
 #include "base/stored.h"
+#include "join.h"
 #include "lineage.h"
 #include "messages.h"
 
@@ -61,13 +66,16 @@ static struct dependency *add(struct job *job, const char *label, uint32_t hash,
 }
 
 /* `input` is "rows", "left rows" or "right rows". */
-static void add_rows(struct job *job, const char *input, struct row_lineage rows)
+static struct leat_sql_dependency *add_rows(struct job *job, const char *input,
+                                            struct row_lineage rows)
 {
-    add(job, input, rows.hash,
-        tree_format(job->tree, "the choice of its %s (%s%s)", input,
-                    rows.conditions == NULL ? "FROM, JOIN or WHERE" : "FROM, JOIN, or WHERE ",
-                    rows.conditions == NULL ? "" : rows.conditions))
-        ->shown.chooses_rows = true;
+    struct dependency *dependency =
+        add(job, input, rows.hash,
+            tree_format(job->tree, "the choice of its %s (%s%s)", input,
+                        rows.conditions == NULL ? "FROM, JOIN or WHERE" : "FROM, JOIN, or WHERE ",
+                        rows.conditions == NULL ? "" : rows.conditions));
+    dependency->shown.chooses_rows = true;
+    return &dependency->shown;
 }
 
 /* The node stores this column under its path. Rows that only wait in it do not last. */
@@ -128,7 +136,7 @@ void dependencies_of_groups(struct selection *selection, const struct relation *
     }
     const struct scope scope = {job, selection->ungrouped};
     struct dependent *dependent = begin_node(job, find_step(selection, "groups"));
-    add_rows(job, "rows", input->rows);
+    (void)add_rows(job, "rows", input->rows);
     uint32_t groups = selection->window == NULL ? 0 : add_window(selection, &scope);
     for (int i = 0; i < relation->columns.count; i++) {
         struct column *column = &relation->columns.items[i];
@@ -158,7 +166,7 @@ void dependencies_of_distinct(struct selection *selection, const struct entry *n
     struct job *job = selection->job;
     struct relation *relation = &selection->relation;
     begin_node(job, node)->growth = "SELECT DISTINCT keeps each row";
-    add_rows(job, "rows", relation->rows);
+    (void)add_rows(job, "rows", relation->rows);
     for (int i = 0; i < relation->columns.count; i++) {
         add_column(job, &relation->columns.items[i], true);
         relation->rows.hash =
@@ -231,7 +239,7 @@ void dependencies_of_over(struct selection *selection)
             continue;
         }
         struct dependent *dependent = begin_node(job, node);
-        add_rows(job, "rows", relation->rows);
+        (void)add_rows(job, "rows", relation->rows);
         for (int i = 0; i < relation->columns.count; i++) {
             struct column *column = &relation->columns.items[i];
             if (is_over_call(column) && node_calls(column->node, "row_number") == (step != OVER)) {
@@ -336,6 +344,11 @@ static void add_joined_columns(struct join *join, bool is_lookup, uint32_t partn
 {
     bool left_waits = join->right.disorder_ms > 0 ||
                       (join->right.updater != NULL && !node_calls(join->table->as_of, "proctime"));
+    if (is_lookup && left_waits) {
+        struct leat_sql_dependency *rows = add_rows(join->job, "left rows", join->left.rows);
+        rows->lasts = false;
+        rows->may_be_appended = true;
+    }
     for (int i = 0; i < join->result.columns.count; i++) {
         struct column *column = &join->result.columns.items[i];
         bool is_stored = !is_lookup || column->side == SIDE_RIGHT;
@@ -357,9 +370,9 @@ void dependencies_of_join(struct join *join, const struct entry *node)
     bool is_bounded = !join->right.is_table && join->least_ms > -JOIN_FOREVER_MS &&
                       join->most_ms < JOIN_FOREVER_MS;
     begin_node(job, node)->expires = is_bounded;
-    add_rows(job, "right rows", join->right.rows);
+    (void)add_rows(job, "right rows", join->right.rows);
     if (!is_lookup) {
-        add_rows(job, "left rows", join->left.rows);
+        (void)add_rows(job, "left rows", join->left.rows);
         (void)add(job, "kind", table->join, "the kind of the join (inner, LEFT or FULL)");
     }
     if (has_history || is_bounded) {
@@ -388,7 +401,7 @@ static void add_output(struct job *job, const struct definition *view)
     struct columns columns = columns_copy(job, view->relation.columns);
     if (view->relation.is_table) {
         begin_node(job, find_operator(job, view->statement->name))->expires = true;
-        add_rows(job, "rows", view->relation.rows);
+        (void)add_rows(job, "rows", view->relation.rows);
     }
     for (int i = 0; i < columns.count; i++) {
         if (view->relation.is_table) {
@@ -408,7 +421,7 @@ static void add_operator(struct job *job, const struct definition *definition)
     for (int i = 0; (input = lineage_find_input(job, definition, i)) != NULL; i++) {
         rows += input->relation.rows.hash;
     }
-    add_rows(job, "rows", (struct row_lineage){rows});
+    (void)add_rows(job, "rows", (struct row_lineage){rows});
     for (int i = 0; (input = lineage_find_input(job, definition, i)) != NULL; i++) {
         const char *view = text_in_lower_case(tree, input->statement->name);
         for (int j = 0;

@@ -393,6 +393,9 @@ static void add_node(struct grouping *grouping)
     (void)entry_set_text(job->tree, node, "by", key_sql(job, grouping->key));
     struct entry *columns =
         entry_list(job->tree, entry_member(job->tree, node, "params"), "columns");
+    if (relation->is_table) {
+        entry_set_literal(job->tree, entry_find(node, "params"), "extend", "true");
+    }
     if (grouping->calls.count == 0) {
         *list_add(job->tree, grouping->calls) = "count(*)";
     }

@@ -42,4 +42,10 @@ void join_streams(struct join *join);
 /** The right input is a table, and the left one a stream or a table. */
 void join_with_table(struct join *join);
 
+/* dependencies.c */
+
+void dependencies_of_join(struct join *join, const struct entry *node);
+/** Notes that a term of WHERE also applies before the join. */
+void dependencies_filter_early(struct join *join, const struct node *term);
+
 #endif

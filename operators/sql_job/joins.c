@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reads the condition of a join, and joins two streams. */
-#include "dependencies.h"
+#include "join.h"
 #include "lineage.h"
 #include "narrow.h"
 

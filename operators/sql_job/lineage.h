@@ -4,7 +4,7 @@
  * is a hash of the user's expressions, and never of generated SQL. Layout, case, aliases and the
  * views on the way do not count.
  *
- * The hashes are committed with the offsets (dependencies.h). So they are a stored format, and must
+ * The hashes are committed with the offsets (dependencies.c). So they are a stored format, and must
  * stay the same for an unchanged job.
  */
 #ifndef LEAT_SQL_JOB_LINEAGE_H

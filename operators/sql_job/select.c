@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "select.h"
 
-#include "dependencies.h"
 #include "lineage.h"
 
 #include <string.h>

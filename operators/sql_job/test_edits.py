@@ -25,8 +25,10 @@ EDITS = {
     "layout and case": ([("count(*) AS n, sum(qty * 2)", "COUNT( * ) as n,\n Sum(/* twice */ QTY*2)"),
                          ("BY shop", "BY Sales.Shop"),
                          ("VIEW totals", "VIEW Totals"), ("sales b ON", "SALES B on")], {}),
-    "WHERE and HAVING": ([("qty > 0 GROUP", "item <> 'x' GROUP"), ("max(qty) > 0", "max(qty) < 99 AND count(*) > 0")], {}),
-    "the bounds of a join": ([("'1' DAY", "'2' DAY")], {}),
+    "WHERE": ([("qty > 0 GROUP", "item <> 'x' GROUP")], {"totals_groups": "stale"}),
+    "HAVING": ([("max(qty) > 0", "max(qty) < 99 AND count(*) > 0")], {}),
+    "narrower bounds of a join": ([("'1' DAY", "'2' HOUR")], {}),
+    "wider bounds of a join": ([("'1' DAY", "'2' DAY")], {"pairs_join_b": "stale"}),
     "aliases and arithmetic": ([("count(*) AS n, sum(qty * 2) AS pieces",
                                  "count(*) + 0 AS m, sum(qty * 2) / count(*) AS mean")], {}),
     "another view": ([("CREATE VIEW totals", "CREATE VIEW big AS SELECT * FROM (SELECT * FROM sales); CREATE SINK b FROM big;"

@@ -2,6 +2,7 @@
 #include "windows.h"
 
 #include "aggregate/functions/ranks.h"
+#include "aggregate/precisions.h"
 #include "base/stored.h"
 #include "base/try.h"
 #include "long_lists.h"
@@ -52,10 +53,14 @@ static void read_parameters(leat_context *ctx, struct windows *windows)
 }
 
 /* A part that a column lacks adds nothing, so the columns of a release keep their hash. */
-static uint32_t add_column_hash(uint32_t hash, const struct column *column)
+static uint32_t add_column_hash(uint32_t hash, const struct column *column,
+                                const struct precisions *precisions, size_t variant)
 {
+    if (column->is_fallback) {
+        return hash;
+    }
     hash = stored_hash(hash, column->function->name);
-    hash = stored_hash(hash, column->argument.text);
+    hash = precisions_hash(precisions, variant, hash, column->argument.text);
     hash = stored_hash(hash, column->name);
     if (column->function->parse != NULL) {
         char constant[32];
@@ -64,7 +69,8 @@ static uint32_t add_column_hash(uint32_t hash, const struct column *column)
         hash = stored_hash(hash, column->shown.text == NULL ? "" : column->shown.text);
     }
     if (column->filter.text != NULL) {
-        hash = stored_hash(stored_hash(hash, "FILTER"), column->filter.text);
+        hash =
+            precisions_hash(precisions, variant, stored_hash(hash, "FILTER"), column->filter.text);
     }
     for (const struct column_term *term = column->terms; term < column->terms + column->term_count;
          term++) {
@@ -78,31 +84,84 @@ static uint32_t add_column_hash(uint32_t hash, const struct column *column)
     return hash;
 }
 
-/* Covers all that says what a stored value means. `grace`, `fill`, `emit`, `list_limit`,
- * `window_key`, `ttl` and `having` do not. */
-static uint32_t hash_of(leat_context *ctx, const struct windows *windows, size_t column_count)
+/* With the columns and end_hash, this covers all that says what a stored value means. `grace`,
+ * `fill`, `emit`, `list_limit`, `window_key`, `ttl` and `having` do not. */
+static uint32_t begin_hash(leat_context *ctx, const struct windows *windows)
 {
     char text[128];
     (void)snprintf(text, sizeof text, "%d %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64,
                    (int)windows->kind, leat_param_int(ctx, "size"), windows->advance,
                    windows->offset, windows->gap);
-    uint32_t hash = stored_hash(STORED_HASH_START, text);
-    for (size_t i = 0; i < column_count; i++) {
-        const struct column *column = &windows->columns.column[i];
-        hash = column->is_fallback ? hash : add_column_hash(hash, column);
-    }
+    return stored_hash(STORED_HASH_START, text);
+}
+
+static uint32_t end_hash(leat_context *ctx, const struct windows *windows, uint32_t hash)
+{
+    char text[32];
     int places = windows->columns.column[0].numbers.places;
     if (places != NUMBERS_DEFAULT_PLACES) { /* Stores from before the parameter have the default. */
         (void)snprintf(text, sizeof text, "places %d", places);
         hash = stored_hash(hash, text);
     }
-    if (parameters_have_zone(ctx)) {
+    if (windows->zone != NULL) {
         hash = stored_hash(hash, leat_param_string(ctx, "time_zone"));
     }
     if (windows->columns.table) {
         hash = stored_hash(hash, windows->columns.as_text ? "table as text" : "table");
     }
     return hash;
+}
+
+/* Sets the hash, and lists those of the first columns alone and of lower precisions. `variants` has
+ * their number for each column with those before it. */
+static void list_hashes(leat_context *ctx, struct windows *windows,
+                        const struct precisions *precisions, const size_t *variants)
+{
+    struct columns *columns = &windows->columns;
+    /* The rows of a table are not read again, so a new column lacks them. */
+    bool extends = !columns->table || leat_param_bool(ctx, "extend");
+    uint32_t first = begin_hash(ctx, windows);
+    for (size_t variant = 0; variant < precisions->variants; variant++) {
+        uint32_t hash = first;
+        for (size_t i = 0; i < columns->shown; i++) {
+            bool is_last = i + 1 == columns->shown;
+            hash = add_column_hash(hash, &columns->column[i], precisions, variant);
+            if (variant == 0) {
+ windows->hash = columns->hashes[i] = end_hash(ctx, windows, hash);
+            }
+ if (variant < variants[i] && (is_last ? variant > 0 : extends) &&
+                       !columns->column[i].is_fallback) {
+                columns->older_hashes[columns->older_count] = end_hash(ctx, windows, hash);
+                columns->older_widths[columns->older_count++] =
+                    (uint32_t)(is_last ? columns->count : i + 1);
+            }
+        }
+    }
+}
+
+/* A column with too many variants gets only that of the file. With only some of them, a later file
+ * could be accepted although it cannot read the oldest values. */
+static leat_status make_hashes(leat_context *ctx, struct windows *windows)
+{
+    struct columns *columns = &windows->columns;
+    struct precisions precisions = {.variants = 1};
+    size_t *variants = calloc(columns->shown, sizeof *variants), count = 1;
+    bool fits = true;
+    for (size_t i = 0; variants != NULL && i < columns->shown; i++) {
+        fits = fits && precisions_add(&precisions, columns->column[i].argument.text) &&
+               precisions_add(&precisions, columns->column[i].filter.text);
+        variants[i] = fits ? precisions.variants : 1;
+        count += variants[i];
+    }
+    columns->older_hashes = calloc(count, sizeof *columns->older_hashes);
+    columns->older_widths = calloc(count, sizeof *columns->older_widths);
+    bool has_memory =
+        variants != NULL && columns->older_hashes != NULL && columns->older_widths != NULL;
+    if (has_memory) {
+        list_hashes(ctx, windows, &precisions, variants);
+    }
+    free(variants);
+    return has_memory ? LEAT_OK : leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
 }
 
 leat_status windows_take_hash(const struct windows *windows, leat_context *ctx, leat_bytes *value,
@@ -165,13 +224,11 @@ leat_status windows_plan(leat_context *ctx, struct windows *windows)
     if (windows->one == NULL || windows->bounds == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
     }
-    for (size_t i = 0; i < windows->columns.shown; i++) {
-        windows->hash = windows->columns.hashes[i] = hash_of(ctx, windows, i + 1);
-    }
-    return open_zone(ctx, windows);
+    TRY(open_zone(ctx, windows));
+    return make_hashes(ctx, windows);
 }
 
-/* The parameters that hash_of covers, for each kind of window. */
+/* The parameters that the hash covers, for each kind of window. */
 static const char *const state_parameters[] = {
     [WINDOW_NONE] = "window, columns, function, places, table",
     [WINDOW_TUMBLING] = "window, size, offset, time_zone, columns, function, places",
@@ -185,8 +242,8 @@ static leat_status open_with(leat_context *ctx, const char *store, struct window
     leat_status status = windows_plan(ctx, windows);
     if (status == LEAT_OK) {
         const struct columns *columns = &windows->columns;
-        leat_declare_state(ctx, windows->hash, columns->hashes,
-                           columns->table ? 0 : (uint32_t)columns->shown - 1);
+        leat_declare_state(ctx, windows->hash, columns->older_hashes,
+                           (uint32_t)columns->older_count);
         leat_name_state_parameters(ctx, state_parameters[windows->kind]);
         status = open_store(windows, ctx, store, &windows->store);
     }
