@@ -482,7 +482,8 @@ leat_status columns_open(leat_context *ctx, struct columns *columns)
 {
     size_t count = leat_param_count(ctx, "columns"), most = most_columns(ctx, count);
     *columns = (struct columns){.column = calloc(most, sizeof *columns->column),
-                                .hashes = calloc(most, sizeof *columns->hashes), .windowed = parameters_window(ctx) != WINDOW_NONE,
+                                .hashes = calloc(most, sizeof *columns->hashes),
+                                .windowed = parameters_window(ctx) != WINDOW_NONE,
                                 .arguments = arguments_create(most * ARGUMENTS_OF_COLUMN),
                                 .table = leat_param_bool(ctx, "table")};
     columns->retracts = columns->table || parameters_window(ctx) == WINDOW_SLIDING;

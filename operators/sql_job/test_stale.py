@@ -77,6 +77,7 @@ class Stale(harness.TestCase):
     def told(self, code=0):
         """Returns the verdict and text of each node that is not kept, and the warning of each view."""
         report = json.loads(self.job.call("check", "--online", "--json", code=code).stdout)
+        self.assertEqual(len({change["node"] for change in report["changes"]}), len(report["changes"]))
         views = {text.split('"')[1]: f"stale {text}" for text in report.get("warnings", ()) if "stays stale" in text}
         return views | {change["node"]: f"{change['verdict']} {change['text']}" for change in report["changes"]
                         if change["verdict"] != "kept"}
@@ -165,10 +166,12 @@ class Stale(harness.TestCase):
         self.follow_fix(self.told(code=2)["fees_groups"])
         self.assertEqual(self.rows("fees"), [(2, 1234571), (7, 1234567)])
 
-    def test_a_refused_topic_refuses_its_node(self):
+    def test_no_node_that_is_refused_is_shown_as_kept(self):
         self.start("sums", "seen")
         self.edit(("CREATE VIEW sums", "SET operators.sums_groups.partitions = 5; CREATE VIEW sums"))
         self.assertEqual({node: text.split()[0] for node, text in self.told(code=1).items()}, {"sums_groups": "refused"})
+        self.edit(("SELECT member, sum", "SELECT member AS m, sum"), ("AS p ", "AS q "))
+        self.assertEqual([text.split()[0] for text in self.told(code=1).values()], ["refused", "refused"])
 
 
 class Announced(harness.TestCase):

@@ -4,6 +4,7 @@ import itertools
 import random
 import re
 
+import dialect
 import duckdb
 import queries
 import sources
@@ -32,6 +33,9 @@ class Job:
         for draw in self.chance.choices(list(weights), list(weights.values()), k=100):
             if len(self.rows) < wanted:
                 self.add(draw, draw.__name__)
+        self.is_standard = seed % 4 == 3
+        if self.is_standard:
+            self.add(self.draw_standard_view, "standard_dialect")
         self.database.close()
         self.views = self.relations[len(self.sources):]
         read = {relation.name for view in self.views for relation in view.inputs}
@@ -41,6 +45,9 @@ class Job:
 
     def new_name(self, prefix):
         return f"{prefix}{next(self.numbers)}"
+
+    def draw_standard_view(self, query):
+        return dialect.draw_view(self.chance, query.pick(lambda relation: relation.query is None))
 
     def add(self, draw, construct):
         query = queries.Query(self)
@@ -62,6 +69,7 @@ class Job:
 
     def text(self):
         return "".join(line + "\n" for line in (
+            *[dialect.SETTING] * self.is_standard,
             *map(sources.declaration, self.sources),
             *(f"CREATE VIEW {view.name} AS {for_leat(view.query)};" for view in self.views),
             *(f"CREATE SINK out_{view.name} FROM {view.name};" for view in self.sinks)))

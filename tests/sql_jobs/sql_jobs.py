@@ -14,10 +14,12 @@ import shutil
 import sys
 
 import draw
+import edits
 import harness
 import ways
 from relations import TIMESTAMP
 
+WAYS = ways.WAYS | {"edit": edits.with_edit}
 SETTINGS = "SET state.directory = 'state';\n"
 
 
@@ -68,7 +70,7 @@ def may_miss_rows(view, pauses):
 
 def failure_of(job, program, way, seed, warnings):
     try:
-        found, log, pauses = ways.WAYS[way](job, program, random.Random(f"{way} {seed}"))
+        found, log, pauses = WAYS[way](job, program, random.Random(f"{way} {seed}"))
     except AssertionError as error:
         return "\n".join(line for line in str(error).splitlines() if "level=info" not in line)[:1500]
     warnings.update({re.sub(r'"[^"]*"|\d+', "_", line.split("level=warn")[-1])[:140]: seed
@@ -98,7 +100,7 @@ def run_seed(seed, options):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--seeds", required=True, help="N or FIRST..LAST")
-    parser.add_argument("--ways", nargs="*", choices=ways.WAYS, default=list(ways.WAYS))
+    parser.add_argument("--ways", nargs="*", choices=WAYS, default=list(WAYS))
     parser.add_argument("--constructs", nargs="*", help="draw only these functions of queries.py")
     parser.add_argument("--parallel", type=int, default=2)
     parser.add_argument("--keep", type=pathlib.Path, help="copy the folder of each failed job into this one")

@@ -27,8 +27,8 @@ def with_try(job, program, _):
             for view in job.sinks}, done.stderr, []
 
 
-def final_rows(program, view):
-    records = program.consume(f"out_{view.name}")
+def final_rows(program, view, skipped=0):
+    records = program.consume(f"out_{view.name}")[skipped:]
     if not view.is_table:
         return [record["value"] and json.loads(record["value"]) for record in records]
     return [json.loads(value) for value in {record["key"]: record["value"] for record in records}.values() if value is not None]

@@ -264,6 +264,18 @@ static struct node_change *find_change(struct compatibility *compatibility, uint
     return change;
 }
 
+/* Returns the first element with this name, or NULL. */
+static struct node_change *find_named(const struct compatibility *compatibility, const char *name)
+{
+    for (size_t i = 0; name != NULL && i < compatibility->change_count; i++) {
+        if (compatibility->changes[i].node != NULL &&
+            strcmp(compatibility->changes[i].node, name) == 0) {
+            return &compatibility->changes[i];
+        }
+    }
+    return NULL;
+}
+
 /* Sets the verdict and its text, unless the node has one that is at least as severe. */
 __attribute__((format(printf, 3, 4))) static void
 raise_verdict(struct node_change *change, enum change_verdict verdict, const char *format, ...)
@@ -454,7 +466,7 @@ static void refuse_state(struct compatibility *compatibility, const struct graph
                          const char *topic)
 {
     struct node_change *change =
-        shape_is_stateful(node) ? find_change(compatibility, node->name_hash) : NULL;
+        shape_is_stateful(node) ? find_named(compatibility, node->name) : NULL;
     if (change != NULL && change->verdict >= VERDICT_KEPT && change->verdict != VERDICT_REFUSED) {
         change->has_own_error = true;
         raise_verdict(change, VERDICT_REFUSED, "it cannot go on with its state; see the error%s%s",
@@ -673,6 +685,24 @@ static void check_queries(const struct check *check)
 
 /* ---- All nodes ---- */
 
+/* A part with state, such as the rows of an aggregate over a table, has the name of its node and
+ * follows it. The two get one verdict, the more severe one. */
+static void merge_parts(struct compatibility *compatibility)
+{
+    size_t count = compatibility->change_count;
+    compatibility->change_count = 0;
+    for (size_t i = 0; i < count; i++) {
+        struct node_change change = compatibility->changes[i];
+        struct node_change *owner = find_named(compatibility, change.node);
+        if (owner == NULL) {
+            compatibility->changes[compatibility->change_count++] = change;
+        } else if (change.verdict > owner->verdict) {
+            change.name_hash = owner->name_hash;
+            *owner = change;
+        }
+    }
+}
+
 /* Gives each stateful node its verdict. A verdict begins as new or unknown, and each committed node
    entry can only make it more severe. */
 static enum status check_nodes(struct check *check, const struct topic_facts *topics,
@@ -700,6 +730,7 @@ static enum status check_nodes(struct check *check, const struct topic_facts *to
         }
     }
     check_tables(check);
+    merge_parts(check->compatibility);
     check_queries(check);
     check->compatibility->made = true;
     return STATUS_OK;

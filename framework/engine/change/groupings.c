@@ -346,9 +346,10 @@ int64_t groupings_find(const char *metadata, const struct graph_node *node)
 }
 
 enum status groupings_check(const struct graph *graph, const struct broker_offset *offsets,
-                            size_t count, struct broker *broker, const struct graph_node **refused,
-                            struct error *error)
+                            size_t count, struct broker *broker, bool *refused, struct error *error)
 {
+    enum status status = STATUS_OK;
+    struct error later;
     for (uint32_t n = 0; n < graph->node_count; n++) {
         if (!is_checked(graph, n)) {
             continue;
@@ -358,11 +359,15 @@ enum status groupings_check(const struct graph *graph, const struct broker_offse
             !has_read_a_source(graph, n, offsets, count)) {
             TRY(compare_with_last_file(graph, &graph->nodes[n], broker, &changed, error));
         }
+        struct error *own = status == STATUS_OK ? error : &later;
         if (changed && !is_reset(graph, &graph->nodes[n], offsets, count) &&
-            check_node(graph, &graph->nodes[n], broker, error) != STATUS_OK) {
-            *refused = error->code == ERROR_MISMATCH ? &graph->nodes[n] : NULL;
-            return error->status;
+            check_node(graph, &graph->nodes[n], broker, own) != STATUS_OK) {
+            status = error->status;
+            if (own->code != ERROR_MISMATCH) {
+                break;
+            }
+            refused[n] = true;
         }
     }
-    return STATUS_OK;
+    return status;
 }

@@ -43,10 +43,10 @@ void groupings_write_removed(const struct removed_groupings *removed,
 int64_t groupings_find(const char *metadata, const struct graph_node *node);
 
 /** Compares the file's groupings with the group's offsets of all inputs. Fails with
- *  STATUS_FATAL/ERROR_MISMATCH, and sets `*refused`, if a node's grouping has changed and a
- *  changelog has state of that node. */
+ *  STATUS_FATAL/ERROR_MISMATCH, and marks each such node in `refused`, if a node's grouping has
+ *  changed and a changelog has state of that node. */
 enum status groupings_check(const struct graph *graph, const struct broker_offset *offsets,
-                            size_t count, struct broker *broker, const struct graph_node **refused,
+                            size_t count, struct broker *broker, bool *refused,
                             struct error *error);
 
 #define GROUPINGS_CHANGED                                                                          \

@@ -47,7 +47,7 @@ struct survey {
     const struct graph *graph;
     struct broker *broker;
     struct prepared_topics *topics;
-    const struct graph_node **regrouped; /* It gets the node that groupings_check refuses. */
+    bool *regrouped;         /* It marks the nodes that groupings_check refuses. */
     struct error *missing;   /* If set, it gets the error of a missing topic that no task reads. */
     bool *deleted;           /* If set, it marks the topics that the survey takes as deleted. */
     const int32_t *counts;   /* If set, a count above 0 replaces the default of a new topic. */
@@ -901,10 +901,10 @@ enum status prepare_survey(const struct program *program, struct broker *broker,
                            struct error *error)
 {
     ensure(program->graph != NULL && broker != NULL);
-    const struct graph_node *regrouped = NULL;
+    AUTO_FREE bool *regrouped = memory_allocate(program->graph->node_count * sizeof *regrouped);
     uint32_t refused_topic = GRAPH_NONE;
     const struct survey survey = {program, program->graph, broker,
-                                  topics,  &regrouped,     .refused_topic = &refused_topic};
+                                  topics,  regrouped,      .refused_topic = &refused_topic};
     struct compatibility *compatibility = &topics->compatibility;
     prepare_finish(topics);
     TRY(stand_ins_check_offsets(survey.graph, broker, error));
@@ -919,12 +919,19 @@ enum status prepare_survey(const struct program *program, struct broker *broker,
             STATUS_OK) {
         return status;
     }
-    if (regrouped != NULL) {
-        compatibility_refuse(compatibility, regrouped,
-                             regrouped->place->view == NULL
-                                 ? GROUPINGS_CHANGED
-                                 : "its groups, its keys or their names changed; see the error");
-    } else {
+    bool has_cause = false;
+    for (uint32_t n = 0; n < survey.graph->node_count; n++) {
+        const struct graph_node *node = &survey.graph->nodes[n];
+        if (regrouped[n]) {
+            has_cause = true;
+            compatibility_refuse(
+                compatibility, node,
+                node->place->view == NULL
+                    ? GROUPINGS_CHANGED
+                    : "its groups, its keys or their names changed; see the error");
+        }
+    }
+    if (!has_cause) {
         compatibility_refuse_readers(compatibility, survey.graph, refused_topic);
     }
     return status;

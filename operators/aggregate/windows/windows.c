@@ -127,10 +127,10 @@ static void list_hashes(leat_context *ctx, struct windows *windows,
             bool is_last = i + 1 == columns->shown;
             hash = add_column_hash(hash, &columns->column[i], precisions, variant);
             if (variant == 0) {
- windows->hash = columns->hashes[i] = end_hash(ctx, windows, hash);
+                windows->hash = columns->hashes[i] = end_hash(ctx, windows, hash);
             }
- if (variant < variants[i] && (is_last ? variant > 0 : extends) &&
-                       !columns->column[i].is_fallback) {
+            if (variant < variants[i] && (is_last ? variant > 0 : extends) &&
+                !columns->column[i].is_fallback) {
                 columns->older_hashes[columns->older_count] = end_hash(ctx, windows, hash);
                 columns->older_widths[columns->older_count++] =
                     (uint32_t)(is_last ? columns->count : i + 1);
