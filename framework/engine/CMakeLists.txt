@@ -4,7 +4,7 @@ leat_room(engine
         assignment.c batches.c environment.c failures.c inputs.c merge.c offset_metadata.c process.c runtime.c
             transaction.c turns.c worker.c
         change/compatibility.c change/former_members.c change/groupings.c change/growth.c change/shape.c
-            change/dependencies.c change/shape_wait.c change/task_shape.c
+            change/dependencies.c change/keyed_build.c change/shape_wait.c change/task_shape.c
         keys/key_guard.c keys/key_watch.c
         packs/packer.c packs/peers.c
         recovery/chosen_offset.c recovery/cleanup.c recovery/fence.c recovery/file_change.c recovery/follower.c

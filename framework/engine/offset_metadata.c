@@ -8,6 +8,7 @@
 #include <string.h>
 
 enum { HASH_DIGITS = 8 };
+enum { NOTE_SIZE = 32 }; /* partitioners.c appends a note. */
 
 _Static_assert(METADATA_NO_SEQUENCE == -1 && METADATA_NO_TIME == -1, "each is written as \"-\"");
 
@@ -72,22 +73,48 @@ bool metadata_add(char text[BROKER_METADATA_SIZE], enum metadata_entry entry, ui
     size_t size = strlen(text);
     int added = snprintf(text + size, BROKER_METADATA_SIZE - size, " %c%08" PRIx32 "=%" PRId64,
                          entry, hash, number);
-    bool fits =
-        size + (size_t)added < BROKER_METADATA_SIZE - 32; /* partitioners.c appends a note */
+    bool fits = size + (size_t)added < BROKER_METADATA_SIZE - NOTE_SIZE;
     text[fits ? size + (size_t)added : size] = 0;
     return fits;
 }
 
-int64_t metadata_find(const char *text, enum metadata_entry entry, uint32_t hash, int64_t otherwise)
+bool metadata_add_text(char text[BROKER_METADATA_SIZE], enum metadata_entry entry, uint32_t hash,
+                       int64_t number, const char *added)
+{
+    enum { RESERVE = 512 }; /* This is for the notes that follow, and for an import. */
+    if (strlen(text) + strlen(added) > BROKER_METADATA_SIZE - RESERVE ||
+        !metadata_add(text, entry, hash, number)) {
+        return false;
+    }
+    size_t size = strlen(text);
+    (void)snprintf(text + size, BROKER_METADATA_SIZE - size, ":%s", added);
+    return true;
+}
+
+/* Returns where the number of an entry begins, or NULL. */
+static const char *find_entry(const char *text, enum metadata_entry entry, uint32_t hash)
 {
     char name[16];
     int size = snprintf(name, sizeof name, " %c%08" PRIx32 "=", entry, hash);
     const char *found = strstr(text, name);
+    return found == NULL ? NULL : found + size;
+}
+
+int64_t metadata_find(const char *text, enum metadata_entry entry, uint32_t hash, int64_t otherwise)
+{
+    const char *found = find_entry(text, entry, hash);
     if (found == NULL) {
         return otherwise;
     }
-    int64_t number = strtoll(found + size, NULL, 10);
+    int64_t number = strtoll(found, NULL, 10);
     return number < 0 ? METADATA_NO_TIME : number;
+}
+
+const char *metadata_find_text(const char *text, enum metadata_entry entry, uint32_t hash)
+{
+    const char *found = find_entry(text, entry, hash);
+    const char *end = found == NULL ? "" : found + strcspn(found, " :");
+    return *end == ':' ? end + 1 : NULL;
 }
 
 /* Whether an entry of any kind follows this blank. */
@@ -115,9 +142,10 @@ bool metadata_copy_entries(char text[BROKER_METADATA_SIZE], const char *from, co
     bool fits = true;
     for (const char *at = strchr(from, ' '); at != NULL && fits; at = strchr(at + 1, ' ')) {
         if (is_entry(at) && strchr(left_out, at[1]) == NULL) {
-            fits =
-                metadata_add(text, (enum metadata_entry)at[1], (uint32_t)strtoul(at + 2, NULL, 16),
-                             strtoll(at + 3 + HASH_DIGITS, NULL, 10));
+            size_t size = strlen(text), added = 1 + strcspn(at + 1, " ");
+            fits = size + added < BROKER_METADATA_SIZE - NOTE_SIZE;
+            (void)snprintf(text + size, BROKER_METADATA_SIZE - size, "%.*s", fits ? (int)added : 0,
+                           at);
         }
     }
     return fits;

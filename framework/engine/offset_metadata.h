@@ -11,7 +11,8 @@
  * and the time that this partition has reached (watermark.h). An older version wrote only the id.
  *
  * An entry is a letter, the hash of a node's name in 8 hex digits, "=" and a number. It is left out
- * where one of the two times stands for it, so older metadata need no migration.
+ * where one of the two times stands for it, so older metadata need no migration. A colon and a text
+ * may follow the number.
  *
  * If the entries of a task do not fit, most nodes share a *summary* (watermark.c). Its hash is that
  * of the node that assigns their time, or 0. The hash 0 in a mark of closing stands for all of
@@ -58,6 +59,7 @@ enum metadata_entry {
     METADATA_SHAPE = 'f', /* Its hash is the shape, and its number the version. */
     METADATA_TASK = 't',  /* Its hash is of the sub-topology's name. 0: some 'h' did not fit. */
     METADATA_STATE = 'h', /* Twice the node's signature, plus 1 if it has state. */
+    METADATA_BUILD = 'm', /* The build of a keyed operator (keyed_build.h). It has a text. */
     METADATA_DEPENDENCY = 'l', /* What the state of a node in SQL depends on (dependencies.h). */
     METADATA_SUMMARY = 's',    /* the smallest fired time of the nodes without 'p' behind a clock */
     METADATA_PUBLISHED = 'p',  /* the fired time of a timed node or repartition; else <published> */
@@ -109,6 +111,11 @@ enum status metadata_refuse_import(struct error *error);
 /** Appends an entry. False: it does not fit. */
 bool metadata_add(char text[BROKER_METADATA_SIZE], enum metadata_entry entry, uint32_t hash,
                   int64_t number);
+/** Appends an entry with a text that has no blank. False: it would leave too little room. */
+bool metadata_add_text(char text[BROKER_METADATA_SIZE], enum metadata_entry entry, uint32_t hash,
+                       int64_t number, const char *added);
+/** Where the text of an entry begins, or NULL. It ends at a blank or with the metadata. */
+const char *metadata_find_text(const char *text, enum metadata_entry entry, uint32_t hash);
 /** The number of an entry, or `otherwise`. */
 int64_t metadata_find(const char *text, enum metadata_entry entry, uint32_t hash,
                       int64_t otherwise);

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 leat_room(plugin
-    SOURCES catalogue.c descriptor.c parameter_secrets.c parameter_text.c parameters.c plugin.c
+    SOURCES catalogue.c descriptor.c layout.c layout_change.c parameter_secrets.c parameter_text.c parameters.c plugin.c
         collisions.c loaded_files.c secret_calls.c statics.c
     LINK leat_base ${CMAKE_DL_LIBS})
 # Where leat_add_operator installs to, seen from the folder of the binary (Debian: a multiarch folder).

@@ -428,16 +428,40 @@ enum status descriptor_take_outlet(const leat_outlet *from, struct plugin *plugi
     return status;
 }
 
+/* A new application loads the broadcast table before the other inputs. */
+static enum status take_broadcast(struct plugin *plugin, struct error *error)
+{
+    enum { LOOKUP_PORTS = 64 }; /* leat_declare_time has this limit. */
+    const char *name = plugin->keyed.broadcast;
+    plugin->broadcast_input = UINT32_MAX;
+    if (name == NULL) {
+        return STATUS_OK;
+    }
+    for (uint32_t i = 0; i < plugin->input_count && i < LOOKUP_PORTS; i++) {
+        if (strcmp(plugin->inputs[i].name, name) == 0 && plugin->input_count > 1) {
+            plugin->broadcast_input = i;
+            plugin->inputs[i].first = true;
+            return STATUS_OK;
+        }
+    }
+    return REFUSE(plugin, error,
+                  "\"broadcast\" is \"%.100s\", but must name one of the first %d \"inputs\", "
+                  "beside at least one stream, as in {{\"events\"}, {\"%.100s\"}, {0}}",
+                  name, LOOKUP_PORTS, name);
+}
+
 /* A keyed operator keeps each key's records and timers in one order, which a table or an input that
    is read first would break. */
 static enum status check_keyed_inputs(const struct plugin *plugin, struct error *error)
 {
     for (uint32_t i = 0; i < plugin->input_count; i++) {
         const leat_port *input = &plugin->inputs[i];
-        if (input->first || strncmp(input->summary, LEAT_TABLE, strlen(LEAT_TABLE)) == 0) {
+        if (i != plugin->broadcast_input &&
+            (input->first || strncmp(input->summary, LEAT_TABLE, strlen(LEAT_TABLE)) == 0)) {
             return REFUSE(plugin, error,
                           "its input \"%s\" is %s, but all inputs of a keyed operator are streams; "
-                          "use join_table before it, or write it with leat/operator.h",
+                          "use join_table before it, or write it with leat/operator.h. Only the "
+                          "input that \"broadcast\" names is a table",
                           input->name, input->first ? "marked \"first\"" : "a table");
         }
     }
@@ -452,7 +476,7 @@ static enum status check_keyed_inputs(const struct plugin *plugin, struct error 
     return STATUS_OK;
 }
 
-/* The names of the stores are stored, and task/keyed/key_state.h relies on their order. */
+/* The names of the stores are stored, and plugin.h relies on their order. */
 static enum status take_keyed(const leat_keyed_operator *from, struct plugin *plugin,
                               struct error *error)
 {
@@ -469,9 +493,18 @@ static enum status take_keyed(const leat_keyed_operator *from, struct plugin *pl
             "\"state_size\" is %zu, and the limit is %d; keep large state in a map or list",
             keyed->state_size, PLUGIN_STATE_LIMIT);
     }
+    if (keyed->clock && keyed->timer == NULL) {
+        return REFUSE(plugin, error,
+                      "\"clock\" needs a timer callback; add .timer to LEAT_KEYED_OPERATOR");
+    }
+    if (layout_init(&plugin->layout, keyed, error) != STATUS_OK) {
+        return REFUSE(plugin, error, "%s", error->text);
+    }
     const leat_store_spec stores[] = {
         {"keyed_state", "each key's struct and timers", keyed->state_format},
         {"keyed_items", "the entries of each key's maps and lists", keyed->state_format},
+        {keyed->broadcast == NULL ? NULL : PLUGIN_BROADCAST_STORE,
+         "the rows of the broadcast table"},
         {0}};
     plugin->descriptor = (leat_operator){.abi_version = keyed->abi_version,
                                          .param_size = keyed->param_size,
@@ -487,6 +520,7 @@ static enum status take_keyed(const leat_keyed_operator *from, struct plugin *pl
     enum status status = check_texts(plugin, error);
     status = status == STATUS_OK ? take_arrays(plugin, error) : status;
     plugin->descriptor.stores = plugin->stores;
+    status = status == STATUS_OK ? take_broadcast(plugin, error) : status;
     return status == STATUS_OK ? check_keyed_inputs(plugin, error) : status;
 }
 

@@ -275,6 +275,7 @@ void plugin_unload(struct plugin *plugin)
     free(plugin->outputs);
     free(plugin->stores);
     free(plugin->functions);
+    layout_finish(&plugin->layout);
     if (plugin->handle != NULL) {
         (void)dlclose(plugin->handle);
     }

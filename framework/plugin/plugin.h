@@ -16,11 +16,16 @@
 #include "leat/function.h"
 #include "leat/keyed.h"
 #include "leat/outlet.h"
+#include "plugin/layout.h"
 
 enum plugin_kind { PLUGIN_OPERATOR, PLUGIN_OUTLET, PLUGIN_FUNCTIONS };
 
 /** This is the largest `state_size` of a keyed operator. */
 enum { PLUGIN_STATE_LIMIT = 8 << 20 };
+/** These index the stores of a keyed operator. */
+enum { HEAD_STORE, ITEM_STORE, BROADCAST_STORE };
+/** This is the name of the last one, which only an operator with `broadcast` has. */
+#define PLUGIN_BROADCAST_STORE "keyed_broadcast"
 
 struct plugin {
     char *name; /* what "use" calls it: the name of the file without .so */
@@ -32,6 +37,8 @@ struct plugin {
     /* This is zero unless the operator is keyed. Its `descriptor` then gets its callbacks from
        task/keyed/keyed.h. */
     leat_keyed_operator keyed;
+    struct layout layout;     /* of a keyed operator's struct */
+    uint32_t broadcast_input; /* Of a keyed operator, this is its index, or else UINT32_MAX. */
     leat_param *params;
     uint32_t param_count;
     leat_port *inputs; /* of an operator never NULL: the default ports are filled in */

@@ -8,4 +8,5 @@ leat_room(task
         schema_headers.c transfer.c split/heirs.c split/key_finder.c split/placement.c split/waiting.c
         keyed/calls.c keyed/fired_timers.c keyed/items.c keyed/key_state.c keyed/keyed.c keyed/timers.c
         row_check.c rows/row_edits.c rows/row_key.c rows/row_times.c
+        keyed/broadcast.c keyed/expiry.c keyed/item_copies.c keyed/layouts.c keyed/show.c keyed/upgrade.c
     LINK leat_policy leat_metrics leat_json leat_topology leat_plugin leat_state leat_base)

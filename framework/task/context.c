@@ -247,7 +247,8 @@ static leat_status host_schedule(leat_context *context, leat_time_kind kind, int
                                  uint32_t id)
 {
     if (!allowed(instance_of(context), true, false, "leat_schedule") ||
-        !instance_may_call(instance_of(context), "leat_schedule", "leat_key_every")) {
+        !instance_may_call(instance_of(context), "leat_schedule",
+                           kind == LEAT_WALL_TIME ? GUARDS_CLOCK_TIMER : "leat_key_every")) {
         return LEAT_ERR_FATAL;
     }
     struct instance *instance = instance_of(context);
@@ -585,7 +586,8 @@ static leat_status host_timer_set(leat_context *context, leat_time_kind kind, ui
                                   int64_t time_ms, leat_bytes key)
 {
     if (!allowed(instance_of(context), false, true, "leat_timer_set") ||
-        !instance_may_call(instance_of(context), "leat_timer_set", "leat_key_timer")) {
+        !instance_may_call(instance_of(context), "leat_timer_set",
+                           kind == LEAT_WALL_TIME ? GUARDS_CLOCK_TIMER : "leat_key_timer")) {
         return LEAT_ERR_FATAL;
     }
     timer_warn_if_early(instance_of(context), kind, time_ms);

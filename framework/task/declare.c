@@ -144,9 +144,9 @@ void declare_note(leat_context *context, const char *text)
 
 /* Returns the stored form of a state signature, which is never 0. The hash includes the plugin's
    name, so that two plugins may use the same numbers. Existing state depends on this formula. */
-static uint32_t host_signature(const struct instance *instance, uint32_t signature)
+static uint32_t host_signature(const struct plugin *plugin, uint32_t signature)
 {
-    const char *name = instance->plugin->descriptor.name;
+    const char *name = plugin->descriptor.name;
     uint8_t number[4];
     put_u32(number, signature);
     uint32_t mixed = hash_crc32c(hash_crc32c(0, name, strlen(name)), number, sizeof number);
@@ -158,10 +158,11 @@ static void keep_signature(const struct instance *instance, struct graph_signatu
 {
     free(kept->older);
     *kept = (struct graph_signature){
-        host_signature(instance, signature),
-        memory_allocate(((size_t)older_count + 1) * sizeof *kept->older), older_count};
+        host_signature(instance->plugin, signature),
+        memory_allocate(((size_t)older_count + 1) * sizeof *kept->older), older_count,
+        .plugin = kept->plugin, .layout_hash = kept->layout_hash};
     for (uint32_t i = 0; i < older_count; i++) {
-        kept->older[i] = host_signature(instance, older[i]);
+        kept->older[i] = host_signature(instance->plugin, older[i]);
     }
 }
 
@@ -171,10 +172,11 @@ void declare_state(leat_context *context, uint32_t signature, const uint32_t *ol
     struct instance *instance = context->instance;
     struct declared *declared = declared_of(context, "leat_declare_state");
     instance->declarations += 1;
-    if (instance->keyed != NULL && instance->plugin->keyed.state_format != 0) {
+    const leat_keyed_operator *keyed = &instance->plugin->keyed;
+    if (keyed->state_format != 0 && keyed->members == NULL && keyed->upgrade == NULL) {
         (void)task_fail(instance->task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
                         "leat_declare_state takes the place of \"state_format\"; remove that "
-                        "member, and make its number a part of the signature");
+                        "member, and make its number a part of the signature, or add \"upgrade\"");
     } else if (older == NULL && older_count > 0) {
         (void)task_fail(instance->task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
                         "leat_declare_state needs %u older signatures; found NULL", older_count);
@@ -183,21 +185,40 @@ void declare_state(leat_context *context, uint32_t signature, const uint32_t *ol
     }
 }
 
-/* The signature is a number for the plugin and its `state_format`, plus the size of the struct. So
-   the signatures of all smaller structs lie just below it. */
+/* The signature is a number for the plugin and its `state_format`, plus the size of the struct.
+   Existing state depends on this formula. */
+uint32_t declare_keyed_signature(const struct plugin *plugin, uint32_t format, uint32_t size)
+{
+    uint32_t mixed = hash_crc32c(host_signature(plugin, format), "keyed", 5);
+    return 1 + mixed % (UINT32_MAX - PLUGIN_STATE_LIMIT) + size;
+}
+
+static uint32_t hash_layout(const struct plugin *plugin)
+{
+    struct buffer text = {0};
+    layout_print(&plugin->layout, &text);
+    bool converts = plugin->layout.member_count > 0 || plugin->keyed.upgrade != NULL;
+    uint32_t hash = converts ? hash_crc32c(0, text.data, text.size) : 0;
+    buffer_finish(&text);
+    return hash;
+}
+
 void declare_keyed(leat_context *context)
 {
+    enum { EXPIRES_SINCE = 6 };
     struct instance *instance = context->instance;
     struct declared *declared = instance->task->program->declaring;
-    const leat_keyed_operator *keyed = &instance->plugin->keyed;
+    const struct plugin *plugin = instance->plugin;
     instance->time_use.keyed = true;
+    instance->time_use.may_expire = plugin->keyed.abi_version >= EXPIRES_SINCE;
+    instance->time_use.broadcasts = plugin->keyed.broadcast != NULL;
     instance->declarations += 1;
     if (declared != NULL) {
-        uint32_t mixed = hash_crc32c(host_signature(instance, keyed->state_format), "keyed", 5);
-        uint32_t base = 1 + mixed % (UINT32_MAX - PLUGIN_STATE_LIMIT);
-        declared->signature = (struct graph_signature){.value = base + (uint32_t)keyed->state_size,
-                                                       .keyed = true,
-                                                       .state_size = (uint32_t)keyed->state_size};
+        declared->signature = (struct graph_signature){
+            .value = declare_keyed_signature(plugin, plugin->layout.format, plugin->layout.size),
+            .keyed = true,
+            .plugin = plugin,
+            .layout_hash = hash_layout(plugin)};
     }
 }
 

@@ -23,6 +23,8 @@ void declare_state(leat_context *context, uint32_t signature, const uint32_t *ol
                    uint32_t older_count);
 /** Declares that the operator is keyed (leat/keyed.h), and the signature of its state. */
 void declare_keyed(leat_context *context);
+/** Returns the signature of a build of a keyed operator that declares none itself. */
+uint32_t declare_keyed_signature(const struct plugin *plugin, uint32_t format, uint32_t size);
 
 /** These offer further declarations to the operators that come with Leat (record/extensions/). */
 extern const struct leat_parts declare_parts;

@@ -8,6 +8,8 @@
 /** Returns whether the instance may make a call of leat/operator.h that keyed operators have no use
  *  for, and fails the task if not. `instead` names what they use. */
 bool instance_may_call(struct instance *instance, const char *call, const char *instead);
+/** A keyed operator uses this in place of a timer of the wall clock. */
+#define GUARDS_CLOCK_TIMER "leat_key_clock_timer and .clock = true"
 /** Warns if a callback that has set `fail_text` and returned LEAT_OK has ignored a failure. */
 void instance_warn_of_ignored_failure(struct instance *instance);
 /** Warns if bytes that are being stored hold an address. Call it only if the instance's

@@ -14,6 +14,8 @@
  * `topology try` does the same for a user's plugins. There the last expired loans are freed late,
  * or malloc would hand their memory out again, and a stale pointer would find plausible bytes.
  */
+#include "base/hash.h"
+#include "record/extensions/notes.h"
 #include "task/shared_offsets.h"
 #include "task/task.h"
 
@@ -110,14 +112,6 @@ void *loans_exact(struct instance *instance, size_t size)
     return memory;
 }
 
-leat_bytes loans_lend(struct instance *instance, const void *data, size_t size)
-{
-    instance->loans.any = true;
-    return (leat_bytes){instance->loans.are_exact ? memcpy(loans_exact(instance, size), data, size)
-                                                  : arena_copy(&instance->loans.copies, data, size),
-                        size};
-}
-
 /* Frees the views that a write to this table makes invalid, so that a test notices their later
    use. */
 void loans_note_write(struct instance *instance, uint32_t table)
@@ -189,8 +183,8 @@ void loans_end(struct instance *instance)
         free_all(loans, &loans->exact);
         free_all(loans, &loans->exact_short);
         arena_reset(&loans->copies);
-        loans->copied_size = 0;
     }
+    loans->copied_size = loans->index_count = loans->index_capacity = 0;
 }
 
 void loans_close(struct instance *instance)
@@ -296,4 +290,72 @@ void loans_view_entry(leat_cursor *cursor, leat_bytes *key, leat_bytes *value)
     if (reserve_copy(instance, needed_capacity(&views->value, *value))) {
         copy_to_view(&views->value, &instance->loans.copies, value);
     }
+}
+
+/* ---- What a keyed operator reads ---- */
+
+static inline leat_bytes lend_copy(struct instance *instance, const void *data, size_t size)
+{
+    struct loans *loans = &instance->loans;
+    loans->any = true;
+    loans->copied_size += size + sizeof(leat_bytes); /* Empty copies take memory too. */
+    return (leat_bytes){loans->are_exact ? memcpy(loans_exact(instance, size), data, size)
+                                         : arena_copy(&loans->copies, data, size),
+                        size};
+}
+
+/* Returns the slot of the index that has these bytes, or else the free one for them. */
+static leat_bytes *find_slot(const struct loans *loans, leat_bytes bytes)
+{
+    size_t mask = loans->index_capacity - 1, at = hash_table(bytes.data, bytes.size) & mask;
+    while (loans->index[at].data != NULL && !leat_equals(loans->index[at], bytes)) {
+        at = (at + 1) & mask;
+    }
+    return &loans->index[at];
+}
+
+static void grow_index(struct loans *loans)
+{
+    const leat_bytes *old = loans->index;
+    size_t old_capacity = loans->index_capacity;
+    loans->index_capacity = old_capacity == 0 ? 1024 : 2 * old_capacity;
+    size_t size = loans->index_capacity * sizeof *old;
+    loans->index = memset(arena_take(&loans->copies, size), 0, size);
+    for (size_t i = 0; i < old_capacity; i++) {
+        if (old[i].data != NULL) {
+            *find_slot(loans, old[i]) = old[i];
+        }
+    }
+}
+
+/* Lends equal bytes only once, so that reading an unchanged item again takes no more memory. */
+__attribute__((noinline)) static leat_bytes lend_shared(struct instance *instance, leat_bytes bytes)
+{
+    struct loans *loans = &instance->loans;
+    if (4 * loans->index_count >= 3 * loans->index_capacity) {
+        grow_index(loans);
+    }
+    leat_bytes *slot = find_slot(loans, bytes);
+    if (slot->data == NULL) {
+        *slot = lend_copy(instance, bytes.data, bytes.size);
+        loans->index_count += 1;
+    }
+    if (loans->copied_size > COPIES_LIMIT && !loans->warned) {
+        loans->warned = true;
+        warnings_once(instance->task->program->warnings, instance->graph_node->name,
+                      WARNING_PASSES_STRICT "views",
+                      "one callback has read more than 64 MiB of different entries and items, "
+                      "whose copies stay in memory until it returns; read values with "
+                      "leat_map_get, which keeps no copy, or read less in one callback");
+    }
+    return *slot;
+}
+
+/* Most callbacks read little, and are spared the index. */
+leat_bytes loans_lend(struct instance *instance, const void *data, size_t size)
+{
+    enum { UNSHARED_SIZE = 256 << 10 };
+    return instance->loans.copied_size < UNSHARED_SIZE
+               ? lend_copy(instance, data, size)
+               : lend_shared(instance, (leat_bytes){data, size});
 }

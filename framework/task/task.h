@@ -111,8 +111,10 @@ struct loans {
     size_t copied_size;  /* This counts the bytes of views copied in the running callback. */
     struct arena copies; /* This holds the copied views, or in a test the lists below. */
     struct exact_loan *exact, *exact_short; /* `exact_short` loans expire on a store write. */
-    bool are_exact;                         /* All loans are exact ones. */
-    struct quarantine *quarantine;          /* It is NULL unless expired loans are freed late. */
+    leat_bytes *index; /* A hash table of the copies of loans_lend, by their content. */
+    size_t index_count, index_capacity;
+    bool are_exact;                /* All loans are exact ones. */
+    struct quarantine *quarantine; /* It is NULL unless expired loans are freed late. */
 };
 
 /** Where an instance's keys are sampled (key_sample.h). At most one of the samples is not NULL. */
@@ -208,6 +210,7 @@ struct task {
     int64_t quiet_until_ms;    /* Nothing is due before this wall time: see task_reschedule. */
     struct instance *stepping; /* The holder of an unstored step, or NULL: see time/timer.c. */
     int64_t removal_writes;    /* This count throttles state expiry: see time/scheduler.h. */
+    bool has_expiries;         /* False: it has no timer of TIMER_EXPIRY. time/timer.c writes it. */
     size_t continuation_count; /* continuation.c counts the stored continuations here. */
 
     bool closing; /* The input is complete, and windows are being closed. */
@@ -421,7 +424,8 @@ leat_bytes loans_view(struct instance *instance, uint32_t table, leat_bytes valu
 void loans_view_entry(leat_cursor *cursor, leat_bytes *key, leat_bytes *value);
 /** Frees the views in `exact_short` that a write to `table` invalidates. */
 void loans_note_write(struct instance *instance, uint32_t table);
-/** Returns a copy that is aligned for max_align_t, and lasts until the callback returns. */
+/** Returns a copy that is aligned for max_align_t, and lasts until the callback returns. Equal
+ *  bytes may share a copy. */
 leat_bytes loans_lend(struct instance *instance, const void *data, size_t size);
 /** Returns whether an address lies in an exact loan, or in the value of the running record. */
 bool loans_contain(const struct instance *instance, uintptr_t address);

@@ -89,6 +89,8 @@ enum status task_finish_work(struct task *task, struct error *error);
  *  status in effect. Any status but STATUS_BAD_RECORD also makes the transaction abort. */
 enum status task_fail(struct task *task, uint32_t node, enum status status, enum error_code code,
                       const char *format, ...) __attribute__((format(printf, 5, 6)));
+/** Makes the failure of the running record or timer stop the run, whatever `on_error` says. */
+void task_make_failure_fatal(struct task *task);
 /** Call these before and after an operator's callback. `time_ms` is the time of the record or
  *  timer, or negative if there is none. task_leave calls task_end_callback if needed, and records a
  *  `returned` other than LEAT_OK as a failure. */

@@ -471,6 +471,13 @@ enum status task_fail(struct task *task, uint32_t node, enum status status, enum
     return status;
 }
 
+void task_make_failure_fatal(struct task *task)
+{
+    if (task->work->failed && task->abort_reason == STATUS_OK) {
+        task->abort_reason = task->work->failure.status = STATUS_FATAL;
+    }
+}
+
 void task_enter(struct instance *instance, int64_t time_ms)
 {
     ensure(instance->phase == INSTANCE_IDLE);

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "testing/driver.h"
 
+#include "base/try.h"
 #include "state/directory.h"
 #include "task/crash.h"
+#include "task/keyed/layouts.h"
 #include "task/shared.h"
 
 #include <errno.h>
@@ -181,7 +183,20 @@ static enum status open_store(leat_driver *driver, struct task *task)
     return status == STATUS_OK ? task_attach_store(task, store, &driver->error) : status;
 }
 
-static enum status driver_open(leat_driver *driver)
+/* Does what a task's claim does for keyed operators. */
+static enum status store_layouts(leat_driver *driver, struct task *task)
+{
+    uint32_t former_size =
+        driver->former == NULL ? 0 : driver->former->program->plugins[0]->layout.size;
+    for (size_t i = 0; i < task->instance_count; i++) {
+        if (plugin_is_keyed(task->instances[i].plugin)) {
+            TRY(layouts_store(&task->instances[i], former_size, &driver->error));
+        }
+    }
+    return task->writing ? driver_commit_task(task, &driver->error) : STATUS_OK;
+}
+
+enum status driver_open(leat_driver *driver)
 {
     enum status status = STATUS_OK;
     ensure(!driver->open && driver->program != NULL);
@@ -189,6 +204,7 @@ static enum status driver_open(leat_driver *driver)
         struct task *task = driver->tasks[i];
         if (status == STATUS_OK && task->stateful) {
             status = open_store(driver, task);
+            status = status == STATUS_OK ? store_layouts(driver, task) : status;
         }
         if (status == STATUS_OK) {
             status = task_open_instances(task, driver->wall_ms, &driver->error);
@@ -198,7 +214,7 @@ static enum status driver_open(leat_driver *driver)
     return status;
 }
 
-static void driver_close(leat_driver *driver)
+void driver_close(leat_driver *driver)
 {
     for (uint32_t i = 0; i < driver->program->graph->sub_topology_count; i++) {
         struct task *task = driver->tasks[i];
@@ -210,6 +226,15 @@ static void driver_close(leat_driver *driver)
 }
 
 /* ---- Making ---- */
+
+struct task *driver_create_task(leat_driver *driver, uint32_t sub_topology)
+{
+    struct task *task = task_create(driver->program, sub_topology, 0, driver->partitions,
+                                    &driver->random, &driver->meters);
+    task->routes = driver->routes;
+    task->round_trip = task->exact_loans = task->takes_turns = true;
+    return task;
+}
 
 static void make_tasks(leat_driver *driver)
 {
@@ -225,12 +250,7 @@ static void make_tasks(leat_driver *driver)
     driver->routes = routes_create(driver->config, NULL, NULL);
     driver->tasks = memory_allocate((graph->sub_topology_count + 1) * sizeof *driver->tasks);
     for (uint32_t i = 0; i < graph->sub_topology_count; i++) {
-        driver->tasks[i] = task_create(driver->program, i, 0, driver->partitions, &driver->random,
-                                       &driver->meters);
-        driver->tasks[i]->routes = driver->routes;
-        driver->tasks[i]->round_trip = true;
-        driver->tasks[i]->exact_loans = true;
-        driver->tasks[i]->takes_turns = true;
+        driver->tasks[i] = driver_create_task(driver, i);
     }
 }
 
@@ -340,6 +360,7 @@ void leat_driver_destroy(leat_driver *driver)
     }
     free(driver->operators);
     routes_destroy(driver->routes);
+    leat_driver_destroy(driver->former);
     meters_finish(&driver->meters);
     arena_finish(&driver->arena);
     free(driver);

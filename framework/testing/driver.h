@@ -2,7 +2,8 @@
 /*
  * Driver: what stands behind leat/testing.h. driver.c makes and unmakes it, driver_run.c hands in
  * records and moves the clock, driver_look.c answers what came of it, driver_prove.c runs it again,
- * and driver_split.c does so with state that is split on the way.
+ * and driver_split.c does so with state that is split on the way. driver_replace.c gives it another
+ * build of its operator.
  *
  * Invariants
  *  - Between two calls nothing is open: every work item was committed or undone. Only of a twin the
@@ -71,6 +72,8 @@ struct leat_driver {
     bool has_put;      /* leat_driver_put was called, which cannot be repeated */
     bool twin;         /* config and program are another driver's, but for program->shared */
     bool buffers_last; /* A twin flushes its write buffers at driver_commit only. */
+    leat_driver
+        *former; /* It keeps the config and program that leat_driver_replace has replaced. */
     struct driver_share share;
     struct error error;
     struct error
@@ -80,6 +83,13 @@ struct leat_driver {
 /** As leat_driver_load_with, for a file that was read already: the driver takes `config` over.
  * `log` is that of warnings_log_through. */
 leat_driver *driver_adopt(struct config *config, struct warnings *log);
+/** Closes the operators and the stores, and opens them. */
+void driver_close(leat_driver *driver);
+enum status driver_open(leat_driver *driver);
+/** Creates the task of a sub-topology of the driver's program. */
+struct task *driver_create_task(leat_driver *driver, uint32_t sub_topology);
+/** Commits what a task has written. */
+enum status driver_commit_task(struct task *task, struct error *error);
 /** Does what `run --until-end --close-windows` does at the end of its input. */
 leat_status driver_close_windows(leat_driver *driver);
 /** Warns of the timers that closing has not fired, as a run does at its end. */

@@ -384,9 +384,10 @@ bool leat_driver_prove(leat_driver *driver, uint64_t first, uint64_t last)
         return false;
     }
     driver->error.text[0] = 0;
-    if (driver->has_put) {
+    if (driver->has_put || driver->former != NULL) {
         (void)error_set(&driver->error, STATUS_FATAL, ERROR_OTHER,
-                        "leat_driver_prove cannot repeat leat_driver_put");
+                        "leat_driver_prove cannot repeat %s",
+                        driver->has_put ? "leat_driver_put" : "leat_driver_replace");
         return false;
     }
     for (size_t i = 0; i < driver->call_count; i++) {

@@ -75,7 +75,7 @@ static enum status tell(leat_driver *driver, enum status status, const struct er
     return status;
 }
 
-static enum status commit(struct task *task, struct error *error)
+enum status driver_commit_task(struct task *task, struct error *error)
 {
     enum status status = task_write_deferred(task, error);
     if (status != STATUS_OK) {
@@ -97,7 +97,7 @@ enum status driver_commit(leat_driver *twin)
     enum status first = STATUS_OK;
     ensure(twin->twin);
     for (uint32_t i = 0; i < twin->program->graph->sub_topology_count; i++) {
-        enum status status = commit(twin->tasks[i], &twin->error);
+        enum status status = driver_commit_task(twin->tasks[i], &twin->error);
         first = first != STATUS_OK ? first : status;
     }
     return first;
@@ -117,7 +117,7 @@ static enum status settle(leat_driver *driver, struct task *task, enum status st
     }
     task_end_work(task);
     if (status == STATUS_OK || status == STATUS_BAD_RECORD) {
-        enum status committed = !driver->twin          ? commit(task, &error)
+        enum status committed = !driver->twin          ? driver_commit_task(task, &error)
                                 : driver->buffers_last ? STATUS_OK
                                                        : write_buffers_flush(task, &error);
         return committed == STATUS_OK ? status : tell(driver, committed, &error);

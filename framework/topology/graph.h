@@ -78,6 +78,8 @@ struct graph_time_use {
     bool shipped;   /* It comes with Leat, and orders its timers and records by comparing times. */
     bool user_timers;          /* It is shipped, but a user's code sets its timers. */
     bool keyed;                /* It is written with leat/keyed.h. */
+    bool may_expire;           /* It is keyed, and its ABI has calls that let state expire. */
+    bool broadcasts;           /* It is keyed, and the plan sends its lookup table to all tasks. */
     uint64_t lookups, assigns; /* one bit for each input, and for each output */
     struct leat_timer_roles timers;
 };
@@ -147,6 +149,7 @@ struct graph_waiting {
     int64_t order_ms;       /* The sorter also repairs so much disorder within a partition. */
     int64_t extra_grace_ms; /* Its timers fire so much later, and its watermark is earlier. */
     int64_t delay_ms;       /* So much of the extra grace is for the delay of a plugin's input. */
+    int64_t expiry_lag_ms;  /* Its records may come so far behind the watermark that it sees. */
     struct graph_table_wait table;
     bool only_for_table;  /* The node has its sorter for that wait alone, and needs no order. */
     bool only_for_timers; /* The same holds for a sorter that graph_orders_timers asks for. */
@@ -161,16 +164,17 @@ struct graph_disorder {
     const char *setting;  /* The key whose duration repairs it, or NULL if the node takes none. */
 };
 
+struct plugin;
+
 /** What an operator has said with leat_declare_state, mixed with the name of its plugin. */
 struct graph_signature {
     uint32_t value; /* 0: it has declared none. */
     uint32_t *older;
     uint32_t older_count;
     const char *parameters; /* The names of those that it depends on, or NULL. */
-    /* A keyed operator also reads the `state_size` signatures below its own, which are those of
-       smaller structs. It reads no state without a signature. */
-    bool keyed;
-    uint32_t state_size;
+    bool keyed; /* The value stands for a keyed operator's `state_format` and `state_size`. */
+    const struct plugin *plugin; /* A keyed operator, also with its own signature. */
+    uint32_t layout_hash;        /* This tells its builds apart where `value` does not, or is 0. */
 };
 
 /** What the time of a lookup table moves, if its node has timers that release records. */
@@ -206,8 +210,9 @@ struct graph_node {
     uint32_t releases_above; /* repartitions between it and the farthest node that releases to it */
     uint32_t name_hash;      /* stands for it where its times are committed */
     uint32_t grouping; /* With a store: a hash of what `by` and `table` do in front of it, or 0. */
-    struct graph_waiting waiting; /* Only the plan writes it, and the next seven. */
+    struct graph_waiting waiting; /* Only the plan writes it, and the next eight. */
     bool needs_order;
+    bool keeps_versions; /* Its broadcast table has event time. */
     struct graph_disorder disorder;
     bool expires_rows;      /* Its timers send tombstones, as with `ttl`. */
     bool has_ordered_input; /* Its records come in order without a sorter. */

@@ -12,12 +12,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The `by` that made the repartition, or NULL if the file has it. */
+/* The `by` that made the repartition, or NULL if the file has it or it is a broadcast. */
 static const struct value *by_of(const struct config_repartition *repartition)
 {
     const struct config_operator *owner = repartition->owner;
     const struct config_step *step = owner == NULL ? NULL : owner->steps;
-    if (step == NULL) {
+    if (step == NULL || repartition->partition == CONFIG_PARTITION_ALL) {
         return NULL;
     }
     while (step->repartition != repartition) {

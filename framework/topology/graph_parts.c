@@ -70,12 +70,22 @@ static int compare_parts(const void *a, const void *b)
                   ((const struct graph_sub_topology *)b)->name);
 }
 
+/* A broadcast of a keyed operator names no part, so that the state stays when one is added. */
+static bool may_name_part(const struct graph *graph, uint32_t index)
+{
+    const struct graph_node *node = &graph->nodes[index];
+    bool is_broadcast =
+        node->kind == GRAPH_REPARTITION && graph_is_part(graph, index) &&
+        graph->config->repartitions[node->config_index].partition == CONFIG_PARTITION_ALL;
+    return is_read(node) && !is_outside(graph, index) && !is_broadcast;
+}
+
 /* One part for each source or repartition that sorts first among those of its root. */
 static void name_parts(struct graph *graph, uint32_t *parents)
 {
     const char **names = memory_allocate(graph->node_count * 2 * sizeof *names);
     for (uint32_t i = 0; i < graph->node_count; i++) {
-        if (is_read(&graph->nodes[i]) && !is_outside(graph, i)) {
+        if (may_name_part(graph, i)) {
             const char **name = &names[root_of(parents, read_end(graph, i))];
             if (*name == NULL || strcmp(graph->nodes[i].name, *name) < 0) {
                 *name = graph->nodes[i].name;

@@ -80,6 +80,14 @@ bool graph_awaits(const struct graph *graph, const struct graph_topic *input,
                               graph_reaches(graph, input->node, join, GRAPH_IN_TASK)));
 }
 
+/* A keyed operator does not declare whether it lets state expire. If its records are in order, they
+   bring the time for that, so the node costs nothing unless it does. */
+static bool needs_time_for_expiry(const struct graph *graph, const struct graph_node *node)
+{
+    return node->time_use.may_expire &&
+           (!node->has_ordered_input || graph->config->idle_advance_ms > 0);
+}
+
 /* Goes from the sinks up, so that every reader is complete before the nodes that feed it. */
 static void find_reach(struct graph *graph)
 {
@@ -102,7 +110,7 @@ static void find_reach(struct graph *graph)
             }
         }
         node->pulls = graph_has_event_timers(node) || is_awaited(graph, index);
-        node->timed = node->pulls || node->waiting.sorter;
+        node->timed = node->pulls || node->waiting.sorter || needs_time_for_expiry(graph, node);
         for (uint32_t to = 0; node->kind == GRAPH_REPARTITION && to < graph->node_count; to++) {
             node->pulls |= graph->nodes[to].pulls && graph_reaches(graph, index, to, GRAPH_IN_TIME);
             node->timed |=

@@ -43,21 +43,116 @@
 extern "C" {
 #endif
 
+/* ---- The members of a key's struct: since ABI 0.6 -------------------------------------------- */
+
+/** The kind of a member, or of the items of an array. */
+enum {
+    LEAT_MEMBER_BYTES = 0, /**< anything else, such as a struct or a union */
+    LEAT_MEMBER_SIGNED = 1,
+    LEAT_MEMBER_UNSIGNED = 2,
+    LEAT_MEMBER_BOOL = 3,
+    LEAT_MEMBER_FLOAT = 4, /**< float or double */
+    LEAT_MEMBER_TEXT = 5   /**< an array of char */
+};
+
+/** A member of a key's struct. Make it with LEAT_MEMBER. */
+typedef struct leat_member {
+    const char *name;
+    size_t offset, size;
+    uint32_t kind;
+    uint32_t item_size;                   /**< of an array of numbers; otherwise 0 */
+    uint32_t alignment, struct_alignment; /**< These tell padding from a forgotten member. */
+} leat_member;
+
+/* clang-format off */
+#ifdef __cplusplus
+#define LEAT_MEMBER_KIND(member) ::leat::detail::member_kind<decltype(member)>()
+#define LEAT_MEMBER_ITEM_SIZE(member) ::leat::detail::member_item_size<decltype(member)>()
+#else
+/* NOLINTBEGIN(bugprone-macro-parentheses): the arguments are types */
+#define LEAT_NUMBER_TYPES(row)                                                                     \
+    row(signed char, LEAT_MEMBER_SIGNED) row(unsigned char, LEAT_MEMBER_UNSIGNED)                  \
+    row(short, LEAT_MEMBER_SIGNED) row(unsigned short, LEAT_MEMBER_UNSIGNED)                       \
+    row(int, LEAT_MEMBER_SIGNED) row(unsigned, LEAT_MEMBER_UNSIGNED)                               \
+    row(long, LEAT_MEMBER_SIGNED) row(unsigned long, LEAT_MEMBER_UNSIGNED)                         \
+    row(long long, LEAT_MEMBER_SIGNED) row(unsigned long long, LEAT_MEMBER_UNSIGNED)               \
+    row(bool, LEAT_MEMBER_BOOL) row(float, LEAT_MEMBER_FLOAT) row(double, LEAT_MEMBER_FLOAT)
+#define LEAT_KIND_ROW(type, kind) type *: kind, type (*)[]: kind,
+#define LEAT_ITEM_SIZE_ROW(type, kind) type (*)[]: sizeof(type),
+/* NOLINTEND(bugprone-macro-parentheses) */
+#define LEAT_MEMBER_KIND(member)                                                                   \
+    _Generic(&(member), LEAT_NUMBER_TYPES(LEAT_KIND_ROW) char *: LEAT_MEMBER_CHAR,                 \
+             char (*)[]: LEAT_MEMBER_TEXT, default: LEAT_MEMBER_BYTES)
+#define LEAT_MEMBER_ITEM_SIZE(member)                                                              \
+    _Generic(&(member), LEAT_NUMBER_TYPES(LEAT_ITEM_SIZE_ROW) default: 0)
+#endif
+/** A single char counts as signed on every platform, so that state can move between them. */
+#define LEAT_MEMBER_CHAR LEAT_MEMBER_SIGNED
+
+/** Describes a member for the list `members`, which ends with {0}. Stored state then follows the
+ *  names when a later version moves, adds, widens or removes members:
+ *
+ *      static const leat_member members[] = {
+ *          LEAT_MEMBER(struct account, total), LEAT_MEMBER(struct account, count), {0}};
+ */
+/* NOLINTBEGIN(bugprone-macro-parentheses): the arguments are a type and a member */
+#define LEAT_MEMBER(type, member)                                                                  \
+    {#member, offsetof(type, member), sizeof(LEAT_CAST(type *, LEAT_NULL)->member),                \
+     LEAT_MEMBER_KIND(LEAT_CAST(type *, LEAT_NULL)->member),                                       \
+     LEAT_MEMBER_ITEM_SIZE(LEAT_CAST(type *, LEAT_NULL)->member),                                  \
+     __alignof__(LEAT_CAST(type *, LEAT_NULL)->member), __alignof__(type)}
+/* NOLINTEND(bugprone-macro-parentheses) */
+/* clang-format on */
+
+#ifdef __cplusplus
+extern "C++" {
+namespace leat::detail
+{
+template <typename Member> constexpr uint32_t member_kind()
+{
+    using Whole = std::remove_reference_t<Member>;
+    using Item = typename array_item<Whole>::type;
+    if constexpr (std::is_enum_v<Item>) {
+        return member_kind<std::underlying_type_t<Item>>();
+    } else if constexpr (std::is_same_v<Item, char>) {
+        return std::is_same_v<Whole, char> ? LEAT_MEMBER_CHAR : LEAT_MEMBER_TEXT;
+    } else if constexpr (std::is_same_v<Item, bool>) {
+        return LEAT_MEMBER_BOOL;
+    } else if constexpr (!std::is_arithmetic_v<Item> || sizeof(Item) > 8) {
+        return LEAT_MEMBER_BYTES;
+    } else if constexpr (std::is_floating_point_v<Item>) {
+        return LEAT_MEMBER_FLOAT;
+    } else {
+        return std::is_signed_v<Item> ? LEAT_MEMBER_SIGNED : LEAT_MEMBER_UNSIGNED;
+    }
+}
+template <typename Member> constexpr uint32_t member_item_size()
+{
+    using Whole = std::remove_reference_t<Member>;
+    using Item = typename array_item<Whole>::type;
+    constexpr uint32_t kind = member_kind<Member>();
+    bool has_numbers = kind != LEAT_MEMBER_BYTES && kind != LEAT_MEMBER_TEXT;
+    return has_numbers && !std::is_same_v<Whole, Item> ? uint32_t{sizeof(Item)} : 0;
+}
+} // namespace leat::detail
+}
+#endif
+
 /* ---- The descriptor -------------------------------------------------------------------------- */
 
 /** Define it with LEAT_KEYED_OPERATOR. The members up to `outputs` are those of a leat_operator,
- *  but no input may be `first` or a table. It grows at the tail only. */
+ *  but only the `broadcast` input may be `first` or a table. It grows at the tail only. */
 typedef struct leat_keyed_operator {
     uint32_t struct_size, abi_version, param_size, port_size, store_size, kind;
     const char *name, *version, *summary;
     const leat_param *params;
     const leat_port *inputs, *outputs;
     /** The size of a key's struct, which may be 0. It is aligned for max_align_t, is zero for a new
-     *  key, and is stored when a call has changed it. So it must hold no pointer. A later version
-     *  may make it larger, and then finds the new bytes zero. */
+     *  key, and is stored when a call has changed it. So it must hold no pointer. Without
+     *  `members`, a later version may only append to it, and then finds the new bytes zero. */
     size_t state_size;
-    /** Numbers the layout of the struct, maps and lists. Stored state of another number, or of a
-     *  larger struct, is refused before the job starts. */
+    /** Numbers the meaning of the struct, maps and lists. Stored state of another number is refused
+     *  before the job starts, unless that number is lower and there is an `upgrade`. */
     uint32_t state_format;
     /** Handles one record or tombstone. Required. A null key fails the record before the call. */
     leat_status (*process)(leat_context *ctx, void *state, const leat_record *record);
@@ -68,8 +163,22 @@ typedef struct leat_keyed_operator {
     /** Frees what a successful init has made. */
     void (*close)(void *self);
     /** Emits the key's rows to output 0, for `topology state` and `queries`. It may read maps and
-     *  lists, and can change nothing. NULL = a key has one row, with the bytes of its struct. */
+     *  lists, and can change nothing. NULL = a key has one row, with its `members` as a JSON
+     *  object, or else with the bytes of its struct. */
     leat_status (*show)(leat_context *ctx, void *state);
+    /* Since 0.6. */
+    /** All members of the struct: see LEAT_MEMBER. NULL = the struct is stored as bytes. */
+    const leat_member *members;
+    /** Fills the zeroed `state` of a key that was stored with a lower `state_format`, which may be
+     *  any earlier one. It runs once, as a part of the key's next record or timer. `old` is the
+     *  struct as the last build of that format would have got it. The call may rewrite the key's
+     *  maps and lists, but emits nothing. If it fails, the run stops. */
+    leat_status (*upgrade)(leat_context *ctx, void *state, uint32_t old_format, leat_bytes old);
+    /** The name of the input whose rows every key can read: see leat_broadcast_find. `process` is
+     *  not called for them. NULL = none. */
+    const char *broadcast;
+    /** Whether it calls leat_key_clock_timer. Its results are then not repeatable. */
+    bool clock;
 } leat_keyed_operator;
 
 /** Fills the first six members of a leat_keyed_operator. */
@@ -94,7 +203,7 @@ typedef struct leat_keyed_operator {
     struct leat_keyed_operator
 #endif
 
-/** An entry of a map. */
+/** An entry of a map, or a row of the broadcast table. */
 typedef struct leat_entry {
     leat_bytes name, value;
 } leat_entry;
@@ -119,6 +228,13 @@ typedef struct leat_keyed_host {
     void (*list_drop)(leat_context *, uint32_t list, int64_t count);
     leat_bytes (*list_get)(leat_context *, uint32_t list, int64_t index);
     int64_t (*list_size)(leat_context *, uint32_t list);
+    /* Since 0.6. */
+    void (*key_expire)(leat_context *, int64_t time_ms);
+    void (*map_put_until)(leat_context *, uint32_t map, leat_bytes name, const void *from,
+                          size_t size, int64_t time_ms);
+    leat_bytes (*broadcast_find)(leat_context *, leat_bytes key);
+    bool (*broadcast_next)(leat_context *, leat_entry *entry);
+    void (*key_clock_timer)(leat_context *, uint32_t id, int64_t delay_ms);
 } leat_keyed_host;
 
 #define LEAT_KEYED(ctx) (LEAT_HOST(ctx)->keyed(ctx))
@@ -141,15 +257,25 @@ static inline void leat_emit(leat_context *ctx, uint32_t output, leat_bytes valu
 {
     LEAT_KEYED(ctx)->emit(ctx, output, value);
 }
-/** Zeroes the struct, and removes the key's maps, lists and timers. The key then takes no space. */
+/** Zeroes the struct, and removes the key's maps, lists, timers and expiry. The key then takes no
+ *  space. */
 static inline void leat_key_clear(leat_context *ctx)
 {
     LEAT_KEYED(ctx)->key_clear(ctx);
 }
+/** Does leat_key_clear at this event time, after the key's timers of that time. So a record before
+ *  the time finds the state, and one at or after it does not. A later call moves the time, and
+ *  INT64_MAX cancels it. A time in the past applies after the callback. It needs no `timer`, and
+ *  the end of the input does not bring it about. Since ABI 0.6. */
+static inline void leat_key_expire(leat_context *ctx, int64_t time_ms)
+{
+    LEAT_KEYED(ctx)->key_expire(ctx, time_ms);
+}
 
-/* ---- Timers of event time -------------------------------------------------------------------- */
+/* ---- Timers ---------------------------------------------------------------------------------- */
 
-/** Sets the key's timer with this id, or moves it. It then fires once, even if it was periodic.
+/** Sets or moves the key's timer with this id, in event time. It fires once, even if it was
+ *  periodic.
  *
  *  A timer that `process` sets for the record's time or earlier fires right after that call, as a
  *  part of the record, and its results have the record's time. A timer that sets one for its own
@@ -166,6 +292,13 @@ static inline void leat_key_every(leat_context *ctx, uint32_t id, int64_t interv
 {
     LEAT_KEYED(ctx)->key_every(ctx, id, interval_ms);
 }
+/** Sets or moves the key's timer with this id, by the wall clock. It needs `.clock = true`. It
+ *  fires once, also while the input is idle and after a restart, but not at the end of the input.
+ *  `timer` gets it as LEAT_WALL_TIME, and its results have the node's event time. Since ABI 0.6. */
+static inline void leat_key_clock_timer(leat_context *ctx, uint32_t id, int64_t delay_ms)
+{
+    LEAT_KEYED(ctx)->key_clock_timer(ctx, id, delay_ms);
+}
 /** Cancels the timer with this id, if it is set. */
 static inline void leat_key_cancel(leat_context *ctx, uint32_t id)
 {
@@ -179,6 +312,13 @@ static inline void leat_map_put(leat_context *ctx, uint32_t map, leat_bytes name
                                 size_t size)
 {
     LEAT_KEYED(ctx)->map_put(ctx, map, name, from, size);
+}
+/** Puts an entry that is removed at this event time, by the rules of leat_key_expire. A later call
+ *  replaces value and time, and leat_map_put removes the time. Since ABI 0.6. */
+static inline void leat_map_put_until(leat_context *ctx, uint32_t map, leat_bytes name,
+                                      const void *from, size_t size, int64_t time_ms)
+{
+    LEAT_KEYED(ctx)->map_put_until(ctx, map, name, from, size, time_ms);
 }
 /** Removes an entry, if there is one. */
 static inline void leat_map_remove(leat_context *ctx, uint32_t map, leat_bytes name)
@@ -236,6 +376,21 @@ static inline leat_bytes leat_list_get(leat_context *ctx, uint32_t list, int64_t
 static inline int64_t leat_list_size(leat_context *ctx, uint32_t list)
 {
     return LEAT_KEYED(ctx)->list_size(ctx, list);
+}
+
+/* ---- The broadcast table: since ABI 0.6 ------------------------------------------------------ */
+
+/** The value of the row with this key in the input that `broadcast` names, or null bytes. If the
+ *  table's source has `timestamp`, a record sees the changes up to and including its time, and a
+ *  timer those before its time. Otherwise both see the newest rows. */
+static inline leat_bytes leat_broadcast_find(leat_context *ctx, leat_bytes key)
+{
+    return LEAT_KEYED(ctx)->broadcast_find(ctx, key);
+}
+/** Steps through those rows as leat_map_next does. An entry's name is the row's key. */
+static inline bool leat_broadcast_next(leat_context *ctx, leat_entry *entry)
+{
+    return LEAT_KEYED(ctx)->broadcast_next(ctx, entry);
 }
 
 /* ---- Names and texts ------------------------------------------------------------------------- */

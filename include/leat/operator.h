@@ -112,6 +112,19 @@ typedef struct leat_record {
     int64_t offset;       /**< origin; since 0.4, records of a repartition may share one */
 } leat_record;
 
+/** The value of the record's last header with this name, or null bytes. Since ABI 0.6. */
+static inline leat_bytes leat_header_find(const leat_record *record, const char *name)
+{
+    leat_bytes value = {LEAT_NULL, 0};
+    for (uint32_t i = 0; i < record->header_count; i++) {
+        /* <string.h> would declare names, such as `index`, that released plugins may use. */
+        if (__builtin_strcmp(record->headers[i].name, name) == 0) {
+            value = record->headers[i].value;
+        }
+    }
+    return value;
+}
+
 typedef int32_t leat_time_kind;
 enum { LEAT_STREAM_TIME = 0, LEAT_WALL_TIME = 1 };
 
@@ -901,6 +914,7 @@ static inline void leat_report_key(leat_context *ctx, leat_bytes key, leat_key_u
  *        leat_secret_read, leat_secret_run. leat_outlet_is_probing, leat_outlet_skip_probe,
  *        leat_outlet_declare_appends, leat_outlet_declare_advice.
  *   0.6  LEAT_OPERATOR in C. leat_json_read and leat_json_object warn of ignored failures.
- *        leat_is_deletion, leat_partition_time.
+ *        leat_is_deletion, leat_partition_time, leat_header_find. In leat/keyed.h: `members`,
+ *        `upgrade`, `broadcast`, `clock`, and their calls; leat_key_expire, leat_map_put_until.
  */
 #endif

@@ -25,6 +25,7 @@
 
 extern "C++" { /* The source may include leat/keyed.h within extern "C". */
 
+#include <array>
 #include <cstddef>
 #include <new>
 #include <stdexcept>
@@ -168,8 +169,20 @@ template <const auto &written> auto guard_keyed_operator()
             return guard(ctx, [=] { return written.show(ctx, state); });
         };
     }
+    if (written.upgrade != nullptr) {
+        guarded.upgrade = [](leat_context *ctx, void *state, uint32_t old_format, leat_bytes old) {
+            return guard(ctx, [=] { return written.upgrade(ctx, state, old_format, old); });
+        };
+    }
     return guarded;
 }
+
+/** The type of the items of an array or std::array. Any other type stays as it is. */
+template <typename Whole> struct array_item : std::remove_extent<Whole> {
+};
+template <typename Item, std::size_t count> struct array_item<std::array<Item, count>> {
+    using type = Item;
+};
 
 template <typename State> constexpr std::size_t checked_size()
 {

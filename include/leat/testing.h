@@ -108,6 +108,13 @@ leat_status leat_driver_end_input(leat_driver *driver);
 /** As after a crash: operators and stores are closed and opened again. What was committed stays,
  * the memory of the operators does not. */
 leat_status leat_driver_restart(leat_driver *driver);
+/** Restarts a driver of leat_driver_create with another build of its operator, which gets the
+ * stored state, as in an upgrade. Both builds must have the same ports. `params` are as above. If a
+ * job would refuse that build, the answer is LEAT_ERR_FATAL, leat_driver_error says why, and the
+ * former build goes on. To link two builds into one test, compile one with
+ * -Dleat_operator_entry=OTHER_NAME. */
+leat_status leat_driver_replace(leat_driver *driver, const leat_operator *descriptor,
+                                const char *const *params);
 
 /** Whether failures change anything. Runs all that was handed in so far again, once for each seed
  * from `first` to `last`, and compares outputs, stores and durable timers with this driver's. A
@@ -121,8 +128,8 @@ leat_status leat_driver_restart(leat_driver *driver);
  *
  * False: leat_driver_error tells the seed, the calls, what was expected and what was found. The
  * same seed does the same again. Restarts move the ticks of the wall clock, so a result that
- * depends on them is a difference too. What leat_driver_put wrote cannot be repeated: then it is
- * false. */
+ * depends on them is a difference too. leat_driver_put and leat_driver_replace cannot be repeated:
+ * then it is false. */
 bool leat_driver_prove(leat_driver *driver, uint64_t first, uint64_t last);
 
 /* ---- Outlets ---- */

@@ -5,7 +5,13 @@
 struct state {
     char name[16];
     int64_t count;
+    float means[2];
 };
+
+static const leat_member members[] = {LEAT_MEMBER(struct state, name),
+                                      LEAT_MEMBER(struct state, count),
+                                      LEAT_MEMBER(struct state, means),
+                                      {LEAT_NULL, 0, 0, 0, 0, 0, 0}};
 
 static leat_status every_process(leat_context *ctx, void *given, const leat_record *record)
 {
@@ -21,6 +27,12 @@ static leat_status every_process(leat_context *ctx, void *given, const leat_reco
     leat_list_drop(ctx, 0, leat_list_size(ctx, 0) - leat_map_size(ctx, 0));
     leat_key_timer(ctx, 0, leat_int_of_name(leat_list_get(ctx, 0, 0)));
     leat_key_every(ctx, 1, 1000);
+    leat_key_clock_timer(ctx, 2, 1000);
+    leat_key_expire(ctx, record->timestamp_ms + 1000);
+    leat_entry row = {leat_broadcast_find(ctx, leat_header_find(record, "rule")), name};
+    if (leat_broadcast_next(ctx, &row)) {
+        leat_map_put_until(ctx, 2, row.name, row.value.data, row.value.size, record->timestamp_ms);
+    }
     return LEAT_OK;
 }
 
@@ -51,8 +63,16 @@ static leat_status every_show(leat_context *ctx, void *state)
     return LEAT_OK;
 }
 
+static leat_status every_upgrade(leat_context *ctx, void *state, uint32_t old_format,
+                                 leat_bytes old)
+{
+    leat_copy_text(ctx, LEAT_CAST(struct state *, state)->name, 16, old);
+    return old_format == 0 ? LEAT_OK : LEAT_ERR_FATAL;
+}
+
 LEAT_KEYED_OPERATOR(.name = "every_keyed_call", .version = "1.0", .summary = "names all",
                     .params = LEAT_NULL, .inputs = LEAT_NULL, .outputs = LEAT_NULL,
                     .state_size = sizeof(struct state), .state_format = 1, .process = every_process,
                     .timer = every_timer, .init = every_init, .close = every_close,
-                    .show = every_show);
+                    .show = every_show, .members = members, .upgrade = every_upgrade,
+                    .broadcast = LEAT_NULL, .clock = true);

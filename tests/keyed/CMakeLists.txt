@@ -8,6 +8,8 @@ set_target_properties(keyed_commands PROPERTIES PREFIX "" OUTPUT_NAME commands S
 leat_add_test(keyed SOURCES commands.c LINK leat_testing)
 leat_add_script_test(engine_keyed LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/jobs.py" Time Versions Reading)
 leat_add_script_test(engine_keyed_large LABEL engine prove TIMEOUT 600 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/jobs.py" Large)
+leat_add_script_test(engine_keyed_members LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/members.py")
+leat_add_script_test(engine_keyed_broadcast LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/broadcast.py")
 leat_add_script_test(engine_guards LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/guards.py")
 leat_add_script_test(engine_authors LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/authors.py")
 if(NOT LEAT_SANITIZE) # ASan in a C program cannot intercept a throw of a C++ library that is loaded later.

@@ -70,6 +70,13 @@ static void run_on_map(const struct call *call, uint32_t map)
     leat_context *ctx = call->ctx;
     if (is(call, "put")) {
         leat_map_put(ctx, map, word(call, 2), word(call, 3).data, word(call, 3).size);
+    } else if (is(call, "until")) {
+        leat_map_put_until(ctx, map, word(call, 2), word(call, 3).data, word(call, 3).size,
+                           number(call, 4));
+    } else if (is(call, "fill_until")) {
+        for (int64_t i = 0; i < number(call, 2); i++) {
+            leat_map_put_until(ctx, map, leat_name_of_int(ctx, i), &i, sizeof i, number(call, 3));
+        }
     } else if (is(call, "remove")) {
         leat_map_remove(ctx, map, word(call, 2));
     } else if (is(call, "find")) {
@@ -113,6 +120,8 @@ static void run_on_timer(const struct call *call, uint32_t id)
         leat_key_timer(call->ctx, id, number(call, 2));
     } else if (is(call, "every")) {
         leat_key_every(call->ctx, id, number(call, 2));
+    } else if (is(call, "clock")) {
+        leat_key_clock_timer(call->ctx, id, number(call, 2));
     } else if (is(call, "cancel")) {
         leat_key_cancel(call->ctx, id);
     }
@@ -138,6 +147,14 @@ static void run_command(struct call *call, char *command)
         say(call->ctx, "count %" PRId64, *call->count);
     } else if (is(call, "clear")) {
         leat_key_clear(call->ctx);
+    } else if (is(call, "expire")) {
+        leat_key_expire(call->ctx, number(call, 1));
+    } else if (is(call, "row")) {
+        leat_emit(call->ctx, 0, leat_broadcast_find(call->ctx, word(call, 1)));
+    } else if (is(call, "rows")) {
+        for (leat_entry row = {0}; leat_broadcast_next(call->ctx, &row);) {
+            say(call->ctx, "%s=%s", copy_of(call->ctx, row.name), copy_of(call->ctx, row.value));
+        }
     } else if (is(call, "reject")) {
         leat_reject(call->ctx, "as asked");
     }
@@ -177,5 +194,10 @@ static leat_status show(leat_context *ctx, void *state)
     return LEAT_OK;
 }
 
+/* Tests compile other builds by defining these members. */
+#ifndef FURTHER_MEMBERS
+#define FURTHER_MEMBERS .timer = on_timer
+#endif
+
 LEAT_KEYED_OPERATOR(.name = "commands", .state_size = sizeof(int64_t), .process = process,
-                    .timer = on_timer, .show = show);
+                    .show = show, FURTHER_MEMBERS);

@@ -86,6 +86,19 @@ class Time(Case):
         self.job.run("--close-windows")
         self.assertEqual(self.results(), [("a", 1999, "timer 0 2000 0")])
 
+    def test_keys_expire_in_tasks_that_get_no_further_record(self):
+        for keys in {}, {"order": "arrival"}, {"order": "1m"}:
+            with self.subTest(keys), harness.Job(plugins.topology(by="key", **keys)) as self.job:
+                plugins.build_commands(self.job, ".timer = NULL")
+                self.job.create_topics(partitions=3)
+                self.send([(f"k{i}", START + i, f"add 1; expire +{HOUR}") for i in range(30)], 3)
+                self.assertNotIn("level=warn", self.job.run("--close-windows"))
+                self.assertEqual(self.job.call("state", "count", "n/keyed_state").stdout, "30\n")
+                self.send([("k0", START + 2 * HOUR, "count")])
+                self.job.run("--close-windows")
+                self.assertEqual(self.job.call("state", "count", "n/keyed_state").stdout, "0\n")
+                self.assertEqual(self.results(), [("k0", START + 2 * HOUR, "count 0")])
+
     def test_delayed_results_of_a_join_keep_their_place_among_the_timers(self):
         job = plugins.topology(COMMANDS, by="key")
         job["sources"]["right"] = {"topic": "right"}
@@ -209,6 +222,18 @@ class Reading(Case):
         self.send([(f"k{i:05}", 1, "x") for i in range(10_005)])
         self.job.run()
         self.assertEqual(self.job.call("state", "scan", "n").stdout, "".join(f"k{i:05}\tabcd\n" for i in range(10_005)))
+
+    def test_reading_an_unchanged_item_again_makes_no_further_copy(self):
+        plugins.build(self.job, plugins.keyed("""char item[1000] = "old"; leat_entry entry;
+            leat_list_push(ctx, 0, item, sizeof item); leat_map_put(ctx, 0, record->key, item, sizeof item);
+            for (int i = 0; i < 1000; i++) { entry = (leat_entry){0}; leat_map_next(ctx, 0, &entry); }
+            bool shared = leat_list_get(ctx, 0, 0).data == leat_list_get(ctx, 0, 0).data &&
+                          leat_map_find(ctx, 0, record->key).data == entry.value.data;
+            leat_map_put(ctx, 0, record->key, "new", 3);
+            leat_emit(ctx, 0, leat_map_find(ctx, 0, record->key));
+            leat_emit(ctx, 0, leat_text(shared ? entry.value.data : "copied"))"""))
+        self.job.write(plugins.topology())
+        self.job.test([harness.to("in", "a", "x"), harness.out("a", "new"), harness.out("a", "old")])
 
     def test_show_cannot_write(self):
         show = "static leat_status show(leat_context *ctx, void *state) { leat_key_clear(ctx); return LEAT_OK; }"

@@ -13,6 +13,11 @@ def build(job, source, *flags, name="mine"):
                    cwd=job.folder, check=True, capture_output=True)
 
 
+def build_commands(job, members):
+    """Builds the operator of commands.c with these members in place of its timer callback."""
+    build(job, (harness.ROOT / "tests" / "keyed" / "commands.c").read_text(), f"-DFURTHER_MEMBERS={members}")
+
+
 def topology(use="./mine.so", **keys):
     return {"application": "t", "sources": {"in": {"topic": "in"}}, "operators": {"n": {"use": use, "from": "in", **keys}},
             "sinks": {"out": {"topic": "out", "from": "n"}}}

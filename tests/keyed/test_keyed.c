@@ -262,3 +262,153 @@ Test(keyed, a_record_before_a_fired_timer_of_its_key_names_the_order_that_it_nee
     cr_assert_not_null(
         strstr(leat_driver_warning(driver, "test", "after_timer"), "it needed \"order\": \"6s\""));
 }
+
+/* ---- Other builds ---- */
+
+static leat_keyed_operator *new_build(void)
+{
+    static leat_keyed_operator builds[4];
+    static int count;
+    builds[count] = *(const leat_keyed_operator *)(const void *)leat_operator_entry();
+    return &builds[count++];
+}
+
+static void start_with(const void *build)
+{
+    leat_driver_destroy(driver);
+    driver = leat_driver_create(build, NULL);
+    cr_assert_str_empty(leat_driver_error(driver));
+}
+
+static leat_status times_ten(leat_context *ctx, void *state, uint32_t old_format, leat_bytes old)
+{
+    *(int64_t *)state = 10 * *(const int64_t *)old.data + old_format;
+    leat_map_put(ctx, 0, leat_text("upgraded"), "1", 1);
+    return LEAT_OK;
+}
+
+Test(keyed, the_driver_replaces_a_build_and_each_key_is_upgraded_once)
+{
+    send("a", 1, "add 2; count");
+    send("b", 2, "add 3; timer 0 50; until 0 x 1 5");
+    leat_keyed_operator *build = new_build();
+    build->state_format = 1;
+    cr_assert_eq(leat_driver_replace(driver, (const void *)build, NULL), LEAT_ERR_FATAL);
+    cr_assert_not_null(strstr(leat_driver_error(driver), "\"upgrade\""));
+    send("a", 3, "count");
+    build->upgrade = times_ten;
+    cr_assert_eq(leat_driver_replace(driver, (const void *)build, NULL), LEAT_OK, "%s",
+                 leat_driver_error(driver));
+    refused(LEAT_ERR_RECORD, 6, "reject", "as asked");
+    send("a", 7, "count");
+    cr_assert_eq(leat_driver_restart(driver), LEAT_OK);
+    send("a", 8, "count");
+    send("b", 60, "next 0");
+    results_are(
+        "a@1 count 2|a@3 count 2|a@7 count 20|a@8 count 20|b@49 timer 0 50 30|b@60 upgraded=1|");
+    cr_assert_eq(leat_driver_replace(driver, leat_operator_entry(), NULL), LEAT_ERR_FATAL);
+}
+
+/* ---- Expiry ---- */
+
+Test(keyed, a_key_expires_without_a_timer_callback_and_without_its_own_record)
+{
+    leat_keyed_operator *build = new_build();
+    build->timer = NULL;
+    start_with(build);
+    send("a", 1, "add 1; put 0 x 1; push 0 y; expire 10");
+    send("b", 2, "add 1; expire 10");
+    send("c", 3, "add 1; expire 10");
+    send("b", 8, "expire 20");
+    send("c", 8, "expire 9223372036854775807");
+    send("a", 9, "count");
+    send("a", 10, "count; sizes 0");
+    send("b", 19, "count");
+    send("c", 19, "expire 5; count");
+    cr_assert_eq(leat_driver_count(driver, "keyed_state"), 1);
+    cr_assert_eq(leat_driver_restart(driver), LEAT_OK);
+    cr_assert_eq(leat_driver_watermark(driver, 20), LEAT_OK);
+    results_are("a@9 count 1|a@10 count 0|a@10 0 0|b@19 count 1|c@19 count 1|");
+    nothing_is_stored();
+    prove();
+}
+
+Test(keyed, entries_expire_by_their_last_put)
+{
+    send("a", 1, "until 0 w 1 10; until 0 x 1 10; until 0 y 1 10; until 0 z 1 30; until 1 w 1 40");
+    send("a", 2, "until 0 x 2 20; put 0 y 2; remove 0 z; put 0 z 2; until 0 v 1 2; sizes 0");
+    send("a", 9, "sizes 0");
+    send("a", 10, "next 0");
+    send("a", 30, "next 0; next 1; remove 0 y; remove 0 z; fill_until 2 1500 35");
+    send("b", 40, "");
+    results_are("a@2 5 0|a@9 4 0|a@10 x=2|a@10 y=2|a@10 z=2|a@30 y=2|a@30 z=2|a@30 w=1|");
+    nothing_is_stored();
+}
+
+Test(keyed, an_expiry_follows_the_timers_of_its_time_and_removes_later_ones)
+{
+    send("a", 1, "add 1; timer 4294967295 10; timer 0 11; expire 10");
+    send("b", 20, "add 2; timer 0 30; timer 1 31; expire 30");
+    send("c", 20, "add 3; expire 25");
+    cr_assert_eq(leat_driver_end_input(driver), LEAT_OK);
+    results_are("a@9 timer 4294967295 10 1|b@29 timer 0 30 2|");
+    cr_assert_eq(leat_driver_count(driver, "keyed_state"), 1,
+                 "the end of the input fires no expiry");
+    prove();
+}
+
+Test(keyed, a_record_that_comes_after_the_expiry_of_its_state_gets_a_warning)
+{
+    send("a", 1, "add 1; expire 10");
+    send("b", 20, "");
+    cr_assert_null(leat_driver_warning(driver, "test", "after_timer"));
+    send("a", 5, "");
+    cr_assert_not_null(strstr(leat_driver_warning(driver, "test", "after_timer"), "an expiry"));
+}
+
+/* ---- The clock ---- */
+
+Test(keyed, a_clock_timer_fires_once_and_shares_the_ids)
+{
+    refused(LEAT_ERR_FATAL, 1, "clock 0 5", ".clock = true");
+    leat_keyed_operator *build = new_build();
+    build->clock = true;
+    start_with(build);
+    send("a", 1000, "timer 0 1500; clock 0 100; clock 1 100; timer 1 1600; clock 2 100; cancel 2");
+    send("b", 2000, "clock 0 100; clear");
+    cr_assert_eq(leat_driver_end_input(driver), LEAT_OK);
+    cr_assert_eq(leat_driver_advance(driver, 99), LEAT_OK);
+    results_are("a@1599 timer 1 1600 0|");
+    cr_assert_eq(leat_driver_restart(driver), LEAT_OK);
+    cr_assert_eq(leat_driver_advance(driver, 1000), LEAT_OK);
+    results_are("a@2000 timer 0 100 0|");
+    nothing_is_stored();
+}
+
+/* ---- Timers that may fire at once by mistake ---- */
+
+Test(keyed, a_timer_between_two_records_of_its_time_gets_a_warning)
+{
+    send("a", 5, "timer 0 +0");
+    send("b", 5, "timer 0 +0");
+    send("a", 6, "timer 0 +0");
+    cr_assert_null(leat_driver_warning(driver, "test", "advice:timer_between_records"));
+    send("a", 6, "");
+    cr_assert_not_null(leat_driver_warning(driver, "test", "advice:timer_between_records"));
+}
+
+Test(keyed, a_duration_that_has_overflowed_gets_a_warning)
+{
+    send("a", 1700000000000, "timer 0 0; timer 1 1699999000000");
+    cr_assert_null(leat_driver_warning(driver, "test", "advice:past_timer"));
+    send("a", 1700000000000, "expire 1698297032704");
+    cr_assert_not_null(leat_driver_warning(driver, "test", "advice:past_timer"));
+}
+
+Test(keyed, the_last_header_of_a_name_is_found)
+{
+    const leat_header headers[] = {{"a", {"1", 1}}, {"a", {"2", 1}}, {"ab", {"3", 1}}};
+    const leat_record record = {.headers = headers, .header_count = 3};
+    cr_assert(leat_equals(leat_header_find(&record, "a"), leat_text("2")));
+    cr_assert_null(leat_header_find(&record, "b").data);
+}

@@ -17,6 +17,7 @@
 #include "base/log.h"
 #include "engine/change/dependencies.h"
 #include "engine/change/growth.h"
+#include "engine/change/keyed_build.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -362,45 +363,24 @@ static void check_move(const struct check *check, const struct committed_offset 
     }
 }
 
-/* Gives the verdict on a keyed operator whose stored state has another signature than its own. */
-static void check_keyed_signature(const struct graph_signature *signature, uint32_t stored,
-                                  struct node_change *change)
+/* Gives the verdict that follows from the build of a keyed operator that has written the state. */
+static void check_build(const struct graph_node *node, const char *metadata,
+                        struct node_change *change)
 {
-    static const char fix[] = "go back to that version, or give the node a new name to start it "
-                              "empty. To compute all results again, run topology reset FILE --to "
-                              "beginning --execute";
-    enum { LIKELY_SHRINKING = 1 << 20 }; /* Another hash is rarely this close. */
-    uint32_t stored_size = signature->state_size + (stored - signature->value);
-    if (shape_match(signature, stored) == SIGNATURE_OLDER) {
-        raise_verdict(change, VERDICT_EXTENDED,
-                      "its struct grows from %u to %u bytes, and the new ones are zero; the old "
-                      "plugin cannot read this state afterwards",
-                      stored_size, signature->state_size);
-    } else if (stored == 0) {
-        raise_verdict(change, VERDICT_REFUSED,
-                      "its state or timers are those of an operator of leat/operator.h, which a "
-                      "keyed operator cannot read; %s",
-                      fix);
-    } else if (stored - signature->value <= LIKELY_SHRINKING) {
-        raise_verdict(
-            change, VERDICT_REFUSED,
-            "its \"state_size\" is %u, but the stored structs have %u bytes, and a struct "
-            "may only grow; %s",
-            signature->state_size, stored_size, fix);
-    } else {
-        raise_verdict(change, VERDICT_REFUSED,
-                      "its state has another \"state_format\", or is that of another operator; %s",
-                      fix);
+    AUTO(buffer_finish) struct buffer text = {0};
+    enum change_verdict verdict = keyed_build_compare(node, metadata, &text);
+    if (verdict == change->verdict && *change->text == 0) {
+        change->verdict = VERDICT_NEW; /* Only some tasks may have something to say. */
     }
+    raise_verdict(change, verdict, "%s", buffer_text(&text));
 }
 
 /* Gives the verdict that follows from the signature of a node's stored state. */
 static void check_signature(const struct graph_node *node, const struct graph_signature *signature,
                             uint32_t stored, struct node_change *change)
 {
-    if (signature->keyed && stored != signature->value) {
-        check_keyed_signature(signature, stored, change);
-        return;
+    if (signature->keyed) {
+        return; /* check_build covers this signature. */
     }
     switch (shape_match(signature, stored)) {
     case SIGNATURE_SAME:
@@ -445,6 +425,10 @@ static enum status check_state(struct check *check, const struct committed_offse
     if (node != NULL) {
         check_signature(node, shape_signature(graph, node), entry.signature,
                         find_change(check->compatibility, entry.name_hash));
+        if (node->signature.plugin != NULL) {
+            check_build(node, committed->offset->metadata,
+                        find_change(check->compatibility, entry.name_hash));
+        }
         return STATUS_OK;
     }
     TRY(find_changelog(check, committed->metadata.task_hash, &old, error));
@@ -834,7 +818,7 @@ void compatibility_warn(const struct compatibility *compatibility)
 
 const char *compatibility_verdict_name(enum change_verdict verdict)
 {
-    static const char *const names[] = {"new",   "unknown", "kept",   "extended",
-                                        "stale", "unused",  "refused"};
+    static const char *const names[] = {"new",       "unknown", "kept",   "extended",
+                                        "converted", "stale",   "unused", "refused"};
     return names[verdict];
 }

@@ -11,18 +11,8 @@
 #define LEAT_ENGINE_COMPATIBILITY_H
 
 #include "engine/change/shape.h"
+#include "engine/change/verdict.h"
 #include "engine/environment.h"
-
-/** The verdicts are in order of severity. A node gets the most severe one among its tasks. */
-enum change_verdict {
-    VERDICT_NEW,     /* The node has no state. */
-    VERDICT_UNKNOWN, /* The offsets do not describe the state, as in older releases. */
-    VERDICT_KEPT,
-    VERDICT_EXTENDED, /* The node goes on with state of an older signature. */
-    VERDICT_STALE,    /* The node goes on with state that no longer answers its query. */
-    VERDICT_UNUSED,   /* The state stays in the changelog, but no node reads it. */
-    VERDICT_REFUSED
-};
 
 struct node_change {
     const char *node; /* This is the node's name, or NULL if the file no longer has the node. */

@@ -48,7 +48,9 @@ uint32_t shape_hash(const struct graph *graph)
         for (uint32_t i = 0; i < sub->node_count; i++) {
             const struct graph_node *node = &graph->nodes[sub->nodes[i]];
             if (shape_is_stateful(node)) {
-                nodes += mix_bits(add_number(node->name_hash, shape_signature(graph, node)->value));
+                const struct graph_signature *signature = shape_signature(graph, node);
+                nodes += mix_bits(
+                    add_number(node->name_hash, signature->value + signature->layout_hash));
             }
         }
         hash = add_number(add_number(add_number(hash, shape_name_hash(sub->name)), topics), nodes);
@@ -85,11 +87,6 @@ bool shape_next_entry(const char **metadata, struct node_entry *entry)
 
 enum signature_match shape_match(const struct graph_signature *signature, uint32_t stored)
 {
-    if (signature->keyed) {
-        return stored == signature->value                           ? SIGNATURE_SAME
-               : signature->value - stored <= signature->state_size ? SIGNATURE_OLDER
-                                                                    : SIGNATURE_OTHER;
-    }
     if (stored == 0 || stored == signature->value) {
         return SIGNATURE_SAME;
     }

@@ -63,7 +63,7 @@ bool shape_next_entry(const char **metadata, struct node_entry *entry);
 enum signature_match { SIGNATURE_SAME, SIGNATURE_OLDER, SIGNATURE_OTHER };
 /** Compares a node's signature with that of its stored state. The node can still read the state
  *  with SIGNATURE_OLDER, but not with SIGNATURE_OTHER. State that was written without a signature
- *  (0) gives SIGNATURE_SAME, unless the node is keyed. */
+ *  (0) gives SIGNATURE_SAME. keyed_build.h compares a signature that has `keyed`. */
 enum signature_match shape_match(const struct graph_signature *signature, uint32_t stored);
 
 #endif

@@ -15,8 +15,10 @@
 
 #include "engine/change/dependencies.h"
 #include "engine/change/growth.h"
+#include "engine/change/keyed_build.h"
 #include "engine/change/shape.h"
 #include "engine/stores/checkpoint.h"
+#include "task/keyed/layouts.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -31,6 +33,7 @@ struct task_shape {
     struct node_entry *entries; /* These node entries followed that task entry. */
     size_t entry_count;
     char *dependencies; /* These are the entries of dependencies.h, or NULL. */
+    char *metadata;     /* This is the text that had them, or NULL before the offsets are read. */
 };
 
 struct task_shape *task_shape_create(const struct environment *env)
@@ -46,6 +49,7 @@ void task_shape_destroy(struct task_shape *shape)
 {
     free(shape->dependencies);
     free(shape->entries);
+    free(shape->metadata);
     free(shape);
 }
 
@@ -152,10 +156,20 @@ static void read_entries(const struct assigned_task *assigned, const struct brok
     own->entry_count = 0;
     const char *text = own->had_state ? offsets[latest - assigned->inputs].metadata : "";
     set_dependencies(assigned, text);
+    free(own->metadata);
+    own->metadata = memory_text(text);
     for (struct node_entry entry; shape_next_entry(&text, &entry);) {
         own->entries = memory_resize(own->entries, (own->entry_count + 1) * sizeof entry);
         own->entries[own->entry_count++] = entry;
     }
+}
+
+static bool can_read(const struct task_shape *own, const struct graph_node *node, uint32_t stored)
+{
+    const struct graph_signature *signature = shape_signature(own->env->graph, node);
+    AUTO(buffer_finish) struct buffer unused = {0};
+    return signature->keyed ? keyed_build_compare(node, own->metadata, &unused) != VERDICT_REFUSED
+                            : shape_match(signature, stored) != SIGNATURE_OTHER;
 }
 
 /* Fails if a node has state with a signature that it cannot read. Another instance may have given
@@ -168,8 +182,7 @@ static enum status check_signatures(const struct assigned_task *assigned, struct
         const struct node_entry *entry = &own->entries[i];
         const struct graph_node *node =
             shape_find_node(graph, assigned->task->sub, entry->name_hash);
-        if (node != NULL && entry->has_state &&
-            shape_match(shape_signature(graph, node), entry->signature) == SIGNATURE_OTHER) {
+        if (node != NULL && entry->has_state && !can_read(own, node, entry->signature)) {
             return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
                              "task %s: " OTHER_VERSION ", and has written state of node \"%s\" "
                              "with other parameters. Nothing was processed",
@@ -240,6 +253,18 @@ enum status task_shape_changes_signature(struct assigned_task *assigned, bool *c
     return STATUS_OK;
 }
 
+enum status task_shape_store_layouts(struct assigned_task *assigned, struct error *error)
+{
+    const char *metadata = assigned->shape->metadata;
+    for (size_t i = 0; i < assigned->task->instance_count; i++) {
+        struct instance *instance = &assigned->task->instances[i];
+        if (plugin_is_keyed(instance->plugin)) {
+            TRY(layouts_store(instance, keyed_build_size(instance->graph_node, metadata), error));
+        }
+    }
+    return STATUS_OK;
+}
+
 /* Appends the entries of the task's nodes, and of removed nodes that left state. */
 static enum status write_entries(struct assigned_task *assigned, char *metadata, bool *fits,
                                  struct error *error)
@@ -284,6 +309,9 @@ enum status task_shape_write(struct assigned_task *assigned, char metadata[BROKE
         char *whole = metadata + strlen(metadata) - 1; /* This digit ends the task entry. */
         TRY(write_entries(assigned, metadata, &fits, error));
         *whole = fits ? '1' : '0';
+    }
+    for (size_t i = 0; i < task->instance_count; i++) {
+        keyed_build_write(&task->instances[i], metadata);
     }
     if (own->dependencies == NULL || assigned->override.replacing) {
         set_dependencies(assigned, "");

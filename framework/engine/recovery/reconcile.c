@@ -458,6 +458,7 @@ static enum status write_claim(struct reconciler *reconciler, bool started, bool
         TRY(check_format(reconciler, &task->tables[t], continue_from(reconciler, started), error));
     }
     if (reconciler->replacement == NULL) {
+        TRY(task_shape_store_layouts(assigned, error));
         TRY(task_store_grace(assigned->task, error));
         TRY(try_operators(reconciler, error));
         TRY(task_open_sorters(assigned->task, error));
@@ -473,6 +474,7 @@ static enum status write_claim(struct reconciler *reconciler, bool started, bool
     bool done = false;
     TRY(replacement_step(reconciler->replacement, &done, error));
     assigned->override.partial = !done;
+    TRY(done ? task_shape_store_layouts(assigned, error) : STATUS_OK);
     return done ? task_open_sorters(assigned->task, error) : STATUS_OK;
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Each function checks its arguments, and that the call is allowed at this moment. items.c and
- * timers.c do the work. A mistake that depends on the record fails that record, and one in the
+ * Each function checks its arguments, and that the call is allowed at this moment. Other files
+ * do the work. A mistake that depends on the record fails that record, and one in the
  * plugin's code stops the run.
  *
  * The calls go on working after a record has failed, since it is undone anyway. So a loop of the
@@ -10,9 +10,12 @@
 #include "task/keyed/calls.h"
 
 #include "task/guards.h"
+#include "task/keyed/broadcast.h"
+#include "task/keyed/expiry.h"
 #include "task/keyed/items.h"
-#include "task/keyed/keyed.h"
+#include "task/keyed/self.h"
 #include "task/keyed/timers.h"
+#include "task/time/late_rows.h"
 #include "task/time/timer.h"
 #include "task/work.h"
 
@@ -38,7 +41,7 @@ static inline struct keyed *keyed_of(leat_context *context, enum access access, 
     struct instance *instance = context->instance;
     struct keyed *keyed = instance->keyed;
     if (keyed == NULL || keyed->key.key.data == NULL ||
-        (access == WRITES && instance->phase != INSTANCE_CALLBACK)) {
+        (access == WRITES && instance->phase != INSTANCE_CALLBACK && !keyed->upgrading)) {
         refuse_call(instance, call);
         return NULL;
     }
@@ -86,6 +89,11 @@ static void host_emit(leat_context *context, uint32_t output, leat_bytes value)
     if (keyed == NULL) {
         return;
     }
+    if (keyed->upgrading) {
+        KEY_FAIL(&keyed->key, STATUS_FATAL,
+                 "leat_emit is not allowed in `upgrade`, which emits nothing");
+        return;
+    }
     struct instance *instance = context->instance;
     const leat_record result = {.key = keyed->key.key,
                                 .value = {value.data, value.data == NULL ? 0 : value.size},
@@ -101,9 +109,16 @@ static void host_key_clear(leat_context *context)
 {
     struct keyed *keyed = keyed_of(context, WRITES, "leat_key_clear");
     if (keyed != NULL) {
-        memset(keyed->key.state, 0, keyed->key.state_size);
-        key_timers_clear(&keyed->key);
-        items_clear(&keyed->key);
+        expiry_clear_key(&keyed->key);
+    }
+}
+
+static void host_key_expire(leat_context *context, int64_t time_ms)
+{
+    struct keyed *keyed = keyed_of(context, WRITES, "leat_key_expire");
+    if (keyed != NULL) {
+        timer_warn_if_early(context->instance, TIMER_EXPIRY, time_ms);
+        expiry_set_key(&keyed->key, time_ms);
     }
 }
 
@@ -118,7 +133,7 @@ static struct keyed *keyed_with_time(leat_context *context, const char *call)
                  "%s needs a timer callback; add .timer to LEAT_KEYED_OPERATOR", call);
         return NULL;
     }
-    if (keyed != NULL && keyed->timer == NULL && keyed->now_ms < 0) {
+    if (keyed != NULL && keyed->in_record && keyed->timer == NULL && keyed->now_ms < 0) {
         KEY_FAIL(&keyed->key, STATUS_BAD_RECORD,
                  "the record has no timestamp, and %s needs one; set \"timestamp\" of the source",
                  call);
@@ -141,7 +156,8 @@ static void set_timer(struct keyed *keyed, uint32_t id, int64_t time_ms, int64_t
 static void host_key_timer(leat_context *context, uint32_t id, int64_t time_ms)
 {
     struct keyed *keyed = keyed_with_time(context, "leat_key_timer");
-    if (keyed != NULL && keyed->timer != NULL && time_ms <= keyed->timer->time_ms) {
+    if (keyed != NULL && keyed->timer != NULL && keyed->timer->kind == LEAT_STREAM_TIME &&
+        time_ms <= keyed->timer->time_ms) {
         KEY_FAIL(&keyed->key, STATUS_BAD_RECORD,
                  "timer %" PRIu32 " for %" PRId64 " has set timer %" PRIu32 " for %" PRId64
                  "; a timer can only set one for a later time than its own",
@@ -165,6 +181,37 @@ static void host_key_every(leat_context *context, uint32_t id, int64_t interval_
         int64_t now_ms = larger(keyed->now_ms, keyed->emit_ms);
         int64_t start_ms = now_ms - now_ms % interval_ms;
         set_timer(keyed, id, start_ms + smaller(interval_ms, INT64_MAX - start_ms), interval_ms);
+    }
+}
+
+static void warn_of_time_as_delay(leat_context *context, int64_t delay_ms)
+{
+    static const int64_t thirty_years_ms = 946684800000;
+    if (delay_ms > thirty_years_ms && delay_ms < 4 * thirty_years_ms) {
+        leat_warn_once(context, "clock_delay",
+                       "leat_key_clock_timer got a delay of %" PRId64
+                       " ms, which is more than 30 years; give it a duration, and not a time",
+                       delay_ms);
+    }
+}
+
+/* The time is at least 1 ms ahead. So a timer that sets itself again lets the clock move, and none
+   has the time 0, which removes garbage. */
+static void host_key_clock_timer(leat_context *context, uint32_t id, int64_t delay_ms)
+{
+    struct keyed *keyed = keyed_of(context, WRITES, "leat_key_clock_timer");
+    int64_t wall_ms = context->instance->task->wall_ms;
+    if (keyed != NULL && !keyed->plugin->clock) {
+        KEY_FAIL(&keyed->key, STATUS_FATAL,
+                 "leat_key_clock_timer needs .clock = true in LEAT_KEYED_OPERATOR, and a timer "
+                 "callback");
+    } else if (keyed != NULL) {
+        int64_t time_ms = wall_ms + smaller(delay_ms, INT64_MAX - 1 - wall_ms);
+        timer_warn_if_early(context->instance, LEAT_WALL_TIME, time_ms);
+        warn_of_time_as_delay(context, delay_ms);
+        key_timers_set(&keyed->key, &(struct key_timer){.id = id,
+                                                        .time_ms = larger(time_ms, wall_ms + 1),
+                                                        .by_clock = true});
     }
 }
 
@@ -201,20 +248,35 @@ static struct bytes checked_value(struct key_state *key, const void *from, size_
     return (struct bytes){"", 0};
 }
 
+static void put_entry(leat_context *context, uint32_t map, leat_entry entry, int64_t time_ms,
+                      const char *call)
+{
+    struct key_state *key = key_with(context, WRITES, map, call);
+    if (key != NULL && entry.name.data == NULL) {
+        KEY_FAIL(key, STATUS_BAD_RECORD,
+                 "%s got a null name for map %" PRIu32 ", as an absent field gives", call, map);
+    } else if (key != NULL && !can_be_stored(key, entry.name)) {
+        KEY_FAIL(key, STATUS_BAD_RECORD,
+                 "%s got a name of %zu bytes for a key of %zu; together they may have %d", call,
+                 entry.name.size, key->key.size, TASK_KEY_LIMIT);
+    } else if (key != NULL) {
+        items_put(key, FIRST_MAP + map, entry.name,
+                  checked_value(key, entry.value.data, entry.value.size, call));
+        expiry_set_entry(key, map, entry.name, time_ms);
+    }
+}
+
 static void host_map_put(leat_context *context, uint32_t map, leat_bytes name, const void *from,
                          size_t size)
 {
-    struct key_state *key = key_with(context, WRITES, map, "leat_map_put");
-    if (key != NULL && name.data == NULL) {
-        KEY_FAIL(key, STATUS_BAD_RECORD,
-                 "leat_map_put got a null name for map %" PRIu32 ", as an absent field gives", map);
-    } else if (key != NULL && !can_be_stored(key, name)) {
-        KEY_FAIL(key, STATUS_BAD_RECORD,
-                 "leat_map_put got a name of %zu bytes for a key of %zu; together they may have %d",
-                 name.size, key->key.size, TASK_KEY_LIMIT);
-    } else if (key != NULL) {
-        items_put(key, FIRST_MAP + map, name, checked_value(key, from, size, "leat_map_put"));
-    }
+    put_entry(context, map, (leat_entry){name, {from, size}}, INT64_MAX, "leat_map_put");
+}
+
+static void host_map_put_until(leat_context *context, uint32_t map, leat_bytes name,
+                               const void *from, size_t size, int64_t time_ms)
+{
+    timer_warn_if_early(context->instance, TIMER_EXPIRY, time_ms);
+    put_entry(context, map, (leat_entry){name, {from, size}}, time_ms, "leat_map_put_until");
 }
 
 static void host_map_remove(leat_context *context, uint32_t map, leat_bytes name)
@@ -222,6 +284,7 @@ static void host_map_remove(leat_context *context, uint32_t map, leat_bytes name
     struct key_state *key = key_with(context, WRITES, map, "leat_map_remove");
     if (key != NULL && can_be_stored(key, name)) {
         items_put(key, FIRST_MAP + map, name, (struct bytes){0});
+        expiry_set_entry(key, map, name, INT64_MAX);
     }
 }
 
@@ -313,6 +376,37 @@ static int64_t host_list_size(leat_context *context, uint32_t list)
     return key == NULL ? 0 : key->collections[FIRST_LIST + list].count;
 }
 
+/* ---- The broadcast table ---- */
+
+/* Returns the operator as keyed_of does, if it has the table. A change may come too late for a
+   timer that reads it, as for a record. */
+static struct keyed *keyed_with_table(leat_context *context, const char *call)
+{
+    struct keyed *keyed = keyed_of(context, READS, call);
+    if (keyed != NULL && keyed->plugin->broadcast == NULL) {
+        KEY_FAIL(&keyed->key, STATUS_FATAL,
+                 "%s needs a table; name one of the inputs in .broadcast of LEAT_KEYED_OPERATOR",
+                 call);
+        return NULL;
+    }
+    if (keyed != NULL && keyed->timer != NULL && context->instance->graph_node->keeps_versions) {
+        late_rows_note_record(context->instance, &(leat_record){.timestamp_ms = keyed->emit_ms});
+    }
+    return keyed;
+}
+
+static leat_bytes host_broadcast_find(leat_context *context, leat_bytes name)
+{
+    struct keyed *keyed = keyed_with_table(context, "leat_broadcast_find");
+    return keyed == NULL ? (leat_bytes){0} : broadcast_find(&keyed->key, name, keyed->emit_ms);
+}
+
+static bool host_broadcast_next(leat_context *context, leat_entry *entry)
+{
+    struct keyed *keyed = keyed_with_table(context, "leat_broadcast_next");
+    return keyed != NULL && broadcast_next(&keyed->key, entry, keyed->emit_ms);
+}
+
 const leat_keyed_host keyed_host = {
     .self = host_self,
     .key = host_key,
@@ -332,4 +426,9 @@ const leat_keyed_host keyed_host = {
     .list_drop = host_list_drop,
     .list_get = host_list_get,
     .list_size = host_list_size,
+    .key_expire = host_key_expire,
+    .map_put_until = host_map_put_until,
+    .broadcast_find = host_broadcast_find,
+    .broadcast_next = host_broadcast_next,
+    .key_clock_timer = host_key_clock_timer,
 };

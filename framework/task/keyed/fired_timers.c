@@ -4,6 +4,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "base/try.h"
+#include "record/extensions/notes.h"
 #include "record/utf8.h"
 #include "task/work.h"
 
@@ -11,18 +12,29 @@ enum { SLOTS = 4096 };
 
 struct fired_timers {
     struct instance *instance;
-    bool warned;
+    bool of_expiry, warned;
     int64_t before_init_ms; /* Timers up to this time may have fired before the last init. */
     int64_t latest_ms;      /* This is the largest of all times here. */
     int64_t slots_ms[SLOTS];
+    int64_t own_time_ms; /* This is the last time of fired_timers_note_own_time, or NO_TIME. */
+    uint32_t own_time_hashes[SLOTS]; /* Each is of a key and such a time. */
 };
 
 struct fired_timers *fired_timers_create(struct instance *instance)
 {
     struct fired_timers *fired = memory_allocate(sizeof *fired);
     fired->instance = instance;
+    fired->own_time_ms = NO_TIME;
     fired->before_init_ms = fired->latest_ms =
         instance_time(instance, node_times_fired(instance->task->times, instance->node));
+    return fired;
+}
+
+struct fired_timers *fired_timers_create_for_expiry(struct instance *instance)
+{
+    struct fired_timers *fired = fired_timers_create(instance);
+    fired->of_expiry = true;
+    fired->before_init_ms = fired->latest_ms = NO_TIME;
     return fired;
 }
 
@@ -59,8 +71,9 @@ static void warn(const struct fired_timers *fired, const leat_record *record, in
                   leat_utf8_excerpt(record->key.data, record->key.size).text);
     text_print_time(&text, record->timestamp_ms);
     bool is_known = timer_ms != fired->before_init_ms;
-    buffer_append_text(&text,
-                       is_known ? " came after a timer for " : " came after time had reached ");
+    buffer_append_text(&text, fired->of_expiry ? " came after an expiry for "
+                              : is_known       ? " came after a timer for "
+                                               : " came after time had reached ");
     text_print_time(&text, timer_ms);
     buffer_append_text(&text, is_known ? " had fired"
                                        : ", so a timer may have fired before the last start");
@@ -79,8 +92,37 @@ static void warn(const struct fired_timers *fired, const leat_record *record, in
                   "%s", buffer_text(&text));
 }
 
+static uint64_t hash_with_time(leat_bytes key, int64_t time_ms)
+{
+    const uint64_t parts[] = {hash_table(key.data, key.size), (uint64_t)time_ms};
+    return hash_table(parts, sizeof parts);
+}
+
+void fired_timers_note_own_time(struct fired_timers *fired, leat_bytes key, int64_t time_ms)
+{
+    uint64_t hash = hash_with_time(key, time_ms);
+    fired->own_time_ms = time_ms;
+    fired->own_time_hashes[hash % SLOTS] = (uint32_t)(hash >> 32);
+}
+
+static void check_own_time(const struct fired_timers *fired, const leat_record *record)
+{
+    uint64_t hash = hash_with_time(record->key, record->timestamp_ms);
+    if (fired->own_time_hashes[hash % SLOTS] == (uint32_t)(hash >> 32)) {
+        warnings_once(fired->instance->task->program->warnings, fired->instance->graph_node->name,
+                      WARNING_PASSES_STRICT "timer_between_records",
+                      "a record of key \"%s\" has set a timer for its own time, which fired at "
+                      "once, before another record of that key and time; to wait for all records "
+                      "of a time, as a timer of Flink does, set it for that time + 1",
+                      leat_utf8_excerpt(record->key.data, record->key.size).text);
+    }
+}
+
 void fired_timers_check(struct fired_timers *fired, const leat_record *record)
 {
+    if (record->timestamp_ms == fired->own_time_ms) {
+        check_own_time(fired, record);
+    }
     if (record->timestamp_ms >= fired->latest_ms) {
         return;
     }

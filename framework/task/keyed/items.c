@@ -9,11 +9,15 @@
  */
 #include "task/keyed/items.h"
 
+#include "task/keyed/item_copies.h"
+
 #include <string.h>
 
 enum { PREFIX_SIZE = 4 + 8 + 1, INDEX_SIZE = 8, REMOVALS_AT_ONCE = 1000 };
+enum { OWN_NAME_SIZE = 9 }; /* Leat's own names add at most so many bytes to a user's. */
 
-_Static_assert(TASK_KEY_LIMIT + PREFIX_SIZE + INDEX_SIZE + 1 <= STORE_KEY_LIMIT, "every key fits");
+_Static_assert(TASK_KEY_LIMIT + PREFIX_SIZE + OWN_NAME_SIZE + 1 <= STORE_KEY_LIMIT,
+               "every key fits");
 
 /* These name the buffers of store keys. A key lasts until the next one is made in its buffer. */
 enum key_buffer { LOW, HIGH };
@@ -60,15 +64,50 @@ static struct bytes index_key(enum key_buffer which, struct key_state *key, uint
 
 static struct bytes read_item(struct key_state *key, struct bytes name)
 {
+    if (key->copies != NULL) {
+        return item_copies_find(key->copies, name);
+    }
     struct bytes value;
     return task_read(key->instance->task, key_table(key, ITEM_STORE), name, &value) == STATUS_OK
                ? value
                : (struct bytes){0};
 }
 
+/* `name` may lie in the buffer LOW, so this leaves that buffer alone. */
+__attribute__((cold, noinline)) static void write_copy(struct key_state *key, struct bytes name,
+                                                       struct bytes value)
+{
+    if (key->copies == NULL) {
+        key->copies = item_copies_create();
+        struct bytes end = name_key(HIGH, key, COLLECTIONS, (leat_bytes){0});
+        struct buffer from = {0};
+        buffer_append(&from, end.data, end.size - 1);
+        for (leat_bytes found, held; key_seek(key, ITEM_STORE, (struct bytes){from.data, from.size},
+                                              end, 0, 0, &found, &held);) {
+            item_copies_put(key->copies, (struct bytes){found.data, found.size},
+                            (struct bytes){held.data, held.size});
+            from.size = 0;
+            buffer_append(&from, found.data, found.size);
+            buffer_append(&from, "", 1);
+        }
+        buffer_finish(&from);
+    }
+    item_copies_put(key->copies, name, value);
+}
+
 static void write_item(struct key_state *key, struct bytes name, struct bytes value)
 {
-    (void)task_write(key->instance->task, key_table(key, ITEM_STORE), name, value);
+    if (key_is_queried(key)) {
+        write_copy(key, name, value);
+    } else {
+        (void)task_write(key->instance->task, key_table(key, ITEM_STORE), name, value);
+    }
+}
+
+void items_discard_changes(struct key_state *key)
+{
+    item_copies_destroy(key->copies);
+    key->copies = NULL;
 }
 
 static struct collection *change_collection(struct key_state *key, uint32_t number)
@@ -104,14 +143,24 @@ bool items_step(struct key_state *key, uint32_t map, bool reverse, leat_entry *e
     const leat_bytes none = {0};
     leat_bytes name = entry->name;
     /* No stored name is longer than this, so a longer one has the same neighbours. */
-    size_t longest = TASK_KEY_LIMIT + INDEX_SIZE - key->key.size;
+    size_t longest = TASK_KEY_LIMIT + OWN_NAME_SIZE - key->key.size;
     name.size = name.size < longest ? name.size : longest;
     struct bytes from = name_key(LOW, key, map, reverse ? none : name);
     struct bytes to = reverse && name.data != NULL ? name_key(HIGH, key, map, name)
                                                    : name_key(HIGH, key, map + 1, none);
     from.size += !reverse && name.data != NULL;
-    return key_seek(key, ITEM_STORE, from, to, reverse ? STORE_REVERSE : 0,
-                    PREFIX_SIZE + key->key.size, &entry->name, &entry->value);
+    size_t skipped = PREFIX_SIZE + key->key.size;
+    if (key->copies == NULL) {
+        return key_seek(key, ITEM_STORE, from, to, reverse ? STORE_REVERSE : 0, skipped,
+                        &entry->name, &entry->value);
+    }
+    const struct item_copy *copy = item_copies_seek(key->copies, from, to, reverse);
+    if (copy != NULL) {
+        entry->name = loans_lend(key->instance, (const uint8_t *)copy->key.data + skipped,
+                                 copy->key.size - skipped);
+        entry->value = (leat_bytes){copy->value.data, copy->value.size};
+    }
+    return copy != NULL;
 }
 
 /* ---- Lists ---- */
@@ -131,13 +180,12 @@ void items_push(struct key_state *key, uint32_t list, struct bytes value)
     collection->count += 1;
 }
 
-/* Returns whether the running work item can also remove so many items. Large items count too,
-   since the undo list keeps their values. */
-static bool may_remove(const struct key_state *key, int64_t count)
+/* Large items count too, since the undo list keeps their values. */
+bool items_may_remove(const struct key_state *key, int64_t count)
 {
     enum { UNDO_SIZE_LIMIT = 4 << 20 };
     const struct task *task = key->instance->task;
-    return count + (int64_t)task_write_count(task) <= REMOVALS_AT_ONCE &&
+    return !key_is_queried(key) && count + (int64_t)task_write_count(task) <= REMOVALS_AT_ONCE &&
            task->arena.total < UNDO_SIZE_LIMIT;
 }
 
@@ -146,7 +194,7 @@ void items_drop(struct key_state *key, uint32_t list, int64_t count)
     struct collection *collection = change_collection(key, list);
     count = larger(smaller(count, collection->count), 0);
     int64_t end = collection->first + count;
-    for (; collection->first < end && may_remove(key, end - collection->first);
+    for (; collection->first < end && items_may_remove(key, end - collection->first);
          collection->first++) {
         write_item(key, index_key(LOW, key, list, collection->first), (struct bytes){0});
     }
@@ -162,7 +210,7 @@ static bool remove_range(struct key_state *key, struct bytes from, struct bytes 
 {
     leat_bytes found;
     while (key_seek(key, ITEM_STORE, from, to, 0, 0, &found, NULL)) {
-        if (!may_remove(key, 1)) {
+        if (!items_may_remove(key, 1)) {
             return false;
         }
         from = (struct bytes){found.data, found.size};

@@ -25,8 +25,13 @@ void items_drop(struct key_state *key, uint32_t list, int64_t count);
 /** Empties all collections. If they are large, their items become garbage. */
 void items_clear(struct key_state *key);
 
+/** Returns whether the running work item has room to remove so many more items. */
+bool items_may_remove(const struct key_state *key, int64_t count);
 /** Removes a part of the garbage, and clears `has_garbage` if that was all. */
 void items_remove_garbage(struct key_state *key);
+
+/** Forgets what a query has changed in the loaded key's items. */
+void items_discard_changes(struct key_state *key);
 
 /** Returns the record's key within the store key of an item, or null if that is damaged. */
 leat_bytes items_record_key(leat_bytes stored);

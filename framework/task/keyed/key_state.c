@@ -3,12 +3,14 @@
  * A head begins with the struct, so that a larger struct only adds zero bytes. The rest is read
  * from the end:
  *
- *   struct, timers, collections, generation if it is not 0, number of collections, flags
+ *   struct, timers, collections, generation, expiry, layout, number of collections, flags
  *
- * The low four bits of the flags count the timers.
+ * The low four bits of the flags count the timers. Others tell whether there is a generation, an
+ * expiry and the index of a layout.
  */
 #include "task/keyed/key_state.h"
 
+#include "record/extensions/notes.h"
 #include "task/guards.h"
 #include "task/work.h"
 
@@ -16,11 +18,24 @@
 #include <string.h>
 
 enum { HEAD_MARK = 'k' }; /* It begins the key of a head, since a store takes no empty key. */
-enum { COLLECTION_SIZE = 17, GENERATION_SIZE = 8, COUNTS_SIZE = 2 };
-enum { TIMER_COUNT_MASK = 0x0f, FLAG_GENERATION = 0x10, FLAG_GARBAGE = 0x20 };
 enum {
-    TAIL_LIMIT =
-        HEAD_TIMERS * KEY_TIMER_SIZE + COLLECTIONS * COLLECTION_SIZE + GENERATION_SIZE + COUNTS_SIZE
+    COLLECTION_SIZE = 17,
+    GENERATION_SIZE = 8,
+    EXPIRY_SIZE = 24,
+    LAYOUT_SIZE = 4,
+    COUNTS_SIZE = 2
+};
+enum {
+    TIMER_COUNT_MASK = 0x0f,
+    FLAG_GENERATION = 0x10,
+    FLAG_GARBAGE = 0x20,
+    FLAG_EXPIRY = 0x40,
+    FLAG_LAYOUT = 0x80
+};
+enum { TIMER_BY_RECORD = 1, TIMER_BY_CLOCK = 2 };
+enum {
+    TAIL_LIMIT = HEAD_TIMERS * KEY_TIMER_SIZE + COLLECTIONS * COLLECTION_SIZE + GENERATION_SIZE +
+                 EXPIRY_SIZE + LAYOUT_SIZE + COUNTS_SIZE
 };
 enum { SHORT_KEY_SIZE = 256 };
 /* Zero bytes follow the struct, to show a write beyond it. The first calls check many of them. */
@@ -46,6 +61,24 @@ void key_state_finish(struct key_state *key)
     buffer_finish(&key->item_keys[0]);
     buffer_finish(&key->item_keys[1]);
     free(key->state);
+    layouts_finish(&key->layouts);
+    buffer_finish(&key->old);
+}
+
+bool key_state_open(struct key_state *key)
+{
+    struct error error;
+    if (layouts_load(&key->layouts, key->instance, &error) != STATUS_OK && !key_has_failed(key)) {
+        error.status = STATUS_FATAL;
+        (void)task_store_failed(key->instance->task, &error);
+    }
+    return !key_has_failed(key);
+}
+
+void key_state_zero(struct key_state *key)
+{
+    memset(key->state, 0, key->state_size);
+    key->layout = key->layouts.count - 1;
 }
 
 bool key_has_failed(const struct key_state *key)
@@ -64,13 +97,14 @@ void key_timer_encode(const struct key_timer *timer, uint8_t bytes[KEY_TIMER_SIZ
     put_u32(bytes, timer->id);
     put_u64(bytes + 4, (uint64_t)timer->time_ms);
     put_u64(bytes + 12, (uint64_t)timer->interval_ms);
-    bytes[20] = timer->by_record;
+    bytes[20] = (timer->by_record ? TIMER_BY_RECORD : 0) | (timer->by_clock ? TIMER_BY_CLOCK : 0);
 }
 
 struct key_timer key_timer_decode(const uint8_t bytes[KEY_TIMER_SIZE])
 {
     return (struct key_timer){get_u32(bytes), (int64_t)get_u64(bytes + 4),
-                              (int64_t)get_u64(bytes + 12), bytes[20] != 0};
+                              (int64_t)get_u64(bytes + 12), (bytes[20] & TIMER_BY_RECORD) != 0,
+                              (bytes[20] & TIMER_BY_CLOCK) != 0};
 }
 
 /* ---- Loading ---- */
@@ -92,12 +126,12 @@ static void forget_all(struct key_state *key)
         memset(key->collections, 0, sizeof key->collections);
     }
     key->used = key->generation = 0;
-    key->timer_count = 0;
-    key->has_garbage = false;
+    key->timer_count = key->layout = 0;
+    key->has_garbage = key->expires = false;
     key->stored_size = 0;
 }
 
-/* Reads what follows the struct. Returns false if a collection has no valid number. */
+/* Reads what follows the struct. Returns false if a collection or the layout is unknown. */
 static bool decode_tail(struct key_state *key, const uint8_t *at, uint8_t collections,
                         uint8_t flags)
 {
@@ -113,8 +147,18 @@ static bool decode_tail(struct key_state *key, const uint8_t *at, uint8_t collec
         key->collections[at[0]] =
             (struct collection){(int64_t)get_u64(at + 1), (int64_t)get_u64(at + 9)};
     }
-    key->generation = (flags & FLAG_GENERATION) != 0 ? get_u64(at) : 0;
-    return true;
+    if ((flags & FLAG_GENERATION) != 0) {
+        key->generation = get_u64(at);
+        at += GENERATION_SIZE;
+    }
+    if ((flags & FLAG_EXPIRY) != 0) {
+        key->expires = true;
+        key->expiry = (struct key_expiry){(int64_t)get_u64(at), (int64_t)get_u64(at + 8),
+                                          (int64_t)get_u64(at + 16)};
+        at += EXPIRY_SIZE;
+    }
+    key->layout = (flags & FLAG_LAYOUT) != 0 ? get_u32(at) : 0;
+    return key->layout < key->layouts.count;
 }
 
 /* Reads a head, and returns the size of its struct. It is SIZE_MAX if the head is damaged. */
@@ -130,7 +174,9 @@ static inline size_t decode(struct key_state *key, const uint8_t *head, size_t s
     }
     size_t timers = flags & TIMER_COUNT_MASK;
     size_t tail_size = timers * KEY_TIMER_SIZE + (size_t)collections * COLLECTION_SIZE +
-                       ((flags & FLAG_GENERATION) != 0 ? GENERATION_SIZE : 0) + COUNTS_SIZE;
+                       ((flags & FLAG_GENERATION) != 0 ? GENERATION_SIZE : 0) +
+                       ((flags & FLAG_EXPIRY) != 0 ? EXPIRY_SIZE : 0) +
+                       ((flags & FLAG_LAYOUT) != 0 ? LAYOUT_SIZE : 0) + COUNTS_SIZE;
     bool good = timers <= HEAD_TIMERS && collections <= COLLECTIONS && tail_size <= size &&
                 decode_tail(key, head + size - tail_size, collections, flags);
     return good ? size - tail_size : SIZE_MAX;
@@ -164,6 +210,21 @@ static inline void keep_stored(struct key_state *key, const uint8_t *head, size_
     key->stored_size = key->state_size + size - struct_size;
 }
 
+/* Converts the struct of an earlier layout. The key is then stored even if nothing else changes. */
+__attribute__((cold, noinline)) static void convert(struct key_state *key, struct bytes old)
+{
+    key->old.size = 0;
+    buffer_append(&key->old, old.data, old.size);
+    key->layout = layouts_convert(&key->layouts, key->layout, &key->old);
+    if (key_needs_upgrade(key)) {
+        memset(key->state, 0, key->state_size);
+    } else {
+        memcpy(key->state, key->old.data, key->state_size);
+    }
+    memcpy(key->stored, key->state, key->state_size);
+    key->stored_size = SIZE_MAX;
+}
+
 bool key_state_load(struct key_state *key, leat_bytes name)
 {
     struct instance *instance = key->instance;
@@ -177,10 +238,14 @@ bool key_state_load(struct key_state *key, leat_bytes name)
     enum status status =
         task_read(instance->task, key_table(key, HEAD_STORE), head_key(key, name), &head);
     if (status != STATUS_OK) {
-        memset(key->state, 0, key->state_size);
+        key_state_zero(key);
         return status == STATUS_NOT_FOUND;
     }
     size_t struct_size = decode(key, head.data, head.size);
+    if (key->layout + 1 < key->layouts.count && struct_size != SIZE_MAX) {
+        convert(key, (struct bytes){head.data, struct_size});
+        return true;
+    }
     if (struct_size > key->state_size) {
         refuse_head(key, struct_size);
         return false;
@@ -192,10 +257,17 @@ bool key_state_load(struct key_state *key, leat_bytes name)
 
 /* ---- Saving ---- */
 
-/* Writes what follows the struct, and returns its end. An empty list keeps its first index while
-   there is garbage, since that index tells which items are garbage. */
-static inline uint8_t *encode_tail(const struct key_state *key, uint8_t *at)
+static inline bool is_zero(const uint8_t *data, size_t size)
 {
+    return size == 0 || (data[0] == 0 && memcmp(data, data + 1, size - 1) == 0);
+}
+
+/* Writes what follows the struct in `head`, and returns the size of the head, or 0 if the key needs
+   none. An empty list keeps its first index while there is garbage, since that index tells which
+   items are garbage. */
+static inline size_t encode_tail(const struct key_state *key, uint8_t *head, size_t struct_size)
+{
+    uint8_t *at = head + struct_size;
     uint8_t collections = 0;
     uint8_t flags = (uint8_t)key->timer_count | (key->has_garbage ? FLAG_GARBAGE : 0);
     for (uint32_t i = 0; i < key->timer_count; i++, at += KEY_TIMER_SIZE) {
@@ -217,14 +289,46 @@ static inline uint8_t *encode_tail(const struct key_state *key, uint8_t *at)
         at += GENERATION_SIZE;
         flags |= FLAG_GENERATION;
     }
+    if (key->expires) {
+        put_u64(at, (uint64_t)key->expiry.key_ms);
+        put_u64(at + 8, (uint64_t)key->expiry.entry_ms);
+        put_u64(at + 16, (uint64_t)key->expiry.timer_ms);
+        at += EXPIRY_SIZE;
+        flags |= FLAG_EXPIRY;
+    }
+    if ((collections | flags) == 0 && is_zero(head, struct_size)) {
+        return 0;
+    }
+    if (key->layout > 0) {
+        put_u32(at, key->layout);
+        at += LAYOUT_SIZE;
+        flags |= FLAG_LAYOUT;
+    }
     at[0] = collections;
     at[1] = flags;
-    return at + COUNTS_SIZE;
+    return (size_t)(at - head) + COUNTS_SIZE;
 }
 
-static inline bool is_zero(const uint8_t *data, size_t size)
+/* A member that the list lacks can hide where padding may be, and a conversion would lose it. */
+static void note_unlisted_bytes(const struct key_state *key)
 {
-    return data[0] == 0 && memcmp(data, data + 1, size - 1) == 0;
+    const struct layout *layout = &key->instance->plugin->layout;
+    for (uint32_t i = 0; i < layout->member_count; i++) {
+        size_t at = layout->members[i].offset + layout_member_size(&layout->members[i]);
+        size_t end = i + 1 < layout->member_count ? layout->members[i + 1].offset : layout->size;
+        while (at < end && key->state[at] == (key->stored_size == 0 ? 0 : key->stored[at])) {
+            at += 1;
+        }
+        if (at < end) {
+            warnings_once(key->instance->task->program->warnings, key->instance->graph_node->name,
+                          WARNING_PASSES_STRICT "unlisted_bytes",
+                          "a callback has changed byte %zu of its struct, after \"%s\", which "
+                          "\"members\" does not list; if a member lies there, add it with "
+                          "LEAT_MEMBER, or it is lost when the struct changes. Assigning a whole "
+                          "struct may change padding too, which does no harm",
+                          at, layout->members[i].name);
+        }
+    }
 }
 
 void key_state_save(struct key_state *key)
@@ -239,15 +343,21 @@ void key_state_save(struct key_state *key)
     }
     if (key->instance->loans.are_exact) {
         instance_warn_of_stored_pointer(key->instance, key->state, key->state_size);
+        note_unlisted_bytes(key);
     }
-    size_t size = (size_t)(encode_tail(key, key->state + key->state_size) - key->state);
-    size = is_zero(key->state, size) ? 0 : size;
-    if (size != key->stored_size || memcmp(key->state, key->stored, size) != 0) {
+    uint8_t *head = key->state;
+    size_t size = key->state_size;
+    if (key_needs_upgrade(key)) { /* Only expired entries or garbage were removed. */
+        size = key->old.size;
+        head = buffer_extend(&key->old, TAIL_LIMIT) - size;
+    }
+    size = encode_tail(key, head, size);
+    if (size != key->stored_size || memcmp(head, key->stored, size) != 0) {
         struct bytes name = key->key.size <= SHORT_KEY_SIZE
                                 ? (struct bytes){key->head_key, 1 + key->key.size}
                                 : head_key(key, key->key);
         (void)task_write(key->instance->task, key_table(key, HEAD_STORE), name,
-                         (struct bytes){size == 0 ? NULL : key->state, size});
+                         (struct bytes){size == 0 ? NULL : head, size});
     }
 }
 

@@ -14,9 +14,14 @@
 #include "base/try.h"
 #include "record/utf8.h"
 #include "task/declare.h"
+#include "task/keyed/broadcast.h"
+#include "task/keyed/expiry.h"
 #include "task/keyed/fired_timers.h"
 #include "task/keyed/items.h"
+#include "task/keyed/show.h"
 #include "task/keyed/timers.h"
+#include "task/keyed/upgrade.h"
+#include "task/store_format.h"
 #include "task/time/closing.h"
 #include "task/time/timer.h"
 #include "task/work.h"
@@ -35,10 +40,55 @@ static inline leat_status finish_key(struct keyed *keyed, leat_status returned)
         if (key->has_garbage) {
             (void)timer_set(key->instance, LEAT_WALL_TIME, 0, 0, key->key);
         }
+        if (key->expires) {
+            expiry_update_timer(key);
+        }
         key_state_save(key);
     }
     key->key = (leat_bytes){0};
     return returned;
+}
+
+/* ---- Expiry ---- */
+
+static void note_expired(struct keyed *keyed, int64_t time_ms)
+{
+    if (time_ms < 0) {
+        return;
+    }
+    if (keyed->expired == NULL) {
+        keyed->expired = fired_timers_create_for_expiry(keyed->key.instance);
+    }
+    fired_timers_note(keyed->expired, keyed->key.key, time_ms);
+}
+
+static inline bool is_in_deletion(const struct keyed *keyed)
+{
+    return keyed->in_record && keyed->key.instance->task->work->record_time.deletion != NO_DELETION;
+}
+
+/* Removes what has expired by `time_ms`. The time of a deletion makes nothing expire (D1). */
+static inline void expire_until(struct keyed *keyed, int64_t time_ms)
+{
+    if (expiry_is_due(&keyed->key, time_ms) && !is_in_deletion(keyed)) {
+        note_expired(keyed, expiry_apply(&keyed->key, time_ms));
+    }
+}
+
+/* A build without `broadcast` drops the timers of that table, as it ignores its store. */
+void keyed_expire(struct instance *instance, const leat_timer *timer, int64_t now_ms)
+{
+    struct keyed *keyed = instance->keyed;
+    task_enter(instance, NO_TIME);
+    if (timer->id == EXPIRY_OF_KEY) {
+        if (key_state_load(&keyed->key, timer->key)) {
+            note_expired(keyed, expiry_apply_timer(&keyed->key, now_ms));
+        }
+        (void)finish_key(keyed, LEAT_OK);
+    } else if (keyed->plugin->broadcast != NULL) {
+        broadcast_expire(&keyed->key, timer);
+    }
+    (void)task_leave(instance, LEAT_OK);
 }
 
 /* ---- Timers ---- */
@@ -73,20 +123,36 @@ static void end_periodic(struct keyed *keyed, uint32_t id)
     }
 }
 
+/* Returns whether the key still has a due timer, after all that has expired before it. */
+static bool survives_expiry(struct keyed *keyed, const struct key_timer *due)
+{
+    if (!keyed->key.expires || due->by_clock || due->time_ms <= 0) {
+        return true;
+    }
+    expire_until(keyed, due->time_ms - 1);
+    return key_timers_find(&keyed->key, due->id, &(struct key_timer){0});
+}
+
 static leat_status call_timer(struct keyed *keyed, const struct key_timer *due, int64_t emit_ms)
 {
-    const leat_timer timer = {LEAT_STREAM_TIME, due->id, due->time_ms, keyed->key.key};
+    struct key_state *key = &keyed->key;
+    const leat_timer timer = {key_timer_kind(due), due->id, due->time_ms, key->key};
+    if (!survives_expiry(keyed, due)) {
+        return LEAT_OK;
+    }
     pass_timer(keyed, *due);
     /* A timer that is part of a deletion goes by that deletion's clock, so it makes no row late. */
-    if (!keyed->in_record || keyed->key.instance->task->work->record_time.deletion == NO_DELETION) {
+    if (!due->by_clock && !is_in_deletion(keyed)) {
         fired_timers_note(keyed->fired, timer.key, timer.time_ms);
     }
     keyed->timer = &timer;
-    keyed->now_ms = timer.time_ms;
+    keyed->now_ms = due->by_clock ? emit_ms : timer.time_ms;
     keyed->emit_ms = emit_ms;
-    leat_status returned =
-        keyed->plugin->timer(&keyed->key.instance->context, keyed->key.state, &timer);
+    leat_status returned = key_needs_upgrade(key) && !upgrade_key(keyed)
+                               ? LEAT_OK
+                               : keyed->plugin->timer(&key->instance->context, key->state, &timer);
     keyed->timer = NULL;
+    expire_until(keyed, larger(keyed->now_ms, 0) - 1);
     return returned;
 }
 
@@ -98,7 +164,8 @@ static bool find_past(struct keyed *keyed, struct key_timer *first)
     size_t kept = 0;
     for (size_t i = 0; i < keyed->past_ids.size / sizeof *ids; i++) {
         struct key_timer timer;
-        if (key_timers_find(&keyed->key, ids[i], &timer) && timer.time_ms <= keyed->record_ms) {
+        if (key_timers_find(&keyed->key, ids[i], &timer) && !timer.by_clock &&
+            timer.time_ms <= keyed->record_ms) {
             *first = kept == 0 || key_timer_is_before(&timer, first) ? timer : *first;
             ids[kept++] = ids[i];
         }
@@ -125,6 +192,9 @@ static leat_status fire_in_record(struct keyed *keyed, int64_t timestamp_ms, boo
                      TIMERS_IN_RECORD_LIMIT, timestamp_ms, due.id, due.time_ms);
             break;
         }
+        if (!overdue && due.time_ms == timestamp_ms) {
+            fired_timers_note_own_time(keyed->fired, key->key, timestamp_ms);
+        }
         key->instance->time_ms = overdue ? due.time_ms : timestamp_ms;
         returned = call_timer(keyed, &due, overdue ? due.time_ms - 1 : timestamp_ms);
     }
@@ -137,8 +207,9 @@ static leat_status fire_in_record(struct keyed *keyed, int64_t timestamp_ms, boo
 static bool load_timer(struct keyed *keyed, const leat_timer *timer, struct key_timer *due)
 {
     keyed->in_record = false;
-    return key_state_load(&keyed->key, timer->key) && timer->kind == LEAT_STREAM_TIME &&
-           key_timers_find(&keyed->key, timer->id, due) && due->time_ms == timer->time_ms;
+    return key_state_load(&keyed->key, timer->key) &&
+           key_timers_find(&keyed->key, timer->id, due) && key_timer_kind(due) == timer->kind &&
+           due->time_ms == timer->time_ms;
 }
 
 /* Adds the timer to the text of its failure, since no offset tells which one it was. */
@@ -167,7 +238,11 @@ static leat_status keyed_timer(void *self, leat_context *context, const leat_tim
     if (found && (keyed->plugin->timer == NULL || is_past_end(keyed, &due))) {
         key_timers_cancel(&keyed->key, due.id);
     } else if (found) {
-        returned = call_timer(keyed, &due, due.time_ms - 1);
+        if (due.by_clock) {
+            context->instance->time_ms = larger(leat_stream_time(context), -1);
+        }
+        returned =
+            call_timer(keyed, &due, due.by_clock ? context->instance->time_ms : due.time_ms - 1);
         name_failed_timer(keyed, timer, returned);
         end_periodic(keyed, due.id);
     } else if (timer->key.data != NULL && timer->kind == LEAT_WALL_TIME && timer->time_ms == 0) {
@@ -199,6 +274,10 @@ static inline leat_status call_process(struct keyed *keyed, const leat_record *r
 {
     keyed->now_ms = keyed->emit_ms = record->timestamp_ms;
     keyed->past_ids.size = 0;
+    expire_until(keyed, record->timestamp_ms);
+    if (key_needs_upgrade(&keyed->key) && !upgrade_key(keyed)) {
+        return LEAT_OK;
+    }
     return keyed->plugin->process(&keyed->key.instance->context, keyed->key.state, record);
 }
 
@@ -215,7 +294,6 @@ static leat_status process_between_timers(struct keyed *keyed, const leat_record
     struct key_state *key = &keyed->key;
     int64_t timestamp_ms = record->timestamp_ms;
     leat_status returned = LEAT_OK;
-    keyed->in_record = true;
     keyed->record_ms = timestamp_ms;
     if (timestamp_ms >= 0 && key->instance->task->work->record_time.deletion == NO_DELETION) {
         if (key->instance->time_use.releases) { /* Otherwise the timers only remove state. */
@@ -250,6 +328,9 @@ static leat_status keyed_process(void *self, leat_context *context, const leat_r
 {
     struct keyed *keyed = self;
     struct instance *instance = context->instance;
+    if (record->input == instance->plugin->broadcast_input) {
+        return broadcast_put(&keyed->key, record);
+    }
     if (record->key.data == NULL || record->key.size > TASK_KEY_LIMIT) {
         return refuse_key(context, record->key);
     }
@@ -257,56 +338,37 @@ static leat_status keyed_process(void *self, leat_context *context, const leat_r
         key_sample_add(instance->keys.reported, record->key, LEAT_KEY_STATE, record->input,
                        record->timestamp_ms);
     }
-    return finish_key(keyed, !key_state_load(&keyed->key, record->key) ? LEAT_OK
-                             : keyed->fired == NULL                    ? call_process(keyed, record)
-                                                    : process_between_timers(keyed, record));
-}
-
-/* ---- Reading state from outside ---- */
-
-static leat_status show_key(struct keyed *keyed, leat_context *context)
-{
-    const struct key_state *key = &keyed->key;
-    if (keyed->plugin->show == NULL) {
-        const leat_record row = {
-            .key = key->key, .value = {key->state, key->state_size}, .timestamp_ms = -1};
-        return leat_forward(context, 0, &row);
+    keyed->in_record = true;
+    if (keyed->expired != NULL && record->timestamp_ms >= 0 && !is_in_deletion(keyed)) {
+        fired_timers_check(keyed->expired, record);
     }
-    keyed->now_ms = keyed->emit_ms = -1;
-    keyed->shown = LEAT_OK;
-    leat_status returned = keyed->plugin->show(context, key->state);
-    return returned != LEAT_OK ? returned : keyed->shown;
-}
-
-/* The loans end after each key, so that a page needs no more memory than its largest key. */
-static leat_status keyed_read(void *self, leat_context *context, leat_bytes from, leat_bytes to)
-{
-    struct keyed *keyed = self;
-    struct key_state *key = &keyed->key;
-    leat_status returned = LEAT_OK;
-    AUTO(buffer_finish) struct buffer last = {0};
-    for (leat_bytes name = key_state_find(key, from, false, to);
-         name.data != NULL && returned == LEAT_OK && !key_has_failed(key);
-         name = key_state_find(key, (leat_bytes){buffer_text(&last), last.size}, true, to)) {
-        returned = key_state_load(key, name) ? show_key(keyed, context) : LEAT_OK;
-        last.size = 0;
-        buffer_append(&last, name.data, name.size);
-        loans_end(key->instance);
-    }
-    key->key = (leat_bytes){0};
-    return returned;
+    leat_status returned = !key_state_load(&keyed->key, record->key) ? LEAT_OK
+                           : keyed->fired == NULL                    ? call_process(keyed, record)
+                                                  : process_between_timers(keyed, record);
+    expire_until(keyed, record->timestamp_ms);
+    return finish_key(keyed, returned);
 }
 
 /* ---- More partitions ---- */
 
-/* A timer without a key is one that another kind of operator has left, and has no effect. */
+/* A timer without a key is one that another kind of operator has left, and has no effect. Each
+   task gets a copy of it, and of all that belongs to the broadcast table. */
 static leat_status keyed_find_key(void *self, leat_context *context, leat_stored *stored)
 {
     (void)self;
-    if (stored->timer != NULL) {
-        return stored->key.data == NULL ? LEAT_NOT_FOUND : LEAT_OK;
+    const struct plugin *plugin = context->instance->plugin;
+    if (plugin->keyed.broadcast != NULL) {
+        stored->input = plugin->broadcast_input == 0 ? 1 : 0;
     }
-    bool is_head = strcmp(stored->store, context->instance->plugin->stores[HEAD_STORE].name) == 0;
+    if (stored->timer != NULL) {
+        bool of_table =
+            stored->timer->kind == TIMER_EXPIRY && stored->timer->id == EXPIRY_OF_VERSIONS;
+        return stored->key.data == NULL || of_table ? LEAT_NOT_FOUND : LEAT_OK;
+    }
+    bool is_head = strcmp(stored->store, plugin->stores[HEAD_STORE].name) == 0;
+    if (!is_head && strcmp(stored->store, plugin->stores[ITEM_STORE].name) != 0) {
+        return LEAT_NOT_FOUND;
+    }
     stored->record_key =
         is_head ? key_state_record_key(stored->key) : items_record_key(stored->key);
     return stored->record_key.data != NULL
@@ -331,7 +393,8 @@ static enum status refuse_other_stores(struct instance *instance, struct error *
         uint64_t keys = 0;
         if (status == STATUS_OK && strncmp(names[i], prefix, strlen(prefix)) == 0 &&
             strcmp(names[i] + strlen(prefix), instance->plugin->stores[HEAD_STORE].name) != 0 &&
-            strcmp(names[i] + strlen(prefix), instance->plugin->stores[ITEM_STORE].name) != 0) {
+            strcmp(names[i] + strlen(prefix), instance->plugin->stores[ITEM_STORE].name) != 0 &&
+            strcmp(names[i] + strlen(prefix), PLUGIN_BROADCAST_STORE) != 0) {
             status = store_table_open(store, names[i], &table, error);
             status = status == STATUS_OK ? store_count(table, &keys, error) : status;
         }
@@ -350,13 +413,30 @@ static enum status refuse_other_stores(struct instance *instance, struct error *
 static void declare_all(leat_context *context, const struct plugin *plugin)
 {
     leat_declare_flags(context, LEAT_NODE_NO_CACHE);
-    leat_declare_time(context, plugin->keyed.timer != NULL ? LEAT_TIME_RELEASES : LEAT_TIME_UNUSED,
-                      0);
+    if (plugin->keyed.timer != NULL) {
+        leat_declare_time(context, LEAT_TIME_RELEASES, 0);
+    }
+    if (plugin->keyed.broadcast != NULL) {
+        leat_declare_time(context, LEAT_TIME_EXPIRES, 0);
+        leat_declare_time(context, LEAT_TIME_LOOKUP, plugin->broadcast_input);
+    } else if (plugin->keyed.timer == NULL) {
+        leat_declare_time(context, LEAT_TIME_UNUSED, 0);
+    }
     for (uint32_t i = 0; i < plugin->input_count; i++) {
-        leat_declare_input(context, i, LEAT_PORT_NEEDS_ORDER, -1);
+        leat_declare_input(context, i,
+                           i == plugin->broadcast_input ? LEAT_PORT_TABLE | LEAT_PORT_ANY_KEY
+                                                        : LEAT_PORT_NEEDS_ORDER,
+                           -1);
+    }
+    if (plugin->keyed.clock) {
+        leat_declare_note(context, "it sets timers by the wall clock, so its results depend on "
+                                   "when the records arrive, and the job is not repeatable");
+    }
+    if (plugin->keyed.upgrade != NULL) {
+        store_format_extension.declare_older(context);
     }
     leat_declare_keys(context, 0);
-    leat_declare_reader(context, keyed_read);
+    leat_declare_reader(context, show_keys);
     leat_declare_split(context, keyed_find_key);
     declare_keyed(context);
 }
@@ -371,6 +451,7 @@ static void keyed_close(void *self)
     key_state_finish(&keyed->key);
     buffer_finish(&keyed->past_ids);
     free(keyed->fired);
+    free(keyed->expired);
     free(keyed);
 }
 
@@ -388,7 +469,7 @@ static leat_status keyed_init(leat_context *context, void **self)
     keyed->plugin = &instance->plugin->keyed;
     keyed->fired = keyed->plugin->timer != NULL ? fired_timers_create(instance) : NULL;
     leat_status returned = LEAT_OK;
-    if (keyed->plugin->init != NULL && !task->work->failed) {
+    if (key_state_open(&keyed->key) && keyed->plugin->init != NULL) {
         returned = keyed->plugin->init(context, &keyed->self);
     }
     keyed->initialised = returned == LEAT_OK && !task->work->failed;
@@ -398,6 +479,14 @@ static leat_status keyed_init(leat_context *context, void **self)
         keyed_close(keyed);
     }
     return returned;
+}
+
+bool keyed_has_items(const struct instance *instance)
+{
+    struct store_table *items = instance->task->tables[instance->stores[ITEM_STORE].table].table;
+    struct error ignored; /* The next call on the store reports the same failure. */
+    uint64_t count = 0;
+    return store_count(items, &count, &ignored) != STATUS_OK || count > 0;
 }
 
 void keyed_set_callbacks(struct plugin *plugin)

@@ -66,10 +66,11 @@ static bool walk_on(struct key_state *key, struct walk *walk, struct key_timer *
 bool key_timers_first(struct key_state *key, struct key_timer *timer)
 {
     struct walk walk = {0};
-    bool found = walk_on(key, &walk, timer);
-    for (struct key_timer other; found && walk_on(key, &walk, &other);) {
-        if (key_timer_is_before(&other, timer)) {
+    bool found = false;
+    for (struct key_timer other; walk_on(key, &walk, &other);) {
+        if (!other.by_clock && (!found || key_timer_is_before(&other, timer))) {
             *timer = other;
+            found = true;
         }
     }
     return found;
@@ -77,18 +78,22 @@ bool key_timers_first(struct key_state *key, struct key_timer *timer)
 
 static void cancel_in_task(struct key_state *key, const struct key_timer *timer)
 {
-    (void)timer_cancel(key->instance, LEAT_STREAM_TIME, timer->id, timer->time_ms, key->key);
+    if (!key_is_queried(key)) {
+        (void)timer_cancel(key->instance, key_timer_kind(timer), timer->id, timer->time_ms,
+                           key->key);
+    }
 }
 
 void key_timers_set(struct key_state *key, const struct key_timer *timer)
 {
     struct key_timer old;
     bool existed = key_timers_find(key, timer->id, &old);
-    if (existed && old.time_ms != timer->time_ms) {
+    bool stays = existed && old.time_ms == timer->time_ms && old.by_clock == timer->by_clock;
+    if (existed && !stays) {
         cancel_in_task(key, &old);
     }
-    if (!existed || old.time_ms != timer->time_ms) {
-        (void)timer_set(key->instance, LEAT_STREAM_TIME, timer->id, timer->time_ms, key->key);
+    if (!stays && !key_is_queried(key)) {
+        (void)timer_set(key->instance, key_timer_kind(timer), timer->id, timer->time_ms, key->key);
     }
     struct key_timer *own = find_in_head(key, timer->id);
     if (own != NULL) {

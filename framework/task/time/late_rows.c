@@ -55,8 +55,9 @@ __attribute__((cold)) static struct late_rows *open_rows(struct instance *instan
 {
     const struct graph_node *node = instance->graph_node;
     struct late_rows *rows = instance->late_rows = memory_allocate(sizeof *rows);
-    rows->delay_ms =
-        node->time_use.releases && node->output_count > 0 ? node->outputs[0].delay_ms : 0;
+    rows->delay_ms = node->time_use.releases && !node->time_use.broadcasts && node->output_count > 0
+                         ? node->outputs[0].delay_ms
+                         : 0;
     rows->any_key = takes_any_key(instance->task->program->graph, instance->node);
     *(rows->delay_ms > 0 ? &rows->unknown.waiting_ms : &rows->unknown.joined_ms) =
         instance->joined_ms;

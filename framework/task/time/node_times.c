@@ -60,7 +60,7 @@ struct node_times {
     struct time_input *inputs;
     struct time_clock *clocks;   /* the first ones are those of the inputs */
     struct time_node *nodes;     /* by index in the graph */
-    bool has_timed;              /* one of the operators is timed */
+    bool has_timed;              /* an operator is timed, or has state that expires */
     bool lagging;                /* some fired time may be behind its watermark */
     bool knows_idle_tables;      /* no record has come since node_times_pass_idle_table */
     enum node_times_moved moved; /* which kind of node has a new time to commit */
@@ -108,7 +108,9 @@ void node_times_destroy(struct node_times *times)
 
 void node_times_copy(struct node_times *to, const struct node_times *from)
 {
-    ensure(to->sub == from->sub);
+    ensure(to->sub->input_count == from->sub->input_count &&
+           to->sub->clock_count == from->sub->clock_count &&
+           to->graph->node_count == from->graph->node_count);
     memcpy(to->inputs, from->inputs, to->sub->input_count * sizeof *to->inputs);
     memcpy(to->clocks, from->clocks, to->sub->clock_count * sizeof *to->clocks);
     memcpy(to->nodes, from->nodes, to->graph->node_count * sizeof *to->nodes);
@@ -153,6 +155,11 @@ bool node_times_take_record(struct node_times *times, uint32_t input, struct rec
     }
     *latest = time.ms;
     return times->has_timed;
+}
+
+void node_times_report_moves(struct node_times *times)
+{
+    times->has_timed = true;
 }
 
 void node_times_raise_input(struct node_times *times, uint32_t input, int64_t time)

@@ -57,6 +57,8 @@ void node_times_copy(struct node_times *to, const struct node_times *from);
 /** Notes the record that is processed next. `time` is its timestamp, or in a timed repartition its
  *  record time. Returns true if the watermarks must be updated before the record is processed. */
 bool node_times_take_record(struct node_times *times, uint32_t input, struct record_time time);
+/** From now on, node_times_take_record reports a moved clock even if no operator is timed. */
+void node_times_report_moves(struct node_times *times);
 /** Raises the time of a timed repartition to the watermark of its writers. */
 void node_times_raise_input(struct node_times *times, uint32_t input, int64_t time);
 /** Notes that the input's next record is not before `time`. That does not move its clock. */

@@ -10,11 +10,14 @@
  *   removal  a timer that only removes expired state, and so *may lag*. The task counts the writes
  *            of removals, and pauses them at a limit, so that they do not hold records up. All
  *            other work lowers that count.
+ *   expiry   a timer that removes expired state of a keyed operator (keyed/expiry.h). It runs as
+ *            soon as no record or timer that is still to come could find that state.
  */
 #include "task/time/scheduler.h"
 
 #include "base/try.h"
 #include "task/continuation.h"
+#include "task/keyed/expiry.h"
 #include "task/keyed/keyed.h"
 #include "task/record_limits.h"
 #include "task/time/closing.h"
@@ -203,6 +206,41 @@ static bool find_immediate(struct task *task, struct due *due)
     return task->order != NULL && find_at_once(task, due);
 }
 
+/* Returns the time up to which the operator's state may be removed, if that includes its first
+   expiry, and otherwise NO_TIME. A store error recurs in the search for timers. */
+static int64_t due_expiry_time(struct instance *instance)
+{
+    struct error ignored;
+    int64_t now_ms = expiry_time(instance);
+    if (timer_search(instance, TIMER_EXPIRY, now_ms, &ignored) != STATUS_OK ||
+        timer_bound(instance, TIMER_EXPIRY) > now_ms ||
+        timer_search(instance, LEAT_STREAM_TIME, now_ms, &ignored) != STATUS_OK) {
+        return NO_TIME;
+    }
+    now_ms = smaller(now_ms, time_before_record(instance, INT64_MAX) -
+                                 instance->graph_node->waiting.expiry_lag_ms);
+    now_ms = smaller(now_ms, larger(timer_bound(instance, LEAT_STREAM_TIME), 0) - 1);
+    return timer_bound(instance, TIMER_EXPIRY) <= now_ms ? now_ms : NO_TIME;
+}
+
+static bool find_expiry(struct task *task, struct due *due)
+{
+    for (size_t i = 0; i < task->instance_count; i++) {
+        struct instance *instance = &task->instances[i];
+        int64_t now_ms =
+            timer_bound(instance, TIMER_EXPIRY) != INT64_MAX ? due_expiry_time(instance) : NO_TIME;
+        if (now_ms >= 0) {
+            *due = (struct due){DUE_TIMER, instance, .time_ms = now_ms};
+            return true;
+        }
+    }
+    task_update_expiries(task);
+    if (task->has_expiries) {
+        node_times_report_moves(task->times);
+    }
+    return false;
+}
+
 /* Returns whether work of event time or wall time is due, and if not, notes when to search again. A
    store error counts as due work, so that task_run_timer reports it. */
 static bool look_for_due(struct task *task, int64_t wall_ms)
@@ -214,6 +252,10 @@ static bool look_for_due(struct task *task, int64_t wall_ms)
             task_reschedule(task);
             return true;
         }
+    }
+    if (task->has_expiries && find_expiry(task, &due)) {
+        task_reschedule(task);
+        return true;
     }
     task->quiet_until_ms = due.earliest_ms;
     return false;
@@ -235,7 +277,7 @@ int64_t task_next_wall(struct task *task, int64_t wall_ms)
 
 bool task_waits_for_time(const struct task *task)
 {
-    bool waits = false;
+    bool waits = task->has_expiries;
     for (size_t i = 0; i < task->instance_count && !waits; i++) {
         const struct instance *instance = &task->instances[i];
         waits = timer_bound(instance, LEAT_STREAM_TIME) != INT64_MAX ||
@@ -432,6 +474,15 @@ static enum status run_stored_timer(const struct due *due, leat_time_kind kind,
     return status;
 }
 
+/* An expiry gives no result, so it sets no sort key and no time. Only a store can make it fail. */
+static enum status run_expiry(const struct due *due, struct error *error)
+{
+    leat_timer timer;
+    TRY(timer_take(due->instance, TIMER_EXPIRY, &timer, error));
+    keyed_expire(due->instance, &timer, due->time_ms);
+    return task_finish_work(due->instance->task, error);
+}
+
 /* Processes the first record of the operator's sorter. */
 static enum status run_release(struct instance *instance, const struct failed_timer *failed_timers,
                                struct error *error)
@@ -472,6 +523,9 @@ enum status task_run_timer(struct task *task, int64_t wall_ms,
     struct due due;
     if (find_immediate(task, &due)) {
         return run_stored_timer(&due, LEAT_WALL_TIME, failed_timers, error);
+    }
+    if (task->has_expiries && task->stepping == NULL && find_expiry(task, &due)) {
+        return run_expiry(&due, error);
     }
     for (leat_time_kind kind = LEAT_STREAM_TIME; kind <= LEAT_WALL_TIME; kind++) {
         if (find_due(task, kind, wall_ms, &due, error) != STATUS_OK) {

@@ -19,6 +19,7 @@
 #include "task/work.h"
 
 #include "base/try.h"
+#include "record/extensions/notes.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -38,8 +39,8 @@ struct next_timer {
 };
 
 struct timers {
-    struct next_timer next[2]; /* By kind. */
-    struct buffer first[2];    /* By kind, the identity that the last search has found. */
+    struct next_timer next[TIMER_KINDS]; /* By kind. */
+    struct buffer first[TIMER_KINDS];    /* By kind, the identity that the last search has found. */
     struct timer_heap deferred;
     int64_t last_ms;        /* It has no timer of stream time after this. */
     int64_t last_result_ms; /* All later timers of stream time only remove expired state. */
@@ -53,11 +54,20 @@ struct timers *timers_create(void)
 
 void timers_destroy(struct timers *timers)
 {
-    buffer_finish(&timers->first[LEAT_STREAM_TIME]);
-    buffer_finish(&timers->first[LEAT_WALL_TIME]);
+    for (int kind = 0; kind < TIMER_KINDS; kind++) {
+        buffer_finish(&timers->first[kind]);
+    }
     timer_heap_finish(&timers->deferred);
     buffer_finish(&timers->step);
     free(timers);
+}
+
+void task_update_expiries(struct task *task)
+{
+    task->has_expiries = false;
+    for (size_t i = 0; i < task->instance_count; i++) {
+        task->has_expiries |= task->instances[i].timers->next[TIMER_EXPIRY].time_ms != INT64_MAX;
+    }
 }
 
 void task_forget_timers(struct task *task)
@@ -68,7 +78,10 @@ void task_forget_timers(struct task *task)
         instance->timers->next[LEAT_STREAM_TIME] = instance->timers->next[LEAT_WALL_TIME] =
             (struct next_timer){.time_ms = none ? INT64_MAX : INT64_MIN};
         instance->timers->last_ms = instance->timers->last_result_ms = INT64_MAX;
+        instance->timers->next[TIMER_EXPIRY] = (struct next_timer){
+            .time_ms = plugin_is_keyed(instance->plugin) ? INT64_MIN : INT64_MAX};
     }
+    task_update_expiries(task);
     task->stepping = NULL;
     task_reschedule(task);
 }
@@ -205,17 +218,29 @@ static enum status timer_check(struct instance *instance, leat_time_kind kind, l
 }
 
 /* A duration, or seconds since 1970, would fire at once and give plausible results. The time 0 is
-   the usual way to say "at once". */
+   the usual way to say "at once". A duration of 25 to 49 days is negative in an int. */
 void timer_warn_if_early(const struct instance *instance, leat_time_kind kind, int64_t time_ms)
 {
     static const int64_t april_1970_ms = 10000000000, march_1973_ms = 100000000000;
+    enum { HALF_DAY_MS = 12 * 3600 * 1000 };
     int64_t now_ms = kind == LEAT_WALL_TIME ? instance->task->wall_ms : instance->time_ms;
+    const char *what = kind == TIMER_EXPIRY ? "an expiry" : "a timer";
     if (time_ms < april_1970_ms && time_ms > 0 && now_ms >= march_1973_ms) {
         warnings_once(instance->task->program->warnings, instance->graph_node->name, "early_timer",
-                      "a timer is set for %" PRId64 ", which lies in 1970, so it fires at once; "
+                      "%s is set for %" PRId64 ", which lies in 1970, so it fires at once; "
                       "give milliseconds since 1970, such as the present time %" PRId64
                       " plus a duration",
-                      time_ms, now_ms);
+                      what, time_ms, now_ms);
+    } else if (now_ms >= march_1973_ms && time_ms < now_ms - HALF_DAY_MS && time_ms >= INT32_MIN &&
+               (time_ms < 0 || time_ms >= now_ms + INT32_MIN) && !instance->time_use.shipped &&
+               !plugin_is_shipped(instance->plugin)) {
+        warnings_once(instance->task->program->warnings, instance->graph_node->name,
+                      WARNING_PASSES_STRICT "past_timer",
+                      "%s is set for %" PRId64 ", which is %" PRId64
+                      " hours before the present time %" PRId64 ", so it fires at once; "
+                      "if that is not meant, compute times in int64_t, since 25 days of "
+                      "milliseconds overflow an int",
+                      what, time_ms, (now_ms - time_ms) / 3600000, now_ms);
     }
 }
 
@@ -328,6 +353,20 @@ enum status timer_cancel(struct instance *instance, leat_time_kind kind, uint32_
         instance->timers->next[kind].exact = false;
     }
     return status;
+}
+
+void timer_write_expiry(struct instance *instance, const leat_timer *timer, bool is_set)
+{
+    struct task *task = instance->task;
+    (void)task_write(task, TIMER_TABLE,
+                     timer_key(instance, TIMER_EXPIRY, timer->id, timer->time_ms, timer->key),
+                     is_set ? empty : (struct bytes){0});
+    if (is_set) {
+        task->has_expiries = true;
+        timer_note_set(instance, TIMER_EXPIRY, timer->time_ms);
+    } else if (timer->time_ms == instance->timers->next[TIMER_EXPIRY].time_ms) {
+        instance->timers->next[TIMER_EXPIRY].exact = false;
+    }
 }
 
 /* ---- Searching ---- */

@@ -23,6 +23,11 @@
 
 #include "task/task.h"
 
+/** This is a third kind of timer beside those of leat_time_kind, and is stored. It removes expired
+ *  state of a keyed operator by event time, but nothing waits for it, and closing does not fire
+ *  it. */
+enum { TIMER_EXPIRY = 2, TIMER_KINDS };
+
 /** Decodes the identity `stored` into `timer`, and returns the name of its node. That name and the
  *  timer's key point into `stored`. */
 const char *timer_decode(struct bytes stored, leat_timer *timer);
@@ -47,7 +52,11 @@ enum status timer_set(struct instance *instance, leat_time_kind kind, uint32_t i
                       leat_bytes key);
 enum status timer_cancel(struct instance *instance, leat_time_kind kind, uint32_t id,
                          int64_t time_ms, leat_bytes key);
-/** Warns of a timer that an operator sets for a time in early 1970. */
+/** Sets or cancels a timer of the kind TIMER_EXPIRY. */
+void timer_write_expiry(struct instance *instance, const leat_timer *timer, bool is_set);
+/** Clears task->has_expiries if searches have shown that no such timer is left. */
+void task_update_expiries(struct task *task);
+/** Warns of a timer or an expiry whose time lies in early 1970, or far before its record. */
 void timer_warn_if_early(const struct instance *instance, leat_time_kind kind, int64_t time_ms);
 /** Lowers timer_bound to the time of a timer that was set, unless the bound is earlier. */
 void timer_note_set(struct instance *instance, leat_time_kind kind, int64_t time_ms);

@@ -132,7 +132,17 @@ static void check_lookup(struct planning *planning, uint32_t index, uint32_t inp
                      "\"order\" to let each record wait for its row",
                      findings_name(planning, index));
     }
-    if (flow_scatters_rows(flow) && !flow_has_history(planning, index)) {
+    if (declared->time_use.broadcasts && !flow_has_history(planning, index)) {
+        findings_add(
+            planning, PLAN_NOTE, index, "broadcast",
+            "a record is joined with the row that has arrived by then, which is right for a fixed "
+            "table that is loaded before the first run; if the rows of \"%s\" change, set "
+            "\"timestamp\" on their source, so that each record sees the rows of its time%s",
+            port,
+            flow_scatters_rows(flow) ? ". That also orders the updates of a row, which has a new "
+                                       "key and so comes from several partitions"
+                                     : "");
+    } else if (flow_scatters_rows(flow) && !flow_has_history(planning, index)) {
         findings_add(planning, PLAN_WARNING, index, "mixed_table",
                      "the rows of its input \"%s\" have a new key, so updates of one row come from "
                      "several partitions, and an older one may replace a newer; set \"history\" to "

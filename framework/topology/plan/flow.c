@@ -260,6 +260,7 @@ static void choose_extra_grace(struct planning *planning, uint32_t index)
             *delayed_by = by_feed ? flow->delayed_by : index;
         }
     }
+    waiting->expiry_lag_ms = larger(node->sorted.delay_ms - waiting->extra_grace_ms, 0);
 }
 
 /* ---- What a node sends ---- */

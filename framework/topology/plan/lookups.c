@@ -19,6 +19,8 @@ bool flow_has_history(const struct planning *planning, uint32_t node)
     bool has = false;
     for (uint32_t i = 0; i < declared->input_count; i++) {
         has |= declared->inputs[i].grace_ms >= 0 && declared->inputs[i].grace_ms < INT64_MAX;
+        has |= declared->time_use.broadcasts && !flow_is_sorted(planning, node, i) &&
+               planning->nodes[node].inputs[i].timestamped;
     }
     return has;
 }
@@ -86,7 +88,7 @@ enum graph_table_time flow_table_time(const struct planning *planning, uint32_t 
     /* A row would fire a plugin's timers before their records. One that declares a delay lets its
        records wait for rows, as a join with `wait` does, and needs the table's time for that. */
     if (own->time_use.lookups != 0 && graph_orders_timers(own) &&
-        (own->output_count == 0 || own->outputs[0].delay_ms == 0)) {
+        (own->time_use.broadcasts || own->output_count == 0 || own->outputs[0].delay_ms == 0)) {
         return GRAPH_TABLE_MOVES_NOTHING;
     }
     if (graph->nodes[node].time_use.lookups == 0 || !graph->nodes[node].time_use.expires) {
@@ -115,7 +117,8 @@ bool flow_lags_behind_wait(const struct planning *planning, uint32_t node, uint3
 {
     const struct graph_node *own = &planning->graph->nodes[node];
     int64_t wait_ms = own->output_count == 0 ? 0 : own->outputs[0].delay_ms;
-    return !flow_is_sorted(planning, node, input) && own->time_use.releases && wait_ms > 0 &&
+    return !flow_is_sorted(planning, node, input) && own->time_use.releases &&
+           !own->time_use.broadcasts && wait_ms > 0 &&
            planning->nodes[node].inputs[input].delay_ms >= wait_ms;
 }
 
@@ -138,8 +141,8 @@ struct graph_table_wait flow_table_wait(const struct planning *planning, uint32_
     const struct graph *graph = planning->graph;
     const struct graph_node *own = &graph->nodes[index];
     struct graph_table_wait wait = {0};
-    bool follows_table =
-        graph_has_event_timers(own) && (own->time_use.releases || !own->time_use.expires);
+    bool follows_table = graph_has_event_timers(own) && !own->time_use.broadcasts &&
+                         (own->time_use.releases || !own->time_use.expires);
     if (own->time_use.lookups == 0 || !own->has_store || follows_table) {
         return wait;
     }

@@ -75,6 +75,8 @@ static void keep_node(struct planning *planning, uint32_t index)
     planning->graph->nodes[index].table_time = flow_table_time(planning, index);
     planning->graph->nodes[index].needs_order = node->ordered_for != GRAPH_NONE;
     kept->tolerated_ms = find_tolerated(planning, index);
+    planning->graph->nodes[index].keeps_versions =
+        planning->graph->nodes[index].time_use.broadcasts && flow_has_history(planning, index);
     kept->inputs = memory_allocate((node->input_count + 1) * sizeof *kept->inputs);
     for (uint32_t i = 0; i < node->input_count; i++) {
         const struct flow *flow = &node->inputs[i];

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Plan parts: expands `where`, `by`, `having` and `select` of each node into parts (config.h). */
+#include "topology/config/keys.h"
 #include "topology/config/tree.h"
 #include "topology/plan.h"
 #include "topology/plan/flow.h"
@@ -140,6 +141,61 @@ static const struct config_repartition *add_repartition(struct config *config,
     return repartition;
 }
 
+static bool is_name_taken(const struct config *config, const char *name)
+{
+    bool taken = false;
+    for (size_t i = 0; i < config->source_count; i++) {
+        taken |= strcmp(config->sources[i].name, name) == 0;
+    }
+    for (size_t i = 0; i < config->operator_count; i++) {
+        taken |= strcmp(config->operators[i].name, name) == 0;
+    }
+    for (size_t i = 0; i < config->repartition_count; i++) {
+        taken |= strcmp(config->repartitions[i].name, name) == 0;
+    }
+    for (size_t i = 0; i < config->sink_count; i++) {
+        taken |= strcmp(config->sinks[i].name, name) == 0;
+    }
+    return taken;
+}
+
+/* Adds the repartition that sends an input to all tasks, if it is a keyed operator's table. */
+static enum status add_broadcast(struct config *config, const struct config_operator *node,
+                                 const struct declared *declared, struct config_input *input,
+                                 struct error *error)
+{
+    if (!declared->time_use.broadcasts || input->port == NULL ||
+        !is_table_input(declared, input->port)) {
+        return STATUS_OK;
+    }
+    const struct config_clause *by = clause_for(&node->by, input->port);
+    const char *name = config_format(config->arena, "%s_broadcast", node->name);
+    if (by != NULL) {
+        return place_error(
+            by->given.place, error,
+            "expected no \"by\" on input \"%s\", since it is broadcast to all tasks; remove it. If "
+            "its rows need a key, give them one in a node before",
+            input->port);
+    }
+    if (is_name_taken(config, name) || strlen(name) > CONFIG_NAME_SIZE) {
+        return place_error(node->place, error,
+                           "expected the name \"%.120s\" of its repartition to be free, and to "
+                           "have at most %d characters; rename the node",
+                           name, CONFIG_NAME_SIZE);
+    }
+    struct config_repartition *repartition = &config->repartitions[config->repartition_count++];
+    *repartition = (struct config_repartition){
+        .name = name,
+        .topic = config_format(config->arena, "%s-%s-repartition",
+                               config->application ? config->application : "", name),
+        .partition = CONFIG_PARTITION_ALL,
+        .partitioner = LEAT_PARTITIONER_MURMUR2,
+        .place = node->place,
+        .owner = node};
+    input->repartition = repartition;
+    return STATUS_OK;
+}
+
 /* Adds a parameter that lists the name and the text of each field that has this use. */
 static void list_fields(const struct config *config, struct config_operator *part, const char *name,
                         const struct declared *declared, enum leat_field_use use)
@@ -253,9 +309,11 @@ static void list_steps(struct arena *arena, struct config_operator *node)
             node->steps[node->step_count++] =
                 (struct config_step){.kind = "rows", .rows = input->rows};
         }
-        if (by != NULL) {
-            node->steps[node->step_count++] = (struct config_step){
-                .kind = "repartition", .port = by->port, .repartition = input->repartition};
+        if (input->repartition != NULL) {
+            node->steps[node->step_count++] =
+                (struct config_step){.kind = "repartition",
+                                     .port = by != NULL ? by->port : input->port,
+                                     .repartition = input->repartition};
         }
     }
     add_clause_step(node, node->having.items);
@@ -275,9 +333,12 @@ static enum status expand_node(struct config *config, struct config_operator *no
     }
     for (size_t i = 0; i < node->input_count; i++) {
         expand_input(config, node, declared, &node->inputs[i]);
+        status = status == STATUS_OK
+                     ? add_broadcast(config, node, declared, &node->inputs[i], error)
+                     : status;
     }
     list_steps(config->arena, node);
-    return STATUS_OK;
+    return status;
 }
 
 /* It is a node of its own, since a sink has no parts. No name in a file has a slash. */
