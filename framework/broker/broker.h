@@ -218,6 +218,9 @@ struct broker_ops {
     enum status (*check_cluster)(struct broker *, struct error *); /* NULL: nothing to check */
     enum status (*committed_unstable)(struct broker *, const char *group, struct broker_offset *,
                                       size_t count, int64_t timeout_ms, struct error *);
+    enum status (*committed_stable)(struct broker *, const char *group, struct broker_offset *,
+                                    size_t count, int64_t timeout_ms,
+                                    struct error *); /* NULL: offsets are always stable */
     enum status (*group)(struct broker *, const char *group, struct arena *,
                          const struct broker_member **, size_t *count, struct error *);
     enum status (*group_offsets)(struct broker *, const char *group, struct arena *,
@@ -409,6 +412,15 @@ static inline enum status broker_committed_unstable(struct broker *broker, const
 {
     ensure(count > 0); /* what each broker relies on */
     return broker->ops->committed_unstable(broker, group, offsets, count, timeout_ms, error);
+}
+/** As consumer_committed, without joining the group. */
+static inline enum status broker_committed_stable(struct broker *broker, const char *group,
+                                                  struct broker_offset *offsets, size_t count,
+                                                  int64_t timeout_ms, struct error *error)
+{
+    return broker->ops->committed_stable != NULL
+               ? broker->ops->committed_stable(broker, group, offsets, count, timeout_ms, error)
+               : broker_committed_unstable(broker, group, offsets, count, timeout_ms, error);
 }
 /** The members of a group, in the arena; none if there is no such group. One that was killed, or a
  * static one that stopped, stays for its session time-out. In a rebalance none has partitions. */

@@ -48,6 +48,7 @@ struct worker_options {
     struct open_stores *stores;  /* of the process; NULL: no stores are listed */
     struct standby *standby;     /* of the process; NULL: it keeps no copies. It needs `stores`. */
     struct tap *tap;             /* tap.h; NULL in all but `topology try` */
+    struct pause_watch *pause;   /* of the process (pause.h); NULL: the worker never pauses */
     struct clock *clock;
     struct threads *threads; /* NULL if the broker answers at once, as the embedded one does. */
     uint64_t seed;

@@ -172,18 +172,37 @@ static enum status joined_stable_ends(struct broker *broker,
 
 /* ---- Groups, which know only the stand-ins ---- */
 
-static enum status joined_committed_unstable(struct broker *broker, const char *group,
-                                             struct broker_offset *offsets, size_t count,
-                                             int64_t timeout_ms, struct error *error)
+typedef enum status ask_committed(struct broker *, const char *group, struct broker_offset *,
+                                  size_t count, int64_t timeout_ms, struct error *);
+
+static enum status ask_home_group(ask_committed *ask, struct broker *broker, const char *group,
+                                  struct broker_offset *offsets, size_t count, int64_t timeout_ms,
+                                  struct error *error)
 {
     AUTO_FREE struct broker_offset *stored =
         offsets_to_stand_ins(joined_of(broker), offsets, count);
-    TRY(broker_committed_unstable(home_of(broker), group, stored, count, timeout_ms, error));
+    TRY(ask(home_of(broker), group, stored, count, timeout_ms, error));
     for (size_t i = 0; i < count; i++) {
         struct error ignored; /* The caller only looks at the offsets. */
         (void)offset_from_stand_in(joined_of(broker), &offsets[i], &stored[i], &ignored);
     }
     return STATUS_OK;
+}
+
+static enum status joined_committed_unstable(struct broker *broker, const char *group,
+                                             struct broker_offset *offsets, size_t count,
+                                             int64_t timeout_ms, struct error *error)
+{
+    return ask_home_group(broker_committed_unstable, broker, group, offsets, count, timeout_ms,
+                          error);
+}
+
+static enum status joined_committed_stable(struct broker *broker, const char *group,
+                                           struct broker_offset *offsets, size_t count,
+                                           int64_t timeout_ms, struct error *error)
+{
+    return ask_home_group(broker_committed_stable, broker, group, offsets, count, timeout_ms,
+                          error);
 }
 
 static enum status joined_group(struct broker *broker, const char *group, struct arena *arena,
@@ -270,6 +289,7 @@ static const struct broker_ops joined_ops = {
     .log_ends = joined_log_ends,
     .stable_ends = joined_stable_ends,
     .committed_unstable = joined_committed_unstable,
+    .committed_stable = joined_committed_stable,
     .group = joined_group,
     .group_offsets = joined_group_offsets,
     .set_offsets = joined_set_offsets,

@@ -101,6 +101,7 @@ static const struct broker_ops kafka_ops = {
     .delete_records = kafka_delete_records,
     .group_offsets = kafka_group_offsets,
     .committed_unstable = kafka_committed_unstable,
+    .committed_stable = kafka_committed_stable,
     .group = kafka_group,
     .set_offsets = kafka_set_offsets,
     .offset_at = kafka_offset_at,

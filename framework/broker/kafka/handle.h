@@ -203,6 +203,8 @@ enum status kafka_stable_ends(struct broker *, const struct broker_partition *, 
 enum status kafka_log_range(struct broker *, const char *, int32_t, int64_t *, int64_t *,
                             struct error *);
 enum status kafka_delete_records(struct broker *, const char *, int32_t, int64_t, struct error *);
+enum status kafka_committed_stable(struct broker *, const char *, struct broker_offset *, size_t,
+                                   int64_t, struct error *);
 enum status kafka_committed_unstable(struct broker *, const char *, struct broker_offset *, size_t,
                                      int64_t, struct error *);
 enum status kafka_group(struct broker *, const char *, struct arena *,

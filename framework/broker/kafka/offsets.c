@@ -263,13 +263,14 @@ static bool is_refused(struct kafka_shared *shared)
 }
 
 /* rd_kafka_ListConsumerGroupOffsets is not used here: each time-out costs a handle (members.c). */
-enum status kafka_committed_unstable(struct broker *base, const char *group,
-                                     struct broker_offset *offsets, size_t count,
-                                     int64_t timeout_ms, struct error *error)
+static enum status ask_committed(bool stable, struct broker *base, const char *group,
+                                 struct broker_offset *offsets, size_t count, int64_t timeout_ms,
+                                 struct error *error)
 {
     ensure(group != NULL && count > 0);
     AUTO(kafka_shared_release) struct kafka_shared *shared = NULL;
-    TRY(kafka_shared_get(kafka_of(base), group, &shared, error));
+    TRY(stable ? kafka_shared_get_stable(kafka_of(base), group, &shared, error)
+               : kafka_shared_get(kafka_of(base), group, &shared, error));
     AUTO(kafka_list_finish)
     rd_kafka_topic_partition_list_t *list = kafka_offset_list(offsets, count);
     rd_kafka_resp_err_t code =
@@ -281,4 +282,18 @@ enum status kafka_committed_unstable(struct broker *base, const char *group,
     TRY(kafka_status(error, code, NULL, "%s", what));
     atomic_store(&shared->refused, false);
     return kafka_offsets_read(offsets, count, list, what, error);
+}
+
+enum status kafka_committed_unstable(struct broker *broker, const char *group,
+                                     struct broker_offset *offsets, size_t count,
+                                     int64_t timeout_ms, struct error *error)
+{
+    return ask_committed(false, broker, group, offsets, count, timeout_ms, error);
+}
+
+enum status kafka_committed_stable(struct broker *broker, const char *group,
+                                   struct broker_offset *offsets, size_t count, int64_t timeout_ms,
+                                   struct error *error)
+{
+    return ask_committed(true, broker, group, offsets, count, timeout_ms, error);
 }

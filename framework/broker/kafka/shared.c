@@ -63,6 +63,12 @@ enum status kafka_shared_get(struct broker_kafka *broker, const char *group,
     return get(broker, group, KAFKA_SEES_ALL, out, error);
 }
 
+enum status kafka_shared_get_stable(struct broker_kafka *broker, const char *group,
+                                    struct kafka_shared **out, struct error *error)
+{
+    return get(broker, group, KAFKA_SEES_COMMITTED, out, error);
+}
+
 enum status kafka_shared_get_reader(struct broker_kafka *broker, enum kafka_shared_kind kind,
                                     struct kafka_shared **out, struct error *error)
 {

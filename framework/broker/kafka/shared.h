@@ -29,6 +29,9 @@ struct kafka_shared {
  *  after the question. */
 enum status kafka_shared_get(struct broker_kafka *broker, const char *group,
                              struct kafka_shared **out, struct error *error);
+/** The same for a `read_committed` handle, whose OffsetFetch has RequireStable (KIP-447). */
+enum status kafka_shared_get_stable(struct broker_kafka *broker, const char *group,
+                                    struct kafka_shared **out, struct error *error);
 /** The same for a handle without a group. */
 enum status kafka_shared_get_reader(struct broker_kafka *broker, enum kafka_shared_kind kind,
                                     struct kafka_shared **out, struct error *error);
