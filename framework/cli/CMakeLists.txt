@@ -17,6 +17,7 @@ add_executable(topology
         resume/rotated_name.c resume/succession.c
     run/outlets.c run/run.c
     spool/external_sort.c spool/spool.c spool/spooled_record.c
+    sql_wording/job_names.c sql_wording/phrase_table.c sql_wording/phrases.c sql_wording/quotations.c sql_wording/sql_wording.c
     stores/state.c stores/state_save.c stores/state_tasks.c
     test/case_run.c test/case_steps.c test/static_watch.c test/test.c
     topics/consume.c topics/csv_output.c topics/declared_input.c topics/input_options.c topics/produce.c topics/produce_input.c

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Command config: the topology file, the broker, the options and the failures that commands share.
  * See cli.h. */
+#include "base/wording.h"
 #include "cli/command_line.h"
+#include "cli/sql_wording/sql_wording.h"
 #include "cli/topic_lists.h"
 #include "task/program.h"
 
@@ -33,6 +35,7 @@ static enum status load(const struct command_line *line, size_t index, struct er
                                          .mistakes = mistakes};
     enum status status = config_load_for_try(file, &overrides, mode, config, error);
     free(sets);
+    sql_wording_begin(file, status == STATUS_OK ? *config : NULL);
     return status;
 }
 
@@ -119,7 +122,8 @@ void command_print_json(json_t *json)
 
 int command_failed(const struct error *error)
 {
-    (void)fprintf(stderr, "topology: %s\n", error->text);
+    AUTO_FREE char *shown = wording_of(error->text);
+    (void)fprintf(stderr, "topology: %s\n", shown);
     return command_exit_code(error);
 }
 

@@ -2,6 +2,7 @@
 #include "engine/process.h"
 
 #include "base/log.h"
+#include "base/wording.h"
 #include "engine/batches.h"
 #include "engine/time/headers.h"
 #include "engine/time/watermark.h"
@@ -11,7 +12,6 @@
 #include "task/source_fields.h"
 #include "task/time/closing.h"
 #include "task/time/scheduler.h"
-#include "topology/config/sql.h"
 #include "topology/source_time.h"
 
 #include <inttypes.h>
@@ -121,22 +121,16 @@ static const char *other_policy(const struct config *config, const struct config
     return any ? "; that of an operator or a sink does not cover this" : "";
 }
 
-/* Adds the place and the cures to the error of a record that stops the run. A job in SQL casts each
-   use of a column to its declared type, so no expression in a query can prevent that failure. */
+/* Adds the place and the cures to the error of a record that stops the run. */
 static enum status explain_stop(const struct config *config, const struct config_operator *failed,
                                 const char *place, const struct error *why, struct error *error)
 {
-    if (config_is_sql(config->file) && config->on_error == CONFIG_ON_ERROR_FAIL && failed != NULL) {
-        return error_set(error, STATUS_FATAL, ERROR_OPERATOR,
-                         "%s: %.250s; if a value does not fit a source's column, first declare "
-                         "that column as TEXT; to go on without such records write SET on_error = "
-                         "'skip'",
-                         place, why->text);
-    }
+    AUTO_FREE char *cause = wording_of(why->text); /* A text that is cut may not be translated. */
+    int most = config->sql != NULL ? 330 : 250;    /* The fix is shorter in SQL. */
     return error_set(error, STATUS_FATAL, ERROR_OPERATOR,
-                     "%s: %.250s; to go on without such records set \"on_error\" to \"skip\" or "
+                     "%s: %.*s; to go on without such records set \"on_error\" to \"skip\" or "
                      "\"dead_letter\" %s%s%s%s",
-                     place, why->text, failed == NULL ? "in the topology file" : "on operator \"",
+                     place, most, cause, failed == NULL ? "in the topology file" : "on operator \"",
                      failed == NULL ? "" : failed->name, failed == NULL ? "" : "\"",
                      other_policy(config, failed));
 }

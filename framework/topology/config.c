@@ -3,6 +3,7 @@
 
 #include "topology/config/read.h"
 #include "topology/config/sql.h"
+#include "topology/config/write.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -257,7 +258,8 @@ enum status config_load_for_try(const char *file, const struct config_overrides 
     return status;
 }
 
-enum status config_compile(const char *file, char **json, struct error *error)
+enum status config_compile(const char *file, const struct config_overrides *overrides, char **json,
+                           struct error *error)
 {
     if (!config_is_sql(file)) {
         return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
@@ -275,7 +277,11 @@ enum status config_compile(const char *file, char **json, struct error *error)
         status = config_read_sql(&reader, (struct bytes){text.data, text.size}, &compiled, &facts,
                                  error);
     }
-    *json = status == STATUS_OK ? memory_text(compiled) : NULL;
+    status = status == STATUS_OK ? config_apply(&reader, overrides, error) : status;
+    bool is_changed = overrides->broker != NULL || overrides->set_count > 0;
+    *json = status != STATUS_OK ? NULL
+            : is_changed        ? config_write(reader.root)
+                                : memory_text(compiled);
     arena_finish(&arena);
     buffer_finish(&text);
     return status;

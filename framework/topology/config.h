@@ -352,7 +352,8 @@ enum status config_parse(const char *text, size_t size, const char *file,
                          struct error *error);
 /** Sets `*json` to the topology file that a job in SQL stands for. Free it. Its keys are not
  *  checked, so it needs neither variables nor secrets. */
-enum status config_compile(const char *file, char **json, struct error *error);
+enum status config_compile(const char *file, const struct config_overrides *overrides, char **json,
+                           struct error *error);
 /** Makes a second config from what this one was made of, whatever has become of the file. */
 enum status config_parse_again(const struct config *config, struct config **again,
                                struct error *error);

@@ -6,6 +6,12 @@
 
 #include "record/extensions/sql_job.h"
 
+/** What the user has written for a piece of generated SQL, which a message may quote. */
+struct sql_spelling {
+    const struct sql_spelling *next;
+    const char *view, *generated, *written;
+};
+
 /** A note or warning on a job that may be right, so it passes `check --strict`. */
 struct sql_message {
     struct sql_message *next;
@@ -25,6 +31,7 @@ struct sql_dependent {
 
 struct sql_facts {
     const struct sql_dependent *dependents;
+    const struct sql_spelling *spellings;
     struct sql_message *messages;
 };
 

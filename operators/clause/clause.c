@@ -61,7 +61,9 @@ static leat_status check_by(const struct clause *clause, leat_context *ctx)
             return leat_fail(ctx, LEAT_ERR_FATAL,
                              "by: \"%.100s\" reads more than the key, but this input is a table, "
                              "and the tombstone that deletes a row has only its key; write key or "
-                             "key.NAME, or give the rows this key in a node before",
+                             "key.NAME. To join by a field, make this the left input of "
+                             "join_tables, and name the field in its parameter key; or group the "
+                             "rows by it first, with aggregate and \"table\": true",
                              leat_param_item(ctx, "by", i));
         }
     }

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # The fuzzer links the same objects as the plugin.
 add_library(operators_sql_job OBJECT compiler.c declared_rows.c document.c dry_run.c from.c groups.c infer.c joins.c memory.c names.c narrow.c
-    over.c parse_queries.c parse_statements.c print.c ranks.c relation.c select.c statements.c
+    over.c parse_queries.c parse_statements.c print.c ranks.c relation.c select.c spellings.c statements.c
     table_joins.c table_keys.c types.c window_joins.c)
 target_sources(operators_sql_job PRIVATE dependencies.c dialect.c foreign_syntax.c lineage.c messages.c updates.c)
 set_target_properties(operators_sql_job PROPERTIES POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden)
@@ -10,7 +10,7 @@ leat_add_operator(sql_job $<TARGET_OBJECTS:operators_sql_job>)
 set_target_properties(sql_job PROPERTIES LINKER_LANGUAGE C)
 target_link_libraries(sql_job PRIVATE operators_sql)
 if(LEAT_TESTS)
-    foreach(test carried dialect edits keys messages queries refusals rows stale)
+    foreach(test advice carried dialect edits keys messages queries refusals rows stale)
         leat_add_script_test(sql_job_${test} LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_${test}.py")
     endforeach()
 endif()

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "dry_run.h"
 
+#include "messages.h"
+#include "spellings.h"
 #include "sql_base/statement.h"
 
 #include <string.h>
@@ -91,9 +93,34 @@ _Noreturn static void explain(const struct scope *scope, const struct node *node
     refuse(tree, node->text.data, "%s", message);
 }
 
+/* The cast to the column's own type comes first. After it, these casts cannot give NULL. */
+static void note_try_casts(const struct scope *scope, const struct node *node)
+{
+    if (scope_column(scope, node) != NULL) {
+        return;
+    }
+    const struct nodes operands = print_operands(scope->job->tree, node);
+    if (node->type == NODE_CAST && node->cast->tries && node->children[0]->type == NODE_NAME) {
+        const struct type *from = infer_type(scope, node->children[0]),
+                          *to = type_of_cast(node->cast);
+        if ((type_is_number(from) && to->kind == TYPE_DOUBLE) ||
+            (from->kind == to->kind && from->kind != TYPE_TEXT && from->kind != TYPE_JSON &&
+             (to->kind != TYPE_DECIMAL || node->cast->precision < 0))) {
+            job_note(scope->job, node->text.data,
+                     "a value that does not fit the declared type of %s fails the record before "
+                     "TRY_CAST gets it; if there are such values, declare the column as TEXT",
+                     sql_quote(node->children[0]->text).text);
+        }
+    }
+    for (int i = 0; i < operands.count; i++) {
+        note_try_casts(scope, operands.items[i]);
+    }
+}
+
 void dry_run_expression(const struct scope *scope, const struct node *node, const char *sql)
 {
     struct job *job = scope->job;
+    spellings_tell(scope, node);
     if (node->count == 0 || scope_column(scope, node) != NULL) {
         return;
     }
@@ -103,6 +130,9 @@ void dry_run_expression(const struct scope *scope, const struct node *node, cons
     const char *error = *passed >= size ? NULL : find_error(job, sql);
     if (error != NULL) {
         explain(scope, find_cause(scope, node, error), error);
+    }
+    if (*passed < size) {
+        note_try_casts(scope, node);
     }
     *passed = *passed > size ? *passed : size;
 }

@@ -107,6 +107,7 @@ struct job {
     LIST(struct dependent) dependents; /* These belong to dependencies.c. */
     const struct leat_user_functions *functions;
     struct dry_run *dry_run; /* It is NULL until an expression needs it. */
+    uint8_t *spelled_sizes;  /* Private to spellings.c. */
     struct leat_sql_job *host;
     bool has_dead_letters;
     bool has_dialect, is_standard; /* SET dialect gives these. */

@@ -40,7 +40,7 @@ class Messages(harness.TestCase):
                                        "CREATE SINK out FROM v;")
         self.job.create_topics()
         self.job.produce("s", [{"key": None, "value": {"t": f"2024-05-01T{time}:00"}} for time in ("10:00", "08:59")])
-        self.assertRegex(self.job.run(), r"an interval of \w+ in the source's WATERMARK would have kept it")
+        self.assertRegex(self.job.run(), r"INTERVAL '\d+' \w+ in the WATERMARK of source \"s\" would have kept it")
 
     def test_each_command_gives_an_error_of_init_its_place(self):
         for statement, said in [
@@ -55,10 +55,13 @@ class Messages(harness.TestCase):
                     self.assertIn(f"job.sql:{said}", error)
                     self.assertNotIn("value.", error)
 
-    def test_compile_refuses_the_options_that_it_cannot_apply(self):
+    def test_compile_writes_its_options_into_the_json(self):
         self.job.write_file("job.sql", SOURCES)
-        for option in "--set=workers=2", "--broker=local:other":
-            self.assertIn("write SET PATH = VALUE", self.job.call("compile", option, code=2).stderr)
+        expected = json.loads(self.job.call("compile").stdout) | {"workers": 2, "broker": {"kind": "local", "directory": "$${b}"}}
+        expected["sources"]["s"]["topic"] = "7"
+        compiled = self.job.call("compile", "--set=workers=2", "--set=sources.s.topic=7", "--broker=local:${b}").stdout
+        self.assertEqual(json.loads(compiled), expected)
+        self.assertIn("--set sources.s.idle", self.job.call("compile", "--set=sources.s.idle=x", code=2).stderr)
 
     def test_the_input_of_an_operator_may_be_a_variable(self):
         self.job.write_file("job.sql", SOURCES + """CREATE OPERATOR v (k TEXT)

@@ -39,6 +39,13 @@ static void refuse(struct leat_sql_job *job, size_t offset, const char *text)
     host->has_error = true;
 }
 
+static void spell(struct leat_sql_job *job, const char *view, const char *generated,
+                  const char *written)
+{
+    (void)job;
+    ensure(view != NULL && generated != NULL && written != NULL);
+}
+
 static void tell(struct leat_sql_job *job, size_t offset, bool is_warning, const char *statement,
                  const char *text)
 {
@@ -68,7 +75,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     ensure(text != NULL);
     struct host host = {{text, "job", add_directory, load_functions, .refuse = refuse,
                          .add_line = add_line, .expand = expand,
-                         .add_dependencies = add_dependencies, .tell = tell},
+                         .add_dependencies = add_dependencies, .spell = spell, .tell = tell},
                         strlen(text)};
     leat_sql_job_compile_1(&host.job);
     ensure(host.has_error != host.has_line);

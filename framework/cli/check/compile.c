@@ -23,13 +23,15 @@ static int run_compile(const struct command_line *line)
 {
     struct error error;
     AUTO_FREE char *json = NULL;
-    if (command_option_at(line, "set", 0) != NULL || command_option(line, "broker") != NULL) {
-        return command_usage(line,
-                             "compile takes neither --set nor --broker; write SET PATH = VALUE "
-                             "in the file, or give the option to the command that reads the JSON");
+    AUTO(buffer_finish) struct buffer sets = {0};
+    struct config_overrides overrides = {command_option(line, "broker")};
+    for (const char *set; (set = command_option_at(line, "set", overrides.set_count)) != NULL;
+         overrides.set_count++) {
+        buffer_append(&sets, (const void *)&set, sizeof set);
     }
+    overrides.sets = (const char *const *)(void *)sets.data;
     /* Variables stay in the JSON, and may have no values here. */
-    if (config_compile(command_argument(line, 0), &json, &error) != STATUS_OK ||
+    if (config_compile(command_argument(line, 0), &overrides, &json, &error) != STATUS_OK ||
         (strstr(json, "${") == NULL && check_nodes(line, &error) != STATUS_OK)) {
         return command_failed(&error);
     }

@@ -5,6 +5,7 @@
  */
 #include "cli/check/describe.h"
 
+#include "base/wording.h"
 #include "cli/cli.h"
 #include "cli/text.h"
 #include "plugin/parameter_secrets.h"
@@ -146,6 +147,12 @@ json_t *describe_text(const char *text)
     return json;
 }
 
+json_t *describe_message(const char *message)
+{
+    AUTO_FREE char *shown = wording_of(message);
+    return describe_text(shown);
+}
+
 json_t *describe_sql_notes(const struct config *config)
 {
     json_t *notes = json_array();
@@ -168,7 +175,7 @@ json_t *describe_notes(const struct program *program)
                              ? memory_text(note->text)
                              : memory_format("node \"%s\": %s",
                                              program->graph->nodes[note->node].name, note->text);
-            (void)json_array_append_new(notes, describe_text(line));
+            (void)json_array_append_new(notes, describe_message(line));
             free(line);
         }
     }

@@ -51,6 +51,9 @@ struct leat_sql_job {
      *  first. */
     void (*add_dependencies)(struct leat_sql_job *job, const char *node,
                              const struct leat_sql_dependency *items, size_t count);
+    /** Takes what the user has written for a piece of a view's generated SQL, for messages. */
+    void (*spell)(struct leat_sql_job *job, const char *view, const char *generated,
+                  const char *written);
     /** Takes a note or a warning on the statement of that name. The host drops repeated ones. */
     void (*tell)(struct leat_sql_job *job, size_t offset, bool is_warning, const char *statement,
                  const char *text);

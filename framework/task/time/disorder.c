@@ -174,14 +174,18 @@ static bool goes_back(struct disorder *disorder, const struct last_record *last,
 }
 
 /* Warns that two records of a key have one timestamp, and come from different partitions. */
-static void warn_equal(const struct disorder *disorder, const struct last_record *now)
+static void warn_equal(const struct disorder *disorder, const struct last_record *now,
+                       bool in_one_topic)
 {
+    const char *places = in_one_topic ? "partitions" : "topics";
     warnings_once(
         disorder->warnings, disorder->node->name, "equal timestamps",
-        "two records of a key have the timestamp %" PRId64 " in different partitions, so "
-        "the partitions decide their order; set \"timestamp\" of source \"%s\" to a field "
-        "that tells them apart, or give the records of a key one partition, as produce --key does",
-        now->timestamp_ms, source_name(disorder->graph, now->source));
+        "two records of a key have the timestamp %" PRId64
+        " in different %s, so the %s decide their order; set \"timestamp\" of source \"%s\" to a "
+        "field "
+        "that tells them apart%s",
+        now->timestamp_ms, places, places, source_name(disorder->graph, now->source),
+        in_one_topic ? ", or give the records of a key one partition, as produce --key does" : "");
 }
 
 /* A user's plugin may join its inputs in any way, so they share their keys. */
@@ -281,7 +285,7 @@ bool disorder_take(struct disorder *disorder, struct leat_shared_picks *shared,
         if (other_partition && last.input == now.input && !disorder->warned_equal &&
             last.value_hash != now.value_hash) {
             disorder->warned_equal = true;
-            warn_equal(disorder, &now);
+            warn_equal(disorder, &now, last.source.topic == now.source.topic);
         }
         return false;
     }

@@ -206,13 +206,9 @@ static void append_needed_grace(struct buffer *text, const struct graph_node *no
                                 int64_t grace_ms, bool end)
 {
     bool looks_up = node->time_use.lookups != 0;
-    bool is_sql = node->place->view != NULL;
-    buffer_format(text, ", and %s",
-                  is_sql     ? "an interval of "
-                  : looks_up ? "\"history\": \""
-                             : "\"grace\": \"");
+    buffer_format(text, ", and \"%s\": \"", looks_up ? "history" : "grace");
     append_duration(text, grace_ms);
-    buffer_format(text, "%s would have kept it", is_sql ? " in the source's WATERMARK" : "\"");
+    buffer_append_text(text, "\" would have kept it");
     if (end && !looks_up) {
         buffer_append_text(text, ", unless an earlier --close-windows had closed its window");
     }
@@ -342,13 +338,12 @@ static void append_wait(const struct graph *graph, uint32_t index, const char *w
 static void append_idle(const struct graph *graph, uint32_t index, int64_t pause_ms,
                         struct buffer *text)
 {
-    bool is_sql = graph->nodes[index].place->view != NULL;
     char idle[DURATION_TEXT_SIZE];
     value_print_duration(round_duration_above(pause_ms), idle);
     if (pause_ms >= CONFIG_IDLE_LIMIT_MS) {
         buffer_append_text(text, "\"idle\" above the longest pause of ");
     } else {
-        buffer_format(text, is_sql ? "idle = '%s' in the WITH of " : "\"idle\": \"%s\" on ", idle);
+        buffer_format(text, "\"idle\": \"%s\" on ", idle);
     }
     append_table_source(graph, index, text);
 }

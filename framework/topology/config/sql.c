@@ -100,6 +100,18 @@ static void refuse(struct leat_sql_job *job, size_t offset, const char *text)
     (void)error_collect(reader->mistakes, STATUS_BAD_CONFIG, &error);
 }
 
+static void spell(struct leat_sql_job *job, const char *view, const char *generated,
+                  const char *written)
+{
+    const struct compilation *compilation = (struct compilation *)job;
+    struct arena *arena = compilation->reader->arena;
+    const struct sql_spelling spelling = {compilation->facts->spellings,
+                                          config_copy(arena, view, strlen(view)),
+                                          config_copy(arena, generated, strlen(generated)),
+                                          config_copy(arena, written, strlen(written))};
+    compilation->facts->spellings = arena_copy(arena, &spelling, sizeof spelling);
+}
+
 static void tell(struct leat_sql_job *job, size_t offset, bool is_warning, const char *statement,
                  const char *text)
 {
@@ -290,7 +302,7 @@ enum status config_read_sql(const struct config_reader *reader, struct bytes sql
     struct compilation compilation = {
         {text + skipped, config_copy(reader->arena, name, strlen(name) - strlen(ending)),
          add_directory, load_functions, .refuse = refuse, .add_line = add_line, .expand = expand,
-         .add_dependencies = add_dependencies, .tell = tell},
+         .add_dependencies = add_dependencies, .spell = spell, .tell = tell},
         reader,
         .facts = *facts,
         .positions = list_positions(text + skipped, sql.size - skipped)};

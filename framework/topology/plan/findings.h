@@ -54,7 +54,5 @@ void findings_on_table_routes(struct planning *planning, uint32_t node);
 void findings_on_table_time(struct planning *planning);
 /** plan/quiet.c */
 void findings_on_quiet_partitions(struct planning *planning);
-/** plan/sql_fixes.c. It comes after all others. */
-void findings_fix_in_sql(struct planning *planning);
 
 #endif

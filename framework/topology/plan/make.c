@@ -178,7 +178,6 @@ enum status plan_make(struct graph *graph, const struct declared *declared, stru
     findings_on_zones(&planning);
     findings_on_table_time(&planning);
     findings_on_quiet_partitions(&planning);
-    findings_fix_in_sql(&planning);
     flow_finish(&planning);
     graph_plan_time(graph);
     return status == STATUS_OK ? queries_plan(graph, declared, error) : status;
