@@ -54,6 +54,8 @@ class Relation:
     name: str = ""
     construct: str = "source"
     inputs: tuple = ()
+    options: tuple = ()  # A source has these in WITH,
+    flaws: tuple = ()  # and these keys of producers.WARNINGS.
     records: list = dataclasses.field(default_factory=list)
     disorder: int = 0  # in seconds
     is_early: bool = False  # All records of this table come before those of the streams.

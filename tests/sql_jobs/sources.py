@@ -9,6 +9,7 @@ import itertools
 import json
 
 import connector
+import producers
 from relations import BOOLEAN, DECIMAL, DOUBLE, INT, INTS, NAMES, TEXT, TEXTS, TIMESTAMP, Column, Relation, interval, quoted
 
 START = datetime.datetime(2024, 5, 1, 9)
@@ -87,6 +88,7 @@ def draw_source(chance, name, values, is_table, has_connector):
         source.records = connector.send(chance, list(with_keys(chance, source)), source.is_debezium)
     elif is_table:
         source.records = as_changes(chance, source)
+    producers.vary(source)
     return source
 
 
@@ -97,8 +99,8 @@ def declaration(source):
     if time := source.with_role("time"):
         name = quoted(time.name)
         items.append(f"WATERMARK FOR {name} AS {name}" + f" - {interval(source.disorder)}" * (source.disorder > 0))
-    options = " WITH (format.unwrap = 'debezium')" * source.is_debezium
-    return f"CREATE SOURCE {source.name} ({', '.join(items)}){options};"
+    options = ", ".join(("format.unwrap = 'debezium'",) * source.is_debezium + source.options)
+    return f"CREATE SOURCE {source.name} ({', '.join(items)}){options and f' WITH ({options})'};"
 
 
 def date_of(time_ms):

@@ -16,6 +16,7 @@ import sys
 import draw
 import edits
 import harness
+import producers
 import ways
 from relations import TIMESTAMP
 
@@ -72,9 +73,13 @@ def failure_of(job, program, way, seed, warnings):
     try:
         found, log, pauses = WAYS[way](job, program, random.Random(f"{way} {seed}"))
     except AssertionError as error:
+        if producers.has_wrong_key(job) and "exit code 1," in str(error):
+            return producers.wrong_warning(job, str(error))
         return "\n".join(line for line in str(error).splitlines() if "level=info" not in line)[:1500]
     warnings.update({re.sub(r'"[^"]*"|\d+', "_", line.split("level=warn")[-1])[:140]: seed
                      for line in log.splitlines() if "warn" in line})
+    if (wrong := producers.wrong_warning(job, log)) or producers.has_wrong_key(job):
+        return wrong
     late = [line for line in log.splitlines() if "came too late for" in line]
     for view in job.sinks:
         if (wrong := difference(view, job.rows[view.name], found[view.name])) and not (late and may_miss_rows(view, pauses)):

@@ -14,8 +14,9 @@ from sources import SPAN_SECONDS, START_MS
 
 
 def lines_of(records):
-    return [{"key": record["key"], "value": harness.text_of(record["value"]), "timestamp_ms": record["timestamp_ms"]}
-            for record in records]
+    return [{"key": record.get("sent_key", record["key"]), "value": harness.text_of(value),
+             "timestamp_ms": record["timestamp_ms"]}
+            for record in records for value in (record["value"], *record.get("others", ()))]
 
 
 def with_try(job, program, _):
