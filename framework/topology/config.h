@@ -151,7 +151,8 @@ enum column_kind {
     COLUMN_NUMBER,
     COLUMN_BOOLEAN,
     COLUMN_DATE,
-    COLUMN_TIMESTAMP
+    COLUMN_TIMESTAMP,
+    COLUMN_INSTANT
 };
 
 struct config_column {

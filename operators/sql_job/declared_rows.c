@@ -8,7 +8,9 @@
 static const char *kind_of(const struct type *type)
 {
     if (type_is_time(type)) {
-        return type->kind == TYPE_DATE ? "date" : "timestamp";
+        return type->kind == TYPE_DATE      ? "date"
+               : type->kind == TYPE_INSTANT ? "instant"
+                                            : "timestamp";
     }
     return type_is_number(type)              ? "number"
            : type->kind == TYPE_BOOLEAN      ? "boolean"

@@ -335,6 +335,25 @@ static const char *add_key(struct job *job, const struct job_statement *statemen
     return relation.from;
 }
 
+/* PARTITION BY gets the records of a source unchecked, but a cast may not read their time column.
+ * Returns whether a node was added that takes this column from the record's timestamp. */
+static bool convert_time_column(struct job *job, const struct job_statement *sink,
+                                const struct definition *input, struct relation *records)
+{
+    if (input->statement->time == NULL || !declared_rows_convert_times(job, input)) {
+        return false;
+    }
+    const struct column *time = find_declared(job, records->columns, input->statement->time);
+    if (!type_is_time(time->type) || column_is_timestamp(time)) {
+        return false;
+    }
+    const char *sql = tree_format(job->tree, "epoch_ms(record.timestamp)%s", time->type->cast);
+    (void)relation_select(
+        job, records, job_free_name(job, tree_format(job->tree, "%s__time", sink->name)),
+        tree_format(job->tree, "*, %s", result_sql(job, sql, time->name)), "", sink->at);
+    return true;
+}
+
 static void create_sink(struct job *job, const struct job_statement *statement)
 {
     struct token from = statement->from;
@@ -347,11 +366,10 @@ static void create_sink(struct job *job, const struct job_statement *statement)
     }
     const struct definition *read = job_find(job, name, from.at);
     if (statement->partition != NULL) {
-        input = add_key(job, statement, read->relation, name);
-    }
-    /* PARTITION BY may read a time, which it then needs converted. */
-    if (statement->partition != NULL && !declared_rows_convert_times(job, read)) {
-        declared_rows_except(job, read, input);
+        struct relation records = read->relation;
+        bool has_time_node = convert_time_column(job, statement, read, &records);
+        input = add_key(job, statement, records, name);
+        declared_rows_except(job, read, has_time_node ? records.from : input);
     }
     if (port == NULL) {
         declared_rows_note_sink(job, read, from.at);

@@ -71,6 +71,13 @@ class Shapes(Case):
         self.assertRegex(self.job.check("--strict"), r"declared columns \(id, t\).*SELECT \* FROM s")
         self.assertEqual(self.tried(sql + ALL, records), [[1, "2024-05-01T09:00:00"]])
 
+    def test_partition_by_on_a_source_converts_only_its_time_column(self):
+        sql = """CREATE SOURCE s (t TIMESTAMP, u TIMESTAMP, WATERMARK FOR t AS t) WITH (timestamp_zone = '+02:00');
+                 CREATE SINK out FROM s PARTITION BY HOUR(t) || '-' || HOUR(u);"""
+        self.tried(sql, [(None, {"t": "2024-05-01 09:00", "u": "2024-05-01 09:00"})])
+        self.assertEqual([(result["key"], result["value"]) for result in self.results],
+                         [("7-9", {"t": "2024-05-01T07:00:00", "u": "2024-05-01 09:00"})])
+
 
 class Keys(Case):
     def test_a_key_may_have_any_spelling_and_gives_a_missing_column(self):
@@ -127,12 +134,12 @@ class Times(Case):
                 self.assertEqual((self.tried(sql, [(None, value)]), self.warnings), ([row], ""))
 
     def test_nested_times_are_converted_and_the_note_gives_the_local_time(self):
-        sql = """CREATE SOURCE s (d DATE, "a.b" ROW<t TIMESTAMP, l ARRAY<TIMESTAMP>>, x TIMESTAMP, WATERMARK FOR d AS d)
+        sql = """CREATE SOURCE s (d DATE, "a.b" ROW<t TIMESTAMPTZ, l ARRAY<TIMESTAMP>>, x TIMESTAMP, WATERMARK FOR d AS d)
                  WITH (timestamp_zone = 'Asia/Tokyo'); CREATE VIEW v AS SELECT {} FROM s;""" + SINK
         records = [(None, {"d": "2026-03-01", "a.b": {"t": "2026-03-01 10:00", "l": [None, "2026-03-01"]},
                            "x": "2026-03-01 05:00"})]
         self.assertEqual(self.tried(sql.format('d, "a.b"'), records),
-                         [["2026-03-01", {"t": "2026-03-01T01:00:00", "l": [None, "2026-02-28T15:00:00"]}]])
+                         [["2026-03-01", {"t": "2026-03-01T01:00:00Z", "l": [None, "2026-02-28T15:00:00"]}]])
         local = re.search(r"convert_tz\(.*?\)", self.log)[0]
         self.assertEqual(self.tried(sql.format(f"HOUR({local}) AS h"), records), [[5]])
 

@@ -86,6 +86,10 @@ const struct phrase phrase_table[] = {
     {OF_GENERATED, "no row can be taken out of its columns, * if that is meant",
      "this query cannot take a row out again, even with a PRIMARY KEY, so unless that is meant, "
      "let it read the stream from which the rows are computed"},
+    {OF_GENERATED, "\"CASE WHEN *\" was NULL for every record",
+     "a side of an equality in ON was NULL for every record"},
+    {OF_GENERATED, "Keys match only if their bytes are equal*",
+     "Check the topics, and the columns in ON"},
     {OF_GENERATED, "with \"table\": true", "with a table"},
     {OF_GENERATED, "if rows change, and have the timestamp *",
      "if rows change, declare WATERMARK FOR in both inputs, and write FOR SYSTEM_TIME AS OF the "

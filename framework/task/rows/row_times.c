@@ -18,7 +18,8 @@ static const int64_t milliseconds_to = INT64_C(10000000000000);
 struct time_path {
     struct row_field column;
     const char *steps; /* These lead from the column to the time, each after a dot. */
-    bool is_date, is_time_column;
+    enum column_kind kind;
+    bool is_time_column;
 };
 
 struct row_times {
@@ -51,7 +52,7 @@ struct row_times *row_times_create(const struct config_source *source)
         times->paths[i] =
             (struct time_path){{{path, size}},
                                path + size,
-                               given->items[i].kind == COLUMN_DATE,
+                               given->items[i].kind,
                                source->timestamp != NULL && strcmp(source->timestamp, path) == 0};
     }
     return times;
@@ -68,7 +69,7 @@ static bool instant_of(const struct config_source *source, const struct time_pat
                        struct date *date, int64_t *us)
 {
     int64_t ms = 0;
-    if (path->is_date ||
+    if (path->kind == COLUMN_DATE ||
         (source->zone == NULL && !date->has_offset && date->abbreviation.size == 0)) {
         date->has_offset = true;
         date->offset_s = 0;
@@ -131,20 +132,23 @@ static char *put_digits(char *to, char before, int64_t number, int count)
     return to + count + 1;
 }
 
-static void write_time(struct buffer *json, int64_t us, bool is_date)
+static void write_time(struct buffer *json, int64_t us, enum column_kind kind)
 {
-    char text[sizeof "\"2024-05-01T09:00:00.000000\""];
+    char text[sizeof "\"2024-05-01T09:00:00.000000Z\""];
     int64_t day = calendar_divide(us, DAY_US), year = calendar_year(day);
     int64_t seconds = (us - day * DAY_US) / 1000000, fraction = (us - day * DAY_US) % 1000000;
     int month = calendar_month(day, year);
     char *to = put_digits(put_digits(text, '"', year, 4), '-', month, 2);
     to = put_digits(to, '-', day - calendar_day(year, month, 1) + 1, 2);
-    if (!is_date) {
+    if (kind != COLUMN_DATE) {
         to = put_digits(put_digits(to, 'T', seconds / 3600, 2), ':', seconds / 60 % 60, 2);
         to = put_digits(to, ':', seconds % 60, 2);
         to = fraction == 0          ? to
              : fraction % 1000 == 0 ? put_digits(to, '.', fraction / 1000, 3)
                                     : put_digits(to, '.', fraction, 6);
+    }
+    if (kind == COLUMN_INSTANT) {
+        *to++ = 'Z';
     }
     *to++ = '"';
     buffer_append(json, text, (size_t)(to - text));
@@ -163,7 +167,7 @@ static void convert_time(const struct config_source *source, const struct time_p
     int64_t us = 0;
     if (read_time(source, path, text, &us) && us >= calendar_day(0, 1, 1) * DAY_US &&
         us < calendar_day(10000, 1, 1) * DAY_US) {
-        write_time(row_edits_replace(edits, field), us, path->is_date);
+        write_time(row_edits_replace(edits, field), us, path->kind);
     }
 }
 

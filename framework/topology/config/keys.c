@@ -295,7 +295,7 @@ static const struct config_key row_keys[] = {
      .type = KEY_STRINGS,
      COUNTED(struct config_row, columns.texts, columns.count),
      .summary = "the fields of the value, each with a blank and its kind: `text`, `number`, "
-                "`boolean`, `date`, `timestamp` or `other`"},
+                "`boolean`, `date`, `timestamp`, `instant` or `other`"},
     {.name = "primary_key",
      .type = KEY_STRINGS,
      COUNTED(struct config_row, key.texts, key.count),
@@ -304,7 +304,7 @@ static const struct config_key row_keys[] = {
      .type = KEY_STRINGS,
      COUNTED(struct config_row, times.texts, times.count),
      .summary = "of a source: the times that are read as its `timestamp` is, each as a path with a "
-                "blank and `date` or `timestamp`; the step `*` means all items"},
+                "blank and its kind; the step `*` means all items"},
     {.name = "except",
      .type = KEY_STRINGS,
      COUNTED(struct config_row, except, except_count),

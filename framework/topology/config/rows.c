@@ -7,7 +7,8 @@
 
 static const char *const kind_names[] = {
     [COLUMN_OTHER] = "other",     [COLUMN_TEXT] = "text", [COLUMN_NUMBER] = "number",
-    [COLUMN_BOOLEAN] = "boolean", [COLUMN_DATE] = "date", [COLUMN_TIMESTAMP] = "timestamp"};
+    [COLUMN_BOOLEAN] = "boolean", [COLUMN_DATE] = "date", [COLUMN_TIMESTAMP] = "timestamp",
+    [COLUMN_INSTANT] = "instant"};
 
 /* Reads items of the form "NAME KIND", with the kinds from `first` on. */
 static enum status read_kinds(const struct config_reader *reader, const struct config_node *list,
@@ -19,7 +20,7 @@ static enum status read_kinds(const struct config_reader *reader, const struct c
         const char *text = columns->texts[i] == NULL ? "" : columns->texts[i];
         const char *blank = strrchr(text, ' ');
         struct config_column *column = &columns->items[i];
-        for (int kind = first; blank != NULL && blank > text && kind <= COLUMN_TIMESTAMP; kind++) {
+        for (int kind = first; blank != NULL && blank > text && kind <= COLUMN_INSTANT; kind++) {
             if (strcmp(blank + 1, kind_names[kind]) == 0) {
                 *column =
                     (struct config_column){config_copy(reader->arena, text, (size_t)(blank - text)),
@@ -29,7 +30,7 @@ static enum status read_kinds(const struct config_reader *reader, const struct c
         if (column->name == NULL) {
             return config_node_error(
                 reader, list, error,
-                "expected a name, a blank and %sdate or timestamp, found \"%.100s\"",
+                "expected a name, a blank and %sdate, timestamp or instant, found \"%.100s\"",
                 first == COLUMN_OTHER ? "text, number, boolean, other, " : "", text);
         }
     }
