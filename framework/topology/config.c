@@ -3,7 +3,6 @@
 
 #include "topology/config/read.h"
 #include "topology/config/sql.h"
-#include "topology/config/write.h"
 
 #include <errno.h>
 #include <fcntl.h>

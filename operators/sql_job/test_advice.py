@@ -48,7 +48,7 @@ class Advice(unittest.TestCase):
                             ("§ AS x FROM s JOIN (SELECT t, day(t) AS d FROM s) b ON day(s.t) = d AND s.t = b.t", [[None], [2]])]:
             with self.subTest(query):
                 sql = TIMED.format("", "", query)
-                cast = self.advice(r'view "v"[^:]*: in the column n, .*declare n as TEXT, and write (TRY_CAST\(.*?\))',
+                cast = self.advice(r'view "v"[^:]*: in the column n, .*declare that column as TEXT, and write (TRY_CAST\(.*?\))',
                                    sql.replace("§", "n"), values, code=1)
                 self.assertEqual("before TRY_CAST gets it" in self.log, "TRY_CAST" in query)
                 skip = re.search("write (SET on_error.*)", self.log)[1]

@@ -55,10 +55,10 @@ def is_told(view, names):
 
 
 def run_until(job, program, chance, cut):
-    """Returns whether the run succeeds. With one partition, two files see the same records in the same order."""
+    """Returns the finished run. With one partition, two files see the same records in the same order."""
     program.create_topics("--set", "retention.ms=-1", partitions=1)
     ways.produce(job, program, chance, 1, (0, cut))
-    return program.call("run", "--until-end", code=None).returncode == 0
+    return program.call("run", "--until-end", code=None)
 
 
 def written(job, program):
@@ -74,7 +74,7 @@ def with_edit(job, program, chance):
     arrivals = [record["arrival"] for source in job.sources for record in source.records]
     cut = 0 if ways.minds_pause(program) else chance.choice(arrivals)
     is_harmless = write_old_file(job, program, text, chance)
-    has_run = run_until(job, program, chance, cut)  # A mutation may make records fail.
+    has_run = run_until(job, program, chance, cut).returncode == 0  # A mutation may make records fail.
     program.write_file("job.sql", text)
     report = json.loads(program.call("check", "--online", "--json", code=None).stdout)
     told = told_views(report) if report["good"] and has_run else {view.name for view in job.views}
@@ -85,7 +85,9 @@ def with_edit(job, program, chance):
         log += program.run("--close-windows")
         with harness.Job(file="job.sql") as unedited:
             unedited.write_file("job.sql", text)
-            assert run_until(job, unedited, chance, cut)
+            first = run_until(job, unedited, chance, cut)
+            assert first.returncode == 0, f"exit code {first.returncode}, not 0\n{first.stderr}"
+            log += first.stderr
             found = {view.name: ways.final_rows(program, view) if view.is_table else
                      ways.final_rows(unedited, view) + ways.final_rows(program, view, skipped[view.name]) for view in untold}
     if told:

@@ -21,17 +21,19 @@ const struct phrase phrase_table[] = {
      "the record's key, the $2; write the records with their PRIMARY KEY as the key, or declare "
      "that column as TEXT"},
     {OF_GENERATED, "in the column *, *; read other formats* NULL for it",
-     "in the column $1, $2; declare $1 as TEXT and read it with strptime or TRY_CAST, or give the "
+     "in the column $1, $2; declare that column as TEXT and read it with strptime or TRY_CAST, or "
+     "give the "
      "source a timestamp_format for all its times"},
     {OF_GENERATED, "in the column *, *; *TRY_CAST(x AS BOOLEAN)",
-     "in the column $1, $2; declare $1 as TEXT, and write TRY_CAST($1 AS BOOLEAN) to get NULL for "
+     "in the column $1, $2; declare that column as TEXT, and write TRY_CAST($1 AS BOOLEAN) to get "
+     "NULL for "
      "it"},
     {OF_GENERATED, "in the column *, *; write TRY_CAST(x AS %)",
-     "in the column $1, $2; declare $1 as TEXT, and write TRY_CAST($1 AS $3)"},
+     "in the column $1, $2; declare that column as TEXT, and write TRY_CAST($1 AS $3)"},
     {OF_GENERATED, "in the column *, *, or write TRY_CAST",
-     "in the column $1, $2, or declare $1 as TEXT and convert it with TRY_CAST"},
+     "in the column $1, $2, or declare that column as TEXT and convert it with TRY_CAST"},
     {OF_GENERATED, "in the column *, *; write TRY_CAST",
-     "in the column $1, $2; declare $1 as TEXT, and write TRY_CAST"},
+     "in the column $1, $2; declare that column as TEXT, and write TRY_CAST"},
     {OF_GENERATED, "use the field alone as the key* needs a reset",
      "let the producer write it as a JSON string, or declare the column as DECIMAL if such numbers "
      "are equal"},

@@ -121,5 +121,7 @@ void config_fill_sinks(const struct config_reader *reader, struct config *config
 /** Fills the columns of each `row` from their texts (config/rows.c). */
 enum status config_read_rows(const struct config_reader *reader, struct config *config,
                              struct error *error);
+/** Returns the tree as JSON, with the variables of the file. Free it (config/write.c). */
+char *config_write(const struct config_node *root);
 
 #endif

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "topology/config/write.h"
-
+/* Writes the tree of a topology file, after --set and --broker. See config/read.h. */
 #include "base/text.h"
 #include "base/try.h"
 #include "leat/json.h"
 #include "topology/config/keys.h"
+#include "topology/config/read.h"
 
 #include <inttypes.h>
 #include <string.h>
