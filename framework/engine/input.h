@@ -44,8 +44,9 @@ struct input {
     struct offset_metadata metadata; /* of `committed`, when that was fetched from the group */
     struct input_log *log;           /* NULL unless it is a source whose log may change */
     int64_t first_end;
-    int64_t end;    /* the last stable offset if the consumer has reached it, else -1 */
-    int64_t end_us; /* when it reported that, or the end after which only deletions came (D3) */
+    int64_t read_end; /* A run with --until-end leaves the records from here on; else INT64_MAX. */
+    int64_t end;      /* the last stable offset if the consumer has reached it, else -1 */
+    int64_t end_us;   /* when it reported that, or the end after which only deletions came (D3) */
     bool only_deletions; /* `end` has moved since `end_us`, by deletions alone. */
     bool paused;
     const struct broker_record *held; /* or NULL */

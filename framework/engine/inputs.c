@@ -245,6 +245,24 @@ static void compare_logs(struct log_check *check, const struct assignment *assig
 
 /* ---- The inputs of a task ---- */
 
+/* A job that writes one of its own sources reads those results in the same run. */
+static int64_t read_end_of(const struct environment *env, uint32_t topic, int32_t partition)
+{
+    const struct topic_facts *facts = &env->options.topics[topic];
+    bool has_end =
+        env->options.until_end && facts->ends != NULL && partition < facts->partition_count;
+    for (uint32_t t = 0; t < env->graph->topic_count && has_end; t++) {
+        has_end = env->graph->topics[t].role != TOPIC_SINK ||
+                  strcmp(env->graph->topics[t].name, env->graph->topics[topic].name) != 0;
+    }
+    return has_end ? facts->ends[partition] : INT64_MAX;
+}
+
+void inputs_raise_read_end(const struct input *input, int64_t end)
+{
+    writable(input)->read_end = larger(input->read_end, end);
+}
+
 void inputs_add(struct inputs *inputs, struct assigned_task *assigned, uint32_t topic)
 {
     const struct environment *env = inputs->env;
@@ -274,6 +292,7 @@ void inputs_add(struct inputs *inputs, struct assigned_task *assigned, uint32_t 
         .committed = BROKER_NO_OFFSET,
         .next = BROKER_NO_OFFSET,
         .fetched = BROKER_NO_OFFSET,
+        .read_end = read_end_of(env, topic, task->partition),
         .end = -1,
         .private = memory_allocate(sizeof *input->private),
     };
@@ -622,6 +641,9 @@ static void skip_to_end(struct input *input)
     if (input->buffered == 0 && input->end > input->next && !input->private->scan.active) {
         move_next(input, input->end, 0);
         input->fetched = larger(input->fetched, input->end);
+    } else if (input->fetched > input->read_end && input->buffered > 0 &&
+               merge_peek(input, 0)->record.offset >= input->read_end) {
+        move_next(input, merge_peek(input, 0)->record.offset, 0);
     }
 }
 
@@ -824,6 +846,7 @@ enum status inputs_push(struct inputs *inputs, const struct input *input,
         return scan_record(inputs, input, *record, error);
     }
     merge_push(input, record, inputs->pushed++);
+    skip_to_end(writable(input));
     return pause_if_full(inputs, input, error);
 }
 

@@ -156,5 +156,7 @@ void inputs_close_changelog(struct inputs *inputs, struct assigned_task *assigne
 /** Moves the reader past a CONSUMER_RECORD or CONSUMER_END. False: it had that record before. */
 bool inputs_advance_changelog(struct inputs *inputs, struct assigned_task *assigned,
                               const struct consumer_event *event);
+/** Lets a run with --until-end read the input up to a later end. */
+void inputs_raise_read_end(const struct input *input, int64_t end);
 
 #endif

@@ -167,14 +167,36 @@ void merge_put_back(const struct input *input, const struct buffered_record *rec
     input->assigned->put_back = input;
 }
 
+static inline bool is_past_end(const struct input *input)
+{
+    return input->buffered > 0 && buffered(input, 0)->record.offset >= input->read_end &&
+           input->next >= input->first_end;
+}
+
+/* A record past the end is still taken if it is due before one that the run must take. */
+bool merge_is_stopped(const struct input *input)
+{
+    if (!is_past_end(input)) {
+        return false;
+    }
+    FOR_EACH_INPUT (other, input->assigned) {
+        if (other->buffered > 0 ? !is_past_end(other) : other->end < 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
 bool merge_is_full(const struct input *input)
 {
-    return input->buffered >= BUFFER_RECORDS || input->buffer->size >= BUFFER_SIZE;
+    return input->buffered >= BUFFER_RECORDS || input->buffer->size >= BUFFER_SIZE ||
+           merge_is_stopped(input);
 }
 
 bool merge_has_room(const struct input *input)
 {
-    return input->buffered <= BUFFER_RECORDS / 2 && input->buffer->size <= BUFFER_SIZE / 2;
+    return input->buffered <= BUFFER_RECORDS / 2 && input->buffer->size <= BUFFER_SIZE / 2 &&
+           !merge_is_stopped(input);
 }
 
 /* ---- Deletions ---- */
@@ -279,6 +301,17 @@ static const struct input *await_tables(const struct input *input)
     return input;
 }
 
+int64_t merge_awaited_time(const struct assigned_task *assigned)
+{
+    int64_t time_ms = INT64_MAX;
+    FOR_EACH_INPUT (input, assigned) {
+        if (input->buffered > 0 && input->table_wait != TABLE_NOT_WAITED_FOR) {
+            time_ms = smaller(time_ms, due_time(input));
+        }
+    }
+    return time_ms == INT64_MAX ? NO_TIME : larger(time_ms, 0);
+}
+
 /* ---- The next record ---- */
 
 bool merge_reads_first(const struct assigned_task *assigned)
@@ -350,11 +383,12 @@ static inline const struct input *find_missing_row(const struct input *first, bo
 const struct input *merge_next(const struct assigned_task *assigned, int64_t now_us)
 {
     if (assigned->input_count == 1) {
-        return assigned->inputs->buffered > 0 ? assigned->inputs : NULL;
+        return assigned->inputs->buffered > 0 && !is_past_end(assigned->inputs) ? assigned->inputs
+                                                                                : NULL;
     }
     bool read_first = merge_reads_first(assigned);
     const struct input *input = earliest(assigned, read_first, now_us);
-    if (input == NULL ||
+    if (input == NULL || merge_is_stopped(input) ||
         (assigned->has_had_deletion && find_missing_row(input, read_first, now_us) != NULL)) {
         return NULL;
     }

@@ -83,5 +83,10 @@ void merge_set_table_time(const struct input *table, struct table_time time);
 /** Notes that the log of an input reaches at least to `end`. Later fetches count for the records
  * below that, so a backlog needs no new fetch for each buffer. */
 void merge_set_log_end(const struct input *input, int64_t end);
+/** Whether the input's next record is left for a later run (T14). */
+bool merge_is_stopped(const struct input *input);
+/** The time of the task's next record if it waits for a busy table to pass that time, or
+ *  NO_TIME. */
+int64_t merge_awaited_time(const struct assigned_task *assigned);
 
 #endif

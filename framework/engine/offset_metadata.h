@@ -74,6 +74,7 @@ enum metadata_entry {
         'x', /* The time of Debezium's deletion before the offset, by its key's hash. */
     METADATA_JOINED =
         'j', /* the newest timestamp among the records of a node with a lookup table */
+    METADATA_AWAITED = 'z',    /* The task's next record waits until a table is past this time. */
     METADATA_UNFINISHED = 'u', /* 1: what the task has read has more results. Its hash is 0. */
     METADATA_DRAINED = 'q',    /* 1: no row of a lookup table can give this repartition a record */
     METADATA_HOLD = 'd',  /* the task's earliest hold for this join's table or this repartition */

@@ -607,7 +607,7 @@ static inline enum status take_record(struct process *process, struct consumer *
                                       const struct writer_schemas *schemas, struct error *error)
 {
     if (inputs_buffer(input->assigned) || input->buffered > 0 || input->assigned->interrupted ||
-        input->assigned->pace.is_slow) {
+        input->assigned->pace.is_slow || record->offset >= input->read_end) {
         struct buffered_record buffered = {
             *record, record->timestamp_ms, schemas == NULL ? (struct writer_schemas){0} : *schemas,
             .is_deletion = input->source == NULL && headers_mark_deletion(record)};

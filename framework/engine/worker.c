@@ -55,7 +55,8 @@ struct worker {
     bool joined;     /* the group has sent an assignment at least once */
     bool poll_first; /* recovery has failed, perhaps by a rebalance that only a poll reveals */
     bool drained;    /* the last poll has found nothing */
-    bool done;       /* with until_end: the group has reached the end */
+    struct group_progress progress;
+    bool done; /* with until_end: the group has reached the end */
     int64_t advanced_us, purged_us, end_checked_us, warned_us;
     int64_t count_timers_us;           /* when the open timers are to be counted again */
     uint32_t interruptions;            /* The consumer had so many when no log was in doubt. */
@@ -311,8 +312,8 @@ static enum status on_idle(struct worker *worker, struct error *error)
             return STATUS_OK;
         }
     }
-    enum status status =
-        until_end_check(env, worker->assignment, worker->watermarks, &worker->done, error);
+    enum status status = until_end_check(env, worker->assignment, worker->watermarks,
+                                         &worker->progress, &worker->done, error);
     env_tick(env);
     worker->end_checked_us = env->now_us;
     if (worker->done && env->options.ended != NULL) {

@@ -16,6 +16,7 @@ struct job {
     size_t run;        /* This is the index of the current run, which the next fields describe. */
     json_t *unmatched; /* A live run gets these records again and again. */
     int least_seconds; /* A live run lasts at least so long. */
+    bool closes;       /* The run closes the windows. */
     bool continues;    /* The instances do not stop before the next run. */
     int repeats;       /* This counts how often the run has fed `unmatched`. */
     int every_ms;      /* It does so at this interval. */
@@ -68,7 +69,11 @@ static void start_run(struct job *job)
     job->base.until_end = !live;
     job->continues = continues;
     job->repeats = 0;
-    job->base.close_windows = close_windows;
+    job->closes = close_windows;
+    job->base.has_run = job->run > 0;
+    job->base.later_quarters =
+        live || is_running ? 0 : (int)larger((int64_t)sim_below(world->sim, 8) - 4, 0);
+    job->base.close_windows = close_windows && job->base.later_quarters == 0;
     job->base.stopping = false;
     sim_note(world->sim, "==== %s, run %zu", job->test.name, job->run + 1);
     job_case_feed(&job->test, world->cluster, input, false, 0);
@@ -109,8 +114,24 @@ static void check_results(struct job *job)
     }
 }
 
+/* A run that has ended before the last records must change no result of the next one (T14). */
+static void run_again(struct job *job)
+{
+    struct world *world = job->base.world;
+    job_world_await_end(&job->base);
+    job->base.later_quarters = 0;
+    job->base.close_windows = job->closes;
+    for (uint32_t i = 0; i < world->options.instance_count && !job_world_has_failed(&job->base);
+         i++) {
+        world_revive(&world->instances[i]);
+    }
+}
+
 static void finish_run(struct job *job)
 {
+    if (job->base.later_quarters > 0) {
+        run_again(job);
+    }
     if (!job->base.until_end) {
         sim_wait_us(job->base.world->sim, job->least_seconds * INT64_C(1000000));
         if (!job_world_wait(&job->base, has_results)) {

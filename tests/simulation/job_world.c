@@ -54,6 +54,26 @@ static bool is_during_import(struct world *world, const struct error *error)
     return metadata.importing && strstr(error->text, "are gone (were topics deleted?)") != NULL;
 }
 
+/* A table that a new job loads first keeps its end, since the results depend on that. */
+static void lower_ends(const struct job_world *job, const struct graph *graph,
+                       const struct prepared_topics *prepared)
+{
+    for (uint32_t t = 0; t < graph->topic_count; t++) {
+        int64_t *ends = (int64_t *)(uintptr_t)prepared->items[t].ends;
+        bool is_loaded = false;
+        for (uint32_t table = 0; ends != NULL && !job->has_run && table < graph->topic_count;
+             table++) {
+            is_loaded |= graph->topics[table].first &&
+                         graph_reaches(graph, graph->topics[t].node, graph->topics[table].node,
+                                       GRAPH_ANYWHERE);
+        }
+        for (int32_t p = 0; ends != NULL && !is_loaded && p < prepared->items[t].partition_count;
+             p++) {
+            ends[p] = ends[p] * (4 - job->later_quarters) / 4;
+        }
+    }
+}
+
 /* Does what `topology run` does, and returns whether the process has to start again. */
 static bool run_process(struct instance *instance)
 {
@@ -81,6 +101,7 @@ static bool run_process(struct instance *instance)
     struct error error = {0};
     enum status status = shape_wait_and_prepare(&wait, &prepared, &error);
     if (status == STATUS_OK) {
+        lower_ends(job, options.program->graph, &prepared);
         status = workers_run(instance, options, &prepared, &error);
     }
     prepare_finish(&prepared);

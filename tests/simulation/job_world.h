@@ -21,7 +21,9 @@ struct job_world {
     struct world *world;
     struct job_process processes[WORLD_INSTANCE_LIMIT];
     bool until_end, close_windows; /* An instance that starts gets these options. */
-    bool stopping;                 /* An instance that ends does not start again. */
+    int later_quarters; /* With until_end, so many quarters of each source come after its start. */
+    bool has_run;       /* A run has read all of its input. */
+    bool stopping;      /* An instance that ends does not start again. */
     /* An instance may refuse to run because of an import, and does not start again then. */
     bool ends_at_import;
     void *owner; /* The conditions of job_world_wait may use this. */

@@ -32,6 +32,7 @@ struct fetch_history {
     const struct worker_options *options;
     const struct graph *graph;
     int64_t counted_us;
+    bool was_held;
     struct topic_history *topics; /* by index of graph->topics */
     int64_t *quiet_us;            /* by index of graph->nodes, as in struct fetched_node */
 };
@@ -255,7 +256,9 @@ static bool is_silent(struct fetch *fetch, uint32_t topic, int32_t partition)
         fetch->proven_us = smaller(fetch->proven_us, silence->rows.proven_us);
         return true;
     }
-    return committed >= larger(fetch_log_end(fetch, topic, partition), 0) &&
+    int64_t end = all->options->close_windows ? fetch_log_end(fetch, topic, partition)
+                                              : fetch->partitions[at].end;
+    return committed >= larger(end, 0) &&
            (all->options->until_end || is_foreseen ||
             fetch->asked_us - silence->since_us >= larger(idle_us, IDLE_US));
 }
@@ -308,6 +311,7 @@ void fetch_evaluate(struct fetch *fetch)
                 has_backlog(fetch, t, p) || fetch_is_unfinished(fetch, at);
         }
     }
+    fetch->all->was_held |= fetch_is_held(fetch);
 }
 
 /* ---- How far the tasks of a node are ---- */
@@ -628,6 +632,87 @@ const struct fetched_node *fetch_time(struct fetch *fetch, uint32_t node)
     fetch->all->quiet_us[node] = found->quiet_us;
     found->time = found->idle ? found->most : least;
     return found;
+}
+
+/* ---- A run to the end while producers go on ---- */
+
+bool fetch_is_held(const struct fetch *fetch)
+{
+    const struct worker_options *options = fetch->all->options;
+    bool held = false;
+    for (uint32_t t = 0;
+         options->until_end && !options->close_windows && t < fetch->graph->topic_count; t++) {
+        for (int32_t p = 0; fetch->topics[t].asked && p < fetch_partitions(fetch, t); p++) {
+            size_t at = fetch_place(fetch, t, p);
+            held |= fetch->partitions[at].end >
+                    larger(fetch->offsets[at].offset, fetch_log_end(fetch, t, p));
+        }
+    }
+    return held;
+}
+
+bool fetch_was_held(const struct fetch_history *all)
+{
+    return all->was_held;
+}
+
+bool fetch_awaits_table(struct fetch *fetch, uint32_t topic, int32_t partition)
+{
+    const struct graph *graph = fetch->graph;
+    const struct graph_sub_topology *sub =
+        &graph->sub_topologies[graph->topics[topic].sub_topology];
+    const char *metadata = fetch->offsets[fetch_place(fetch, topic, partition)].metadata;
+    int64_t time_ms = metadata_find(metadata, METADATA_AWAITED, 0, NO_TIME);
+    bool awaits = false;
+    for (uint32_t i = 0; time_ms >= 0 && i < sub->input_count; i++) {
+        const struct graph_topic *table = &graph->topics[sub->inputs[i]];
+        awaits |= table->awaited && !fetch_time(fetch, table->node)->idle &&
+                  fetch_time(fetch, table->node)->time <= time_ms;
+    }
+    return awaits;
+}
+
+/* Returns the time up to which the busy inputs of a task let a node go, or INT64_MAX. */
+static int64_t busy_time(struct fetch *fetch, const struct graph_node *node, int32_t partition)
+{
+    const struct fetched_task task = {fetch, node, partition};
+    int64_t least = INT64_MAX;
+    for (uint32_t i = 0; i < node->follow_count; i++) {
+        uint32_t topic = followed_topic(fetch->graph, node, i);
+        const struct graph_topic *read = &fetch->graph->topics[topic];
+        if (partition >= fetch_partitions(fetch, topic)) {
+            continue;
+        }
+        if (fetch_awaits_table(fetch, topic, partition)) {
+            return NO_TIME;
+        }
+        if (!fetch->partitions[fetch_place(fetch, topic, partition)].silent ||
+            (read->timed && !fetch_time(fetch, read->node)->idle)) {
+            least = smaller(least, clock_time(&task, &node->follows[i]) - node->follows[i].lag_ms);
+        }
+    }
+    return least == INT64_MAX || !node->limited
+               ? least
+               : smaller(least, graph_table_limit(node, clock_time, &task));
+}
+
+bool fetch_is_settled(struct fetch *fetch, uint32_t node)
+{
+    const struct graph_node *own = &fetch->graph->nodes[node];
+    for (int32_t p = 0;; p++) {
+        struct task_time fetched = find_task_time(fetch, own, p);
+        if (!fetched.present) {
+            return true;
+        }
+        int64_t busy_ms = busy_time(fetch, own, p);
+        bool settled = busy_ms == INT64_MAX
+                           ? is_task_idle(fetch, node, fetched)
+                           : fetched.published >= smaller(busy_ms, fetched.reachable) ||
+                                 (fetched.overrun && own->kind == GRAPH_OPERATOR);
+        if (!settled) {
+            return false;
+        }
+    }
 }
 
 /* ---- Who holds the others up ---- */

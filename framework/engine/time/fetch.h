@@ -116,5 +116,13 @@ bool fetch_has_backlog_above(const struct fetch *fetch, uint32_t node);
 size_t fetch_earliest_source(const struct fetch *fetch, uint32_t node);
 /** Partitions may be added to a source while it is read. */
 void fetch_count_partitions(const struct fetch *fetch);
+/** Whether a source has records past its noted end, and so holds event time in a run with
+ *  --until-end (T14). The second tells whether any fetch has found one. */
+bool fetch_is_held(const struct fetch *fetch);
+bool fetch_was_held(const struct fetch_history *all);
+/** Whether all tasks of a timed node have published the time that their busy inputs allow. */
+bool fetch_is_settled(struct fetch *fetch, uint32_t node);
+/** Whether the task of a partition cannot read on, since it waits for a busy table. */
+bool fetch_awaits_table(struct fetch *fetch, uint32_t topic, int32_t partition);
 
 #endif

@@ -6,14 +6,24 @@
  * same one. First, every timed node must have reached the time of its inputs, and with
  * --close-windows be closed, so that no timer writes any more. Then each source must be committed
  * up to the end that it had at the start, and each repartition up to its present end.
+ *
+ * Producers may go on meanwhile. A task leaves their new records unread, and such a partition holds
+ * event time (T14). Nodes then need only reach the time that it allows, and a task that waits for
+ * such a table need not read its inputs.
  */
 #ifndef LEAT_ENGINE_UNTIL_END_H
 #define LEAT_ENGINE_UNTIL_END_H
 
 #include "engine/time/watermark.h"
 
+/** When a worker last saw the group's offsets move. It is zeroed at first. */
+struct group_progress {
+    int64_t offset_sum, since_us;
+};
+
 /** Sets `done`. If so, it counts the timers too. */
 enum status until_end_check(const struct environment *env, const struct assignment *assignment,
-                            struct watermarks *watermarks, bool *done, struct error *error);
+                            struct watermarks *watermarks, struct group_progress *progress,
+                            bool *done, struct error *error);
 
 #endif

@@ -114,6 +114,7 @@ struct watermark {
     int64_t arrived_us;          /* when it last took a record of a repartition */
     bool asked;                  /* It has been running since the broker was last asked. */
     uint32_t settled_count;      /* what count_settled gave for its last offsets */
+    int64_t awaited_ms;          /* what awaited_time gave for them */
     struct sort_limits *limits;
     struct kept_results *kept;
     struct input_watch inputs[]; /* by position in the sub-topology */
@@ -181,6 +182,9 @@ static bool is_idle(const struct input *input)
     const struct topic_facts *facts = &options->topics[input->index];
     if (watch->timed) {
         return watch->idle;
+    }
+    if (input->next >= input->read_end && input->buffered > 0) {
+        return options->close_windows && merge_is_stopped(input);
     }
     if (input->end < 0 || (input->next < input->end && !merge_has_only_deletions(input))) {
         return false;
@@ -440,6 +444,13 @@ static uint32_t count_settled(struct assigned_task *assigned)
     return count;
 }
 
+/* Returns the time for which the task's next record waits, if a run may have to end there (T14). It
+   is 1 ms later, so that 0 means none. */
+static int64_t awaited_time(const struct assigned_task *assigned)
+{
+    return fetch_was_held(assigned->watermark->all->history) ? merge_awaited_time(assigned) + 1 : 0;
+}
+
 bool watermark_advance(struct assigned_task *assigned)
 {
     const struct worker_options *options = assigned->watermark->all->options;
@@ -465,7 +476,8 @@ bool watermark_advance(struct assigned_task *assigned)
     watermark_report(assigned);
     return node_times_moved(assigned->task->times) >=
                (options->until_end ? MOVED_NODE : MOVED_REPARTITION) ||
-           count_settled(assigned) != assigned->watermark->settled_count;
+           count_settled(assigned) != assigned->watermark->settled_count ||
+           awaited_time(assigned) != assigned->watermark->awaited_ms;
 }
 
 void watermark_report(const struct assigned_task *assigned)
@@ -720,6 +732,10 @@ enum status watermark_publish(const struct input *input, int64_t sequence,
     if (input->metadata.chosen && input->source == NULL && input->next < input->first_end) {
         ensure(metadata_add(metadata, METADATA_CHOSEN, 0, 1));
     }
+    int64_t awaited_ms = input->assigned->watermark->awaited_ms = awaited_time(input->assigned);
+    if (awaited_ms > 0) {
+        ensure(metadata_add(metadata, METADATA_AWAITED, 0, awaited_ms - 1));
+    }
     if (has_more_results(input->assigned)) {
         ensure(metadata_add(metadata, METADATA_UNFINISHED, 0, 1));
     }
@@ -792,26 +808,9 @@ void watermark_restore(struct assigned_task *assigned, const struct broker_offse
     }
 }
 
-/* ---- The end of a run ---- */
-
-enum status watermarks_done(struct watermarks *all, bool *done, struct error *error)
+struct fetch_history *watermarks_history(const struct watermarks *all)
 {
-    const struct graph *graph = all->graph;
-    AUTO(fetch_end) struct fetch fetch = fetch_begin(all->history);
-    for (uint32_t n = 0; n < graph->node_count; n++) {
-        if (graph->nodes[n].timed) {
-            fetch_add_above(&fetch, n);
-        }
-    }
-    if (fetch.count == 0) {
-        return STATUS_OK;
-    }
-    TRY(fetch_ask(&fetch, error));
-    fetch_evaluate(&fetch);
-    for (uint32_t n = 0; n < graph->node_count && *done; n++) {
-        *done = !graph->nodes[n].timed || fetch_time(&fetch, n)->idle;
-    }
-    return STATUS_OK;
+    return all->history;
 }
 
 /* ---- Who holds the others up ---- */

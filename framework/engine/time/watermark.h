@@ -41,6 +41,8 @@
  * T13. Deletions do not end the idleness of a partition (D3). It is idle once it has been read up
  *      to an end that the broker gave 2 s after its last row. The offsets have an entry 'i' for
  *      that.
+ * T14. With --until-end, a source is read up to the end that was noted at the start. If it has more
+ *      records, it is not idle, unless --close-windows says that the input is complete.
  */
 #ifndef LEAT_ENGINE_WATERMARK_H
 #define LEAT_ENGINE_WATERMARK_H
@@ -58,9 +60,7 @@ void watermarks_destroy(struct watermarks *all);
 void watermarks_fetch(struct watermarks *all, bool drained);
 /** Returns how long a poll may wait before watermarks_fetch has urgent work, or INT64_MAX. */
 int64_t watermarks_poll_limit_us(const struct watermarks *all);
-/** With until_end: clears `done` while some timed node, in any instance, has not committed the time
- * of its inputs, or is still to be closed. */
-enum status watermarks_done(struct watermarks *all, bool *done, struct error *error);
+struct fetch_history *watermarks_history(const struct watermarks *all);
 
 /* ---- Of a task ---- */
 
