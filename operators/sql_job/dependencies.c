@@ -305,6 +305,7 @@ static void add_limit(struct job *job, const char *label, enum leat_sql_comparis
     struct leat_sql_dependency *shown = &add(job, label, 0, subject)->shown;
     shown->comparison = comparison;
     shown->value = value;
+    shown->chooses_rows = true;
 }
 
 /* The stored records still answer narrower bounds and a stricter WHERE. But an outer join has set
@@ -339,20 +340,32 @@ static uint32_t read_other_terms(const struct join *join)
     return sum;
 }
 
+/* The left records of a lookup are stored only while they wait for its table. */
+static bool stores_left(const struct join *join)
+{
+    return join->table->as_of == NULL || join->right.disorder_ms > 0 ||
+           (join->right.updater != NULL && !node_calls(join->table->as_of, "proctime"));
+}
+
+/* An inner join drops the records with NULL in their key, so its kind chooses rows too. */
+static void add_left_rows(const struct join *join, bool is_lookup)
+{
+    struct leat_sql_dependency *rows = add_rows(join->job, "left rows", join->left.rows);
+    rows->lasts = !is_lookup;
+    struct leat_sql_dependency *kind =
+        &add(join->job, "kind", join->table->join, "the kind of the join (inner, LEFT or FULL)")
+             ->shown;
+    kind->lasts = !is_lookup;
+    kind->chooses_rows = true;
+}
+
 /* `partners` tells the right columns from equal ones of the left input, or of another join. */
 static void add_joined_columns(struct join *join, bool is_lookup, uint32_t partners)
 {
-    bool left_waits = join->right.disorder_ms > 0 ||
-                      (join->right.updater != NULL && !node_calls(join->table->as_of, "proctime"));
-    if (is_lookup && left_waits) {
-        struct leat_sql_dependency *rows = add_rows(join->job, "left rows", join->left.rows);
-        rows->lasts = false;
-        rows->may_be_appended = true;
-    }
     for (int i = 0; i < join->result.columns.count; i++) {
         struct column *column = &join->result.columns.items[i];
         bool is_stored = !is_lookup || column->side == SIDE_RIGHT;
-        if (is_stored || left_waits) {
+        if (is_stored || stores_left(join)) {
             add_column(join->job, column, is_stored);
         }
         if (column->side == SIDE_RIGHT) {
@@ -371,9 +384,8 @@ void dependencies_of_join(struct join *join, const struct entry *node)
                       join->most_ms < JOIN_FOREVER_MS;
     begin_node(job, node)->expires = is_bounded;
     (void)add_rows(job, "right rows", join->right.rows);
-    if (!is_lookup) {
-        (void)add_rows(job, "left rows", join->left.rows);
-        (void)add(job, "kind", table->join, "the kind of the join (inner, LEFT or FULL)");
+    if (stores_left(join)) {
+        add_left_rows(join, is_lookup);
     }
     if (has_history || is_bounded) {
         add(job, "time",

@@ -83,10 +83,24 @@ static const char *print_call(const struct scope *scope, const char *name, const
 
 /* ---- Arrays and objects ---- */
 
+static bool is_path(const struct scope *scope, const struct node *node)
+{
+    return node->type == NODE_NAME && node->token.kind == TOKEN_PATH && scope->ungrouped == NULL;
+}
+
+static enum difference find_number_as_key(const struct scope *scope, const struct node *node)
+{
+    bool found = is_path(scope, node)
+                     ? names_require(scope->job, scope->columns, node).has_index_of_map
+                     : node_calls(node, "#subscript") && kind_of(scope, node, 1) == TYPE_INTEGER &&
+                           infer_type(scope, node->children[0])->is_map;
+    return found ? LIKELY : NONE;
+}
+
 /* An index of 0 and a difference show that the author counts from 0. */
 static enum difference find_index(const struct scope *scope, const struct node *node)
 {
-    if (node->type == NODE_NAME && node->token.kind == TOKEN_PATH && scope->ungrouped == NULL) {
+    if (is_path(scope, node)) {
         const struct reference field = names_require(scope->job, scope->columns, node);
         return field.has_positive_index ? LIKELY : field.from_one != NULL ? UNLIKELY : NONE;
     }
@@ -270,6 +284,24 @@ static const char *print_as_text(const struct scope *scope, const struct node *n
                                    : print_call(scope, node->name, node, sql_as_text);
 }
 
+/* The two engines write other items differently. */
+static enum difference find_array_as_text(const struct scope *scope, const struct node *node)
+{
+    if (!is_cast_to_text(node) || !node->site.lenient) {
+        return NONE;
+    }
+    const struct type *array = infer_type(scope, node->children[0]), *item = array->element;
+    return item != NULL && !array->is_map && (item->kind == TYPE_TEXT || item->kind == TYPE_INTEGER)
+               ? LIKELY
+               : NONE;
+}
+
+static const char *print_array_as_text(const struct scope *scope, const struct node *node)
+{
+    return tree_format(scope->job->tree, "('[' || array_join(%s, ', ', 'NULL') || ']')",
+                       sql_of(scope, node, 0));
+}
+
 static enum difference find_cast_of_text(const struct scope *scope, const struct node *node)
 {
     if (node->type != NODE_CAST || !node->site.lenient || kind_of(scope, node, 0) != TYPE_TEXT) {
@@ -349,6 +381,7 @@ static const struct rule {
     const char *(*print)(const struct scope *, const struct node *);
     const char *meaning, *fix;
 } rules[] = {
+    {find_number_as_key, print_index, "a number finds no key of a MAP", "item_at(map, n)"},
     {find_index, print_index, "the index counts from 0", "item_at(array, n) to count from 1"},
     {find_json_boolean, print_json_boolean, "a computed boolean becomes 1 or 0",
      "json_build_array or json_build_object"},
@@ -365,6 +398,8 @@ static const struct rule {
     {find_boolean_as_text, print_as_text, "the text of a BOOLEAN is 1 or 0", "x::text"},
     {find_double_as_text, print_as_text, "the text of a rounded DOUBLE lacks .0",
      "x::double::text"},
+    {find_array_as_text, print_array_as_text, "an ARRAY stays JSON",
+     "array_join(array, ', '), x::text for its JSON"},
     {find_cast_of_text, print_cast_of_text, "a text that does not convert gives a value such as 0",
      "x::type to fail the record, TRY_CAST for NULL"},
     {find_remainder, print_remainder, "% drops the fractions of its operands", "mod(x, y)"},

@@ -127,16 +127,31 @@ static uint32_t add_value(uint32_t hash, const struct entry *value)
     return value->text == NULL ? hash : stored_hash(hash, value->text);
 }
 
-/* Hashes the values of the options that have one of these names in their path. */
-static uint32_t hash_options(const struct job_statement *statement, const char *names)
+static uint32_t hash_option(const struct option *option, int first_step, const char *names)
+{
+    for (int i = first_step; i < option->path.count; i++) {
+        if (leat_sql_is_one_of(option->path.items[i], strlen(option->path.items[i]), names)) {
+            return add_value(STORED_HASH_START, &option->value);
+        }
+    }
+    return 0;
+}
+
+/* Hashes the values of the options that have one of these names in their path, also those of
+ * SET. */
+static uint32_t hash_options(const struct job *job, const struct job_statement *statement,
+                             const char *names)
 {
     uint32_t sum = 0;
     for (int i = 0; i < statement->options.count; i++) {
-        const struct option *option = &statement->options.items[i];
-        for (int j = 0; j < option->path.count; j++) {
-            if (leat_sql_is_one_of(option->path.items[j], strlen(option->path.items[j]), names)) {
-                sum += add_value(STORED_HASH_START, &option->value);
-            }
+        sum += hash_option(&statement->options.items[i], 0, names);
+    }
+    for (int i = 0; i < job->definitions.count; i++) {
+        const struct definition *other = &job->definitions.items[i];
+        const struct option *option = other->statement->options.items;
+        if (other->statement->kind == STATEMENT_SET && !other->has_failed &&
+            option->path.count > 2 && strcmp(option->path.items[1], statement->name) == 0) {
+            sum += hash_option(option, 2, names);
         }
     }
     return sum;
@@ -167,7 +182,7 @@ struct definition *lineage_find_input(struct job *job, const struct definition *
 /* Nothing tells which columns an operator reads, so all of them count. */
 static uint32_t hash_operator(struct job *job, const struct definition *definition)
 {
-    uint32_t sum = hash_options(definition->statement, "use where by having select");
+    uint32_t sum = hash_options(job, definition->statement, "use where by having select");
     const struct definition *input = NULL;
     for (int i = 0; (input = lineage_find_input(job, definition, i)) != NULL; i++) {
         sum += input->relation.rows.hash;
@@ -180,23 +195,24 @@ static uint32_t hash_operator(struct job *job, const struct definition *definiti
 }
 
 /* A source is known by its topic, so it may get another name. */
-static uint32_t hash_source(const struct job_statement *statement)
+static uint32_t hash_source(const struct job *job, const struct job_statement *statement)
 {
-    uint32_t topics = hash_options(statement, "topic topics pattern");
+    uint32_t topics = hash_options(job, statement, "topic topics pattern");
     return (topics != 0 ? topics : stored_hash(STORED_HASH_START, statement->name)) +
-           hash_options(statement, "unwrap");
+           hash_options(job, statement, "unwrap");
 }
 
 void lineage_declare(struct job *job, struct definition *definition)
 {
     const struct job_statement *statement = definition->statement;
     struct relation *relation = &definition->relation;
-    relation->rows.hash = statement->kind == STATEMENT_SOURCE ? hash_source(statement)
+    relation->rows.hash = statement->kind == STATEMENT_SOURCE ? hash_source(job, statement)
                                                               : hash_operator(job, definition);
     for (int i = 0; i < relation->key.count; i++) {
         relation->rows.hash = stored_hash(relation->rows.hash, relation->key.items[i].name);
     }
-    uint32_t time_form = hash_options(statement, "timestamp_zone timestamp_unit timestamp_format");
+    uint32_t time_form =
+        hash_options(job, statement, "timestamp_zone timestamp_unit timestamp_format");
     for (int i = 0; i < relation->columns.count; i++) {
         struct column *column = &relation->columns.items[i];
         uint32_t name =

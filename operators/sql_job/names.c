@@ -38,7 +38,7 @@ static void add_step_from_one(struct job *job, struct reference *reference, cons
 {
     struct tree *tree = job->tree;
     const char *outer = reference->from_one;
-    if (is_index) {
+    if (is_index && reference->column->path != NULL) {
         outer = outer != NULL
                     ? outer
                     : tree_format(tree, "%s%s", reference->column->path, reference->steps);
@@ -72,6 +72,7 @@ static void add_step(struct job *job, struct reference *reference, struct step s
         refuse(job->tree, step.at, "no column \"%s\" in the ROW \"%s\"; declare it there", name,
                reference->name);
     }
+    reference->has_index_of_map |= step.is_index && outer->is_map;
     add_step_from_one(job, reference, name, step.is_index);
     reference->steps = step.is_index
                            ? tree_format(job->tree, "%s[%s]", reference->steps, name)

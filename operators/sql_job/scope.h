@@ -22,7 +22,7 @@ struct reference {
     const struct type *type;
     /* If a step is an index, this is the SQL of the field with indexes from 1 on, and else NULL. */
     const char *from_one;
-    bool has_positive_index;
+    bool has_positive_index, has_index_of_map;
 };
 
 /** Looks a name up. The column is NULL if there is none. An ambiguous name is refused. */

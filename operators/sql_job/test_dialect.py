@@ -8,9 +8,10 @@ import unittest
 import harness
 
 SOURCE = """CREATE SOURCE s (tags ARRAY<TEXT>, items ARRAY<ROW<sizes ARRAY<INT>>>, n INT, absent INT, city TEXT,
-    price DECIMAL(9,2), x DOUBLE, paid BOOLEAN, t TIMESTAMP, fine TIMESTAMP); CREATE SINK of_s FROM s;""".replace("\n", "")
+    price DECIMAL(9,2), x DOUBLE, paid BOOLEAN, t TIMESTAMP, fine TIMESTAMP, names MAP<INT, TEXT>);""".replace("\n", "")
 ROW = {"tags": ["a", "b", "c"], "items": [{"sizes": [5, 7]}, {"sizes": [1, 2, 9]}], "n": 2, "absent": None, "city": "Köln",
-       "price": 12.5, "x": 2.75, "paid": True, "t": "2024-01-31T10:00:00", "fine": "2024-01-31T10:00:05.25"}
+       "price": 12.5, "x": 2.75, "paid": True, "t": "2024-01-31T10:00:00", "fine": "2024-01-31T10:00:05.25",
+       "names": {"1": "one"}}
 STANDARD = "SET dialect = 'standard';"
 # Each expression has its result in Leat's dialect and in the standard one, words of its warning, and its form with that fix.
 DIFFERENCES = {
@@ -30,6 +31,8 @@ DIFFERENCES = {
     "'T' || t": ("T2024-01-31T10:00:00", "T2024-01-31 10:00:00", "date_format(", "'T' || date_format(t, 'yyyy-MM-dd HH:mm:ss')"),
     "CAST(paid AS VARCHAR)": ("1", "true", "::text", "paid::text"),
     "CAST(round(x) AS TEXT)": ("3", "3.0", "::double::text", "round(x)::double::text"),
+    "CAST(tags AS TEXT)": (["a", "b", "c"], "[a, b, c]", "array_join(", "'[' || array_join(tags, ', ') || ']'"),
+    "names[1]": (None, "one", "item_at(map", "item_at(names, 1)"),
     "hex(n + 15)": ("3137", "11", "printf(", "printf('%X', n + 15)"),
     "EXTRACT(SECOND FROM fine) / 2": (2.625, 2, "second(", "second(fine) / 2"),
     "json_array(n > 1)::text": ("[1]", "[true]", "json_build_array", "json_build_array(n > 1)::text"),

@@ -4,6 +4,7 @@
 import json
 import re
 import unittest
+import zlib
 
 import harness
 
@@ -45,6 +46,8 @@ EDITS = [
     ([("pages AS x", "cents AS x")], {"sums_groups": 'column "total" (sum(x)) has changed', "ranked_join_sums": '"total" has'}),
     ([("total", "summed")], {"sums": 'column "summed" is new', "ranked_join_sums": 'column "summed" is new'}),
     ([("pages + ", "pages * ")], {"newest_last": 'column "y" has', "steps_over": 'column "before"', "seen_distinct": '"p" has'}),
+    ([("CREATE VIEW held", "SET sources.scans.timestamp_zone = 'Asia/Tokyo'; CREATE VIEW held")],
+     {"newest_last": 'column "t"', "steps_over": 'column "before"', "pairs_join_b": "its time column"}),
     ([("'2' HOUR", "'3' HOUR")], {"pairs_join_b": "the upper bound"}),
     ([(" WHERE a.cents > 0", "")], {"pairs_join_b": "(WHERE) has changed"}),
 ]
@@ -101,6 +104,13 @@ class Stale(harness.TestCase):
                 for node, words in expected.items():
                     self.assertRegex(told[node], f"^stale .*{re.escape(words)}")
 
+    def test_the_committed_dependencies_are_a_stored_format(self):
+        """With other entries, an unchanged job would be stale after an upgrade."""
+        self.start()
+        self.job.call("export", "saved")
+        entries = set(re.findall(r" l[0-9a-f]{8}=\d+", (self.job.folder / "saved" / "manifest.json").read_text()))
+        self.assertEqual((len(entries), zlib.crc32("".join(sorted(entries)).encode())), (83, 403905819))
+
     def test_state_stays_stale_until_the_fix_is_followed(self):
         self.start("held")
         self.edit(("l.reader", "l.owner"))
@@ -119,9 +129,21 @@ class Stale(harness.TestCase):
         self.edit(DECLARE_TOWN, READ_TOWN)
         self.assertRegex(self.told()["named_join_m"], '^stale column "town"')
 
+    def test_the_records_that_wait_in_a_lookup_are_state(self):
+        self.start("sums")
+        self.text += "CREATE VIEW v AS SELECT total FROM scans JOIN sums FOR SYSTEM_TIME AS OF t USING (member);"
+        self.text += "CREATE SINK of_v FROM v;"
+        self.edit()
+        self.job.create_topics("of_v")
+        self.put("scans", SCAN)
+        self.job.run()
+        self.edit(("JOIN", "LEFT JOIN"))
+        self.assertRegex(self.told()["v_join_sums"], "^stale the kind of the join")
+
     def test_a_view_that_returns_has_missed_records(self):
         self.start("sums")
         self.edit(("VIEW sums", "VIEW other"), ("FROM sums", "FROM other"))
+        self.assertRegex(self.told()["other_groups"], "^new it lacks the records that the job has read before")
         self.put("scans", SCAN)
         self.job.run()
         self.edit()

@@ -39,7 +39,7 @@ struct type {
     LIST(struct row_field) fields;
     bool is_map;
     bool is_canonical; /* Equal values of this ROW, MAP or ARRAY have equal texts. */
-    int places; /* These are the most of a DECIMAL, or the declared ones of the seconds of a time. */
+    int places; /* These are the most of a DECIMAL, or the declared ones of a time's seconds. */
 };
 
 const struct type *type_of_kind(enum type_kind kind);

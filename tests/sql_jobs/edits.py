@@ -47,7 +47,7 @@ def write_old_file(job, program, text, chance):
 def told_views(report):
     """The views of which the dry run says that their rows will not answer the query, and how to compute them again."""
     texts = [f"{change['node']} {change['text']}" for change in report["changes"]] + report.get("warnings", [])
-    return {re.search(r"v\d+", text)[0] for text in texts if "topology reset FILE --to beginning --execute" in text}
+    return {re.search(r"v\d+", text)[0] for text in texts if "topology reset" in text}
 
 
 def is_told(view, names):
@@ -75,8 +75,10 @@ def with_edit(job, program, chance):
     cut = 0 if ways.minds_pause(program) else chance.choice(arrivals)
     is_harmless = write_old_file(job, program, text, chance)
     has_run = run_until(job, program, chance, cut).returncode == 0  # A mutation may make records fail.
+    (program.folder / "job.sql").rename(program.folder / "old.sql")
     program.write_file("job.sql", text)
     report = json.loads(program.call("check", "--online", "--json", code=None).stdout)
+    program.write_file("verdicts.json", json.dumps(report))
     told = told_views(report) if report["good"] and has_run else {view.name for view in job.views}
     assert not (is_harmless and told), f"a false alarm: {report}"
     found, log, skipped = {}, "", written(job, program)

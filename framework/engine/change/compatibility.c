@@ -609,6 +609,12 @@ static void check_stored_rows(const struct check *check, const struct sql_depend
                            ? ", and lacks each stored row until that changes"
                            : "; new columns count from now on",
                        staleness == STALE_NOT ? "" : ". To compute all rows again, " RECOMPUTE);
+    } else if (change->verdict == VERDICT_NEW && !check->compatibility->same_shape &&
+               !has_run(check, node) && *change->text == 0) {
+        change->is_told = true;
+        (void)snprintf(
+            change->text, sizeof change->text,
+            "it lacks the records that the job has read before; to compute all rows, " RECOMPUTE);
     } else if (staleness >= STALE_EARLIER) {
         change->is_told = staleness == STALE_EARLIER && change->verdict < VERDICT_STALE;
         raise_verdict(change, VERDICT_STALE,

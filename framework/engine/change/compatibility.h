@@ -19,7 +19,7 @@ struct node_change {
     uint32_t name_hash;
     enum change_verdict verdict;
     bool has_own_error; /* It is refused by another check, which gives the error. */
-    bool is_told;       /* An earlier run has warned of it. */
+    bool is_told;       /* An earlier run has warned of it, or its tasks do. */
     char text[800];
 };
 

@@ -75,7 +75,7 @@ enum staleness dependencies_compare(const struct sql_dependent *node, const char
     enum staleness worst = STALE_NOT;
     for (size_t i = 0; i <= node->count; i++) {
         const struct leat_sql_dependency *item = i < node->count ? &node->items[i] : &summary;
-        if (item->is_read && (has_state || (item->chooses_rows && item->lasts))) {
+        if (item->is_read && (has_state || item->chooses_rows)) {
             describe(text, item->subject, found[i]);
             worst = found[i] > worst ? found[i] : worst;
         }
