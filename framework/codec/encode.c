@@ -99,6 +99,7 @@ bool encode_by_type(struct walk *walk, const struct format *format, leat_bytes d
         return false;
     }
     walk_begin(walk, data.size);
+    walk->utc = format->options.utc;
     put_bytes(walk, format->frame.data, format->frame.size);
     walk->muted++; /* The first reason stays. */
     return encode_text(walk, format, data);
@@ -114,6 +115,7 @@ static enum status encode_part(struct codec *codec, struct format *format, const
     struct walk *walk = &codec->walk;
     bool begun = codec_begin(codec, *data);
     walk->cells = format->cells;
+    walk->utc = format->options.utc;
     put_bytes(walk, format->frame.data, format->frame.size);
     if (!begun || !format->kind->encode(walk, format, *data) || !walk_fits(walk)) {
         return codec_error(codec, format, key, "encoded", error);

@@ -57,6 +57,7 @@ struct format_options {
     enum format_type type;
     bool bare; /* Avro or Protobuf has no frame. */
     bool named, unwrap;
+    bool utc;             /* A time without an offset fits a timestamp, as UTC. */
     bool dates_deletions; /* With `unwrap`, a delete gets the database's time as its timestamp. */
     const char *message;
     const char **columns; /* An empty name leaves a group of `pattern` out. */

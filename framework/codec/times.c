@@ -270,6 +270,20 @@ static bool take_time(struct time_text *text, const struct type *type, bool stri
     return taken;
 }
 
+/* Reads a time without an offset, or a date as its midnight. */
+static bool parse_as_utc(leat_bytes text, const struct type *type, __int128 *stored)
+{
+    struct time_text cursor = {text.data, (const char *)text.data + text.size};
+    int64_t day = 0;
+    int64_t units = 0;
+    if (!take_date(&cursor, &day) || ((text_take(&cursor, 'T') || text_take(&cursor, ' ')) &&
+                                      !take_clock(&cursor, type, false, &units))) {
+        return false;
+    }
+    *stored = (__int128)day * CALENDAR_DAY_S * units_per_second(type) + units;
+    return cursor.at == cursor.end;
+}
+
 /* Converts milliseconds to the type's units, and rounds down. */
 static bool from_milliseconds(leat_bytes number, const struct type *type, __int128 *stored)
 {
@@ -301,6 +315,10 @@ bool parse_time(struct walk *walk, const struct type *type, const leat_json_fiel
         (void)parse_string(walk, value, &text);
         struct time_text cursor = {text.data, (const char *)text.data + text.size};
         if (take_time(&cursor, type, walk->strict, stored) && cursor.at == cursor.end) {
+            return true;
+        }
+        if (walk->utc && !walk->strict && type->logical == LOGICAL_TIMESTAMP &&
+            parse_as_utc(text, type, stored)) {
             return true;
         }
         if (leat_json_is_number(text) && leat_number_round(text, 0, stored) == LEAT_NUMBER_EXACT &&

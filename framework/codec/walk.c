@@ -14,7 +14,7 @@ void walk_begin(struct walk *walk, size_t input_size)
     /* Each level scans its text again, so a value without unions needs at most 100 times its size,
        and something for the fields that it leaves out. */
     walk->budget = 256 * (int64_t)input_size + 4 * VALUE_SIZE_LIMIT;
-    walk->strict = walk->keeps_kinds = walk->exceeded = false;
+    walk->strict = walk->utc = walk->keeps_kinds = walk->exceeded = false;
     walk->cells = CELLS_NONE;
 }
 

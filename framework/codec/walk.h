@@ -33,6 +33,7 @@ struct walk {
     int muted;        /* While a branch is tried, a failure needs no text. */
     bool strict;      /* Only what decoding gives is taken, without conversions. */
     bool keeps_kinds; /* A string takes no object or list, and a number takes no boolean. */
+    bool utc;         /* This is that of the format's options. */
     bool exceeded;    /* A limit is the reason, so no other branch is tried. */
     enum cells cells;
     char path[200], reason[280];

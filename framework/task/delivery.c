@@ -11,6 +11,7 @@
  *   record time  the largest timestamp in a record's source partition, up to that record
  */
 #include "base/try.h"
+#include "record/extensions/replaced_rows.h"
 #include "record/utf8.h"
 #include "task/continuation.h"
 #include "task/record_limits.h"
@@ -107,9 +108,14 @@ void task_prepare_sinks(struct task *task)
 /* Chooses the partition of an output: the task's own, a random one for a null key, or else that of
    the topic's partitioner. */
 static inline int32_t output_partition(struct task *task, uint32_t topic, int32_t count,
-                                       leat_bytes key)
+                                       const leat_record *record)
 {
     ensure(count > 0);
+    leat_bytes key = record->key;
+    if (record->header_count > 0 && task->program->graph->topics[topic].role == TOPIC_OUTLET) {
+        const leat_header *last = &record->headers[record->header_count - 1];
+        key = strcmp(last->name, LEAT_PARTITION_KEY_HEADER) == 0 ? last->value : key;
+    }
     if (task->program->graph->topics[topic].partition == CONFIG_PARTITION_SOURCE) {
         return task->partition;
     }
@@ -178,8 +184,7 @@ static bool keeps_deletions(const struct graph_topic *topic)
 void task_stage(struct task *task, uint32_t topic, const leat_record *record)
 {
     bool all = task->program->graph->topics[topic].partition == CONFIG_PARTITION_ALL;
-    int32_t partition =
-        all ? 0 : output_partition(task, topic, task->partitions[topic], record->key);
+    int32_t partition = all ? 0 : output_partition(task, topic, task->partitions[topic], record);
     struct task_output *output = add_output(task, topic, partition, record);
     copy_record(&task->arena, record, &output->record);
     uint32_t node = task->program->graph->topics[topic].node;
@@ -213,7 +218,7 @@ static enum status stage_routed(struct task *task, const struct graph_node *sink
     const struct route *route = NULL;
     TRY(routes_find(task->routes, given, (struct bytes){name.data, name.size}, task->wall_ms,
                     &route, error));
-    int32_t partition = output_partition(task, sink->topic, route->partition_count, record->key);
+    int32_t partition = output_partition(task, sink->topic, route->partition_count, record);
     if (partition >= route->partition_count) {
         return error_set(error, STATUS_BAD_RECORD, ERROR_OPERATOR,
                          "it keeps the source's partition %" PRId32

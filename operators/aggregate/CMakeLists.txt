@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 # What aggregate shares with its halves before a repartition: part_rows for a table, and part_combine for a stream.
 add_library(operators_aggregate STATIC
-    arguments.c arrivals.c call.c columns.c declarations.c entries.c equality.c formulas.c groups.c leaders.c numbers.c
+    arguments.c arrivals.c call.c columns.c declarations.c entries.c equality.c exact.c formulas.c groups.c leaders.c numbers.c
     parameters.c precisions.c reader.c record_keys.c result_fields.c results.c syntax.c tables.c totals.c ttl.c values.c
     functions/deviation.c functions/distinct.c functions/extremes.c functions/functions.c functions/list_cache.c
     functions/lists.c functions/ordered.c functions/percentile.c functions/ranks.c functions/sorted.c functions/top.c
-    functions/truths.c
+    functions/sums.c functions/truths.c
     windows/long_lists.c windows/old_panes.c windows/pane_closing.c windows/pane_merge.c windows/pane_reading.c windows/panes.c
     windows/sessions.c windows/sliding.c windows/windows.c)
 set_target_properties(operators_aggregate PROPERTIES POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden)

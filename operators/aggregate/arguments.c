@@ -12,12 +12,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum argument_use { USE_OPERAND, USE_COPY, USE_ALL_DIGITS };
+
 struct argument {
     enum argument_kind kind;
     char label[256];
     size_t name, expression; /* Their places in `expressions`. */
     bool known;              /* It has been read of this record. */
-    bool is_copied;
+    enum argument_use use;
     bool computed; /* The record lacks the field, so the expression gave the value. */
     bool had_member, had_result, warned_of_mix, warned_of_failure;
     struct field_watch watch;
@@ -133,17 +135,17 @@ void arguments_free(struct arguments *arguments)
 }
 
 static size_t add(struct arguments *arguments, enum argument_kind kind, const char *text,
-                  const char *column, bool is_copied)
+                  const char *column, enum argument_use use)
 {
     for (size_t i = 0; i < arguments->count; i++) {
-        if (arguments->list[i].kind == kind && arguments->list[i].is_copied == is_copied &&
+        if (arguments->list[i].kind == kind && arguments->list[i].use == use &&
             strcmp(arguments->fields[i].name, text) == 0) {
             return i;
         }
     }
     struct argument *argument = &arguments->list[arguments->count];
     argument->kind = kind;
-    argument->is_copied = is_copied;
+    argument->use = use;
     (void)snprintf(argument->label, sizeof argument->label, "columns: \"%.200s\"%s", column,
                    kind == ARGUMENT_CONDITION ? ", in its FILTER" : "");
     arguments->fields[arguments->count].name = text;
@@ -154,18 +156,25 @@ static size_t add(struct arguments *arguments, enum argument_kind kind, const ch
 size_t arguments_add(struct arguments *arguments, enum argument_kind kind, const char *text,
                      const char *column)
 {
-    return add(arguments, kind, text, column, false);
+    return add(arguments, kind, text, column, USE_OPERAND);
+}
+
+size_t arguments_add_exact(struct arguments *arguments, enum argument_kind kind, const char *text,
+                           const char *column)
+{
+    return add(arguments, kind, text, column,
+               kind == ARGUMENT_FIELD ? USE_OPERAND : USE_ALL_DIGITS);
 }
 
 size_t arguments_add_copied(struct arguments *arguments, enum argument_kind kind, const char *text,
                             const char *column)
 {
-    return add(arguments, kind, text, column, kind != ARGUMENT_FIELD);
+    return add(arguments, kind, text, column, kind == ARGUMENT_FIELD ? USE_OPERAND : USE_COPY);
 }
 
 size_t arguments_add_optional(struct arguments *arguments, const char *text, const char *column)
 {
-    size_t index = add(arguments, ARGUMENT_FIELD, text, column, false);
+    size_t index = add(arguments, ARGUMENT_FIELD, text, column, USE_OPERAND);
     arguments->list[index].watch.settled = true;
     return index;
 }
@@ -195,9 +204,10 @@ leat_status arguments_compile(struct arguments *arguments, leat_context *ctx)
         if (!field) {
             argument->expression = count;
             list[count++] = (struct expression){argument->label, text,
-                                                condition             ? EXPRESSION_TRUTH
-                                                : argument->is_copied ? EXPRESSION_COPY
-                                                                      : EXPRESSION_JSON};
+                                                condition                   ? EXPRESSION_TRUTH
+                                                : argument->use == USE_COPY ? EXPRESSION_COPY
+                                                                            : EXPRESSION_JSON,
+                                                .has_all_digits = argument->use == USE_ALL_DIGITS};
         }
     }
     leat_status status = expressions_compile(ctx, list, count, &arguments->expressions);

@@ -56,4 +56,8 @@ int arguments_count_unchanged(const struct arguments *arguments, size_t index);
  *  holds for an ambiguous one that was computed without the value, such as `key.id`. */
 bool arguments_excuse(struct arguments *arguments, leat_context *ctx, size_t index);
 
+/** In init. As arguments_add, for an argument whose doubles keep up to 17 digits. */
+size_t arguments_add_exact(struct arguments *arguments, enum argument_kind kind, const char *text,
+                           const char *column);
+
 #endif

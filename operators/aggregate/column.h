@@ -4,7 +4,7 @@
 #define LEAT_AGGREGATE_COLUMN_H
 
 #include "arguments.h"
-#include "numbers.h"
+#include "exact.h"
 #include "values.h"
 
 /** The members of a total that the store keeps, in this order. */
@@ -29,7 +29,8 @@ enum {
     TIES = 1 << 14,          /* Equal numbers share a rank. */
     REMEMBERS = 1 << 15,     /* A value counts once, but still after an update of its row. */
     POPULATION = 1 << 16,    /* Its deviation is that of a population, and not of a sample. */
-    LARGEST_BY = 1 << 17     /* It keeps the record whose second argument is the largest. */
+    LARGEST_BY = 1 << 17,    /* It keeps the record whose second argument is the largest. */
+    MAY_BE_EXACT = 1 << 18   /* It can keep the digits beyond `places` (exact.h). */
 };
 
 /** What a function works on. */
@@ -48,7 +49,7 @@ struct function {
     leat_status (*read)(const struct call *call, const leat_json_field *field);
     /** Adds the total of later records, and keeps no view of it. */
     leat_status (*add)(const struct call *call, const struct total *later);
-    /** Writes JSON of at most DECIMAL_SIZE bytes more than the total's text, or than what
+    /** Writes JSON of at most EXACT_SIZE bytes more than the total's text, or than what
      *  list_joined_size gives, and returns its end. A total without a value writes nothing, and is
      *  shown as null. */
     char *(*write)(const struct call *call, char *at);
@@ -106,6 +107,7 @@ struct column {
     struct arguments *arguments; /* All columns share them. */
     struct column_argument argument, filter;
     struct column_argument shown; /* y of top(x, n, y) */
+    struct column_argument time;  /* This is the parameter `time`, if the column goes by time. */
     int64_t constant;             /* n of top(x, n), or the fraction of a percentile */
     size_t limit;                 /* the most items of its total */
     struct column_term terms[COLUMN_TERM_LIMIT];

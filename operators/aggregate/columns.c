@@ -17,7 +17,7 @@
 #include <string.h>
 #include <strings.h>
 
-enum { ARGUMENTS_OF_COLUMN = 3 + COLUMN_TERM_LIMIT /* x, y, the filter and the terms */ };
+enum { ARGUMENTS_OF_COLUMN = 4 + COLUMN_TERM_LIMIT /* x, y, the time, the filter and the terms */ };
 
 enum { FALLBACK_NUMBER = 1 << 30 /* This is added to the number of its column. */ };
 
@@ -214,8 +214,10 @@ static enum argument_kind add_argument(leat_context *ctx, const struct columns *
         fields_declare_read(ctx, LEAT_FIELD_READ, argument->text,
                             column->is_fallback ? column[1].argument.text : argument->text);
     }
-    argument->index = (argument->is_copied ? arguments_add_copied : arguments_add)(
-        columns->arguments, kind, argument->text, text);
+    bool is_exact = is_first && column->numbers.is_exact;
+    argument->index = (argument->is_copied ? arguments_add_copied
+                       : is_exact          ? arguments_add_exact
+                                  : arguments_add)(columns->arguments, kind, argument->text, text);
     return kind;
 }
 
@@ -244,6 +246,14 @@ static leat_status add_arguments(leat_context *ctx, const struct columns *column
     column->argument.is_copied = gives_argument(column->function);
     column->shown.is_copied = true;
     leat_status status = numbers_open(&column->numbers, ctx, column->function->name, subject);
+    unsigned traits = column->function->traits;
+    column->numbers.is_exact =
+        (traits & MAY_BE_EXACT) != 0 && !column->hidden && exact_is_listed(ctx, column->name);
+    if (((traits & BY_TIME) != 0 || column->shown.text != NULL) &&
+        leat_param_string(ctx, "time")[0] != 0) {
+        column->time.text = leat_param_string(ctx, "time");
+        (void)add_argument(ctx, columns, text, column, &column->time);
+    }
     const char *sql = sql_of_count(column, room);
     column->of_row = sql == room;
     if (column->separator != NULL && !syntax_is_name(column->argument.text)) {
@@ -478,6 +488,19 @@ static size_t most_columns(leat_context *ctx, size_t count)
     return most;
 }
 
+static leat_status check_precision(leat_context *ctx, const struct columns *columns)
+{
+    size_t exact = 0;
+    for (size_t i = 0; i < columns->count; i++) {
+        exact += columns->column[i].numbers.is_exact;
+    }
+    if (leat_param_string(ctx, "time")[0] != 0 && (columns->traits & BY_TIME) == 0) {
+        return leat_fail(ctx, LEAT_ERR_FATAL,
+                         "`time` has no effect without first, last or ranks; remove it");
+    }
+    return exact_check_count(ctx, exact);
+}
+
 leat_status columns_open(leat_context *ctx, struct columns *columns)
 {
     size_t count = leat_param_count(ctx, "columns"), most = most_columns(ctx, count);
@@ -497,6 +520,7 @@ leat_status columns_open(leat_context *ctx, struct columns *columns)
                          limit);
     }
     TRY(add_columns(ctx, columns, count));
+    TRY(check_precision(ctx, columns));
     columns->shown = columns->count;
     if (columns->formulas != NULL) {
         TRY(formulas_compile(columns->formulas, ctx, columns->column, columns->shown));

@@ -8,7 +8,7 @@
 enum { CACHE_SIZE = 64 << 10, KEY_LIMIT = 104 };
 
 /* No x is as small as this, so it stands for a leader that is missing. */
-#define NO_LEADER (-((decimal)1 << 126))
+#define NO_LEADER (-3 * ((decimal)1 << 125))
 
 /* The leaders of one key and pane. Another one with the same hash takes its place. */
 struct slot {

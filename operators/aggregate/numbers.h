@@ -12,6 +12,7 @@ struct numbers {
     int places;
     const char *function, *field; /* for messages; `field` is NULL for the whole value */
     bool computed;                /* `field` is an expression. */
+    bool is_exact;                /* The functions of exact.h keep what lies beyond `places`. */
     bool warned;
 };
 

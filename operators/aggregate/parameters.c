@@ -34,6 +34,10 @@ const leat_param aggregate_parameters[] = {
      "without a window: how long a key is kept after its last record, in event time; 0ms = for "
      "ever"},
     {"places", LEAT_PARAM_INT, "9", "digits after the point to which numbers are rounded, 0 to 18"},
+    {"exact", LEAT_PARAM_LIST, "",
+     "the names of columns whose numbers are not rounded, unless places is given"},
+    {"time", LEAT_PARAM_STRING, "",
+     "the field of the timestamp, whose microseconds then count for first, last and ranks"},
     {"list_limit", LEAT_PARAM_INT, "1000", "how many items a list or set keeps at most"},
     {"extend", LEAT_PARAM_BOOL, "false",
      "with table: columns may be appended, and lack each stored row until that changes"},

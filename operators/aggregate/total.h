@@ -19,6 +19,14 @@ struct total {
     size_t room;     /* of `own` */
 };
 
+/** With this bit, the time of a value counts microseconds, and else milliseconds. */
+#define TOTAL_TIME_IN_US (INT64_C(1) << 62)
+
+static inline __int128 total_time_us(int64_t time)
+{
+    return time >= TOTAL_TIME_IN_US ? time - TOTAL_TIME_IN_US : (__int128)time * 1000;
+}
+
 /** Appends a copy of `more` to the text. */
 static inline void total_append(leat_context *ctx, struct total *total, leat_bytes more)
 {

@@ -3,9 +3,11 @@
 
 #include "aggregate/functions/lists.h"
 #include "base/stored.h"
+#include "base/try.h"
 #include "base/unchanged.h"
 #include "formulas.h"
 #include "parameters.h"
+#include "record/time/microseconds.h"
 
 enum { FIXED_SIZE = 38 /* of a stored total, without its text, at most */ };
 
@@ -37,6 +39,17 @@ static bool keeps_last_value(leat_context *ctx, const struct column *column,
            leat_param_count(ctx, "by") == 0;
 }
 
+static leat_status add_microseconds(leat_context *ctx, const struct column *column, int64_t *time)
+{
+    const leat_json_field *field = NULL;
+    TRY(arguments_get(column->arguments, ctx, column->time.index, &field));
+    int us = field == NULL ? 0 : leat_microseconds_of(field->text);
+    if (us > 0 && *time >= 0 && *time < TOTAL_TIME_IN_US / 1000) {
+        *time = TOTAL_TIME_IN_US + *time * 1000 + us;
+    }
+    return LEAT_OK;
+}
+
 static leat_status read_column(leat_context *ctx, struct column *column, const leat_record *record,
                                struct total *total)
 {
@@ -64,6 +77,7 @@ static leat_status read_column(leat_context *ctx, struct column *column, const l
     }
     total->count = 1;
     total->time = record->timestamp_ms;
+    TRY(column->time.text == NULL ? LEAT_OK : add_microseconds(ctx, column, &total->time));
     if (column->function->read != NULL) {
         status = column->function->read(&(struct call){ctx, column, total}, field);
     }
@@ -342,7 +356,7 @@ static size_t result_size(const struct columns *columns, const struct total *tot
     for (size_t i = 0; i < columns->shown; i++) {
         const struct column *column = &columns->column[i];
         leat_bytes text = totals[i].text;
-        most += column->member_size + AROUND + DECIMAL_SIZE +
+        most += column->member_size + AROUND + EXACT_SIZE +
                 (column->separator == NULL ? text.size : list_joined_size(column, text));
     }
     return most;

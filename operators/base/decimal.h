@@ -13,6 +13,16 @@ typedef __int128 decimal;
 
 enum { DECIMAL_SIZE = LEAT_NUMBER_DIGITS + 2 /* with sign and point */ };
 
+/** Returns 10^exponent, for an exponent from 0 to 38. */
+static inline decimal decimal_power(int exponent)
+{
+    decimal power = 1;
+    for (; exponent > LEAT_POWER_LIMIT; exponent -= LEAT_POWER_LIMIT) {
+        power *= leat_power_of_ten(LEAT_POWER_LIMIT);
+    }
+    return power * leat_power_of_ten(exponent);
+}
+
 /** Writes it without needless zeros and returns the size. leat_number_round reads it. */
 size_t decimal_write(decimal number, int places, char text[DECIMAL_SIZE]);
 

@@ -19,7 +19,7 @@
 #include <string.h>
 
 struct clause {
-    bool table, join, group_header, refuses_partials;
+    bool table, join, group_header, key_header, refuses_partials;
     bool passes_tombstones;
     bool routes;                     /* Its only expression is `topic_by`. */
     struct expressions *expressions; /* The items of `by`, then the condition. NULL = neither. */
@@ -187,6 +187,15 @@ static leat_status open_select(struct clause *clause, leat_context *ctx)
     return LEAT_OK;
 }
 
+/* Files of release 0.5.0 have this comment in place of the key `same_key`. */
+static bool keeps_same_key(const struct clause *clause, leat_context *ctx)
+{
+    static const char comment[] = "/* the same key */";
+    return (clause->table && leat_param_bool(ctx, "same_key")) ||
+           (clause->by_count == 1 &&
+            strncmp(leat_param_item(ctx, "by", 0), comment, strlen(comment)) == 0);
+}
+
 static leat_status clause_init(leat_context *ctx, void **self)
 {
     leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE | LEAT_NODE_PURE);
@@ -198,6 +207,7 @@ static leat_status clause_init(leat_context *ctx, void **self)
     clause->table = leat_param_bool(ctx, "table");
     clause->join = leat_param_bool(ctx, "join");
     clause->group_header = leat_param_bool(ctx, "group_header");
+    clause->key_header = leat_param_bool(ctx, "key_header");
     clause->refuses_partials = leat_param_bool(ctx, "refuses_partials");
     clause->passes_tombstones = selects || leat_param_given(ctx, "having");
     clause->routes = leat_param_given(ctx, "topic_by");
@@ -215,10 +225,9 @@ static leat_status clause_init(leat_context *ctx, void **self)
     if (!selects) {
         leat_declare_passes_fields(ctx, 0);
     }
-    bool respells = clause->by_count == 1 && strncmp(leat_param_item(ctx, "by", 0), LEAT_SAME_KEY,
-                                                     strlen(LEAT_SAME_KEY)) == 0;
     bool sets_key =
-        (clause->by_count > 0 && !clause->group_header && !respells) || clause->select.names_key;
+        (clause->by_count > 0 && !clause->group_header && !keeps_same_key(clause, ctx)) ||
+        clause->select.names_key;
     leat_declare_output(ctx, 0, sets_key ? 0 : LEAT_PORT_KEEPS_KEY, 0);
     *self = clause;
     return LEAT_OK;
@@ -333,7 +342,9 @@ static leat_status clause_process(void *self, leat_context *ctx, const leat_reco
         return statement_forward(&clause->select, ctx, record, &count);
     }
     TRY(clause->group_header ? LEAT_OK : compute_key(clause, ctx, &out.key));
-    return leat_forward(ctx, 0, &out);
+    return clause->key_header
+               ? forward_with_header(ctx, &out, (leat_header){LEAT_KEY_HEADER, record->key})
+               : leat_forward(ctx, 0, &out);
 }
 
 static const leat_param params[] = {
@@ -349,6 +360,8 @@ static const leat_param params[] = {
     {"table", LEAT_PARAM_BOOL, "false", "a row that fails the condition becomes a tombstone"},
     {"join", LEAT_PARAM_BOOL, "false", "a NULL in by gives a null key"},
     {"group_header", LEAT_PARAM_BOOL, "false", "by sets the last header, leat.group, not the key"},
+    {"same_key", LEAT_PARAM_BOOL, "false", "by only writes the key of a table in another form"},
+    {"key_header", LEAT_PARAM_BOOL, "false", "the old key becomes the last header, leat.key"},
     {"refuses_partials", LEAT_PARAM_BOOL, "false", "an aggregate follows, which would trust them"},
     {0},
 };

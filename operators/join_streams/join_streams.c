@@ -24,6 +24,7 @@
 #include "record/extensions/store_format.h"
 #include "record/extensions/timer_roles.h"
 #include "record/extensions/write_buffer.h"
+#include "sql_base/expressions.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -52,6 +53,8 @@ struct join_streams {
     int64_t grace;
     int64_t opened_at; /* the stream time in init, or 0 */
     struct matching matching;
+    struct expressions *on; /* It is NULL without that parameter. */
+    bool on_bounds_only;
     const struct leat_continuations *continuations;
     const struct leat_record_limits *limits;
     size_t step_size; /* A step ends when its pairs have this size. */
@@ -120,6 +123,7 @@ static void streams_close(void *self)
     struct join_streams *join = self;
     blocks_free(&join->sides[JOINED_LEFT].blocks);
     blocks_free(&join->sides[JOINED_RIGHT].blocks);
+    expressions_free(join->on);
     free(join);
 }
 
@@ -203,6 +207,18 @@ static void warn_if_endless(leat_context *ctx, int64_t before_ms, int64_t after_
     }
 }
 
+static leat_status open_condition(struct join_streams *join, leat_context *ctx)
+{
+    const struct expression on = {"on", leat_param_string(ctx, "on"), EXPRESSION_TRUTH,
+                                  .of_results = true, .reads_output = true};
+    join->on_bounds_only = leat_param_bool(ctx, "on_bounds_only");
+    if (on.text[0] == 0 && join->on_bounds_only) {
+        return leat_fail(ctx, LEAT_ERR_FATAL,
+                         "`on_bounds_only` has no effect without `on`; remove it");
+    }
+    return on.text[0] == 0 ? LEAT_OK : expressions_compile(ctx, &on, 1, &join->on);
+}
+
 static leat_status streams_init(leat_context *ctx, void **self)
 {
     joined_declare_fields(ctx);
@@ -238,6 +254,9 @@ static leat_status streams_init(leat_context *ctx, void **self)
     leat_status status = open_side(join, ctx, buffers, JOINED_LEFT);
     if (status == LEAT_OK) {
         status = open_side(join, ctx, buffers, JOINED_RIGHT);
+    }
+    if (status == LEAT_OK) {
+        status = open_condition(join, ctx);
     }
     if (status != LEAT_OK) {
         streams_close(join);
@@ -417,8 +436,10 @@ struct partners {
     struct block_item *items;   /* those in blocks that are not joined yet */
     size_t count;
     size_t size, size_limit; /* of the pairs of this step */
-    const struct leat_record_limits *limits;
-    bool has_more; /* The step has left a partner to the next. */
+    const struct join_streams *join;
+    size_t item_limit; /* `items` had so many at most, */
+    bool is_cut;       /* and has reached that limit. */
+    bool has_more;     /* The step has left a partner to the next. */
 };
 
 /* Call it for the next partner. Returns whether this step still takes it. Small pairs may cost
@@ -426,8 +447,29 @@ struct partners {
 static bool takes_partner(leat_context *ctx, struct partners *partners)
 {
     partners->has_more = partners->size >= partners->size_limit ||
-                         (partners->size > 0 && partners->limits->are_near(ctx));
+                         (partners->size > 0 && partners->join->limits->are_near(ctx));
     return !partners->has_more;
+}
+
+/* LEAT_NOT_FOUND: the pair fails the parameter `on`. */
+static leat_status test_pair(const struct join_streams *join, leat_context *ctx,
+                             const leat_record *left, const leat_record *right)
+{
+    const struct side *side = &join->sides[JOINED_LEFT];
+    int64_t distance_ms = right->timestamp_ms - left->timestamp_ms;
+    if (join->on_bounds_only && distance_ms > -side->back && distance_ms < side->ahead) {
+        return LEAT_OK;
+    }
+    char *text =
+        leat_scratch(ctx, sizeof "{\"left\":,\"right\":}" + left->value.size + right->value.size);
+    char *end = mempcpy(stpcpy(text, "{\"left\":"), left->value.data, left->value.size);
+    end = stpcpy(mempcpy(stpcpy(end, ",\"right\":"), right->value.data, right->value.size), "}");
+    leat_record pair = *left;
+    pair.value = (leat_bytes){text, (size_t)(end - text)};
+    leat_bytes truth;
+    expressions_bind(join->on, ctx, &pair);
+    TRY(expressions_get(join->on, 0, &truth));
+    return truth.data == NULL ? LEAT_NOT_FOUND : LEAT_OK;
 }
 
 /* `stored_size` is that of the partner, and `place` is where it lies. */
@@ -438,6 +480,13 @@ static leat_status forward_pair(leat_context *ctx, struct partners *partners,
     const leat_record *record = partners->record;
     bool is_left = record->input == JOINED_LEFT;
     const leat_record *left = is_left ? record : partner, *right = is_left ? partner : record;
+    partners->range.earliest = partner->timestamp_ms;
+    partners->range.from = (struct index_place){place.block, place.offset + 1};
+    leat_status status =
+        partners->join->on == NULL ? LEAT_OK : test_pair(partners->join, ctx, left, right);
+    if (status != LEAT_OK) {
+        return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+    }
     leat_record result = *left;
     if (result.timestamp_ms < right->timestamp_ms) {
         result.timestamp_ms = right->timestamp_ms;
@@ -446,19 +495,33 @@ static leat_status forward_pair(leat_context *ctx, struct partners *partners,
     for (uint32_t i = 0; is_left && i < record->header_count; i++) {
         partners->size += record->headers[i].value.size;
     }
-    partners->range.earliest = partner->timestamp_ms;
-    partners->range.from = (struct index_place){place.block, place.offset + 1};
     return joined_forward(ctx, &result, joined_side(ctx, left), joined_side(ctx, right));
 }
 
+/* Finds at most `limit` of the next partners in blocks. */
+static leat_status find_items(const struct side *other, leat_context *ctx,
+                              struct partners *partners, size_t limit)
+{
+    const struct block_range range = {partners->record->key, partners->range.earliest,
+                                      partners->range.latest, partners->range.from, limit};
+    TRY(blocks_find(&other->blocks, ctx, &range, &partners->items, &partners->count));
+    partners->item_limit = limit;
+    partners->is_cut = partners->count == limit;
+    return LEAT_OK;
+}
+
+/* Pairs that fail `on` do not fill the step, so its items may run out. */
 static leat_status join_items_until(leat_context *ctx, struct partners *partners, int64_t time)
 {
-    for (; partners->count > 0 && partners->items->time <= time && takes_partner(ctx, partners);
-         partners->items++, partners->count--) {
-        const struct block_item *item = partners->items;
+    while (partners->count > 0 && partners->items->time <= time && takes_partner(ctx, partners)) {
+        const struct block_item *item = partners->items++;
         leat_record partner;
         TRY(record_of(ctx, item, &partner));
         TRY(forward_pair(ctx, partners, &partner, item->stored.size, item->place));
+        if (--partners->count == 0 && partners->is_cut) {
+            TRY(find_items(&partners->join->sides[1 - partners->record->input], ctx, partners,
+                           partners->item_limit));
+        }
     }
     return LEAT_OK;
 }
@@ -478,8 +541,11 @@ static leat_status join_single(const struct side *other, leat_context *ctx,
     leat_bytes serial = {(const char *)place.data + place.size - sizeof at.offset,
                          sizeof at.offset};
     (void)stored_take_number(&serial, &at.offset);
+    size_t size = partners->size;
     TRY(forward_pair(ctx, partners, &partner, stored.size, at));
-    return other->reported && !joined ? hold(ctx, other->held, place, true, stored) : LEAT_OK;
+    return other->reported && !joined && partners->size > size
+               ? hold(ctx, other->held, place, true, stored)
+               : LEAT_OK;
 }
 
 static leat_status join_singles(const struct side *other, leat_context *ctx,
@@ -520,15 +586,6 @@ static leat_status suspend(const struct join_streams *join, leat_context *ctx,
                                         (leat_bytes){position, sizeof position});
 }
 
-/* Finds at most `limit` of the next partners in blocks. */
-static leat_status find_items(const struct side *other, leat_context *ctx,
-                              struct partners *partners, size_t limit)
-{
-    const struct block_range range = {partners->record->key, partners->range.earliest,
-                                      partners->range.latest, partners->range.from, limit};
-    return blocks_find(&other->blocks, ctx, &range, &partners->items, &partners->count);
-}
-
 /* Joins the next partners, and suspends the record if more are left. To know that, it looks for
    more of them than the step can take. */
 static leat_status join_step(const struct join_streams *join, leat_context *ctx,
@@ -537,7 +594,7 @@ static leat_status join_step(const struct join_streams *join, leat_context *ctx,
     const struct side *other = &join->sides[1 - partners->record->input];
     size_t most = join->step_size / (PAIR_OVERHEAD + partners->record->value.size) + 1;
     partners->size_limit = join->step_size;
-    partners->limits = join->limits;
+    partners->join = join;
     TRY(find_items(other, ctx, partners, most + 1));
     TRY(other->has_singles ? join_singles(other, ctx, partners) : LEAT_OK);
     TRY(join_items_until(ctx, partners, INT64_MAX));
@@ -766,6 +823,10 @@ static const leat_param params[] = {
      "how much earlier than the left record the right may be"},
     {"after", LEAT_PARAM_DURATION, "0ms", "how much later than the left record the right may be"},
     {"grace", LEAT_PARAM_DURATION, "0ms", "how much longer partners are waited for"},
+    {"on", LEAT_PARAM_STRING, "",
+     "an SQL condition on left and right; records that fail it are not partners"},
+    {"on_bounds_only", LEAT_PARAM_BOOL, "false",
+     "on applies only to records that are exactly before or after apart"},
     {0},
 };
 

@@ -8,7 +8,7 @@
 #ifndef LEAT_OVER_COLUMNS_H
 #define LEAT_OVER_COLUMNS_H
 
-#include "aggregate/numbers.h"
+#include "aggregate/exact.h"
 
 enum { OVER_COLUMN_LIMIT = 100, OVER_ROW_LIMIT = 100000, OVER_UNBOUNDED = -1 };
 

@@ -19,7 +19,13 @@
 #include "leat/keyed.h"
 #include "record/utf8.h"
 
-enum { MAP = 0, NAME_SIZE = 5, NUMBER_BYTES = 8, DECIMAL_BYTES = 16 };
+enum {
+    MAP = 0,
+    NAME_SIZE = 5,
+    NUMBER_BYTES = 8,
+    DECIMAL_BYTES = 16,
+    SUM_BYTES = 2 * DECIMAL_BYTES
+};
 
 static const leat_bytes null_json = {"null", 4};
 
@@ -91,14 +97,28 @@ static leat_bytes advance_lag(leat_context *ctx, const struct over_column *colum
 
 struct sum {
     uint64_t count; /* NULLs do not count. */
-    decimal number;
+    struct exact_sum number;
 };
+
+static struct exact_sum take_sum(leat_bytes *stored)
+{
+    decimal number = take_decimal(stored);
+    return (struct exact_sum){number, take_decimal(stored)};
+}
+
+/* Returns the size, which leaves out a rest of 0. */
+static size_t put_sum(unsigned char *to, struct exact_sum sum)
+{
+    put_decimal(to, sum.number);
+    put_decimal(to + DECIMAL_BYTES, sum.rest);
+    return sum.rest == 0 ? DECIMAL_BYTES : SUM_BYTES;
+}
 
 static leat_status add(leat_context *ctx, const struct over_column *column, struct sum *sum,
                        struct sum more)
 {
     sum->count += more.count;
-    return numbers_add(&column->numbers, ctx, &sum->number, more.number);
+    return exact_add(&column->numbers, ctx, &sum->number, more.number);
 }
 
 static leat_status read_sum(leat_context *ctx, struct over_column *column, leat_bytes json,
@@ -111,21 +131,22 @@ static leat_status read_sum(leat_context *ctx, struct over_column *column, leat_
     if (first_byte(json) == '"') {
         json = (leat_bytes){(const char *)json.data + 1, json.size - 2};
     }
-    return numbers_read(&column->numbers, ctx, json, &sum->number);
+    return exact_read_summand(&column->numbers, ctx, json, &sum->number);
 }
 
 static leat_bytes write_sum(leat_context *ctx, const struct over_column *column, struct sum sum)
 {
-    char *text = leat_scratch(ctx, DECIMAL_SIZE);
+    char *text = leat_scratch(ctx, EXACT_SIZE);
     if (column->function == OVER_COUNT) {
         return (leat_bytes){text, decimal_write(sum.count, 0, text)};
     }
     if (sum.count == 0) {
         return null_json;
     }
-    decimal number =
-        column->function == OVER_AVG ? decimal_divide(sum.number, sum.count) : sum.number;
-    return (leat_bytes){text, decimal_write(number, column->numbers.places, text)};
+    struct exact_sum number = column->function == OVER_AVG
+                                  ? exact_mean(&column->numbers, sum.number, sum.count)
+                                  : sum.number;
+    return (leat_bytes){text, exact_write(&column->numbers, number, text)};
 }
 
 /* Puts the current row into the slot of the oldest, and takes that one out of the sum. */
@@ -135,14 +156,15 @@ static leat_status replace_oldest(leat_context *ctx, const struct over_column *c
     leat_bytes name = slot_name(ctx, column, number), oldest = leat_map_find(ctx, MAP, name);
     if (oldest.data != NULL) {
         preceding->count--;
-        TRY(numbers_add(&column->numbers, ctx, &preceding->number, -take_decimal(&oldest)));
+        const struct exact_sum gone = take_sum(&oldest);
+        TRY(exact_add(&column->numbers, ctx, &preceding->number,
+                      (struct exact_sum){-gone.number, -gone.rest}));
     }
     if (current.count == 0) {
         leat_map_remove(ctx, MAP, name);
     } else {
-        unsigned char slot[DECIMAL_BYTES];
-        put_decimal(slot, current.number);
-        leat_map_put(ctx, MAP, name, slot, sizeof slot);
+        unsigned char slot[SUM_BYTES];
+        leat_map_put(ctx, MAP, name, slot, put_sum(slot, current.number));
     }
     return LEAT_OK;
 }
@@ -152,7 +174,7 @@ static leat_status advance_sum(leat_context *ctx, struct over_column *column, st
 {
     leat_bytes name = summary_name(ctx, column), stored = leat_map_find(ctx, MAP, name);
     struct sum current, preceding = {.count = take_number(&stored)};
-    preceding.number = take_decimal(&stored);
+    preceding.number = take_sum(&stored);
     TRY(read_sum(ctx, column, row.value, &current));
     struct sum frame = preceding;
     if (column->has_current) {
@@ -166,10 +188,10 @@ static leat_status advance_sum(leat_context *ctx, struct over_column *column, st
         TRY(replace_oldest(ctx, column, row.number, current, &preceding));
     }
     TRY(add(ctx, column, &preceding, current));
-    unsigned char summary[NUMBER_BYTES + DECIMAL_BYTES];
+    unsigned char summary[NUMBER_BYTES + SUM_BYTES];
     stored_put(summary, preceding.count, NUMBER_BYTES);
-    put_decimal(summary + NUMBER_BYTES, preceding.number);
-    leat_map_put(ctx, MAP, name, summary, sizeof summary);
+    leat_map_put(ctx, MAP, name, summary,
+                 NUMBER_BYTES + put_sum(summary + NUMBER_BYTES, preceding.number));
     return LEAT_OK;
 }
 

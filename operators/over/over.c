@@ -53,10 +53,12 @@ static leat_status read_columns(struct over *over, leat_context *ctx)
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
     }
     over->count = count;
+    size_t exact = 0;
     for (size_t i = 0; i < count; i++) {
         struct over_column *column = &over->columns[i];
         column->place = (uint8_t)i;
         TRY(over_column_read(ctx, leat_param_item(ctx, "columns", i), column));
+        exact += column->numbers.is_exact;
         for (size_t j = 0; j < i; j++) {
             if (strcmp(over->columns[j].name, column->name) == 0) {
                 return leat_fail(ctx, LEAT_ERR_FATAL,
@@ -65,7 +67,7 @@ static leat_status read_columns(struct over *over, leat_context *ctx)
             }
         }
     }
-    return LEAT_OK;
+    return exact_check_count(ctx, exact);
 }
 
 static leat_status compile_columns(struct over *over, leat_context *ctx)
@@ -80,7 +82,8 @@ static leat_status compile_columns(struct over *over, leat_context *ctx)
         if (column->argument != NULL) {
             column->argument_index = count;
             list[count++] = (struct expression){column->label, column->argument,
-                                                adds ? EXPRESSION_JSON : EXPRESSION_COPY};
+                                                adds ? EXPRESSION_JSON : EXPRESSION_COPY,
+                                                .has_all_digits = column->numbers.is_exact};
         }
         if (column->fallback != NULL) {
             column->fallback_index = count;
@@ -272,6 +275,8 @@ static const leat_param params[] = {
     {"ttl", LEAT_PARAM_DURATION, "0ms",
      "how long a key's rows are kept after its newest one, in event time; 0ms = for ever"},
     {"places", LEAT_PARAM_INT, "9", "digits after the point in sum and avg, 0 to 18"},
+    {"exact", LEAT_PARAM_LIST, "",
+     "the names of columns whose numbers are not rounded, unless places is given"},
     {0},
 };
 

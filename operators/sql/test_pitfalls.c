@@ -134,8 +134,8 @@ Test(sql_pitfalls, a_key_keeps_the_text_of_a_number_and_warns)
 Test(sql_pitfalls, lost_digits_merges_and_parts_of_times_are_counted)
 {
     static const char *const conditions[] = {
-        "id * 2 > 0",        "id::numeric > 0",      "printf('%d', id) = 'x'",
-        "tags || 'x' = 'x'", "value || ' {}' = 'x'", "at < '2024-05-01 9'",
+        "id * 2 > 0",        "id::real::numeric > 0", "printf('%d', id) = 'x'",
+        "tags || 'x' = 'x'", "value || ' {}' = 'x'",  "at < '2024-05-01 9'",
     };
     for (size_t i = 0; i < COUNT(conditions); i++) {
         leat_driver *driver = open_where(conditions[i]);

@@ -7,7 +7,7 @@ add_library(operators_sql STATIC
     compile/columns.c compile/constants.c compile/kinds.c compile/meanings.c compile/names.c compile/plan.c compile/prepare.c
     compile/print.c compile/reads.c compile/resolve.c compile/scopes.c compile/warnings.c
     functions/aggregates.c functions/arguments.c functions/arithmetic.c functions/cache.c functions/call.c
-    functions/array_operations.c functions/arrows.c functions/number_pattern.c
+    functions/canonical.c functions/array_operations.c functions/arrows.c functions/number_pattern.c
     functions/casts.c functions/compare.c functions/conditional.c functions/json.c functions/numbers.c
     functions/operators.c functions/others.c functions/patterns.c functions/regexp.c functions/regexp_outline.c
     functions/regexp_perl.c functions/sqlite_dates.c
@@ -16,7 +16,7 @@ add_library(operators_sql STATIC
     syntax/parse_constants.c
     syntax/parse_call.c syntax/parse_expression.c syntax/parse_query.c syntax/parser.c syntax/tokens.c syntax/tree.c
     values/arena.c values/context.c values/convert.c values/decimals.c values/intervals.c values/sqlite_values.c
-    values/carried.c values/times.c)
+    values/carried.c values/long_decimals.c values/times.c)
 set_target_properties(operators_sql PROPERTIES POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden)
 target_link_libraries(operators_sql PUBLIC operators_base SQLite::SQLite3
     PRIVATE leat_flags PCRE2::PCRE2 Utf8proc::Utf8proc OpenSSL::Crypto m)

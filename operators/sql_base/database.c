@@ -207,5 +207,6 @@ void database_close(struct database *database)
     record_fields_destroy(database->fields);
     sql_arena_finish(&database->context.arena);
     free(database->context.builder.data);
+    free(database->context.passed_digits);
     free(database->expressions);
 }

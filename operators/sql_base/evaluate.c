@@ -8,6 +8,7 @@
 #include "functions/table.h"
 #include "list_index.h"
 #include "lost_kinds.h"
+#include "values/long_decimals.h"
 #include "values/sqlite_values.h"
 #include "values/times.h"
 
@@ -284,6 +285,47 @@ static bool evaluate_cast(struct node *node, struct database *database, struct s
                : sql_cast(&call, node->cast);
 }
 
+/* Stored keys have 15 digits, unless `::` with a scale asks for more, which had failed. */
+static void shorten_in_key(struct node *node, struct database *database, struct sql_value *value)
+{
+    if (!node->in_key || !sql_is_long_decimal(value)) {
+        return;
+    }
+    for (const struct node *cast = node; cast != NULL; cast = node_above(cast, NODE_CAST)) {
+        if (cast->type == NODE_CAST && cast->cast->target == CAST_DECIMAL &&
+            cast->cast->precision >= 0 && !cast->site.lenient && !cast->cast->tries) {
+            return;
+        }
+    }
+    sql_call_warn(&(struct sql_call){&database->context, &node->site}, value,
+                  "keeps only 15 digits in a key; write x::decimal(38,18), or another scale");
+    value->digits = NULL;
+}
+
+static bool evaluate_decimal_cast(struct node *node, struct database *database,
+                                  struct sql_value *value)
+{
+    struct node *operand = node->children[0];
+    struct sql_value given, numeral;
+    if (!evaluate(operand, database, &given)) {
+        return false;
+    }
+    if (given.kind == KIND_NULL) {
+        return give_null(value);
+    }
+    struct sql_call call = {&database->context, &node->site, 1, NULL, &given, value};
+    if (given.kind == KIND_REAL && operand->evaluate == evaluate_field) {
+        call.written = database->found->value.text;
+    } else if (given.kind == KIND_REAL && evaluate_digits(operand, database, &numeral)) {
+        call.written = numeral.text;
+    }
+    if (!sql_cast(&call, node->cast)) {
+        return false;
+    }
+    shorten_in_key(node, database, value);
+    return true;
+}
+
 __attribute__((noinline)) static bool
 compute_any_kinds(struct node *node, struct database *database, struct sql_value *value)
 {
@@ -314,6 +356,34 @@ static bool evaluate_arithmetic(struct node *node, struct database *database,
            compute_any_kinds(node, database, value);
 }
 
+/* Computes + - or * with an operand that is a DECIMAL. */
+static bool evaluate_decimals(struct node *node, struct database *database, struct sql_value *value)
+{
+    struct node *a = node->children[0], *b = node->children[1];
+    struct long_decimal x, y;
+    if (!compute(a, database) || !compute(b, database)) {
+        return false;
+    }
+    if (!long_decimal_of(&a->value, &x) || !long_decimal_of(&b->value, &y)) {
+        return compute_any_kinds(node, database, value);
+    }
+    if (!long_decimal_compute(node->operation, &x, y)) {
+        sql_call_warn(&(struct sql_call){&database->context, &node->site}, &a->value,
+                      "gives a result of more than 38 digits, which keeps only 15; round the "
+                      "operands, or cast one to DOUBLE");
+        return compute_any_kinds(node, database, value);
+    }
+    if (x.digits == 0 || (a->value.kind == KIND_INTEGER && b->value.kind == KIND_INTEGER &&
+                          x.digits == (int64_t)x.digits)) {
+        return compute_any_kinds(node, database, value);
+    }
+    if (!long_decimal_give(&database->context, x, value)) {
+        return false;
+    }
+    shorten_in_key(node, database, value);
+    return true;
+}
+
 /* ---- Comparisons. The outcome is one of enum outcome, 0 if an operand is NULL, or FAILED. ---- */
 
 enum { FAILED = -1 };
@@ -325,7 +395,7 @@ static int outcome_of(int order)
 
 static bool may_be_id(const struct sql_value *value)
 {
-    return value->kind == KIND_REAL && fabs(value->real) >= 0x1p63;
+    return value->kind == KIND_REAL && value->digits == NULL && fabs(value->real) >= 0x1p63;
 }
 
 /* Whole numbers beyond 64 bits share a REAL with their neighbours, so their digits decide. */
@@ -669,6 +739,38 @@ static void prepare_call(struct tree *tree, struct node *node)
     }
 }
 
+static void keep_digits_of_literal(struct tree *tree, struct node *literal)
+{
+    struct long_decimal number;
+    if (literal->type == NODE_LITERAL && literal->value.kind == KIND_REAL && !literal->in_key &&
+        long_decimal_read(literal->digits, &number)) {
+        char *text = tree_allocate(tree, DECIMAL_SIZE + 1);
+        const leat_bytes digits = {text, decimal_write(number.digits, number.scale, text)};
+        literal->value.digits = sql_decimal_read(digits, &(double){0}) ? NULL : text;
+    }
+}
+
+/* Finds whether the node computes with long decimals. A literal beside a DECIMAL is one too. */
+static bool prepare_decimals(struct tree *tree, struct node *node)
+{
+    if (node->type == NODE_CAST) {
+        node->has_decimal = node->cast->target == CAST_DECIMAL;
+        node->has_double = node->cast->target == CAST_REAL;
+        return node->has_decimal;
+    }
+    node->has_double |= node->type == NODE_ARITHMETIC && strchr("+-*", node->operation) == NULL;
+    for (int i = 0; i < node->count; i++) {
+        const struct node *child = node->children[i];
+        node->has_decimal |= (child->kinds & KINDS_NUMBER) != 0 && child->has_decimal;
+        node->has_double |= (child->kinds & KINDS_REAL) != 0 && child->has_double;
+    }
+    bool is_decimal = node->has_decimal && !node->has_double;
+    for (int i = 0; is_decimal && i < node->count; i++) {
+        keep_digits_of_literal(tree, node->children[i]);
+    }
+    return is_decimal;
+}
+
 void evaluate_prepare(struct tree *tree, struct node *node)
 {
     static bool (*const evaluators[])(struct node *, struct database *, struct sql_value *) = {
@@ -695,6 +797,7 @@ void evaluate_prepare(struct tree *tree, struct node *node)
         [NODE_CHECK] = evaluate_check,
         [NODE_CARRY] = evaluate_carry,
     };
+    bool is_decimal = prepare_decimals(tree, node);
     if (node->in_sqlite) {
         node->evaluate = evaluate_parameter;
         lost_kinds_prepare(node);
@@ -714,5 +817,7 @@ void evaluate_prepare(struct tree *tree, struct node *node)
         node->evaluate = node_calls(node, "nullif") ? evaluate_nullif : evaluate_call;
     } else if (node->type == NODE_CHECK) {
         checks_prepare(node);
+    } else if (is_decimal && (node->type == NODE_CAST || node->type == NODE_ARITHMETIC)) {
+        node->evaluate = node->type == NODE_CAST ? evaluate_decimal_cast : evaluate_decimals;
     }
 }

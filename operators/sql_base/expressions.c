@@ -14,7 +14,7 @@ struct compiled {
     struct statement statement; /* A field or member has no prepared statement. */
     int field; /* the number of the field if the expression is a field alone, or -1 */
     enum expression_form form;
-    bool gave_text, takes_bare_key;
+    bool gave_text, takes_bare_key, has_all_digits;
     char *label;
 };
 
@@ -29,6 +29,19 @@ static bool is_key(const struct compiled *item)
     return item->form == EXPRESSION_KEY || item->form == EXPRESSION_ITEM;
 }
 
+/* With `CASE ... THEN key.id ELSE record.key END`, a key that is not an object lacks no field. */
+static bool falls_back_to_key(const struct node *node)
+{
+    if (node->type != NODE_CASE || node->count % 2 == 0) {
+        return false;
+    }
+    const struct node *last = node->children[node->count - 1];
+    while (last->type == NODE_CARRY || last->type == NODE_CHECK) {
+        last = last->children[0];
+    }
+    return last->type == NODE_PART && last->operation == PART_KEY;
+}
+
 static leat_status compile(struct expressions *expressions, leat_context *ctx,
                            struct expression expression)
 {
@@ -39,7 +52,7 @@ static leat_status compile(struct expressions *expressions, leat_context *ctx,
     record_fields_begin_group(database->fields, expressions->count);
     struct compiled *item = &expressions->items[expressions->count++];
     item->form = expression.form;
-    item->takes_bare_key = strstr(expression.text, EXPRESSION_OR_BARE_KEY) != NULL;
+    item->has_all_digits = expression.has_all_digits;
     item->label = strdup(expression.label);
     if (item->label == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
@@ -51,6 +64,7 @@ static leat_status compile(struct expressions *expressions, leat_context *ctx,
         TRY(statement_prepare_scalar(&item->statement, database, ctx, item->label, expression.text,
                                      item->form == EXPRESSION_TRUTH));
         item->field = item->statement.columns->field;
+        item->takes_bare_key = node_contains(item->statement.tree->query, falls_back_to_key);
         return LEAT_OK;
     }
     int field = record_fields_add(database->fields, FIELD_OF_VALUE, expression.text,
@@ -75,6 +89,7 @@ leat_status expressions_compile(leat_context *ctx, const struct expression *list
     leat_status status = database_open(&expressions->database, ctx, false);
     expressions->database.dry_run = count > 0 && list->dry_run;
     expressions->database.of_formulas = count > 0 && list->form == EXPRESSION_FORMULA;
+    expressions->database.reads_output = count > 0 && list->reads_output;
     expressions->database.group = count > 0 ? list->group : NULL;
     if (status == LEAT_OK && count > 0 && list->numeric_value &&
         !database_declare_numeric(&expressions->database)) {
@@ -189,6 +204,9 @@ static bool read_result(struct database *database, struct compiled *item, leat_b
         }
         *result = scratch_copy(database->row.ctx, value->text.data, value->text.size);
         return true;
+    }
+    if (item->has_all_digits && !sql_keep_all_digits(context, value)) {
+        return false;
     }
     statement->json.size = 0;
     const char *wrong = sql_add_json(context, &statement->json, value);

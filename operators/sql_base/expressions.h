@@ -10,10 +10,6 @@
 #include "leat/json.h"
 #include "uses.h"
 
-/** An expression with this text takes a key that is not an object as it is, so such a key lacks no
- *  field. A job in SQL reads the key of a table in this way. */
-#define EXPRESSION_OR_BARE_KEY " ELSE record.key END)"
-
 /** What an expression gives. NULL gives null data. */
 enum expression_form {
     /* The compact JSON text that it has as a member of the value. A field alone keeps its text, and
@@ -40,6 +36,8 @@ struct expression {
     bool of_results;    /* The records are the node's own results. */
     /* The records are results of this group, or NULL. The first item sets it. */
     const struct group *group;
+    bool reads_output; /* The operator tests its own output. The first item sets it. */
+    bool has_all_digits; /* A double is written as all_digits writes it. */
 };
 
 struct expressions;

@@ -22,6 +22,18 @@ int database_add_expression(struct database *database, struct node *node)
     return database->expression_count++;
 }
 
+/* Returns whether SQLite gives the node's value back to Leat with its subtype. */
+static bool keeps_subtype(const struct node *node)
+{
+    const struct node *parent = node->parent;
+    if (parent->type == NODE_RESULT) {
+        const struct node *query = parent->parent->parent;
+        return query->parent == NULL && query->count == 1;
+    }
+    bool chooses = parent->type >= NODE_CASE && parent->type <= NODE_COALESCE;
+    return !parent->in_sqlite || (chooses && keeps_subtype(parent));
+}
+
 static void call_evaluator(sqlite3_context *context, int count, sqlite3_value **arguments)
 {
     struct database *database = sqlite3_user_data(context);
@@ -32,6 +44,9 @@ static void call_evaluator(sqlite3_context *context, int count, sqlite3_value **
     if (!evaluate(node, database, value) ||
         !sql_value_to_sqlite(&database->context, value, context)) {
         sql_error_to_sqlite(&database->context, context);
+    } else if (sql_is_long_decimal(value) && !keeps_subtype(node)) {
+        sql_call_warn(&(struct sql_call){&database->context, &node->site}, value,
+                      LONG_DECIMAL_PROBLEM);
     }
     database_free_values(database);
 }

@@ -83,7 +83,7 @@ leat_status statement_compute(struct statement *statement, struct sql_value *val
 bool statement_check_key(struct statement *statement, int column, const struct sql_value *value)
 {
     struct result_column *key = &statement->columns[column];
-    if (value->kind == KIND_REAL && fabs(value->real) >= 0x1p63) {
+    if (value->kind == KIND_REAL && value->digits == NULL && fabs(value->real) >= 0x1p63) {
         char digits[32];
         return sql_fail(&statement->database->context,
                         "key is the REAL %s, so digits were lost; write -> in place of ->> to "

@@ -10,6 +10,7 @@
 #include "lineage.h"
 #include "record/sql_lexer.h"
 #include "select.h"
+#include "sinks.h"
 #include "statements.h"
 #include "updates.h"
 #include "window_joins.h"
@@ -199,6 +200,26 @@ static void set_one(struct tree *tree, void *argument)
     statements_set(&compiler->job, option_of(compiler->current));
 }
 
+/* Applies the SET statements of the sinks, or all others. */
+static void set_all(struct compiler *compiler, bool of_sinks)
+{
+    for (int i = 0; i < compiler->job.definitions.count; i++) {
+        compiler->current = &compiler->job.definitions.items[i];
+        const struct option *option = option_of(compiler->current);
+        if (option != NULL && !dialect_is_option(option) &&
+            (strcmp(option->path.items[0], "sinks") == 0) == of_sinks) {
+            (void)run_step(compiler, set_one, compiler->current->statement->at);
+        }
+    }
+}
+
+static void fit_sinks(struct tree *tree, void *argument)
+{
+    struct compiler *compiler = argument;
+    (void)tree;
+    sinks_fit(&compiler->job);
+}
+
 static void print_file(struct tree *tree, void *argument)
 {
     struct compiler *compiler = argument;
@@ -227,12 +248,10 @@ static void compile_all(struct compiler *compiler)
     }
     /* A node that a SET names may be missing because of an earlier error. */
     bool has_all_nodes = !compiler->has_failed && run_step(compiler, share_time, begin);
-    for (int i = 0; has_all_nodes && i < job->definitions.count; i++) {
-        compiler->current = &job->definitions.items[i];
-        if (option_of(compiler->current) != NULL &&
-            !dialect_is_option(option_of(compiler->current))) {
-            (void)run_step(compiler, set_one, compiler->current->statement->at);
-        }
+    if (has_all_nodes) {
+        set_all(compiler, true);
+        (void)run_step(compiler, fit_sinks, begin);
+        set_all(compiler, false);
     }
     if (!compiler->has_failed) {
         (void)run_step(compiler, print_file, begin);

@@ -175,6 +175,44 @@ static void add_bounds(struct selection *selection, const struct table *table)
 
 /* ---- UNNEST ---- */
 
+/* Returns the ROW whose fields the names of UNNEST stand for, or NULL. One name is the whole row. */
+static const struct type *find_spread_row(struct selection *selection, const struct table *table)
+{
+    const struct scope scope = selection_scope(selection);
+    const struct type *array = infer_type(&scope, table->array);
+    int count = table->column_names.count - table->has_ordinality;
+    if (array->element == NULL || array->is_map || count < 2) {
+        return NULL;
+    }
+    if (array->element->fields.count == 0) {
+        refuse(selection->job->tree, table->at,
+               "this ARRAY gives one column; write one name, or declare its items as ROW, or "
+               "itself as MAP");
+    }
+    if (array->element->fields.count != count) {
+        refuse(selection->job->tree, table->at,
+               "the ROW has %d fields, but UNNEST has %d names for them; write one for each field, "
+               "or one for the whole ROW",
+               array->element->fields.count, count);
+    }
+    return array->element;
+}
+
+/* Replaces the last column, which is a ROW, by its fields. */
+static void spread_row(struct job *job, const struct table *table, struct columns *columns)
+{
+    const struct column row = columns->items[--columns->count];
+    for (int i = 0; i < row.type->fields.count; i++) {
+        const struct row_field *field = &row.type->fields.items[i];
+        struct column *column = list_add(job->tree, *columns);
+        *column = row;
+        column->name = table->column_names.items[i];
+        column->type = field->type;
+        column->path = tree_format(job->tree, "%s%s", row.path, path_step(job, field->name));
+        column->after = field->type->cast;
+    }
+}
+
 /* Returns the types of the columns that UNNEST gives. Two names without ORDINALITY read a MAP. */
 static int list_item_types(struct selection *selection, const struct table *table,
                            const struct type *types[3])
@@ -186,7 +224,8 @@ static int list_item_types(struct selection *selection, const struct table *tabl
                "UNNEST does not take %s; declare the column as ARRAY<...>", array->name);
     }
     int count = 0;
-    if (table->column_names.count == 2 + table->has_ordinality) {
+    if (table->column_names.count == 2 + table->has_ordinality &&
+        find_spread_row(selection, table) == NULL) {
         types[count++] = type_of_kind(TYPE_TEXT);
     }
     types[count++] = array->element != NULL ? array->element : type_of_kind(TYPE_UNKNOWN);
@@ -208,7 +247,8 @@ static void unnest(struct selection *selection, const struct table *table)
     const struct type *types[3];
     int count = list_item_types(selection, table, types);
     const struct names names = table->column_names;
-    if (table->alias == NULL || (names.count == 0 ? count > 1 : names.count != count)) {
+    bool spreads = find_spread_row(selection, table) != NULL;
+    if (table->alias == NULL || (names.count == 0 ? count > 1 : names.count != count && !spreads)) {
         refuse(job->tree, table->at,
                "each column of UNNEST needs a name; write AS t (item), or with ORDINALITY AS t "
                "(item, n)");
@@ -221,7 +261,8 @@ static void unnest(struct selection *selection, const struct table *table)
                 table->has_ordinality ? " WITH ORDINALITY" : "");
     struct columns columns = columns_nested(job, relation->columns, "row");
     for (int i = 0; i < count; i++) {
-        const char *name = names.count == 0 ? table->alias : names.items[i];
+        const char *name =
+            names.count == 0 ? table->alias : names.items[spreads && i > 0 ? names.count - 1 : i];
         const char *field = strcmp(name, "row") == 0 ? "row_item" : name;
         text_format(job->tree, &results, ", %s", result_sql(job, items[i], field));
         text_format(job->tree, &from, "%s%s%s", i == 0 ? "(" : ", ", items[i],
@@ -230,6 +271,9 @@ static void unnest(struct selection *selection, const struct table *table)
         *column = column_of_field(job, "value", field, types[i]);
         column->name = name;
         column->table = table->alias;
+        if (spreads && i == 0) {
+            spread_row(job, table, &columns);
+        }
     }
     (void)relation_select(job, relation, selection_name_helper(selection, "unnest"),
                           text_string(&results), text_string(&from), table->at);

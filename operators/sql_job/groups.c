@@ -4,6 +4,8 @@
  * so on in the order of their calls, so that an alias is no part of the state.
  */
 #include "narrow.h"
+#include "nested.h"
+#include "precision.h"
 #include "table_keys.h"
 
 #include <inttypes.h>
@@ -17,6 +19,8 @@ struct grouping {
     struct key_fields key;
     const struct meaning *bound; /* A group is this bound of a window, or else it is NULL. */
     struct names calls;          /* These are the columns of the node, without AS. */
+    struct names exact;          /* These columns of the node keep all places. */
+    const struct column *time;   /* A function goes by its microseconds, or else it is NULL. */
     bool needs_records;          /* A function keeps the node from combining its records. */
     struct columns columns;      /* These are the columns of its result. */
 };
@@ -214,6 +218,9 @@ static const char *print_call(const struct grouping *grouping, const struct node
     if (argument != NULL && node_calls(call, "count list set earliest latest")) {
         argument = exact_sql(grouping->job, argument, *type);
     }
+    if (argument != NULL && (call->distinct || node_calls(call, "set"))) {
+        argument = nested_key_sql(grouping->job, argument, *type, call->children[0]->text.data);
+    }
     bool needs_number =
         (*type)->kind == TYPE_BOOLEAN && !node_calls(call, "count list set earliest latest");
     struct text sql = {0};
@@ -258,12 +265,22 @@ static void add_aggregates(struct grouping *grouping, const struct node *node)
     while (index < grouping->calls.count && strcmp(grouping->calls.items[index], sql) != 0) {
         index++;
     }
+    const char *name = tree_format(job->tree, "a%d", index + 1);
+    const char *node_name =
+        tree_format(job->tree, "%s_groups", grouping->selection->surroundings->prefix);
+    if (precision_of_call(&grouping->input, node, node_name, &type) &&
+        index == grouping->calls.count) {
+        *list_add(job->tree, grouping->exact) = name;
+    }
+    if (node_calls(node, "earliest latest")) {
+        grouping->time = precision_find_time(&grouping->selection->relation);
+    }
     if (index == grouping->calls.count) {
         *list_add(job->tree, grouping->calls) = sql;
     }
     grouping->needs_records |= node->distinct || node_calls(node, "median percentile list set");
     struct column *column = list_add(job->tree, grouping->columns);
-    *column = column_of_field(job, "value", tree_format(job->tree, "a%d", index + 1), type);
+    *column = column_of_field(job, "value", name, type);
     column->node = node;
 }
 
@@ -370,12 +387,7 @@ static void narrow_input(const struct grouping *grouping)
 {
     struct selection *selection = grouping->selection;
     if (grouping->bound == NULL) {
-        struct text sql = {0};
-        text_format(grouping->job->tree, &sql, "%s", key_sql(grouping->job, grouping->key));
-        for (int i = 0; i < grouping->calls.count; i++) {
-            text_format(grouping->job->tree, &sql, ", %s", grouping->calls.items[i]);
-        }
-        narrow_to_used(selection, &selection->relation, text_string(&sql));
+        narrow_to_used(selection, &selection->relation, grouping->columns, grouping->time);
     } else if (grouping->needs_records) {
         narrow_to_declared(selection, &selection->relation);
     }
@@ -386,8 +398,8 @@ static void add_node(struct grouping *grouping)
     struct job *job = grouping->job;
     struct relation *relation = &grouping->selection->relation;
     narrow_input(grouping);
-    table_key_respell(job, relation, grouping->selection->surroundings->prefix,
-                      grouping->selection->select->at);
+    table_key_normalise(job, relation, grouping->selection->surroundings->prefix,
+                        grouping->selection->select->at);
     struct entry *node = selection_add_node(grouping->selection, "groups", "aggregate");
     relation_feed(job, relation, node, NULL);
     (void)entry_set_text(job->tree, node, "by", key_sql(job, grouping->key));
@@ -403,6 +415,10 @@ static void add_node(struct grouping *grouping)
         (void)entry_set_text(job->tree, columns, NULL,
                              tree_format(job->tree, "%s AS a%d", grouping->calls.items[i], i + 1));
     }
+    for (int i = 0; i < grouping->exact.count; i++) {
+        precision_keep_places(job, node, grouping->exact.items[i]);
+    }
+    precision_aggregate_by(job, node, grouping->time);
     if (grouping->bound != NULL) {
         set_window(grouping, node);
         *list_add(job->tree, job->timed_nodes) = (struct timed_node){node, relation->disorder_ms};
@@ -413,7 +429,7 @@ static void add_node(struct grouping *grouping)
     } else {
         const struct updating_node updater = {
             node, relation->is_table ? 0 : relation->disorder_ms, {relation->updater}};
-        *relation = (struct relation){node->key, .is_table = true, .has_own_key = true};
+        *relation = (struct relation){node->key, .is_table = true, .has_normalised_key = true};
         relation_set_updater(job, relation, updater);
     }
     for (int i = 0; relation->is_table && i < grouping->key.count; i++) {
@@ -437,6 +453,8 @@ void groups_compile(struct selection *selection)
     }
     if (selection->window != NULL && selection->window->window.kind == WINDOW_SESSION) {
         check_sessions(&grouping, selection->window);
+        precision_warn_of_milliseconds(selection->job, &selection->relation, "SESSION",
+                                       selection->window->at);
     }
     for (int i = 0; i < select->items.count; i++) {
         add_aggregates(&grouping, select->items.items[i].expression);

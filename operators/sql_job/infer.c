@@ -159,6 +159,12 @@ static const struct type *type_of_call(const struct scope *scope, const struct n
         return user != NULL ? type_of_user_call(user)
                             : type_of_kinds(function == NULL ? 0 : function->result);
     }
+    if (node_calls(call, "canonical") && call->count == 1) {
+        struct type *type = tree_allocate(scope->job->tree, sizeof *type);
+        *type = *infer_type(scope, call->children[0]);
+        type->is_canonical = true;
+        return type;
+    }
     if (node_calls(call, "if iif")) {
         return type_of_case(scope, call);
     }

@@ -18,6 +18,10 @@ struct equality {
 /** This stands for a missing bound. */
 #define JOIN_FOREVER_MS (INT64_C(36525) * 86400000)
 
+struct join_interval {
+    int64_t least_ms, most_ms;
+};
+
 struct join {
     struct selection *selection;
     struct job *job;
@@ -29,6 +33,12 @@ struct join {
     int64_t least_ms, most_ms;
     struct nodes bounds; /* These terms say so. */
     int64_t early_terms; /* Each term of WHERE that applies before the join sets a few bits. */
+    /* Times with microseconds may meet a strict bound while their timestamps are just on it. */
+    struct join_interval closed;
+    bool has_microseconds;
+    /* This follows from bounds on columns that lag. Not all pairs within it meet these terms. */
+    struct join_interval implied;
+    struct nodes lagging_bounds;
 };
 
 /** Adds the node of the join, with its inputs and its type. */

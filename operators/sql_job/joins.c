@@ -3,6 +3,7 @@
 #include "join.h"
 #include "lineage.h"
 #include "narrow.h"
+#include "precision.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -10,7 +11,7 @@
 
 static struct scope scope_of(const struct join *join, const struct relation *relation)
 {
-    return (struct scope){join->job, relation->columns};
+    return (struct scope){join->job, relation->columns, .is_stateless = true};
 }
 
 struct entry *join_add_node(struct join *join, const char *use)
@@ -92,6 +93,12 @@ void join_filter_results(struct join *join, const char *sql, const char *at)
 
 /* ---- The condition ---- */
 
+static void limit_interval(struct join_interval *interval, int64_t least_ms, int64_t most_ms)
+{
+    *interval = (struct join_interval){larger(interval->least_ms, least_ms),
+                                       -larger(-interval->most_ms, -most_ms)};
+}
+
 static void limit_times(struct join *join, int64_t least_ms, int64_t most_ms)
 {
     join->least_ms = least_ms > join->least_ms ? least_ms : join->least_ms;
@@ -119,6 +126,7 @@ static void add_equality(struct join *join, struct equality equality)
     }
     if (have_equal_times(equality.left_column, equality.right_column)) {
         limit_times(join, 0, 0);
+        limit_interval(&join->closed, 0, 0);
         /* The timestamp tells windows apart as well, and need not be parsed and written. */
         if (equality.left_column->meaning.bound != BOUND_NONE &&
             equality.right_column->meaning.bound != BOUND_NONE) {
@@ -126,6 +134,7 @@ static void add_equality(struct join *join, struct equality equality)
                 (struct key_field){NULL, TIMESTAMP_PATH, type_of_kind(TYPE_INTEGER)};
         }
     }
+    equality.left.at = equality.right.at = equality.at;
     *list_add(join->job->tree, join->equalities) = equality;
 }
 
@@ -143,8 +152,8 @@ static bool take_equality(struct join *join, const struct node *term)
     }
     const struct node *left = term->children[first != SIDE_LEFT],
                       *right = term->children[first == SIDE_LEFT];
-    const struct scope of_left = scope_of(join, &join->left),
-                       of_right = scope_of(join, &join->right);
+    const struct scope of_left = {join->job, join->left.columns},
+                       of_right = {join->job, join->right.columns};
     add_equality(join, (struct equality){
                            {NULL, print_expression(&of_left, left), infer_type(&of_left, left)},
                            {NULL, print_expression(&of_right, right), infer_type(&of_right, right)},
@@ -157,66 +166,94 @@ static bool take_equality(struct join *join, const struct node *term)
     return true;
 }
 
-/* Reads a time column with constant intervals added to it. Returns its side, or 0. */
-static int read_time(const struct join *join, const struct node *node, int64_t *shift_ms)
+/* Reads a time column with constant intervals added to it. Returns it, or NULL. */
+static const struct column *read_time(const struct join *join, const struct node *node,
+                                      int64_t *shift_ms)
 {
     int64_t ms = 0;
     if (node->type == NODE_ARITHMETIC && (node->operation == '+' || node->operation == '-')) {
         bool is_swapped = node->operation == '+' && node_calls(node->children[0], "#interval");
         if (!job_read_interval(join->job->tree, node->children[!is_swapped], &ms) ||
             ms > JOIN_FOREVER_MS || ms < -JOIN_FOREVER_MS) {
-            return 0;
+            return NULL;
         }
         *shift_ms += node->operation == '+' ? ms : -ms;
         return read_time(join, node->children[is_swapped], shift_ms);
     }
     const struct scope both = scope_of(join, &join->result);
     const struct column *column = node->type == NODE_NAME ? scope_column(&both, node) : NULL;
-    return column != NULL && column->is_time_of_side ? (int)column->side : 0;
+    return column != NULL && (column->is_time_of_side || column->meaning.lags) ? column : NULL;
 }
 
-/* Takes `a OUTCOMES b` if it compares the two times. Only with `applies` it sets their limits. */
-static bool take_comparison(struct join *join, const struct node *a, int outcomes,
-                            const struct node *b, bool applies)
+/* A comparison of two times says that the right one, less the left one, has these outcomes when it
+ * is compared with `limit_ms`. */
+struct time_bound {
+    const struct column *left, *right;
+    int outcomes;
+    int64_t limit_ms;
+};
+
+/* Reads `a OUTCOMES b`. Returns false unless it compares a time of each side. */
+static bool read_bound(const struct join *join, const struct node *a, int outcomes,
+                       const struct node *b, struct time_bound *bound)
 {
+    const int unequal = OUTCOME_LESS | OUTCOME_GREATER;
     int64_t a_ms = 0, b_ms = 0;
-    int a_side = read_time(join, a, &a_ms), b_side = read_time(join, b, &b_ms);
-    if (a_side + b_side != SIDE_LEFT + SIDE_RIGHT || (outcomes & OUTCOME_NULL_IS_VALUE) != 0 ||
-        outcomes == (OUTCOME_LESS | OUTCOME_GREATER)) {
+    const struct column *first = read_time(join, a, &a_ms), *second = read_time(join, b, &b_ms);
+    if (first == NULL || second == NULL || first->side == second->side ||
+        (outcomes & OUTCOME_NULL_IS_VALUE) != 0 || outcomes == unequal) {
         return false;
     }
-    bool right_first = a_side == SIDE_RIGHT;
-    int64_t limit_ms = right_first ? b_ms - a_ms : a_ms - b_ms;
-    int strict = (outcomes & OUTCOME_EQUAL) == 0;
-    bool may_be_less = (outcomes & (right_first ? OUTCOME_LESS : OUTCOME_GREATER)) != 0;
-    bool may_be_more = (outcomes & (right_first ? OUTCOME_GREATER : OUTCOME_LESS)) != 0;
-    if (applies) {
-        limit_times(join, may_be_less ? -JOIN_FOREVER_MS : limit_ms + strict,
-                    may_be_more ? JOIN_FOREVER_MS : limit_ms - strict);
-    }
+    int mirrored = outcomes == OUTCOME_EQUAL ? outcomes : outcomes ^ unequal;
+    *bound = first->side == SIDE_RIGHT ? (struct time_bound){second, first, outcomes, b_ms - a_ms}
+                                       : (struct time_bound){first, second, mirrored, a_ms - b_ms};
     return true;
+}
+
+static void apply_bound(struct join *join, struct time_bound bound, bool lags)
+{
+    bool has_least = (bound.outcomes & OUTCOME_LESS) == 0,
+         has_most = (bound.outcomes & OUTCOME_GREATER) == 0;
+    if (lags) {
+        limit_interval(&join->implied,
+                       has_least ? bound.limit_ms - bound.left->meaning.lag_ms : -JOIN_FOREVER_MS,
+                       has_most ? bound.limit_ms + bound.right->meaning.lag_ms : JOIN_FOREVER_MS);
+        return;
+    }
+    int strict = (bound.outcomes & OUTCOME_EQUAL) == 0;
+    int64_t least_ms = has_least ? bound.limit_ms + strict : -JOIN_FOREVER_MS;
+    int64_t most_ms = has_most ? bound.limit_ms - strict : JOIN_FOREVER_MS;
+    bool is_fine =
+        precision_has_microseconds(bound.left) || precision_has_microseconds(bound.right);
+    limit_times(join, least_ms, most_ms);
+    limit_interval(&join->closed, least_ms - (is_fine ? strict : 0),
+                   most_ms + (is_fine ? strict : 0));
+    join->has_microseconds |= is_fine;
 }
 
 static bool take_bound(struct join *join, struct node *term)
 {
     struct node *const *operands = term->children;
-    if (join->right.is_table || term->negated) {
+    struct time_bound bounds[2];
+    int count = term->type == NODE_BETWEEN ? 2 : 1;
+    if (join->right.is_table || term->negated || (count == 1 && term->type != NODE_COMPARE)) {
         return false;
     }
-    bool taken = false;
-    if (term->type == NODE_COMPARE) {
-        taken = take_comparison(join, operands[0], term->operation, operands[1], true);
-    } else if (term->type == NODE_BETWEEN) {
-        taken =
-            take_comparison(join, operands[0], OUTCOME_LESS | OUTCOME_EQUAL, operands[2], false) &&
-            take_comparison(join, operands[0], OUTCOME_GREATER | OUTCOME_EQUAL, operands[1],
-                            true) &&
-            take_comparison(join, operands[0], OUTCOME_LESS | OUTCOME_EQUAL, operands[2], true);
+    bool lags = false;
+    for (int i = 0; i < count; i++) {
+        int outcomes = count == 1 ? term->operation
+                                  : OUTCOME_EQUAL | (i == 0 ? OUTCOME_GREATER : OUTCOME_LESS);
+        if (!read_bound(join, operands[0], outcomes, operands[i + 1], &bounds[i])) {
+            return false;
+        }
+        lags |= !bounds[i].left->is_time_of_side || !bounds[i].right->is_time_of_side;
     }
-    if (taken) {
-        *list_add(join->job->tree, join->bounds) = term;
+    for (int i = 0; i < count; i++) {
+        apply_bound(join, bounds[i], lags);
     }
-    return taken;
+    struct nodes *terms = lags ? &join->lagging_bounds : &join->bounds;
+    *list_add(join->job->tree, *terms) = term;
+    return true;
 }
 
 static void read_on(struct join *join)
@@ -401,20 +438,62 @@ static void fit_interval(struct join *join)
                  shift_ms > 0 ? shift_ms : -shift_ms);
     join->least_ms -= shift_ms;
     join->most_ms -= shift_ms;
+    join->closed.least_ms -= shift_ms;
+    join->closed.most_ms -= shift_ms;
 }
 
 /* A result has the later of the two times. So the columns of a side keep their meaning if that side
- * is never the earlier one, and never missing. */
+ * is never the earlier one, and never missing. Otherwise its time column lags. */
 static void keep_meanings(struct join *join)
 {
     enum join_type type = join->table->join;
     bool keeps_left = join->most_ms <= 0 && type != JOIN_FULL;
     bool keeps_right = join->least_ms >= 0 && type == JOIN_INNER;
+    struct join_interval widest = join->closed;
+    limit_interval(&widest, join->implied.least_ms, join->implied.most_ms);
     for (int i = 0; i < join->result.columns.count; i++) {
         struct column *column = &join->result.columns.items[i];
         if (column->side == SIDE_LEFT ? !keeps_left : !keeps_right) {
-            column->meaning = (struct meaning){0};
+            int64_t lag_ms =
+                column->meaning.lag_ms +
+                larger(column->side == SIDE_LEFT ? widest.most_ms : -widest.least_ms, 0);
+            bool lags =
+                (column->meaning.is_time || column->meaning.lags) && lag_ms < JOIN_FOREVER_MS;
+            column->meaning = (struct meaning){.lags = lags, .lag_ms = lags ? lag_ms : 0};
         }
+    }
+}
+
+/* Bounds on columns that lag take the place of missing ones. */
+static void add_implied_bounds(struct join *join)
+{
+    int64_t least_ms = join->least_ms > -JOIN_FOREVER_MS
+                           ? -JOIN_FOREVER_MS
+                           : -larger(-join->implied.least_ms, larger(-join->most_ms, 0));
+    int64_t most_ms = join->most_ms < JOIN_FOREVER_MS
+                          ? JOIN_FOREVER_MS
+                          : larger(join->implied.most_ms, larger(join->least_ms, 0));
+    limit_times(join, least_ms, most_ms);
+    limit_interval(&join->closed, least_ms, most_ms);
+}
+
+/* The node tests the terms that the timestamps alone do not decide. */
+static void set_condition(struct join *join, struct entry *params)
+{
+    const struct scope both = scope_of(join, &join->result);
+    struct relation pairs = {0};
+    for (int i = 0; join->has_microseconds && i < join->bounds.count; i++) {
+        relation_add_filter(join->job, &pairs, print_expression(&both, join->bounds.items[i]));
+    }
+    for (int i = 0; i < join->lagging_bounds.count; i++) {
+        relation_add_filter(join->job, &pairs,
+                            print_expression(&both, join->lagging_bounds.items[i]));
+    }
+    if (pairs.filter != NULL) {
+        (void)entry_set_text(join->job->tree, params, "on", pairs.filter);
+    }
+    if (pairs.filter != NULL && join->lagging_bounds.count == 0) {
+        entry_set_literal(join->job->tree, params, "on_bounds_only", "true");
     }
 }
 
@@ -436,14 +515,17 @@ void join_streams(struct join *join)
 {
     struct tree *tree = join->job->tree;
     bool is_outer = join->table->join != JOIN_INNER;
+    keep_meanings(join);
+    add_implied_bounds(join);
     if (is_outer && (join->least_ms <= -JOIN_FOREVER_MS || join->most_ms >= JOIN_FOREVER_MS)) {
         refuse(tree, join->table->join_at,
                "an outer join of two streams needs a bound on both sides; add to ON the time "
                "columns, as in b.t BETWEEN a.t AND a.t + INTERVAL '1' HOUR");
     }
     int64_t moved_ms = is_outer ? larger(larger(join->least_ms, -join->most_ms), 0) : 0;
-    keep_meanings(join);
     fit_interval(join);
+    join->least_ms = -larger(-join->least_ms, -join->closed.least_ms);
+    join->most_ms = larger(join->most_ms, join->closed.most_ms);
     struct key_fields left = {0}, right = {0};
     for (int i = 0; i < join->equalities.count; i++) {
         struct equality equality = join->equalities.items[i];
@@ -464,6 +546,7 @@ void join_streams(struct join *join)
     entry_set_duration(tree, params, "before", -join->least_ms);
     entry_set_duration(tree, params, "after", join->most_ms);
     entry_set_duration(tree, params, "grace", grace_ms);
+    set_condition(join, params);
     set_lateness(join, grace_ms);
     join->result.late_node = node->key;
     if (join->least_ms == 0 && join->most_ms == 0 && moved_ms == 0) {
@@ -520,7 +603,9 @@ void joins_compile(struct selection *selection, const struct table *table, struc
                         selection->relation,
                         right,
                         .least_ms = -JOIN_FOREVER_MS,
-                        .most_ms = JOIN_FOREVER_MS};
+                        .most_ms = JOIN_FOREVER_MS,
+                        .closed = {-JOIN_FOREVER_MS, JOIN_FOREVER_MS},
+                        .implied = {-JOIN_FOREVER_MS, JOIN_FOREVER_MS}};
     check_kinds(&join);
     add_columns(&join, &join.left, SIDE_LEFT);
     add_columns(&join, &join.right, SIDE_RIGHT);

@@ -62,59 +62,73 @@ void narrow_keep_timestamp(struct selection *selection, struct relation *relatio
     }
 }
 
-/* Adds the results for what the SQL reads of a column. A path of plain names becomes a field with
- * the whole path as its name, which that path finds too. */
-static void add_used(struct job *job, struct text *results, const struct column *column,
-                     struct names paths)
+struct references {
+    struct reference *items;
+    int count;
+};
+
+/* Adds the different columns, and fields of columns, that the expression reads. */
+static void list_references(struct job *job, struct columns columns, const struct node *node,
+                            struct references *references)
 {
-    size_t size = strlen(column->path);
+    for (int i = 0; i < node->count; i++) {
+        list_references(job, columns, node->children[i], references);
+    }
+    if (node->type != NODE_NAME || names_is_boolean(node)) {
+        return;
+    }
+    const struct reference read = names_require(job, columns, node);
+    for (int i = 0; i < references->count; i++) {
+        if (references->items[i].column == read.column &&
+            strcmp(references->items[i].steps, read.steps) == 0) {
+            return;
+        }
+    }
+    *list_add(job->tree, *references) = read;
+}
+
+/* Adds the results for what is read of a column. A path of plain names becomes a field with the
+ * whole path as its name, which that path finds too. */
+static void add_used(struct job *job, struct text *results, const struct column *column,
+                     struct references references)
+{
     struct names used = {0};
-    for (int i = 0; i < paths.count; i++) {
-        const char *path = paths.items[i];
-        if (strncmp(path, column->path, size) != 0 || strchr(".[", path[size]) == NULL) {
+    for (int i = 0; i < references.count; i++) {
+        const struct reference *read = &references.items[i];
+        if (strcmp(read->column->path, column->path) != 0) {
             continue;
         }
-        if (path[size] == 0 || strpbrk(path, "\"[") != NULL) {
+        const char *field = tree_format(job->tree, "%s%s", column_field(column), read->steps);
+        if (read->steps[0] == 0 || strpbrk(field, "\"[") != NULL) {
             add_result(job, results, column->path, column->name);
             return;
         }
-        *list_add(job->tree, used) = path;
+        *list_add(job->tree, used) = field;
     }
     for (int i = 0; i < used.count; i++) {
-        add_result(job, results, used.items[i], used.items[i] + strlen("value."));
+        add_result(job, results, tree_format(job->tree, "value.%s", used.items[i]), used.items[i]);
     }
 }
 
-/* Returns the different paths in the SQL. */
-static struct names list_paths(struct tree *tree, const char *sql)
-{
-    struct names paths = {0};
-    for (struct token token = token_read(sql, true); token.kind != TOKEN_END;
-         token = token_read(token.at + (*token.at == '[' ? 1 : token.size), true)) {
-        bool is_new = token.kind == TOKEN_PATH;
-        for (int i = 0; is_new && i < paths.count; i++) {
-            is_new = strncmp(paths.items[i], token.at, (size_t)token.size) != 0 ||
-                     paths.items[i][token.size] != 0;
-        }
-        if (is_new) {
-            *list_add(tree, paths) = tree_format(tree, "%.*s", token.size, token.at);
-        }
-    }
-    return paths;
-}
-
-void narrow_to_used(struct selection *selection, struct relation *relation, const char *sql)
+void narrow_to_used(struct selection *selection, struct relation *relation, struct columns computed,
+                    const struct column *time)
 {
     struct job *job = selection->job;
     if (!relation->has_other_fields || job->has_dead_letters) {
         narrow_to_declared(selection, relation);
         return;
     }
-    const struct names paths = list_paths(job->tree, sql);
+    struct references references = {0};
+    if (time != NULL) {
+        *list_add(job->tree, references) = (struct reference){time, ""};
+    }
+    for (int i = 0; i < computed.count; i++) {
+        list_references(job, relation->columns, computed.items[i].node, &references);
+    }
     struct text results = {0};
     for (int i = 0; i < relation->declared.count; i++) {
         if (!column_is_timestamp(&relation->declared.items[i])) {
-            add_used(job, &results, &relation->declared.items[i], paths);
+            add_used(job, &results, &relation->declared.items[i], references);
         }
     }
     add_node(selection, relation, &results);

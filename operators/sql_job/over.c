@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Calls with OVER. LAG and frames of rows become columns of the operator `over`. */
 #include "narrow.h"
+#include "precision.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -163,6 +164,10 @@ static void add_over_node(struct selection *selection, struct nodes calls)
         (void)entry_set_text(
             job->tree, entry_list(job->tree, entry_member(job->tree, node, "params"), "columns"),
             NULL, tree_format(job->tree, "%s AS %s", sql, name));
+        if (precision_of_call(&scope, call, node->key, &type)) {
+            precision_keep_places(job, node, name);
+        }
+        precision_sort_by(job, node, scope_column(&scope, over.order.items[0].expression));
         struct column *column = list_add(job->tree, columns);
         *column = column_of_field(job, "value", name, type);
         column->node = call;

@@ -7,6 +7,7 @@
 #include "dialect.h"
 #include "dry_run.h"
 #include "foreign_syntax.h"
+#include "nested.h"
 #include "sql_base/functions/table.h"
 #include "sql_base/functions/user.h"
 
@@ -145,15 +146,33 @@ struct nodes print_operands(struct tree *tree, const struct node *node)
     return operands;
 }
 
+/* An operand without a declared shape takes that of `other`. */
+static void print_canonical(struct printer *printer, const struct node *operand,
+                            const struct type *other)
+{
+    const char *sql = print_unchecked(printer->scope, operand);
+    const struct type *type = infer_type(printer->scope, operand);
+    add(printer,
+        nested_canonical_sql(printer->scope->job, sql,
+                             other == NULL || type_is_container(type) ? type : other),
+        false);
+}
+
 static void print_as_written(struct printer *printer, const struct node *node)
 {
     const struct nodes operands = print_operands(printer->tree, node);
+    const struct node *comparison = node->type == NODE_CASE_OF ? node->children[0] : node;
+    const struct type *compared = nested_compared_type(printer->scope, comparison);
     const char *at = node->text.data, *end = at + node->text.size;
     for (int next = 0; at < end;) {
         struct token token = token_read(at, true);
         if (next < operands.count && (const char *)operands.items[next]->text.data <= token.at) {
             const struct node *operand = operands.items[next++];
-            print_node(printer, operand);
+            if (compared != NULL && operand->parent == comparison) {
+                print_canonical(printer, operand, compared);
+            } else {
+                print_node(printer, operand);
+            }
             at = (const char *)operand->text.data + operand->text.size;
         } else {
             at = print_token(printer, token, at);
@@ -242,6 +261,8 @@ static void print_node(struct printer *printer, const struct node *node)
         node->type == NODE_ARITHMETIC ? infer_type(printer->scope, node) : NULL;
     if (type != NULL && node->operation == '/' && type_is_number(type)) {
         print_division(printer, node, type->kind);
+    } else if (node_calls(node, "canonical") && node->count == 1) {
+        print_canonical(printer, node->children[0], NULL);
     } else if (node_calls(node, "#subscript")) {
         print_subscript(printer, node->children[0], node->children[1]);
     } else {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ROW_NUMBER with a limit: the first or last row of each key, or its n best rows. */
 #include "narrow.h"
+#include "precision.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -14,6 +15,7 @@ struct ranking {
     struct key_fields key;
     struct nodes partition;      /* These are the expressions of that key. */
     const struct meaning *bound; /* The rows are partitioned by this bound too, or it is NULL. */
+    const struct column *time;   /* The last term of ORDER BY is this time column, or it is NULL. */
 };
 
 /* ---- The limit ---- */
@@ -108,6 +110,7 @@ static void store_row(const struct ranking *ranking, struct entry *node, const c
     struct relation *relation = &ranking->selection->relation;
     (void)entry_set_text(tree, entry_list(tree, entry_member(tree, node, "params"), "columns"),
                          NULL, tree_format(tree, "%s AS row", call));
+    precision_aggregate_by(ranking->job, node, ranking->time);
     relation->columns = columns_nested(ranking->job, relation->columns, "row");
     relation->is_table = ranking->bound == NULL;
     for (int i = 0; i < relation->columns.count; i++) {
@@ -126,7 +129,7 @@ static void keep_last(const struct ranking *ranking)
     store_row(ranking, node, "last((record.value))");
     relation_set_updater(ranking->job, relation,
                          (struct updating_node){node, relation->disorder_ms});
-    relation->has_own_key = true;
+    relation->has_normalised_key = true;
     const struct scope scope = selection_scope(ranking->selection);
     for (int i = 0; i < ranking->key.count; i++) {
         const struct key_field *field = &ranking->key.items[i];
@@ -161,6 +164,10 @@ static void keep_best(const struct ranking *ranking, const struct order_term *te
         ranking, node,
         tree_format(tree, "row_number((coalesce(%s(%s), %s1e28)), %" PRId64 ", (record.value))",
                     term->descending ? "" : "0 - ", value, term->nulls_first ? "" : "-", limit));
+    if (type->kind != TYPE_INTEGER) {
+        precision_keep_places(ranking->job, node, "row");
+    }
+    relation->rank_limit = relation->is_table ? limit : 0;
     if (limit > USUAL_LIST_LIMIT) {
         entry_set_literal(tree, entry_member(tree, node, "params"), "list_limit",
                           tree_format(tree, "%" PRId64, limit));
@@ -213,6 +220,9 @@ void ranks_compile(struct selection *selection, const struct node *call)
                "follow; compute one number from them");
     }
     struct ranking ranking = {selection, job, call};
+    if (is_time(&scope, &terms[over.order.count - 1])) {
+        ranking.time = scope_column(&scope, terms[over.order.count - 1].expression);
+    }
     int64_t limit = read_limit(&ranking);
     read_partition(&ranking, over.partition);
     struct column rank = {
@@ -220,11 +230,14 @@ void ranks_compile(struct selection *selection, const struct node *call)
     if (limit > 1 || ranking.bound != NULL || !is_time(&scope, terms)) {
         keep_best(&ranking, terms, limit);
         rank.path = "value.rank";
+        rank.meaning.is_rank = relation->is_table;
         rank.after = rank.type->cast;
     } else if (terms->descending) {
         keep_last(&ranking);
     } else {
-        relation_sort(job, relation, add_node(&ranking, "first", "distinct"));
+        struct entry *node = add_node(&ranking, "first", "distinct");
+        relation_sort(job, relation, node);
+        precision_sort_by(job, node, ranking.time);
     }
     *list_add(job->tree, relation->columns) = rank;
 }

@@ -3,6 +3,8 @@
  * them. */
 #include "relation.h"
 
+#include "nested.h"
+
 #include <string.h>
 #include <strings.h>
 
@@ -200,6 +202,11 @@ bool column_is_timestamp(const struct column *column)
     return column->path != NULL && strcmp(column->path, TIMESTAMP_PATH) == 0;
 }
 
+const char *column_field(const struct column *column)
+{
+    return column->path + strlen("value.");
+}
+
 const char *column_sql(struct job *job, const struct column *column)
 {
     return tree_format(job->tree, "%s%s%s", column->before, column->path, column->after);
@@ -223,6 +230,9 @@ const char *result_sql(struct job *job, const char *sql, const char *name)
 static const char *canonical_sql(struct job *job, const struct key_field *field)
 {
     const char *sql = field->sql, *cast = type_of_kind(field->type->kind)->cast;
+    if (field->type->kind == TYPE_JSON) {
+        return nested_key_sql(job, sql, field->type, field->at);
+    }
     if (field->type->kind == TYPE_DECIMAL) {
         return tree_format(
             job->tree, "coalesce(CASE WHEN (%s) = trunc(%s) THEN try_cast(%s AS bigint) END, %s)",

@@ -22,6 +22,10 @@ struct meaning {
     enum bound bound;
     int64_t size_ms, step_ms;
     int key_part; /* It is this part of the table's key, from 1 on; or 0. */
+    bool is_rank; /* It is the rank that ends the table's key. */
+    /* It was a time column before a join, and lies up to `lag_ms` before the record's timestamp. */
+    bool lags;
+    int64_t lag_ms;
 };
 
 struct column {
@@ -72,7 +76,8 @@ struct relation {
     int64_t delay_ms;          /* Nodes upstream give a record up to so long after its timestamp. */
     bool is_held;              /* They keep records back until later input comes. */
     LIST(struct key_part) key; /* It is empty if no columns name the rows of a table. */
-    bool has_own_key;          /* The compiler made the key, so it is in the form of key_sql. */
+    bool has_normalised_key;   /* The compiler made the key, so it is in the form of key_sql. */
+    int64_t rank_limit; /* The table has the keys PARTITION#RANK up to this rank, or it is 0. */
     const struct updating_node *updater; /* The nearest such node upstream of a table, or NULL. */
     /* The records come from a source or an operator, so they may have more than these columns. */
     bool has_other_fields;
@@ -150,6 +155,8 @@ struct column column_of_field(struct job *job, const char *root, const char *nam
                               const struct type *type);
 /** Whether it reads the record's timestamp, which a join or a rank does not store. */
 bool column_is_timestamp(const struct column *column);
+/** Returns the path of a column that is a field of the value, within that value. */
+const char *column_field(const struct column *column);
 const char *column_sql(struct job *job, const struct column *column);
 /** Returns one step of a path, with its dot. */
 const char *path_step(struct job *job, const char *name);
@@ -162,6 +169,7 @@ const char *result_sql(struct job *job, const char *sql, const char *name);
 struct key_field {
     const char *name, *sql;
     const struct type *type;
+    const char *at; /* This is its place for a warning, or NULL. */
 };
 
 struct key_fields {

@@ -2,6 +2,7 @@
 #include "select.h"
 
 #include "lineage.h"
+#include "precision.h"
 
 #include <string.h>
 #include <strings.h>
@@ -65,7 +66,7 @@ struct key_field selection_key_field(struct selection *selection, const struct n
 {
     const struct scope scope = selection_scope(selection);
     struct key_field field = {NULL, print_expression(&scope, expression),
-                              infer_type(&scope, expression)};
+                              infer_type(&scope, expression), expression->text.data};
     const struct column *column = scope_column(&scope, expression);
     for (int i = 0; field.name == NULL && i < selection->results.count; i++) {
         const struct result *result = &selection->results.items[i];
@@ -170,7 +171,7 @@ static bool is_later_time(const struct scope *scope, const struct node *node)
 static void project(struct selection *selection, const char *name)
 {
     struct job *job = selection->job;
-    const struct scope scope = selection_scope(selection);
+    const struct scope scope = scope_stateless(selection_scope(selection));
     struct text sql = {0};
     struct columns columns = {0};
     for (int i = 0; i < selection->results.count; i++) {
@@ -179,9 +180,9 @@ static void project(struct selection *selection, const char *name)
         const char *value = result->expression == NULL ? column_sql(job, source)
                                                        : print_result(&scope, result->expression);
         check_name(selection, i);
-        struct column column =
-            column_of_field(job, "value", result->name,
-                            source != NULL ? source->type : infer_type(&scope, result->expression));
+        struct column column = column_of_field(
+            job, "value", result->name,
+            source != NULL ? source->type : precision_type(&scope, result->expression));
         text_format(job->tree, &sql, "%s%s", i == 0 ? "" : ", ",
                     result_sql(job, exact_sql(job, value, column.type), result->name));
         column.meaning = source != NULL
@@ -232,8 +233,8 @@ static void remove_duplicates(struct selection *selection)
     struct key_fields fields = {0};
     for (int i = 0; i < relation->columns.count; i++) {
         const struct column *column = &relation->columns.items[i];
-        *list_add(job->tree, fields) =
-            (struct key_field){column->name, column_sql(job, column), column->type};
+        *list_add(job->tree, fields) = (struct key_field){
+            column->name, column_sql(job, column), column->type, selection->select->distinct_at};
     }
     struct entry *node = selection_add_node(selection, "distinct", "distinct");
     relation_feed(job, relation, node, NULL);
@@ -246,7 +247,7 @@ static void remove_duplicates(struct selection *selection)
 
 static void add_condition(struct selection *selection, const struct node *condition)
 {
-    const struct scope scope = selection_scope(selection);
+    const struct scope scope = scope_stateless(selection_scope(selection));
     if (condition != NULL) {
         relation_add_filter(selection->job, &selection->relation,
                             print_expression(&scope, condition));
@@ -298,6 +299,9 @@ static void add_branch(struct job *job, struct relation *all, const struct relat
                    column->name, other->type->name, column->type->name);
         }
         struct meaning meaning = column->meaning;
+        meaning.lags =
+            (meaning.lags || meaning.is_time) && (other->meaning.lags || other->meaning.is_time);
+        meaning.lag_ms = larger(meaning.lag_ms, other->meaning.lag_ms);
         meaning.is_time &= other->meaning.is_time;
         if (meaning.bound != other->meaning.bound || meaning.size_ms != other->meaning.size_ms ||
             meaning.step_ms != other->meaning.step_ms) {

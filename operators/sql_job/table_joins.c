@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Joins a stream or a table with a table, on the whole key of that table. */
 #include "join.h"
+#include "precision.h"
 #include "table_keys.h"
 
 enum { IDLE_HISTORY_MS = 24 * 60 * 60 * 1000 };
@@ -50,6 +51,7 @@ static void set_keys(struct job *job, struct entry *node, const char *left, cons
 {
     struct entry *by = entry_member(job->tree, node, "by");
     (void)entry_set_text(job->tree, by, "left", left);
+    table_key_declare_same(job, node);
     if (right != NULL) {
         (void)entry_set_text(job->tree, by, "right", right);
     }
@@ -99,6 +101,7 @@ static void look_up(struct join *join, const struct equality *const *parts)
     }
     if (has_history) {
         sort_updates(job, join->right.updater);
+        precision_warn_of_milliseconds(job, &join->right, "AS OF", as_of->text.data);
     }
     /* The plan lets records wait for a table that is sorted upstream, also while its source is
      * idle. `wait` would end once another source has moved the stream on. */
@@ -149,14 +152,13 @@ static void join_by_key(struct join *join, const int *partners)
         struct key_field field =
             table_key_part(job, &join->right, partners[i] - 1, join->left.key.items[i].name);
         *list_add(job->tree, fields) = field;
-        if (join->right.has_own_key || join->right.key.count > 1) {
+        if (join->right.has_normalised_key || join->right.key.count > 1) {
             relation_add_filter(job, &join->right,
                                 tree_format(job->tree, "%s IS NOT NULL", field.sql));
         }
     }
-    set_keys(job, add_join_of_tables(join), table_key_sql(job, &join->left),
-             table_key_of_parts(job, fields));
-    join->result.has_own_key = true;
+    set_keys(job, add_join_of_tables(join), table_key_sql(job, &join->left), key_sql(job, fields));
+    join->result.has_normalised_key = true;
 }
 
 /* The left row gets the key of its partner as a field, and each task gets the whole right table. */
@@ -171,7 +173,7 @@ static void join_by_foreign_key(struct join *join, const struct equality *const 
     const char *alias = join->table->alias != NULL ? join->table->alias : join->table->name;
     const char *stem = tree_format(job->tree, "%s_join_%s", join->selection->surroundings->prefix,
                                    text_in_lower_case(job->tree, alias == NULL ? "" : alias));
-    table_key_respell(job, &join->right, stem, at);
+    table_key_normalise(job, &join->right, stem, at);
     struct entry *copies = job_add_entry(
         job, "repartitions", job_free_name(job, tree_format(job->tree, "%s__all", stem)), at);
     (void)entry_set_text(job->tree, copies, "from", join->right.from);
@@ -180,7 +182,7 @@ static void join_by_foreign_key(struct join *join, const struct equality *const 
     struct entry *node = add_join_of_tables(join);
     set_keys(job, node, join->left.key.count > 0 ? table_key_sql(job, &join->left) : "key", NULL);
     (void)entry_set_text(job->tree, entry_member(job->tree, node, "params"), "key", "leat_partner");
-    join->result.has_own_key = true;
+    join->result.has_normalised_key = true;
 }
 
 void join_with_table(struct join *join)
@@ -197,6 +199,7 @@ void join_with_table(struct join *join)
         }
         join->result.is_table = true;
         join->result.key = join->left.key;
+        join->result.rank_limit = join->left.rank_limit;
     }
     for (int i = 0; i < join->result.columns.count; i++) {
         struct column *column = &join->result.columns.items[i];

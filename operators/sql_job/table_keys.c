@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "table_keys.h"
 
-#include "record/extensions/parts.h"
-#include "sql_base/expressions.h"
-
 #include <string.h>
 
 /* The key of a source with one part may be an object or the bare value. */
@@ -12,16 +9,16 @@ struct key_field table_key_part(struct job *job, const struct relation *table, i
 {
     const struct key_part *part = &table->key.items[index];
     struct column field = column_of_field(job, "key", part->name, part->type);
-    if (!table->has_own_key && table->key.count == 1) {
+    if (!table->has_normalised_key && table->key.count == 1) {
         field.before = "(CASE WHEN substr(record.key, 1, 1) = '{' AND json_valid(record.key) THEN ";
-        field.after = tree_format(job->tree, EXPRESSION_OR_BARE_KEY "%s", part->type->cast);
+        field.after = tree_format(job->tree, " ELSE record.key END)%s", part->type->cast);
     }
     return (struct key_field){name, column_sql(job, &field), part->type};
 }
 
-const char *table_key_of_parts(struct job *job, struct key_fields fields)
+void table_key_declare_same(struct job *job, struct entry *node)
 {
-    return tree_format(job->tree, LEAT_SAME_KEY " %s", key_sql(job, fields));
+    entry_set_literal(job->tree, node, "same_key", "true");
 }
 
 const char *table_key_sql(struct job *job, const struct relation *table)
@@ -30,7 +27,7 @@ const char *table_key_sql(struct job *job, const struct relation *table)
     for (int i = 0; i < table->key.count; i++) {
         *list_add(job->tree, fields) = table_key_part(job, table, i, table->key.items[i].name);
     }
-    return table->has_own_key ? "key" : table_key_of_parts(job, fields);
+    return table->has_normalised_key ? "key" : key_sql(job, fields);
 }
 
 static void change_key(struct job *job, struct relation *table, const char *key, const char *name,
@@ -41,19 +38,20 @@ static void change_key(struct job *job, struct relation *table, const char *key,
     struct entry *node = relation_select(
         job, table, job_free_name(job, tree_format(job->tree, "%s__keys", name)), "*", "", at);
     (void)entry_set_text(job->tree, node, "by", key);
+    table_key_declare_same(job, node);
     table->filter = filter;
-    table->has_own_key = true;
+    table->has_normalised_key = true;
 }
 
-void table_key_respell(struct job *job, struct relation *table, const char *name, const char *at)
+void table_key_normalise(struct job *job, struct relation *table, const char *name, const char *at)
 {
-    if (!table->has_own_key && table->key.count > 0) {
+    if (!table->has_normalised_key && table->key.count > 0) {
         change_key(job, table, table_key_sql(job, table), name, at);
     }
 }
 
-/* Returns the name of a column that shows the part, or NULL. The part's own name comes first. */
-static const char *find_shown(const struct relation *view, int index)
+/* Returns the name of a column that selects the part, or NULL. The part's own name comes first. */
+static const char *find_selected(const struct relation *view, int index)
 {
     const char *name = NULL;
     for (int i = 0; i < view->columns.count; i++) {
@@ -66,13 +64,22 @@ static const char *find_shown(const struct relation *view, int index)
     return name;
 }
 
+bool table_key_is_selected(const struct relation *view)
+{
+    bool has_all = view->key.count > 0;
+    for (int i = 0; i < view->key.count; i++) {
+        has_all &= find_selected(view, i) != NULL;
+    }
+    return has_all;
+}
+
 /* Later views keep the old names, since their state has the keys of their input. */
 const char *table_key_rename(struct job *job, struct relation view, const char *at)
 {
     struct key_fields fields = {0};
     bool is_renamed = false;
     for (int i = 0; i < view.key.count; i++) {
-        const char *name = find_shown(&view, i);
+        const char *name = find_selected(&view, i);
         is_renamed |= name != NULL && strcmp(name, view.key.items[i].name) != 0;
         *list_add(job->tree, fields) = table_key_part(job, &view, i, name == NULL ? "" : name);
     }
@@ -86,6 +93,6 @@ const char *table_key_rename(struct job *job, struct relation view, const char *
             name = tree_format(job->tree, "key_%d", number);
         }
     }
-    change_key(job, &view, table_key_of_parts(job, fields), view.from, at);
+    change_key(job, &view, key_sql(job, fields), view.from, at);
     return view.from;
 }

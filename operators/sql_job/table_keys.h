@@ -1,5 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reads the key of a table, and gives it another spelling or other names. */
+/*
+ * Reads the key of a table, normalises it, and renames its parts.
+ *
+ *   part        a column of PRIMARY KEY or GROUP BY
+ *   normalised  in the form that key_sql gives. With PRIMARY KEY (id), a producer may write the key
+ *               7, {"id": 7} or {"id":"7"}. Each becomes {"id":7}, so that a row has one key.
+ *   selected    A view selects a part if it has that column unchanged, as in `SELECT id AS number`.
+ *               Its sinks then get the key {"number":7}. `SELECT id + 1` does not select the part.
+ */
 #ifndef LEAT_SQL_JOB_TABLE_KEYS_H
 #define LEAT_SQL_JOB_TABLE_KEYS_H
 
@@ -9,13 +17,15 @@
  *  The field gets this name. */
 struct key_field table_key_part(struct job *job, const struct relation *table, int index,
                                 const char *name);
-/** Returns the `by` that makes a key of these parts of a table's key. */
-const char *table_key_of_parts(struct job *job, struct key_fields fields);
-/** Returns the `by` that spells the table's key as key_sql does. */
+/** Returns the `by` that normalises the table's key. */
 const char *table_key_sql(struct job *job, const struct relation *table);
-/** Gives the rows of a declared table the key that key_sql makes, so that each row has one spelling
- *  of it. The name of the node begins with `name`. Any other relation stays as it is. */
-void table_key_respell(struct job *job, struct relation *table, const char *name, const char *at);
+/** Tells the plan that the node's `by` gives each row of a table its key in another form. */
+void table_key_declare_same(struct job *job, struct entry *node);
+/** Adds a node that normalises the key of a declared table, and whose name begins with `name`. Any
+ *  other relation stays as it is. */
+void table_key_normalise(struct job *job, struct relation *table, const char *name, const char *at);
+/** Returns whether the key has parts, and the view selects them all. */
+bool table_key_is_selected(const struct relation *view);
 /** Returns a node with the rows of a view, in whose key each part has the name of its column. */
 const char *table_key_rename(struct job *job, struct relation view, const char *at);
 

@@ -14,9 +14,7 @@
 #include "leat/operator.h"
 
 #define LEAT_PARTS "leat.parts/1"
-/** A `by` that begins with this comment only respells the key, so the rows of a table keep
- *  theirs. */
-#define LEAT_SAME_KEY "/* the same key */"
+#define LEAT_KEY_HEADER "leat.key"
 
 enum {
     /* The operator gets the texts of the node's `by` and `having` as parameters of these names, and
@@ -35,7 +33,9 @@ enum {
     /* With its other parameters it would refuse "table": true, so no warning may advise that. */
     LEAT_PARTS_NO_ROWS = 32,
     /* In spite of LEAT_PORT_ADDS_UP, a value that comes again changes no result. */
-    LEAT_PARTS_IDEMPOTENT = 64
+    LEAT_PARTS_IDEMPOTENT = 64,
+    /* The key from before `by` comes in the last header, LEAT_KEY_HEADER. */
+    LEAT_PARTS_KEY_HEADER = 128
 };
 
 struct leat_parts {

@@ -17,6 +17,25 @@ enum { OF_RECORD = 0, OF_TIMER = 2 };
 enum { RECORD_ORIGIN_SIZE = 15, TIME_SIZE = 8, TIMER_HEAD_SIZE = 7 };
 enum { TIMER_KEY_LIMIT = SORT_ORIGIN_LIMIT - TIMER_HEAD_SIZE };
 
+/* An origin may have a prefix of this byte and the microseconds, unless those are 0. */
+enum { WITH_MICROSECONDS = 3, PREFIX_SIZE = 3 };
+
+static struct bytes without_prefix(struct bytes origin)
+{
+    const uint8_t *data = origin.data;
+    return origin.size > PREFIX_SIZE && data[0] == WITH_MICROSECONDS
+               ? (struct bytes){data + PREFIX_SIZE, origin.size - PREFIX_SIZE}
+               : origin;
+}
+
+/* Returns the bytes of a record's origin, or NULL for any other. */
+static const uint8_t *record_origin(struct sort_key_view key)
+{
+    struct bytes origin = without_prefix(key.origin);
+    const uint8_t *data = origin.data;
+    return origin.size == RECORD_ORIGIN_SIZE && data[0] == OF_RECORD ? data : NULL;
+}
+
 void sort_key_of_record(struct sort_key *key, int64_t time_ms, struct sort_source source,
                         int64_t offset, uint16_t input)
 {
@@ -49,6 +68,19 @@ void sort_key_at(struct sort_key *key, const struct sort_key *from, int64_t time
     key->time_ms = from->time_ms < 0 ? -1 : time_ms;
 }
 
+void sort_key_set_microseconds(struct sort_key *key, int us)
+{
+    struct bytes origin = without_prefix(sort_key_view(key).origin);
+    size_t prefix = us == 0 ? 0 : PREFIX_SIZE, room = SORT_ORIGIN_LIMIT - prefix;
+    size_t size = origin.size < room ? origin.size : room;
+    memmove(key->origin + prefix, origin.data, size);
+    key->origin_size = (uint8_t)(prefix + size);
+    if (us != 0) {
+        key->origin[0] = WITH_MICROSECONDS;
+        put_u16(key->origin + 1, (uint16_t)us);
+    }
+}
+
 void sort_key_of_view(struct sort_key *key, struct sort_key_view view)
 {
     key->time_ms = view.time_ms;
@@ -79,18 +111,19 @@ bool sort_key_is_before(const struct sort_key *key, const struct sort_key *other
 
 bool sort_key_source(const struct sort_key *key, struct sort_source *source)
 {
-    if (key->time_ms < 0 || key->origin_size != RECORD_ORIGIN_SIZE || key->origin[0] != OF_RECORD) {
+    const uint8_t *origin = key->time_ms < 0 ? NULL : record_origin(sort_key_view(key));
+    if (origin == NULL) {
         return false;
     }
-    *source = (struct sort_source){get_u16(key->origin + 1), (int32_t)get_u32(key->origin + 3)};
+    *source = (struct sort_source){get_u16(origin + 1), (int32_t)get_u32(origin + 3)};
     return true;
 }
 
 bool sort_key_same_source(struct sort_key_view one, struct sort_key_view other)
 {
-    return one.origin.size == RECORD_ORIGIN_SIZE && other.origin.size == RECORD_ORIGIN_SIZE &&
-           *(const uint8_t *)one.origin.data == OF_RECORD &&
-           memcmp(one.origin.data, other.origin.data, RECORD_ORIGIN_SIZE - sizeof(int64_t)) == 0;
+    const uint8_t *first = record_origin(one), *second = record_origin(other);
+    return first != NULL && second != NULL &&
+           memcmp(first, second, RECORD_ORIGIN_SIZE - sizeof(int64_t)) == 0;
 }
 
 int64_t sort_key_lead(const struct sort_key *key, int64_t timestamp_ms)
@@ -99,7 +132,7 @@ int64_t sort_key_lead(const struct sort_key *key, int64_t timestamp_ms)
         return 0;
     }
     int64_t lead_ms = timestamp_ms - key->time_ms;
-    return lead_ms == 1 && key->origin[0] != OF_RECORD ? 0 : lead_ms;
+    return lead_ms == 1 && record_origin(sort_key_view(key)) == NULL ? 0 : lead_ms;
 }
 
 struct bytes sort_key_encode(const struct sort_key *key, struct arena *arena)

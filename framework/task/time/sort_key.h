@@ -57,6 +57,8 @@ void sort_key_of_record(struct sort_key *key, int64_t time_ms, struct sort_sourc
 void sort_key_of_timer(struct sort_key *key, const struct sort_timer *timer);
 /** Copies `from` to `key` with another sort time. A missing key stays missing. */
 void sort_key_at(struct sort_key *key, const struct sort_key *from, int64_t time_ms);
+/** Puts the key after those of its sort time that have fewer microseconds, which are 0 to 999. */
+void sort_key_set_microseconds(struct sort_key *key, int us);
 void sort_key_of_view(struct sort_key *key, struct sort_key_view view);
 
 struct sort_key_view sort_key_view(const struct sort_key *key);

@@ -19,6 +19,7 @@
 #include "base/hash.h"
 #include "base/log.h"
 #include "base/try.h"
+#include "record/time/microseconds.h"
 #include "task/continuation.h"
 #include "task/time/disorder.h"
 #include "task/time/order.h"
@@ -504,6 +505,24 @@ __attribute__((noinline)) static struct sort_queue *choose_deletion_queue(struct
     return queue;
 }
 
+/* Returns the microseconds of the node's `order_field`. Even a single partition may have those out
+   of order, so records wait from the first one that has any. */
+__attribute__((noinline)) static int read_microseconds(struct instance *instance,
+                                                       const leat_record *record)
+{
+    leat_json_field field = {.name = instance->config->order_field, .path = true};
+    if (record->value.data == NULL ||
+        leat_json_find(record->value, &field, 1, &(size_t){0}) != NULL ||
+        (field.kind != LEAT_JSON_STRING && field.kind != LEAT_JSON_NUMBER)) {
+        return 0;
+    }
+    int us = leat_microseconds_of(field.text);
+    if (us > 0 && instance->graph_node->waiting.sorter) {
+        instance->sorter->passes = false;
+    }
+    return us;
+}
+
 /* Decides whether a record waits in the sorter. If so, it is encoded now, but joins the queue only
    when its work item has succeeded, so a failure has nothing to undo. */
 enum sort_outcome task_sort_record(struct instance *instance, const leat_record *record)
@@ -512,6 +531,7 @@ enum sort_outcome task_sort_record(struct instance *instance, const leat_record 
     struct sorting *sorting = task->sorting;
     struct sorter *sorter = instance->sorter;
     const struct sort_key *key = order_key(task->order);
+    int us = instance->config->order_field == NULL ? -1 : read_microseconds(instance, record);
     if (lets_records_pass(instance)) {
         if (instance->graph_node->disorder.in_partition) {
             watch_order(instance, record, key, task->work->record_time.ms, -1);
@@ -524,6 +544,9 @@ enum sort_outcome task_sort_record(struct instance *instance, const leat_record 
                              .deletion = task->work->record_time.deletion,
                              .record = *record};
     sort_key_at(&item.key, key, time_ms);
+    if (us >= 0 && item.key.time_ms >= 0) {
+        sort_key_set_microseconds(&item.key, us);
+    }
     if (task->work->origin != NULL) {
         item.topic_hash = sorting->topic_hashes[node_times_input(task->times)];
         item.pack_number =

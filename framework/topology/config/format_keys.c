@@ -58,6 +58,12 @@ const struct config_key config_format_keys[] = {
      .default_text = "false",
      IN_FORMAT(may_register),
      .summary = "on a sink with `schema`: add it to the subject if it is not there"},
+    {.name = "utc",
+     .type = KEY_BOOLEAN,
+     .default_text = "false",
+     IN_FORMAT(options.utc),
+     .summary =
+         "on a sink: a date, or a time without an offset, fits a timestamp of the schema, as UTC"},
     {.name = "unwrap",
      .type = KEY_CHOICE,
      .choices = envelopes,

@@ -64,7 +64,7 @@ static const char *misplaced_on_sink(const struct site *site, const char *key)
     if (strcmp(key, "named") == 0 || strcmp(key, "unwrap") == 0 || strcmp(key, "text") == 0) {
         return "only on a source";
     }
-    if (strcmp(key, "schema") == 0 || strcmp(key, "message") == 0) {
+    if (strcmp(key, "schema") == 0 || strcmp(key, "message") == 0 || strcmp(key, "utc") == 0) {
         return only_with(site, TAKES_SCHEMA);
     }
     if (!format_is_framed(&format->options)) {

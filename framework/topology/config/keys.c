@@ -492,6 +492,17 @@ static const struct config_key operator_keys[] = {
      .keys = row_keys,
      MEMBER(struct config_operator, row),
      .summary = "the columns that a job in SQL declares"},
+    {.name = "order_field",
+     .type = KEY_STRING,
+     MEMBER(struct config_operator, order_field),
+     .summary = "the field of the timestamp; the node's sorter orders the records of one "
+                "millisecond by its microseconds"},
+    {.name = "same_key",
+     .type = KEY_BOOLEAN,
+     .default_text = "false",
+     MEMBER(struct config_operator, same_key),
+     .summary = "`true` says that `by` only writes the key of a table in another form, so the plan "
+                "does not warn of a new key"},
     {0}};
 
 static const struct config_key repartition_keys[] = {

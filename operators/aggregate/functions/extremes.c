@@ -13,6 +13,12 @@
 /* The counted value of a text begins with one of these, which that of no number does. */
 enum { BELOW_NUMBERS = 0x00, ABOVE_NUMBERS = 0xff };
 
+/* The text of a total is a string, or else the digits of its number (aggregate/exact.h). */
+static bool has_string(const struct total *total)
+{
+    return total->text.size > 0 && *(const char *)total->text.data == '"';
+}
+
 /* Whether the text stands for a missing number, such as "n/a", "-" or an empty cell. */
 static bool is_marker(leat_bytes text)
 {
@@ -65,7 +71,8 @@ leat_status extreme_read(const struct call *call, const leat_json_field *field)
     call->total->set = true;
     if (!is_text) {
         check_code(call, text);
-        return numbers_read(&column->numbers, call->ctx, text, &call->total->number);
+        return exact_read_compared(&column->numbers, call->ctx, text, &call->total->number,
+                                   &call->total->text);
     }
     call->total->text = column_json(field);
     return LEAT_OK;
@@ -77,20 +84,30 @@ static int compare_texts(leat_context *ctx, leat_bytes one, leat_bytes other)
     return order != 0 ? order : equality_compare(one, other);
 }
 
+static void take_number(const struct call *call, const struct total *later)
+{
+    call->total->number = later->number;
+    call->total->set = true;
+    call->total->text.size = 0;
+    if (later->text.size > 0) {
+        total_append(call->ctx, call->total, later->text);
+    }
+}
+
 /* Only the total of a record that has just been read has a count. */
 static leat_status add_with_text(const struct call *call, const struct total *later)
 {
     struct total *total = call->total;
-    if (total->set && total->text.size == 0 && later->count > 0) {
+    if (total->set && !has_string(total) && later->count > 0) {
         leat_bytes text = {(const char *)later->text.data + 1, later->text.size - 2};
         return numbers_refuse_text(&call->column->numbers, call->ctx, text);
     }
-    bool mixed = total->set && (total->text.size == 0 || later->text.size == 0);
+    bool mixed = total->set && has_string(total) != has_string(later);
     if (mixed && !call->column->found_conflict) {
         warn_of_mix(call);
     }
-    if (later->text.size == 0) {
-        *total = (struct total){.number = later->number, .set = true};
+    if (!has_string(later)) {
+        take_number(call, later);
     } else if (!total->set || (!mixed && (compare_texts(call->ctx, later->text, total->text) > 0) ==
                                              column_is_upper(call->column))) {
         total->set = true;
@@ -106,12 +123,13 @@ leat_status extreme_add(const struct call *call, const struct total *later)
     if (!later->set) {
         return LEAT_OK;
     }
-    if (total->text.size > 0 || later->text.size > 0) {
+    if (has_string(total) || has_string(later)) {
         return add_with_text(call, later);
     }
-    if (!total->set || (later->number > total->number) == column_is_upper(call->column)) {
-        total->number = later->number;
-        total->set = true;
+    bool is_larger = later->number == total->number ? exact_compare(later->text, total->text) > 0
+                                                    : later->number > total->number;
+    if (!total->set || is_larger == column_is_upper(call->column)) {
+        take_number(call, later);
     }
     return LEAT_OK;
 }
@@ -122,7 +140,7 @@ char *extreme_write(const struct call *call, char *at)
     if (text.size == 0) {
         return column_write_number(call, at);
     }
-    if (call->column->had_number && !call->column->found_conflict) {
+    if (has_string(call->total) && call->column->had_number && !call->column->found_conflict) {
         warn_of_mix(call);
     }
     return mempcpy(at, text.data, text.size);
@@ -136,7 +154,8 @@ leat_bytes extreme_entry(const struct call *call)
     }
     unsigned char first = column_is_upper(call->column) ? BELOW_NUMBERS : ABOVE_NUMBERS;
     struct stored_key order = stored_key_begin(call->ctx, sorted_order(call->ctx, json), 0);
-    struct total entry = {.text = {&first, 1}};
+    struct total entry = {.text = has_string(call->total) ? (leat_bytes){&first, 1}
+                                                          : sorted_number(call)};
     total_append(call->ctx, &entry, stored_key_bytes(&order));
     total_append(call->ctx, &entry, json);
     return entry.text;
@@ -147,11 +166,12 @@ leat_status extreme_finish(const struct call *call, struct values *values)
     TRY(values_next(values));
     const unsigned char *first = values->value.data;
     call->total->set = true;
-    if (*first != BELOW_NUMBERS && *first != ABOVE_NUMBERS) {
+    bool is_number = *first != BELOW_NUMBERS && *first != ABOVE_NUMBERS;
+    leat_bytes json = stored_after(values->value, is_number ? sizeof(decimal) : 1), order;
+    if (json.size == 0) {
         call->total->number = sorted_read_number(values->value);
         return LEAT_OK;
     }
-    leat_bytes json = {first + 1, values->value.size - 1}, order;
     (void)stored_key_take(call->ctx, &json, &order);
     total_append(call->ctx, call->total, json);
     return LEAT_OK;

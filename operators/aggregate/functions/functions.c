@@ -12,6 +12,7 @@
 #include "record/sql_lexer.h"
 #include "record/utf8.h"
 #include "sorted.h"
+#include "sums.h"
 #include "top.h"
 #include "truths.h"
 
@@ -31,15 +32,6 @@ static char *write_count(const struct call *call, char *at)
     char room[NUMBER_SIZE];
     leat_bytes count = numbers_format((int64_t)call->total->count, room);
     return mempcpy(at, count.data, count.size);
-}
-
-/* ---- avg ---- */
-
-static char *write_avg(const struct call *call, char *at)
-{
-    const struct total *sum = call->total;
-    struct total mean = {sum->set ? decimal_divide(sum->number, sum->count) : 0, sum->set};
-    return column_write_number(&(struct call){call->ctx, call->column, &mean}, at);
 }
 
 /* ---- The functions that keep the JSON text of one record ---- */
@@ -100,7 +92,7 @@ static void warn_of_conflict(const struct call *call, const struct total *later)
             ", so if they lie in different partitions, chance decides the column \"%.100s\"; set "
             "\"timestamp\" of the source to a field that tells them apart, or give the records of "
             "a key one partition, as produce --key does",
-            later->time, column->name);
+            (int64_t)(total_time_us(later->time) / 1000), column->name);
     }
 }
 
@@ -112,7 +104,7 @@ static leat_status add_by_time(const struct call *call, const struct total *late
         differ(call->ctx, later->text, call->total->text)) {
         warn_of_conflict(call, later);
     }
-    return keep_json(call, later, later->time >= call->total->time);
+    return keep_json(call, later, total_time_us(later->time) >= total_time_us(call->total->time));
 }
 
 static leat_status add_by_arrival(const struct call *call, const struct total *later)
@@ -154,18 +146,18 @@ static const struct function functions[] = {
      add_count, write_count},
     {"count(DISTINCT)", PART_COUNT | PART_TIME, DISTINCT | IN_ENTRIES | REMEMBERS, read_json,
      distinct_add, write_count, distinct_entry, distinct_finish},
-    {"sum", PART_NUMBER, TAKES_ANY_NAME | TAKES_ONE | RETRACTS | ADDS_UP, column_read_number,
-     column_add_sum, column_write_number},
-    {"avg", PART_NUMBER | PART_COUNT, TAKES_ANY_NAME | RETRACTS | ADDS_UP, column_read_number,
-     column_add_sum, write_avg},
+    {"sum", PART_NUMBER, TAKES_ANY_NAME | TAKES_ONE | RETRACTS | ADDS_UP | MAY_BE_EXACT, sum_read,
+     sum_add, sum_write, .change = sum_change},
+    {"avg", PART_NUMBER | PART_COUNT, TAKES_ANY_NAME | RETRACTS | ADDS_UP | MAY_BE_EXACT, sum_read,
+     sum_add, sum_write_mean, .change = sum_change},
     {"sum(DISTINCT)", PART_NUMBER | PART_COUNT | PART_TIME, DISTINCT | IN_ENTRIES | REMEMBERS,
      column_read_number, distinct_add, column_write_number, sorted_number, distinct_finish},
     {"avg(DISTINCT)", PART_NUMBER | PART_COUNT | PART_TIME, DISTINCT | IN_ENTRIES | REMEMBERS,
-     column_read_number, distinct_add, write_avg, sorted_number, distinct_finish},
-    {"min", PART_NUMBER, REMEMBERS | TAKES_ANY_NAME, extreme_read, extreme_add, extreme_write,
-     extreme_entry, extreme_finish},
-    {"max", PART_NUMBER, REMEMBERS | TAKES_ANY_NAME | UPPER, extreme_read, extreme_add,
+     column_read_number, distinct_add, sum_write_mean, sorted_number, distinct_finish},
+    {"min", PART_NUMBER, REMEMBERS | TAKES_ANY_NAME | MAY_BE_EXACT, extreme_read, extreme_add,
      extreme_write, extreme_entry, extreme_finish},
+    {"max", PART_NUMBER, REMEMBERS | TAKES_ANY_NAME | UPPER | MAY_BE_EXACT, extreme_read,
+     extreme_add, extreme_write, extreme_entry, extreme_finish},
     {"stddev", PART_NUMBER | PART_COUNT | PART_TEXT, RETRACTS | ADDS_UP, deviation_read,
      deviation_add, deviation_write, .change = deviation_change},
     {"stddev_pop", PART_NUMBER | PART_COUNT | PART_TEXT, RETRACTS | ADDS_UP | POPULATION,
@@ -207,11 +199,12 @@ static const struct function functions[] = {
      ordered_finish, .parse = ordered_parse_extreme},
     {"max_by", PART_TEXT, REMEMBERS | LARGEST_BY, ordered_read, ordered_add, ordered_write,
      ordered_entry, ordered_finish, .parse = ordered_parse_extreme},
-    {"top", PART_TEXT, LISTS | ADDS_UP, top_read, top_add, top_write, .parse = top_parse},
-    {"row_number", PART_TEXT, LISTS | RANKS | ADDS_UP, top_read, top_add, write_json,
+    {"top", PART_TEXT, LISTS | ADDS_UP | MAY_BE_EXACT, top_read, top_add, top_write,
      .parse = top_parse},
-    {"rank", PART_COUNT | PART_TEXT, LISTS | RANKS | TIES | ADDS_UP, top_read, top_add, write_json,
+    {"row_number", PART_TEXT, LISTS | RANKS | ADDS_UP | MAY_BE_EXACT, top_read, top_add, write_json,
      .parse = top_parse},
+    {"rank", PART_COUNT | PART_TEXT, LISTS | RANKS | TIES | ADDS_UP | MAY_BE_EXACT, top_read,
+     top_add, write_json, .parse = top_parse},
 };
 
 const struct function functions_field_of_row = {

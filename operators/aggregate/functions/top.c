@@ -5,9 +5,11 @@
 #include "aggregate/syntax.h"
 #include "base/stored.h"
 
-/* An item begins with bytes that sort as the items do: the number with all bits but the sign
- * inverted, then the timestamp. The size of its JSON text and that text follow. */
+/* An item begins with the number with all bits but the sign inverted, so that these bytes sort as
+ * the items do. The time, the size of its JSON text and that text follow. If the size has the bit
+ * HAS_DIGITS, the size of the number's digits and those digits come last. */
 enum { NUMBER_BYTES = 16, ORDER_SIZE = NUMBER_BYTES + 8, HEAD_SIZE = ORDER_SIZE + 4 };
+#define HAS_DIGITS (UINT64_C(1) << 31)
 
 const char *top_parse(struct column *column, char *rest)
 {
@@ -35,22 +37,33 @@ leat_status top_read(const struct call *call, const leat_json_field *field)
     const struct column *column = call->column;
     struct total *total = call->total;
     char number[DECIMAL_SIZE];
-    leat_bytes json = {number, 0};
-    leat_status status = column_read_number(call, field);
+    leat_bytes json = {number, 0}, digits;
+    total->set = true;
+    leat_status status =
+        exact_read_compared(&call->column->numbers, call->ctx, column_number_text(call->ctx, field),
+                            &total->number, &digits);
     if (status == LEAT_OK && column->shown.text != NULL) {
         status = arguments_get(column->arguments, call->ctx, column->shown.index, &field);
         json = field == NULL ? (leat_bytes){"null", 4} : column_json(field);
     } else {
-        json.size = decimal_write(total->number, column->numbers.places, number);
+        json = digits.size > 0
+                   ? digits
+                   : (leat_bytes){number,
+                                  decimal_write(total->number, column->numbers.places, number)};
         total->time = 0;
     }
-    unsigned char *item = leat_scratch(call->ctx, HEAD_SIZE + json.size);
+    unsigned char *item = leat_scratch(call->ctx, HEAD_SIZE + json.size + 4 + digits.size);
     stored_put(item, (uint64_t)(total->number >> 64) ^ INT64_MAX, 8);
     stored_put(item + 8, ~(uint64_t)total->number, 8);
     stored_put(item + NUMBER_BYTES, (uint64_t)total->time, 8);
-    stored_put(item + ORDER_SIZE, json.size, 4);
+    stored_put(item + ORDER_SIZE, json.size | (digits.size > 0 ? HAS_DIGITS : 0), 4);
     memcpy(item + HEAD_SIZE, json.data, json.size);
     total->text = (leat_bytes){item, HEAD_SIZE + json.size};
+    if (digits.size > 0) {
+        stored_put(item + total->text.size, digits.size, 4);
+        memcpy(item + total->text.size + 4, digits.data, digits.size);
+        total->text.size += 4 + digits.size;
+    }
     total->count = 0;
     return status;
 }
@@ -62,16 +75,38 @@ struct top_item top_take(leat_bytes *items)
     }
     const char *first = items->data;
     leat_bytes rest = {first + ORDER_SIZE, items->size - ORDER_SIZE};
-    uint64_t size = 0;
+    uint64_t size = 0, digits_size = 0;
     (void)stored_take(&rest, &size, 4);
-    *items = (leat_bytes){first + HEAD_SIZE + size, rest.size - size};
-    return (struct top_item){{first, HEAD_SIZE + size}, {first + HEAD_SIZE, size}};
+    const leat_bytes json = {rest.data, size & ~HAS_DIGITS};
+    rest = stored_after(rest, json.size);
+    if ((size & HAS_DIGITS) != 0) {
+        (void)stored_take(&rest, &digits_size, 4);
+    }
+    const struct top_item item = {
+        {first, items->size - rest.size + digits_size}, json, {rest.data, digits_size}};
+    *items = stored_after(rest, digits_size);
+    return item;
+}
+
+/* The larger number comes first. */
+static int compare_numbers(struct top_item one, struct top_item other)
+{
+    int order = memcmp(one.stored.data, other.stored.data, NUMBER_BYTES);
+    return order != 0 ? order : -exact_compare(one.digits, other.digits);
+}
+
+static __int128 time_us_of(struct top_item item)
+{
+    leat_bytes rest = stored_after(item.stored, NUMBER_BYTES);
+    int64_t time = 0;
+    (void)stored_take_time(&rest, &time);
+    return total_time_us(time);
 }
 
 bool top_is_tie(const struct column *column, struct top_item before, struct top_item item)
 {
     return (column->function->traits & TIES) != 0 && before.stored.data != NULL &&
-           memcmp(before.stored.data, item.stored.data, NUMBER_BYTES) == 0;
+           compare_numbers(before, item) == 0;
 }
 
 /* Of equal numbers and timestamps, top takes the first to arrive and ranks the smaller text. */
@@ -80,7 +115,10 @@ static bool precedes(const struct column *column, struct top_item later, struct 
     if (later.stored.data == NULL || earlier.stored.data == NULL) {
         return later.stored.data != NULL;
     }
-    int order = memcmp(later.stored.data, earlier.stored.data, ORDER_SIZE);
+    int order = compare_numbers(later, earlier);
+    if (order == 0 && time_us_of(later) != time_us_of(earlier)) {
+        return time_us_of(later) < time_us_of(earlier);
+    }
     if (order == 0 && (column->function->traits & RANKS) != 0) {
         order = equality_compare(later.json, earlier.json);
     }

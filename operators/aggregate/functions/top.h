@@ -16,6 +16,7 @@ char *top_write(const struct call *call, char *at);
 struct top_item {
     leat_bytes stored; /* Null after the last item. */
     leat_bytes json;   /* The text of y. */
+    leat_bytes digits; /* Those of x (aggregate/exact.h). */
 };
 
 /** Cuts the first item off. */

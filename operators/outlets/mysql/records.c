@@ -207,6 +207,22 @@ static leat_status bind_row(struct records *records, const struct session *sessi
     return values_check_size(session, ctx, cells, row->count);
 }
 
+/* The rows of a record's steps lie the size of the batch apart. An unused one has no columns. */
+static leat_status bind_rows(struct records *records, const struct session *session,
+                             leat_context *ctx, const leat_batch *batch, size_t index)
+{
+    leat_record steps[UPSERT_STEP_LIMIT];
+    size_t count = upsert_list_steps(&records->table, ctx, &batch->records[index], steps);
+    for (size_t step = 0; step < UPSERT_STEP_LIMIT; step++, index += batch->count) {
+        records->rows[index].count = 0;
+        if (step < count) {
+            TRY(bind_row(records, session, ctx, &steps[step], &records->rows[index],
+                         &records->cells[index * records->stride]));
+        }
+    }
+    return LEAT_OK;
+}
+
 static leat_status bind_all(struct records *records, const struct session *session,
                             leat_context *ctx, leat_batch *batch)
 {
@@ -215,11 +231,10 @@ static leat_status bind_all(struct records *records, const struct session *sessi
         const leat_record *record = &batch->records[i];
         struct cell *cells = &records->cells[i * records->stride];
         enum statement_kind kind = statements_choose(&records->statements, record);
-        status = kind == STATEMENT_SKIP   ? LEAT_OK
-                 : kind == STATEMENT_FAIL ? statements_fail(ctx)
-                 : kind == STATEMENT_UPSERT
-                     ? bind_row(records, session, ctx, record, &records->rows[i], cells)
-                     : bind_statement(records, session, ctx, record, cells);
+        status = kind == STATEMENT_SKIP     ? LEAT_OK
+                 : kind == STATEMENT_FAIL   ? statements_fail(ctx)
+                 : kind == STATEMENT_UPSERT ? bind_rows(records, session, ctx, batch, i)
+                                            : bind_statement(records, session, ctx, record, cells);
         batch->bad = status == LEAT_OK ? batch->count : i;
     }
     return status;
@@ -232,9 +247,10 @@ leat_status records_bind(struct records *records, struct session *session, leat_
         TRY(describe_table(records, session, ctx));
     }
     size_t most = records->statements.most;
-    size_t rows = records->table.name == NULL ? 0 : batch->count;
+    size_t rows = records->table.name == NULL ? 0 : UPSERT_STEP_LIMIT * batch->count;
     records->stride = records->table.count > most ? records->table.count : most;
-    records->cells = leat_scratch(ctx, (batch->count * records->stride + 1) * sizeof(struct cell));
+    records->cells = leat_scratch(ctx, ((rows == 0 ? batch->count : rows) * records->stride + 1) *
+                                           sizeof(struct cell));
     records->rows = leat_scratch(ctx, (rows + 1) * sizeof *records->rows);
     memset((void *)records->prepared, 0, sizeof records->prepared);
     if (bind_all(records, session, ctx, batch) == LEAT_OK) {
@@ -267,6 +283,9 @@ static leat_status run_form(struct records *records, struct session *session, le
 static leat_status write_row(struct records *records, struct session *session, leat_context *ctx,
                              size_t index)
 {
+    if (records->rows[index].count == 0) {
+        return LEAT_OK;
+    }
     if (records->rows[index].deleted) {
         return run_form(records, session, ctx, index, UPSERT_DELETE);
     }
@@ -340,7 +359,9 @@ leat_status records_write(struct records *records, struct session *session, leat
         leat_status status = LEAT_OK;
         count = 1;
         if (kind == STATEMENT_UPSERT) {
-            status = write_row(records, session, ctx, i);
+            for (size_t step = 0; step < UPSERT_STEP_LIMIT && status == LEAT_OK; step++) {
+                status = write_row(records, session, ctx, i + step * batch->count);
+            }
         } else if (kind != STATEMENT_SKIP) {
             for (end = end > i ? end : i + 1;
                  end < batch->count &&

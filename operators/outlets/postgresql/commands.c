@@ -147,7 +147,7 @@ static leat_status make_upsert(struct commands *commands, leat_context *ctx,
 leat_status commands_make(struct commands *commands, struct session *session, leat_context *ctx,
                           leat_batch *batch, struct command **list, size_t *count)
 {
-    *list = leat_scratch(ctx, (batch->count + 1) * sizeof **list);
+    *list = leat_scratch(ctx, (UPSERT_STEP_LIMIT * batch->count + 1) * sizeof **list);
     *count = 0;
     for (int i = 0; i < STATEMENT_COUNT; i++) {
         inference_begin(commands->inferences[i]);
@@ -159,13 +159,18 @@ leat_status commands_make(struct commands *commands, struct session *session, le
         if (kind == STATEMENT_SKIP) {
             continue;
         }
-        struct command *command = &(*list)[(*count)++];
-        *command = (struct command){.record = i};
-        status = kind == STATEMENT_FAIL ? statements_fail(ctx)
-                 : kind == STATEMENT_UPSERT
-                     ? make_upsert(commands, ctx, record, command)
-                     : make_statement(commands, session, ctx, record, command);
-        command->values.size = record->key.size + record->value.size;
+        leat_record steps[UPSERT_STEP_LIMIT];
+        size_t step_count =
+            kind == STATEMENT_UPSERT ? upsert_list_steps(&commands->table, ctx, record, steps) : 1;
+        for (size_t step = 0; step < step_count && status == LEAT_OK; step++) {
+            struct command *command = &(*list)[(*count)++];
+            *command = (struct command){.record = i};
+            status = kind == STATEMENT_FAIL ? statements_fail(ctx)
+                     : kind == STATEMENT_UPSERT
+                         ? make_upsert(commands, ctx, &steps[step], command)
+                         : make_statement(commands, session, ctx, record, command);
+            command->values.size = record->key.size + record->value.size;
+        }
         batch->bad = status == LEAT_ERR_RECORD ? i : batch->bad;
     }
     return status;

@@ -5,6 +5,7 @@
 #include "base/unchanged.h"
 #include "outlets/sql/changes.h"
 #include "record/base64.h"
+#include "record/extensions/replaced_rows.h"
 #include "record/json/json.h"
 #include "record/utf8.h"
 
@@ -295,7 +296,8 @@ static void compare_key(struct upsert_table *table, leat_context *ctx, const lea
 static leat_status watch_key(struct upsert_table *table, leat_context *ctx,
                              const leat_record *record, const struct upsert_row *row)
 {
-    if (!table->deletes || record->key.data == NULL) {
+    if (!table->deletes || record->key.data == NULL ||
+        changes_header(record, LEAT_REPLACES_HEADER).data != NULL) {
         return LEAT_OK;
     }
     if (!row->deleted) {
@@ -348,6 +350,95 @@ static leat_status bind_keys(struct upsert_table *table, leat_context *ctx,
         row->values[row->count++] = value;
     }
     return watch_key(table, ctx, record, row);
+}
+
+/* ---- Replaced rows ---- */
+
+static bool is_object(leat_bytes text)
+{
+    return text.data != NULL && leat_json_root(text).kind == LEAT_JSON_OBJECT &&
+           leat_json_scan(text, NULL, 0, &(size_t){0}) == NULL;
+}
+
+static size_t count_keys(const struct upsert_table *table)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < table->count; i++) {
+        count += table->columns[i].key;
+    }
+    return count;
+}
+
+/* Returns the primary key that bind_keys finds for a row, as an object. It is null if it lacks a
+   column. A row that is null has only its key. */
+static leat_bytes primary_key_of(struct upsert_table *table, leat_context *ctx, leat_bytes row,
+                                 leat_bytes key)
+{
+    leat_json_field *fields = leat_scratch(ctx, 2 * table->count * sizeof *fields);
+    leat_json_field *of_key = fields + table->count;
+    match_fields(table, ctx, is_object(row) ? row : (leat_bytes){"{}", 2}, false, fields);
+    match_fields(table, ctx, is_object(key) ? key : (leat_bytes){"{}", 2}, false, of_key);
+    leat_json_writer *writer = leat_json_begin(ctx);
+    for (size_t i = 0; i < table->count; i++) {
+        const leat_json_field *field = fields[i].kind != LEAT_JSON_ABSENT ? &fields[i] : &of_key[i];
+        if (!table->columns[i].key) {
+            continue;
+        }
+        if (field->kind == LEAT_JSON_ABSENT || field->kind == LEAT_JSON_NULL) {
+            bool is_whole_key =
+                field->kind == LEAT_JSON_ABSENT && !is_object(key) && count_keys(table) == 1;
+            return is_whole_key ? key : (leat_bytes){0};
+        }
+        leat_json_put_field(writer, table->columns[i].name, field);
+    }
+    return leat_json_end(writer);
+}
+
+/* Returns the primary key for a tombstone whose row is not known, or null. With fewer columns than
+   its key has, the primary key of a ranking could name the row of another rank. */
+static leat_bytes primary_key_of_unknown(struct upsert_table *table, leat_context *ctx,
+                                         leat_bytes key, leat_bytes columns)
+{
+    size_t keys = count_keys(table), given = 0;
+    for (size_t i = 0; keys == 1 && i < table->count; i++) {
+        if (table->columns[i].key && strcasecmp(table->columns[i].name, "key") == 0 &&
+            !is_object(key)) {
+            return key;
+        }
+    }
+    leat_json_field name, value;
+    bool is_ranked = !is_object(key) && is_object(columns);
+    for (size_t at = 0; is_ranked && leat_json_next(columns, &at, &name, &value);) {
+        given++;
+    }
+    return given > keys ? (leat_bytes){0} : primary_key_of(table, ctx, (leat_bytes){0}, columns);
+}
+
+size_t upsert_list_steps(struct upsert_table *table, leat_context *ctx, const leat_record *record,
+                         leat_record steps[UPSERT_STEP_LIMIT])
+{
+    leat_bytes old = changes_header(record, LEAT_REPLACES_HEADER);
+    steps[0] = steps[1] = *record;
+    if (!table->deletes || old.data == NULL) {
+        return 1;
+    }
+    bool has_row = record->value.data != NULL;
+    leat_bytes deleted =
+        old.size > 0 ? primary_key_of(table, ctx, old, record->key)
+                     : primary_key_of_unknown(table, ctx, record->key,
+                                              changes_header(record, LEAT_MAY_REPLACE_HEADER));
+    if (deleted.data == NULL || (has_row && old.size == 0)) {
+        return has_row;
+    }
+    leat_bytes written = has_row ? primary_key_of(table, ctx, record->value, record->key) : deleted;
+    if (has_row &&
+        (written.data == NULL ||
+         (written.size == deleted.size && memcmp(written.data, deleted.data, deleted.size) == 0))) {
+        return 1;
+    }
+    steps[0].key = deleted;
+    steps[0].value = (leat_bytes){0};
+    return has_row ? 2 : 1;
 }
 
 /* ---- Rows ---- */

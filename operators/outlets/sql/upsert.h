@@ -61,6 +61,12 @@ enum upsert_form {
 
 /** Refuses a table without a primary key, and warns of one that merges different keys. */
 leat_status upsert_check(const struct upsert_table *table, leat_context *ctx);
+enum { UPSERT_STEP_LIMIT = 2 };
+
+/** Lists the records that stand for this one, and returns their number. That is the record itself,
+ *  unless it names a row that it replaces (record/extensions/replaced_rows.h). */
+size_t upsert_list_steps(struct upsert_table *table, leat_context *ctx, const leat_record *record,
+                         leat_record steps[UPSERT_STEP_LIMIT]);
 /** Fills the row, in scratch memory. LEAT_ERR_RECORD: the record cannot be a row of the table. */
 leat_status upsert_bind(struct upsert_table *table, leat_context *ctx, const leat_record *record,
                         struct upsert_row *row);

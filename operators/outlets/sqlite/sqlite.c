@@ -373,11 +373,21 @@ static leat_status write_row(struct outlet *outlet, leat_context *ctx, const lea
     return code == SQLITE_OK ? LEAT_OK : record_failed(outlet, ctx, code);
 }
 
+static leat_status write_rows(struct outlet *outlet, leat_context *ctx, const leat_record *record)
+{
+    leat_record steps[UPSERT_STEP_LIMIT];
+    size_t count = upsert_list_steps(&outlet->target.table, ctx, record, steps);
+    for (size_t i = 0; i < count; i++) {
+        TRY(write_row(outlet, ctx, &steps[i]));
+    }
+    return LEAT_OK;
+}
+
 static leat_status write_record(struct outlet *outlet, leat_context *ctx, const leat_record *record)
 {
     enum statement_kind kind = statements_choose(&outlet->statements, record);
     if (kind >= STATEMENT_COUNT) {
-        return kind == STATEMENT_UPSERT ? write_row(outlet, ctx, record)
+        return kind == STATEMENT_UPSERT ? write_rows(outlet, ctx, record)
                : kind == STATEMENT_FAIL ? statements_fail(ctx)
                                         : LEAT_OK;
     }

@@ -128,6 +128,9 @@ static void fold(struct tree *tree, struct database *database, struct node *node
         value.text.data =
             memcpy(tree_allocate(tree, value.text.size + 1), value.text.data, value.text.size);
     }
+    if (sql_is_long_decimal(&value)) {
+        value.digits = tree_format(tree, "%s", value.digits);
+    }
     node->type = NODE_CONSTANT;
     node->count = 0;
     node->value = value;

@@ -165,8 +165,7 @@ static void declare_read(const struct statement *statement, const struct node *n
         sql_quote((leat_bytes){tree->begin, (size_t)(tree->end - tree->begin)});
     bool may_be_name = tree->form == TREE_EXPRESSION && node->token.kind != TOKEN_PATH;
     const char *whole = may_be_name ? text.text : node->name;
-    /* `aggregate` applies `having` to its own output. */
-    bool after = database->group != NULL && tree->form == TREE_CONDITION;
+    bool after = database->reads_output;
     fields_declare_read(database->row.ctx, after ? LEAT_FIELD_READ_AFTER : LEAT_FIELD_READ,
                         node->name, whole);
 }

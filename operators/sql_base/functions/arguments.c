@@ -193,7 +193,7 @@ bool sql_argument_write_number(struct sql_call *call, struct sql_places places,
 void sql_argument_check_digits(struct sql_call *call, const struct sql_value *value)
 {
     enum { MOST_ID_DIGITS = 40 }; /* A larger number was written with an exponent. */
-    if (value->kind == KIND_REAL && fabs(value->real) >= 0x1p63 &&
+    if (value->kind == KIND_REAL && value->digits == NULL && fabs(value->real) >= 0x1p63 &&
         fabs(value->real) < pow(10, MOST_ID_DIGITS)) {
         sql_call_warn(call, value,
                       "may have had more digits, since it does not fit 64 bits; if it is an id, "

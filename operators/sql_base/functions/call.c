@@ -90,6 +90,10 @@ static bool run_form(struct sql_call *call, const struct sql_value *values)
     struct sql_context *context = call->context;
     sqlite3_stmt *statement = call->site->in_sqlite;
     for (int i = 0; i < sqlite3_bind_parameter_count(statement); i++) {
+        if (sql_is_long_decimal(&values[i]) && call->site->function != NULL &&
+            call->site->function->result != KINDS_REAL) {
+            sql_call_warn(call, &values[i], LONG_DECIMAL_PROBLEM);
+        }
         if (!sql_value_bind(context, values[i], statement, i + 1)) {
             return false;
         }

@@ -60,6 +60,8 @@ struct sql_function {
     bool (*check)(struct sql_call *call);
 };
 
+#define LONG_DECIMAL_PROBLEM "keeps only 15 digits here; round it, or write x::text"
+
 enum { SQL_PLACES_LIMIT = 30 };
 
 /** How many digits a number has after the point once it becomes a text. */
@@ -103,6 +105,7 @@ struct sql_call {
     struct sql_value *arguments;   /* They have been converted, and the function may change them. */
     const struct sql_value *given; /* These are the same before their conversion. */
     struct sql_value *result;
+    leat_bytes written; /* A cast to DECIMAL gets the text of its REAL, if that is known. */
 };
 
 /** Returns whether the call gives a numeral as it is written (values/carried.h). */

@@ -8,6 +8,7 @@
 #include "record/time/time_calendar.h"
 #include "record/utf8.h"
 #include "sql_base/values/decimals.h"
+#include "sql_base/values/long_decimals.h"
 #include "sql_base/values/times.h"
 
 #include <ctype.h>
@@ -30,6 +31,13 @@ static const char *to_integer(struct sql_call *call, const struct sql_cast *cast
     const char *problem = convert(call, 'n');
     if (problem != NULL || value->kind == KIND_INTEGER) {
         return problem;
+    }
+    struct long_decimal number;
+    if (sql_is_long_decimal(value) && long_decimal_of(value, &number) &&
+        long_decimal_round(&number, 0, call->site->lenient ? ROUND_TO_ZERO : ROUND_HALF_AWAY) &&
+        number.digits == (int64_t)number.digits) {
+        *value = sql_integer((int64_t)number.digits);
+        return NULL;
     }
     if (fabs(value->real) >= 0x1p63) {
         return "does not fit 64 bits; write TRY_CAST to get NULL for it, or keep it as a text";
@@ -61,6 +69,31 @@ static const char *to_real(struct sql_call *call, const struct sql_cast *cast)
     return problem;
 }
 
+#define PRECISION_PROBLEM                                                                          \
+    "has too many digits before the point; choose a larger precision, or write TRY_CAST"
+
+static const char *to_long_decimal(struct sql_call *call, const struct sql_cast *cast,
+                                   struct long_decimal number)
+{
+    if (cast->precision >= 0 && !(long_decimal_round(&number, cast->scale, ROUND_HALF_AWAY) &&
+                                  long_decimal_fits(number, cast->precision - cast->scale))) {
+        return PRECISION_PROBLEM;
+    }
+    return long_decimal_give(call->context, number, call->result) ? NULL : "cannot be read";
+}
+
+/* Finds the digits of a number that a REAL does not hold. A computed double has none. */
+static bool find_long_decimal(const struct sql_call *call, leat_bytes written,
+                              struct long_decimal *number)
+{
+    if (sql_is_long_decimal(call->result)) {
+        return long_decimal_of(call->result, number);
+    }
+    written = sql_is(call->given, KINDS_TEXT | KINDS_JSON) ? call->given->text : written;
+    return call->result->kind == KIND_REAL && written.data != NULL &&
+           !sql_decimal_read(written, &(double){0}) && long_decimal_read(written, number);
+}
+
 static const char *to_decimal(struct sql_call *call, const struct sql_cast *cast)
 {
     struct sql_value *value = call->result;
@@ -68,6 +101,13 @@ static const char *to_decimal(struct sql_call *call, const struct sql_cast *cast
     const char *problem = convert(call, 'n');
     if (problem != NULL) {
         return problem;
+    }
+    struct long_decimal digits;
+    if (find_long_decimal(call, call->written, &digits)) {
+        problem = to_long_decimal(call, cast, digits);
+        if (problem != NULL || sql_is_long_decimal(value)) {
+            return problem;
+        }
     }
     if (value->kind == KIND_REAL) {
         struct sql_decimal exact;
@@ -89,7 +129,7 @@ static const char *to_decimal(struct sql_call *call, const struct sql_cast *cast
     }
     long double number = value->kind == KIND_REAL ? value->real : (long double)value->integer;
     if (has_scale && fabsl(number) >= pow(10, cast->precision - cast->scale)) {
-        return "has too many digits before the point; choose a larger precision, or write TRY_CAST";
+        return PRECISION_PROBLEM;
     }
     return NULL;
 }

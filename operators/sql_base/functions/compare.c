@@ -4,6 +4,7 @@
 #include "arguments.h"
 #include "casts.h"
 #include "record/sql_lexer.h"
+#include "sql_base/values/long_decimals.h"
 #include "sql_base/values/times.h"
 
 #include <string.h>
@@ -25,6 +26,10 @@ static int order_of_bytes(leat_bytes a, leat_bytes b)
 /* A long double holds each INTEGER and each REAL exactly. */
 static int order_of_numbers(const struct sql_value *a, const struct sql_value *b)
 {
+    int order = 0;
+    if (long_decimal_compare(a, b, &order)) {
+        return order;
+    }
     long double x = a->kind == KIND_REAL ? a->real : (long double)a->integer;
     long double y = b->kind == KIND_REAL ? b->real : (long double)b->integer;
     return ORDER_OF(x, y);

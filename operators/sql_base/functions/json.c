@@ -2,6 +2,7 @@
 /* The functions on JSON: arrays, objects and paths. */
 #include "arguments.h"
 #include "arrays.h"
+#include "canonical.h"
 #include "compare.h"
 #include "groups.h"
 #include "record/json/path.h"
@@ -477,5 +478,9 @@ const struct sql_function sql_json_functions[] = {
     {"jsonb_array jsonb_object", "*e", KINDS_BYTES, FUNCTION_LENIENT},
     {"jsonb_set jsonb_insert jsonb_replace", "x*xe", KINDS_BYTES, FUNCTION_LENIENT},
     {"jsonb_extract", "x*x", KINDS_NUMBER | KINDS_TEXT | KINDS_BYTES, FUNCTION_LENIENT},
+    {"canonical", "x?j", KINDS_FIELD, 0, sql_canonical, "canonical(json[, shape])",
+     "Gives equal JSON one text, with sorted names and plain numbers. A shape such as "
+     "`'{\"b\":[\"int\"]}'` chooses the fields, their order and their types.",
+     "canonical('{\"b\":[1.0],\"a\":2}'::json)", "{\"a\":2,\"b\":[1]}"},
     {0},
 };

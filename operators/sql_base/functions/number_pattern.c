@@ -2,6 +2,7 @@
 #include "number_pattern.h"
 
 #include "sql_base/values/decimals.h"
+#include "sql_base/values/long_decimals.h"
 
 #include <string.h>
 #include <strings.h>
@@ -92,7 +93,13 @@ bool sql_number_pattern_write(struct sql_call *call, leat_bytes pattern,
     char digits[SQL_TIME_SIZE];
     (void)read_pattern(pattern, &read);
     int places = read.size - read.whole_size - (read.size > read.whole_size);
-    if (rounded.kind == KIND_REAL) {
+    struct long_decimal exact;
+    if (sql_is_long_decimal(number) && long_decimal_of(number, &exact)) {
+        (void)long_decimal_round(&exact, places, ROUND_HALF_AWAY);
+        if (!long_decimal_give(call->context, exact, &rounded)) {
+            return false;
+        }
+    } else if (rounded.kind == KIND_REAL) {
         rounded.real = sql_decimal_round(rounded.real, places, false);
     }
     size_t size = sql_write_decimal(&rounded, places, digits);

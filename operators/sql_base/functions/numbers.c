@@ -4,14 +4,17 @@
 #include "groups.h"
 #include "results.h"
 #include "sql_base/values/decimals.h"
+#include "sql_base/values/long_decimals.h"
 
 #include <math.h>
-#include <stdio.h>
-#include <stdlib.h>
 
 static bool call_abs(struct sql_call *call)
 {
     const struct sql_value *x = call->arguments;
+    if (sql_is_long_decimal(x)) {
+        return sql_return(call, (struct sql_value){KIND_REAL, .real = fabs(x->real),
+                                                   .digits = x->digits + (*x->digits == '-')});
+    }
     if (!sql_is(call->given, KINDS_INTEGER | KINDS_BOOLEAN)) {
         return sql_return(call, sql_real(fabs(sql_double(x))));
     }
@@ -26,28 +29,29 @@ static bool call_sign(struct sql_call *call)
     return sql_return(call, sql_integer((x > 0) - (x < 0)));
 }
 
-/* A double that 15 digits give back stays one, so that it has its usual text. */
 static bool call_all_digits(struct sql_call *call)
 {
-    enum { USUAL_DIGITS = 15, MOST_DIGITS = 17 };
-    const struct sql_value *x = call->arguments;
-    struct sql_decimal decimal;
-    if (x->kind != KIND_REAL || isinf(x->real) || sql_decimal_of(x->real, &decimal)) {
-        return sql_return(call, *x);
-    }
-    char text[32];
-    int digits = USUAL_DIGITS - 1, size;
-    do {
-        size = snprintf(text, sizeof text, "%.*g", ++digits, x->real);
-    } while (digits < MOST_DIGITS && strtod(text, NULL) != x->real);
-    return digits == USUAL_DIGITS
-               ? sql_return(call, *x)
-               : sql_copy(call->context, KIND_JSON, (leat_bytes){text, (size_t)size}, call->result);
+    *call->result = call->arguments[0];
+    return sql_keep_all_digits(call->context, call->result);
+}
+
+/* The first argument is a long decimal, and a second one has the places. */
+static bool round_long(struct sql_call *call, enum rounding rounding)
+{
+    struct long_decimal x;
+    return long_decimal_of(call->arguments, &x) &&
+                   long_decimal_round(&x, call->count > 1 ? call->arguments[1].integer : 0,
+                                      rounding)
+               ? long_decimal_give(call->context, x, call->result)
+               : sql_call_fail(call, "the result has more than 38 digits; cast x to DOUBLE");
 }
 
 static bool call_round(struct sql_call *call)
 {
     static const double scales[] = {1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9};
+    if (sql_is_long_decimal(call->arguments)) {
+        return round_long(call, ROUND_HALF_AWAY);
+    }
     double x = sql_double(call->arguments);
     int64_t places = call->count > 1 ? call->arguments[1].integer : 0;
     if (places >= 0 && places < (int64_t)(sizeof scales / sizeof *scales)) {
@@ -67,8 +71,8 @@ static bool call_round(struct sql_call *call)
             call, call->given,
             "may have more than the 15 digits that round keeps; round it to fewer places");
     }
-    struct sql_decimal decimal;
-    return places < 0 || sql_decimal_of(x, &decimal)
+    struct sql_decimal exact;
+    return places < 0 || sql_decimal_of(x, &exact)
                ? sql_return(call, sql_real(sql_decimal_round(x, places, false)))
                : sql_return_from_sqlite(call);
 }
@@ -82,16 +86,21 @@ static bool make_whole(struct sql_call *call, double (*method)(double))
 
 static bool call_floor(struct sql_call *call)
 {
-    return make_whole(call, floor);
+    return sql_is_long_decimal(call->arguments) ? round_long(call, ROUND_DOWN)
+                                                : make_whole(call, floor);
 }
 
 static bool call_ceil(struct sql_call *call)
 {
-    return make_whole(call, ceil);
+    return sql_is_long_decimal(call->arguments) ? round_long(call, ROUND_UP)
+                                                : make_whole(call, ceil);
 }
 
 static bool call_trunc(struct sql_call *call)
 {
+    if (sql_is_long_decimal(call->arguments)) {
+        return round_long(call, ROUND_TO_ZERO);
+    }
     if (call->count == 1) {
         return make_whole(call, trunc);
     }
@@ -115,6 +124,11 @@ static bool call_mod(struct sql_call *call)
     }
     if (a->kind != KIND_REAL && b->kind != KIND_REAL) {
         return sql_return(call, sql_real(b->integer == -1 ? 0 : (double)(a->integer % b->integer)));
+    }
+    struct long_decimal x, y;
+    if ((sql_is_long_decimal(a) || sql_is_long_decimal(b)) && long_decimal_of(a, &x) &&
+        long_decimal_of(b, &y) && long_decimal_compute('%', &x, y)) {
+        return long_decimal_give(call->context, x, call->result);
     }
     sql_argument_check_digits(call, a);
     return sql_return(call, sql_real(sql_decimal_remainder(sql_double(a), sql_double(b))));

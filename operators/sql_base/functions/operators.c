@@ -2,6 +2,7 @@
 /* The rows of the operators. evaluate.c computes logic, comparisons and arithmetic by itself. */
 #include "arguments.h"
 #include "groups.h"
+#include "sql_base/values/long_decimals.h"
 #include "sql_base/values/times.h"
 
 #include <string.h>
@@ -22,6 +23,11 @@ static bool negate(struct sql_call *call)
     if (!sql_argument_convert(call, 'n', value)) {
         return sql_call_mismatch(call, value, sql_argument_problem('n', value)) &&
                sql_call_sqlite(call, NULL, call->given);
+    }
+    struct long_decimal exact;
+    if (sql_is_long_decimal(value) && long_decimal_of(value, &exact)) {
+        exact.digits = -exact.digits;
+        return long_decimal_give(call->context, exact, value);
     }
     bool stays_whole = value->kind == KIND_INTEGER && value->integer != INT64_MIN;
     *value = stays_whole ? sql_integer(-value->integer) : sql_real(0 - sql_double(value));

@@ -84,6 +84,10 @@ enum { KINDS_FIXED = KINDS_NUMBER | KINDS_BOOLEAN };
 
 bool sql_box(struct sql_context *context, bool has_numerals, struct sql_value *value)
 {
+    if (sql_is_long_decimal(value)) {
+        *value = (struct sql_value){KIND_JSON, .text = {value->digits, strlen(value->digits)}};
+        has_numerals = true;
+    }
     int kind = has_numerals && sql_is_json_number(value) ? BOX_NUMERAL : (int)value->kind;
     if (sql_is(value, KINDS_TIME | KINDS_INTERVAL) && !sql_make_text(context, value)) {
         return false;
@@ -115,6 +119,7 @@ static int open_box(leat_bytes box, struct sql_value *value)
     *value = sql_text(head + BOX_HEAD_SIZE, box.size - BOX_HEAD_SIZE);
     value->kind = kind == BOX_NUMERAL ? KIND_JSON : (enum value_kind)kind;
     if (is_fixed) {
+        value->digits = NULL;
         memcpy(&value->integer, head + BOX_HEAD_SIZE, sizeof value->integer);
     }
     return kind;

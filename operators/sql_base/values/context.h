@@ -50,6 +50,7 @@ struct sql_context {
     bool clock_read;          /* SQL has asked for the present time. Whoever tests it resets it. */
     bool withheld_warning;    /* A constant that was computed in init would have warned. */
     bool wants_digits;        /* An expression is computed again, and keeps its numerals. */
+    struct sql_passed_digits *passed_digits; /* sqlite_values.c allocates them if needed. */
     bool out_of_memory;
     char error[768];
 };

@@ -8,6 +8,7 @@
 #include "times.h"
 
 #include <math.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* ---- Reading texts ---- */
@@ -30,6 +31,7 @@ double sql_read_real_as_sqlite(struct sql_context *context, leat_bytes text)
 static void read_number(struct sql_context *context, leat_bytes text, struct sql_value *value)
 {
     value->kind = sql_read_integer(text, &value->integer) ? KIND_INTEGER : KIND_REAL;
+    value->digits = NULL;
     if (value->kind == KIND_REAL && !sql_decimal_read(text, &value->real)) {
         value->real = sql_decimal_correct(sql_read_real_as_sqlite(context, text));
     }
@@ -110,13 +112,49 @@ bool sql_parse_text(struct sql_context *context, struct sql_value *value, unsign
 /* ---- Writing texts ---- */
 
 /* Stored keys have the 15 digits that SQLite writes. */
-static size_t write_real(double real, char text[SQL_TIME_SIZE])
+static size_t write_real(const struct sql_value *number, char text[SQL_TIME_SIZE])
 {
-    return strlen(sqlite3_snprintf(SQL_TIME_SIZE, text, "%!.15g", real));
+    return number->digits != NULL
+               ? (size_t)(stpcpy(text, number->digits) - text)
+               : strlen(sqlite3_snprintf(SQL_TIME_SIZE, text, "%!.15g", number->real));
+}
+
+/* A double that 15 digits give back stays one, so that it has its usual text. */
+bool sql_keep_all_digits(struct sql_context *context, struct sql_value *value)
+{
+    enum { USUAL_DIGITS = 15, MOST_DIGITS = 17 };
+    struct sql_decimal exact;
+    if (value->kind != KIND_REAL || value->digits != NULL || isinf(value->real) ||
+        sql_decimal_of(value->real, &exact)) {
+        return true;
+    }
+    char text[32];
+    int digits = USUAL_DIGITS - 1, size;
+    do {
+        size = snprintf(text, sizeof text, "%.*g", ++digits, value->real);
+    } while (digits < MOST_DIGITS && strtod(text, NULL) != value->real);
+    return digits == USUAL_DIGITS ||
+           sql_copy(context, KIND_JSON, (leat_bytes){text, (size_t)size}, value);
+}
+
+static size_t write_long_decimal(const char *digits, int places, char text[SQL_TIME_SIZE])
+{
+    char *end = stpcpy(text, digits), *point = strchr(text, '.');
+    if (point == NULL && places > 0) {
+        point = end++;
+        *point = '.';
+    }
+    while (point != NULL && end - point <= places && end < text + SQL_TIME_SIZE) {
+        *end++ = '0';
+    }
+    return (size_t)(end - text);
 }
 
 size_t sql_write_decimal(const struct sql_value *number, int places, char text[SQL_TIME_SIZE])
 {
+    if (sql_is_long_decimal(number)) {
+        return write_long_decimal(number->digits, places, text);
+    }
     struct sql_decimal exact = {number->integer};
     if (number->kind == KIND_REAL && !sql_decimal_of(number->real, &exact)) {
         return 0;
@@ -156,7 +194,7 @@ bool sql_make_text(struct sql_context *context, struct sql_value *value)
     if (sql_is(value, KINDS_INTEGER | KINDS_BOOLEAN)) {
         size = decimal_write(value->integer, 0, text);
     } else if (value->kind == KIND_REAL) {
-        size = write_real(value->real, text);
+        size = write_real(value, text);
     } else {
         size = sql_time_write(value, text);
     }
@@ -184,7 +222,7 @@ struct sql_description sql_describe(const struct sql_value *value)
     } else if (value->kind == KIND_INTEGER) {
         shown.text[decimal_write(value->integer, 0, shown.text)] = 0;
     } else if (value->kind == KIND_REAL) {
-        (void)write_real(value->real, shown.text);
+        (void)write_real(value, shown.text);
     } else {
         shown.text[sql_time_write(value, shown.text)] = 0;
     }
@@ -234,7 +272,7 @@ __attribute__((noinline)) static void add_formatted(struct json_text *json,
 {
     char text[SQL_TIME_SIZE];
     if (value->kind == KIND_REAL) {
-        json_text_add(json, text, write_real(value->real, text));
+        json_text_add(json, text, write_real(value, text));
     } else {
         json_text_add_string(json, (leat_bytes){text, sql_time_write(value, text)});
     }
@@ -260,7 +298,7 @@ const char *sql_add_json(struct sql_context *context, struct json_text *json,
         if (isinf(value->real)) {
             return "an infinite number";
         }
-        if (!json_text_add_short_real(json, value->real)) {
+        if (value->digits != NULL || !json_text_add_short_real(json, value->real)) {
             add_formatted(json, value);
         }
         return NULL;

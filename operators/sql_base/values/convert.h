@@ -55,4 +55,7 @@ struct sql_description {
 /** Describes a value for a message, as in: the text "NA". */
 struct sql_description sql_describe(const struct sql_value *value);
 
+/** Makes JSON of a REAL that needs 16 or 17 digits. Returns false if memory is short. */
+bool sql_keep_all_digits(struct sql_context *context, struct sql_value *value);
+
 #endif

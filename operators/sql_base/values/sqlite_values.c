@@ -1,9 +1,58 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sqlite_values.h"
 
+#include "base/decimal.h"
 #include "decimals.h"
 
+#include <stdlib.h>
 #include <string.h>
+
+/* A long decimal passes SQLite as its REAL. Its digits wait in one of these slots, which are used
+ * in turn, and its subtype is FIRST_SLOT_SUBTYPE plus the number of that slot. */
+enum { FIRST_SLOT_SUBTYPE = 128, SLOT_COUNT = 128 };
+
+struct sql_passed_digits {
+    unsigned next;
+    double reals[SLOT_COUNT];
+    char digits[SLOT_COUNT][DECIMAL_SIZE + 1];
+};
+
+static bool pass_digits(struct sql_context *context, const struct sql_value *value,
+                        sqlite3_context *to)
+{
+    if (context->passed_digits == NULL) {
+        context->passed_digits = calloc(1, sizeof *context->passed_digits);
+    }
+    struct sql_passed_digits *passed = context->passed_digits;
+    if (passed == NULL) {
+        return sql_fail_for_memory(context);
+    }
+    unsigned slot = passed->next++ % SLOT_COUNT;
+    passed->reals[slot] = value->real;
+    (void)stpcpy(passed->digits[slot], value->digits);
+    sqlite3_result_subtype(to, FIRST_SLOT_SUBTYPE + slot);
+    return true;
+}
+
+static bool take_digits(struct sql_context *context, sqlite3_value *from, struct sql_value *value)
+{
+    const struct sql_passed_digits *passed = context->passed_digits;
+    unsigned subtype = sqlite3_value_subtype(from), slot = subtype % SLOT_COUNT;
+    if (subtype < FIRST_SLOT_SUBTYPE) {
+        return true;
+    }
+    if (passed->reals[slot] != sqlite3_value_double(from)) {
+        return sql_fail(context,
+                        "a row has more than %d decimals of more than 15 digits; compute some of "
+                        "them in another node",
+                        SLOT_COUNT);
+    }
+    char *digits = sql_allocate(context, sizeof passed->digits[slot]);
+    if (digits != NULL) {
+        value->digits = memcpy(digits, passed->digits[slot], sizeof passed->digits[slot]);
+    }
+    return digits != NULL;
+}
 
 bool sql_value_from_sqlite(struct sql_context *context, sqlite3_value *from, unsigned kinds,
                            struct sql_value *value)
@@ -23,7 +72,7 @@ bool sql_value_from_sqlite(struct sql_context *context, sqlite3_value *from, uns
     }
     if (type == SQLITE_FLOAT) {
         *value = sql_real(sql_decimal_correct(sqlite3_value_double(from)));
-        return true;
+        return context->passed_digits == NULL || take_digits(context, from, value);
     }
     unsigned subtype = sqlite3_value_subtype(from);
     /* sqlite3_value_text would copy a text to end it with a NUL. */
@@ -70,7 +119,7 @@ bool sql_value_to_sqlite(struct sql_context *context, struct sql_value *value, s
         return true;
     case KIND_REAL:
         sqlite3_result_double(to, value->real);
-        return true;
+        return value->digits == NULL || pass_digits(context, value, to);
     case KIND_BYTES:
         sqlite3_result_blob64(to, value->text.data, value->text.size, SQLITE_TRANSIENT);
         return true;

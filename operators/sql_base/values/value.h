@@ -52,7 +52,10 @@ struct sql_value {
     enum value_kind kind;
     union {
         int64_t integer;
-        double real;
+        struct {
+            double real;
+            const char *digits; /* This is the text of a long decimal (long_decimals.h), or NULL. */
+        };
         leat_bytes text; /* Its data is never NULL. */
         int64_t time_us; /* It counts from 1970. */
         struct sql_interval interval;
@@ -62,6 +65,11 @@ struct sql_value {
 static inline bool sql_is(const struct sql_value *value, unsigned kinds)
 {
     return (kinds >> value->kind & 1) != 0;
+}
+
+static inline bool sql_is_long_decimal(const struct sql_value *value)
+{
+    return value->kind == KIND_REAL && value->digits != NULL;
 }
 
 static inline struct sql_value sql_integer(int64_t integer)

@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "sinks.h"
+
+#include "record/sql_lexer.h"
+#include "table_keys.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+/* Returns whether the entry is a text among the words. Takes NULL. */
+static bool is_one_of(struct job *job, const struct entry *entry, const char *words)
+{
+    const char *text = entry != NULL && entry->kind == ENTRY_TEXT ? entry->text : NULL;
+    return text != NULL && job->host->expand(job->host, &text) == NULL &&
+           leat_sql_is_one_of(text, strlen(text), words);
+}
+
+/* A TIMESTAMP has no offset, which a timestamp of a schema would demand. Takes NULL. */
+static void write_times_as_utc(struct job *job, struct entry *format)
+{
+    bool is_name = format != NULL && format->kind == ENTRY_TEXT;
+    if (!is_one_of(job, is_name ? format : entry_find(format, "type"),
+                   "avro protobuf connect_json") ||
+        entry_find(format, "utc") != NULL) {
+        return;
+    }
+    if (is_name) {
+        const struct entry type = {ENTRY_TEXT, "type", format->text, format->at};
+        format->kind = ENTRY_OBJECT;
+        *entry_member(job->tree, format, "type") = type;
+    }
+    entry_set_literal(job->tree, format, "utc", "true");
+}
+
+static bool deletes_rows(struct job *job, const struct entry *sink)
+{
+    const struct entry *params = entry_find(sink, "params"),
+                       *tombstones = entry_find(params, "tombstones");
+    return entry_find(params, "upsert") != NULL && entry_find(params, "delete") == NULL &&
+           (tombstones == NULL || is_one_of(job, tombstones, "auto"));
+}
+
+/* A tombstone has only its key. So a node remembers the rows, if their columns do not show that. */
+static void remember_rows(struct job *job, struct entry *sink, const struct relation *view)
+{
+    struct tree *tree = job->tree;
+    const char *name = job_free_name(job, tree_format(tree, "%s_written", sink->key));
+    struct entry *node = job_add_stateful(job, name, "part_upsert", sink->at);
+    (void)entry_set_text(tree, node, "from", entry_find(sink, "from")->text);
+    (void)entry_set_text(tree, sink, "from", name);
+    (void)entry_set_text(tree, node, "by",
+                         view->rank_limit == 0 ? "key" : "rtrim(record.key, '#0123456789')");
+    if (view->rank_limit == 0) {
+        return;
+    }
+    table_key_declare_same(job, node);
+    struct entry *params = entry_member(tree, node, "params");
+    entry_set_literal(tree, params, "ranks", tree_format(tree, "%" PRId64, view->rank_limit));
+    if (view->updater != NULL) { /* A join has sent each rank to a task of its own. */
+        entry_set_literal(tree, params, "unordered", "true");
+    }
+    for (int i = 0; i < view->columns.count; i++) {
+        if (view->columns.items[i].meaning.is_rank) {
+            (void)entry_set_text(tree, params, "rank_column", view->columns.items[i].name);
+        }
+    }
+}
+
+/* Returns the view that the sink reads, or NULL. */
+static const struct definition *find_view(const struct job *job, const struct entry *sink)
+{
+    const struct entry *from = entry_find(sink, "from");
+    for (int i = 0; from->kind == ENTRY_TEXT && i < job->definitions.count; i++) {
+        const struct definition *definition = &job->definitions.items[i];
+        if (definition->statement->kind == STATEMENT_VIEW && definition->output != NULL &&
+            strcmp(definition->output, from->text) == 0) {
+            return definition;
+        }
+    }
+    return NULL;
+}
+
+void sinks_fit(struct job *job)
+{
+    const struct entry *sinks = entry_find(&job->root, "sinks");
+    for (int i = 0; sinks != NULL && i < sinks->children.count; i++) {
+        struct entry *sink = sinks->children.items[i];
+        write_times_as_utc(job, entry_find(sink, "format"));
+        write_times_as_utc(job, entry_find(sink, "key_format"));
+        const struct definition *view = find_view(job, sink);
+        if (view != NULL && view->relation.is_table && !table_key_is_selected(&view->relation) &&
+            deletes_rows(job, sink)) {
+            job->view = view->statement->name;
+            remember_rows(job, sink, &view->relation);
+        }
+    }
+}

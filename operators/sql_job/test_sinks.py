@@ -1,0 +1,77 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""The rows of a view fit its sink: the table of an `upsert`, and the schemas of Avro and Protobuf."""
+import contextlib
+import json
+import sqlite3
+import unittest
+
+import harness
+
+RANKED = "SELECT {} FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY k ORDER BY x DESC) AS n FROM s) WHERE {} AND x % 10 > 0"
+# Each table has its query, which SQLite computes too, and its columns.
+TABLES = {
+    "best": (RANKED.format("k, x", "n = 1"), "k PRIMARY KEY, x"),
+    "by_rank": (RANKED.format("k, n, x", "n <= 2"), "k, n, x, PRIMARY KEY (k, n)"),
+    "by_item": (RANKED.format("k, x", "n <= 3"), "k, x PRIMARY KEY"),
+    "runner_up": (RANKED.format("k, x", "n = 2"), "k PRIMARY KEY, x"),
+    "joined": (f"SELECT x, c FROM ({RANKED.format('k, x', 'n <= 3')}) r JOIN (SELECT k, min(x) AS c FROM s GROUP BY k) g "
+               "USING (k)", "x PRIMARY KEY, c"),
+    "computed": ("SELECT upper(k) AS k, count(*) AS n FROM s GROUP BY k HAVING count(*) < 3", "k PRIMARY KEY, n"),
+    "unselected": ("SELECT max(x) AS x FROM s GROUP BY k", "x PRIMARY KEY"),
+    "whole": ("SELECT 'few' AS name, count(*) AS n FROM s HAVING count(*) < 6", "name PRIMARY KEY, n"),
+}
+RUNS = ([("a", 1), ("a", 2), ("b", 3), ("c", 10)], [("a", 20), ("b", 4), ("b", 5), ("b", 6), ("a", 30)])
+AVRO = {"type": "record", "name": "R", "fields": [
+    {"name": "t", "type": ["null", {"type": "long", "logicalType": "timestamp-micros"}]},
+    {"name": "d", "type": {"type": "long", "logicalType": "timestamp-millis"}},
+    {"name": "x", "type": {"type": "bytes", "logicalType": "decimal", "precision": 30, "scale": 12}}]}
+PROTOBUF = """syntax = "proto3"; import "google/protobuf/timestamp.proto"; import "confluent/type/decimal.proto";
+message R { google.protobuf.Timestamp t = 1; string d = 2; confluent.type.Decimal x = 3; }"""
+
+
+class Sinks(harness.TestCase):
+    def setUp(self):
+        self.job = self.enterContext(harness.Job(file="job.sql"))
+        self.database = self.enterContext(contextlib.closing(sqlite3.connect(self.job.folder / "o.db", isolation_level=None)))
+
+    def run_and_compare(self, names, rows, options=""):
+        self.job.write_file("job.sql", "CREATE SOURCE s (k TEXT, x INT);" + "".join(
+            f"""CREATE VIEW {name} AS {TABLES[name][0]}; CREATE SINK to_{name} FROM {name}
+                WITH (use = 'sqlite', params.file = 'o.db', params.upsert = '{name}'{options});""" for name in names))
+        if rows is RUNS[0]:
+            self.job.create_topics("s", partitions=2)
+            for table in ("s (k, x)", *(f"{name} ({TABLES[name][1]})" for name in names)):
+                self.database.execute(f"CREATE TABLE {table}")
+        self.database.executemany("INSERT INTO s VALUES (?, ?)", rows)
+        self.job.produce("s", [{"key": k, "value": {"k": k, "x": x}} for k, x in rows])
+        self.assertNotRegex(self.job.run(), "level=warn.*(tombstone|primary key)")
+        for name in names:
+            with self.subTest(name):
+                self.assertCountEqual(self.database.execute(f"SELECT * FROM {name}"), self.database.execute(TABLES[name][0]))
+
+    def test_the_table_has_the_rows_of_the_view_after_each_run(self):
+        for rows in RUNS:
+            self.run_and_compare(TABLES, rows)
+
+    def test_a_ranked_row_from_before_the_node_is_deleted_by_its_key(self):
+        self.run_and_compare(["best", "by_rank"], RUNS[0], ", params.tombstones = 'skip'")
+        self.run_and_compare(["best", "by_rank"], RUNS[1])
+
+    def test_times_and_decimals_fit_a_schema(self):
+        self.job.write_file("avro", json.dumps(AVRO))
+        self.job.write_file("protobuf", PROTOBUF)
+        self.job.write_file("job.sql", "CREATE SOURCE s (t TIMESTAMP, d DATE, x DECIMAL(30,12));"
+                            "CREATE VIEW v AS SELECT * FROM s;" + "".join(
+            f"CREATE SINK {name} FROM v WITH (format = '{name}', format.framing = 'none', format.schema = '{name}');"
+            for name in ("avro", "protobuf")))
+        row = '{"t":"2024-05-01T09:00:00.000123%s","d":"2024-05-01%s","x":123456789012.123456789012}'
+        self.job.create_topics()
+        self.job.produce("s", [{"key": None, "value": row % ("", "")}])
+        self.job.run()
+        self.assertEqual([record["value"] for name in ("avro", "protobuf") for record in self.job.consume(name)],
+                         [row % ("Z", "T00:00:00.000Z"), row % ("000Z", "")])
+
+
+if __name__ == "__main__":
+    unittest.main()
