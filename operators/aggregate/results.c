@@ -37,9 +37,9 @@ static leat_status check_window_key(leat_context *ctx, bool windowed, bool withd
 leat_status results_open(leat_context *ctx, struct results **made)
 {
     bool windowed = parameters_window(ctx) != WINDOW_NONE;
-    struct expression having = {"having", leat_param_string(ctx, "having"), EXPRESSION_TRUTH, .reads_output = true,
-                                .numeric_value =
-                                    !windowed && leat_param_count(ctx, "columns") == 0};
+    struct expression having = {
+        "having", leat_param_string(ctx, "having"), EXPRESSION_TRUTH, .reads_output = true,
+        .numeric_value = !windowed && leat_param_count(ctx, "columns") == 0};
     bool filters = having.text[0] != 0;
     bool updates = parameters_update(ctx);
     leat_status status = check_window_key(ctx, windowed, filters && updates);

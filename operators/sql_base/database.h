@@ -81,7 +81,7 @@ struct database {
     struct record_fields *fields;
     const struct group *group; /* Its owner sets this for the results of an `aggregate`. */
     bool of_formulas;          /* Its statements have the form EXPRESSION_FORMULA. */
-    bool reads_output; /* The operator applies the SQL to its own first output. */
+    bool reads_output;         /* The operator applies the SQL to its own first output. */
     struct gaps gaps;
     struct missing missing;
     bool dry_run;              /* Its statements never run, so they give no warnings. */

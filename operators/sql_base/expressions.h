@@ -36,7 +36,7 @@ struct expression {
     bool of_results;    /* The records are the node's own results. */
     /* The records are results of this group, or NULL. The first item sets it. */
     const struct group *group;
-    bool reads_output; /* The operator tests its own output. The first item sets it. */
+    bool reads_output;   /* The operator tests its own output. The first item sets it. */
     bool has_all_digits; /* A double is written as all_digits writes it. */
 };
 

@@ -67,7 +67,7 @@ static bool may_add_call(struct job *job, bool is_stateless)
 
 static void warn_of_text(struct job *job, const struct type *type, const char *at)
 {
-    if (at != NULL && !type->is_canonical && has_many_texts(type)) {
+    if (at != NULL && !job->has_dialect && !type->is_canonical && has_many_texts(type)) {
         job_warn(job, at,
                  "%s is compared by its text here, so another order of fields or another form of a "
                  "number makes another value; "

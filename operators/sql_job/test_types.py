@@ -59,6 +59,7 @@ class Types(harness.TestCase):
             "SELECT sum(x) AS s FROM TUMBLE(s, t, INTERVAL '1' HOUR) GROUP BY window_end": [a + b + c],
             f"SELECT sum(x) {FRAME} AS s FROM s": [a, a + b, b + c],
             "SELECT x FROM s GROUP BY x": xs,
+            "SELECT y::decimal(38,18) AS z FROM (SELECT x + 1 AS y FROM s) GROUP BY z": [x + 1 for x in xs],
             RANKED.format("x", "x DESC", "= 1"): [b],
         }, s=numbers([a, f'"{b}"', "-6.5e-12"]))
 

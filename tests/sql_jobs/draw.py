@@ -8,6 +8,7 @@ import dialect
 import duckdb
 import queries
 import sources
+import upserts
 from relations import for_duckdb, for_leat
 
 ROW_LIMIT = 300
@@ -20,14 +21,14 @@ class Job:
         self.numbers = itertools.count(1)
         self.rows = {}  # These are the final rows of each view.
         values = sources.draw_values(self.chance)
-        has_connector = seed % 2 == 1
+        has_connector, is_fine = seed % 2 == 1, seed % 3 == 1
         kinds = [False] * self.chance.randint(1, 2) + [True] * self.chance.randint(has_connector, 2)
-        self.sources = [sources.draw_source(self.chance, self.new_name("s"), values, is_table, has_connector)
+        self.sources = [sources.draw_source(self.chance, self.new_name("s"), values, is_table, has_connector, is_fine)
                         for is_table in kinds]
         for source in self.sources:
             sources.load(self.database, source)
         self.relations = list(self.sources)
-        weights = queries.CONSTRUCTS | (queries.WITH_CONNECTOR if has_connector else {})
+        weights = queries.CONSTRUCTS | (queries.WITH_CONNECTOR if has_connector else {}) | (queries.WITH_FINE if is_fine else {})
         weights = {draw: weight for draw, weight in weights.items() if not constructs or draw.__name__ in constructs}
         wanted = self.chance.randint(2, 5)
         for draw in self.chance.choices(list(weights), list(weights.values()), k=100):
@@ -72,4 +73,4 @@ class Job:
             *[dialect.SETTING] * self.is_standard,
             *map(sources.declaration, self.sources),
             *(f"CREATE VIEW {view.name} AS {for_leat(view.query)};" for view in self.views),
-            *(f"CREATE SINK out_{view.name} FROM {view.name};" for view in self.sinks)))
+            *(f"CREATE SINK out_{view.name} FROM {view.name}{upserts.options(view)};" for view in self.sinks)))

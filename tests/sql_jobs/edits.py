@@ -5,6 +5,7 @@ import math
 import re
 
 import harness
+import upserts
 import ways
 from relations import quoted
 
@@ -62,7 +63,7 @@ def run_until(job, program, chance, cut):
 
 
 def written(job, program):
-    return {view.name: len(program.consume(f"out_{view.name}")) for view in job.sinks}
+    return {view.name: 0 if view.primary_key else len(program.consume(f"out_{view.name}")) for view in job.sinks}
 
 
 def with_edit(job, program, chance):
@@ -87,6 +88,7 @@ def with_edit(job, program, chance):
         log += program.run("--close-windows")
         with harness.Job(file="job.sql") as unedited:
             unedited.write_file("job.sql", text)
+            upserts.create_tables(unedited, job.sinks)
             first = run_until(job, unedited, chance, cut)
             assert first.returncode == 0, f"exit code {first.returncode}, not 0\n{first.stderr}"
             log += first.stderr
@@ -95,6 +97,7 @@ def with_edit(job, program, chance):
     if told:
         skipped = written(job, program)
         program.call("reset", "--to", "beginning", "--execute")
+        upserts.create_tables(program, job.sinks)
         log += program.run("--close-windows")
         found = {view.name: ways.final_rows(program, view, skipped[view.name]) for view in job.sinks} | found
     return found, log, [cut]

@@ -2,7 +2,7 @@
 """Draws typed expressions and aggregates. They are few, since tests/sql_functions/ compares the functions themselves."""
 import re
 
-from relations import BOOLEAN, DECIMAL, DOUBLE, INEXACT, INT, NUMBERS, SCALARS, TEXT, TIMESTAMP, Column, either
+from relations import BOOLEAN, DECIMAL, DOUBLE, FINE, INEXACT, INT, LONG, NUMBERS, SCALARS, TEXT, TIMESTAMP, Column, either
 
 LITERALS = {INT: ("0", "1", "2", "7"), TEXT: ("''", "'7'", "'null'", "'ann'", "'it''s'"), DECIMAL: ("1.1", "2.50"),
             DOUBLE: ("2.5::DOUBLE", "1::DOUBLE"), BOOLEAN: ("true", "false"), TIMESTAMP: ("TIMESTAMP '2024-05-01 09:02:00'",)}
@@ -19,6 +19,12 @@ FORMS = {
     BOOLEAN: ("<any> <> <any>", "<any> <= <any>", "<any> > <any>", "<any> IS NOT NULL", "<any> IS DISTINCT FROM <any>",
               "<any> = <any>", "<int> BETWEEN 0 AND 7", "<text> NOT IN ('7', '')", "<text> LIKE '%n%'", "<int> < <decimal>",
               "<bool> OR <bool>", "<bool> AND <bool>", "NOT <bool>", "<any> IS NULL"),
+}
+# {0} and {1} stand for columns of a type of fine.py. Each form has the type of its result.
+FINE_FORMS = {
+    LONG: {"{0} + {1}": LONG, "{0} * 3": LONG, "1.5 - {0}": LONG, "abs({0})": LONG, "round({0}, 11)": LONG,
+           "coalesce({0}, 0)": LONG, "greatest({0}, {1})": LONG, "{0} > 12345678901.000000000001": BOOLEAN, "{0} = {1}": BOOLEAN},
+    FINE: {"abs({0})": FINE, "{0} <= {1}": BOOLEAN, "{0} > 0.3": BOOLEAN},
 }
 FOR_ALL_TYPES = ("coalesce(<same>, <same>)", "CASE WHEN <bool> THEN <same> ELSE <same> END", "nullif(<same>, <same>)")
 
@@ -51,6 +57,13 @@ def computed(chance, columns, types=(*SCALARS, INEXACT)):
     return Column(None, type_, expression(chance, columns, type_))
 
 
+def fine_value(chance, columns):
+    """An expression over long decimals or doubles, of which there is a column."""
+    one = chance.choice(of_types(columns, LONG, FINE))
+    form, type_ = chance.choice(list(FINE_FORMS[one.type].items()))
+    return Column(None, type_, form.format(one.sql, chance.choice(of_types(columns, one.type)).sql))
+
+
 def condition(chance, columns):
     return expression(chance, columns, BOOLEAN)
 
@@ -65,7 +78,10 @@ def call(chance, columns, function):
     """A call of count, sum, avg, min or max."""
     if function == "count":
         return Column(None, INT, "count(*)" if chance.random() < 0.5 else f"count({value(chance, columns, SCALARS).sql})")
-    argument = value(chance, columns, (*NUMBERS, INEXACT) + (TEXT, TIMESTAMP) * (function in ("min", "max")))
+    if (fine := of_types(columns, LONG, *[FINE] * (function in ("min", "max")))) and chance.random() < 0.6:
+        argument = chance.choice(fine)
+    else:
+        argument = value(chance, columns, (*NUMBERS, INEXACT) + (TEXT, TIMESTAMP) * (function in ("min", "max")))
     return Column(None, INEXACT if function == "avg" else argument.type, f"{function}({argument.sql})")
 
 

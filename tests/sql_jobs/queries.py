@@ -4,8 +4,8 @@ import dataclasses
 
 import expressions
 from expressions import of_types
-from relations import (INT, INTS, NAMES, NUMBERS, SCALARS, TEXT, TEXTS, TIMESTAMP, Column, Relation, either, interval,
-                       quoted)
+from relations import (BOOLEAN, FINE, INT, INTS, KEYS, LONG, NAMES, NUMBERS, ROW, ROWS, SCALARS, TEXT, TEXTS, TIMESTAMP, Column,
+                       Relation, either, interval, quoted)
 
 WINDOW_COLUMNS = ("window_start", "window_end", "window_time")
 
@@ -75,6 +75,8 @@ class Query:
     def shown(self, columns):
         """Most of the columns, and some expressions."""
         kept = [column for column in columns if self.maybe(0.9 if column.role else min(0.8, 5 / len(columns)))]
+        if of_types(columns, LONG, FINE) and self.maybe(0.5):
+            kept.append(expressions.fine_value(self.chance, columns))
         return kept + [expressions.computed(self.chance, columns) for _ in range(self.chance.randint(not kept, 2))]
 
     def named(self, items, columns):
@@ -98,6 +100,10 @@ class Query:
         return Relation([Column(name, item.type, role=item.role) for item, name in named], query=f"{head} {listed} {rest}",
                         key=[names[column.sql] for column in key] if key and all(column.sql in names for column in key) else None,
                         **traits)
+
+    def needs_milliseconds(self):
+        if any(source.has_microseconds for source in self.job.sources):
+            raise Unfit
 
     def has_ties(self, relation, columns):
         names = ", ".join(quoted(column.name) for column in columns)
@@ -161,11 +167,11 @@ def distinct(query):
 
 def draw_groups(query, columns, least=0):
     """An expression without a column would be read as a position."""
-    columns = [column for column in of_types(columns, *SCALARS) if column.role is None]
+    columns = [column for column in of_types(columns, *KEYS) if column.role is None]
     groups = query.some(columns, least, 2)
     if columns and query.maybe(0.2):
         column = query.chance.choice(columns)
-        groups.append(Column(None, expressions.BOOLEAN, f"{column.sql} IS NULL") if column.type not in (INT, TEXT) else
+        groups.append(Column(None, BOOLEAN, f"{column.sql} IS NULL") if column.type not in (INT, TEXT) else
                       Column(None, column.type, f"{column.sql} % 2" if column.type == INT else f"lower({column.sql})"))
     return groups
 
@@ -227,9 +233,10 @@ def fixed_windows(query, shape=None):
 
 def sessions(query):
     """The query has no WHERE, which would apply only after the sessions were formed."""
+    query.needs_milliseconds()
     source, gap = window_input(query), query.chance.choice((5, 10, 30))
     name, time, columns = query.name_of(source), quoted(source.with_role("time").name), query.columns_of(source)
-    keys = query.some([column for column in of_types(columns, *SCALARS) if column.role is None], 0, 2)
+    keys = query.some([column for column in of_types(columns, *KEYS) if column.role is None], 0, 2)
     within = f"PARTITION BY {listed([*keys, Column('', INT, 'session_')])}"
     duckdb = (f"(SELECT *, min({time}) OVER ({within}) AS window_start, "
               f"max({time}) OVER ({within}) + {interval(gap)} AS window_end "
@@ -285,7 +292,7 @@ def first_or_last(query):
     source = query.stream(needs_time=True)
     item, columns = query.read(source)
     time = next(column for column in columns if column.role == "time")
-    keys, last = query.some([column for column in of_types(columns, *SCALARS) if column.role is None], 0, 2), query.maybe(0.5)
+    keys, last = query.some([column for column in of_types(columns, *KEYS) if column.role is None], 0, 2), query.maybe(0.5)
     items = [*keys, time] if query.has_ties(source, [*keys, time]) else [column for column in columns if query.maybe(0.9)]
     items = [column if column is time and not last else column._replace(role=None) for column in items]
     limit = query.chance.choice(("= 1", "= 1", "<= 1", "< 2"))
@@ -295,8 +302,8 @@ def first_or_last(query):
 def ranks(query):
     source = window_results(query) if query.maybe(0.3) else query.stream()
     item, columns = query.read(source)
-    others = [column for column in of_types(columns, *SCALARS) if column.role is None]
-    order = query.some(of_types(others, *NUMBERS, TIMESTAMP), 1, 1)
+    others = [column for column in of_types(columns, *KEYS) if column.role is None]
+    order = query.some(of_types(others, *NUMBERS, TIMESTAMP, LONG, FINE), 1, 1)
     bounds = bounds_of(columns) if has_bound(source) and query.maybe(0.8) else []
     keys = bounds + query.some([column for column in others if column not in order], 0, 1)
     text = order[0].sql + query.chance.choice(("", " ASC", " DESC", " DESC"))
@@ -312,7 +319,7 @@ def earlier_rows(query):
     source = query.stream(needs_time=True)
     item, columns = query.read_flat(source)
     time = next(column for column in columns if column.role == "time")
-    keys = query.some([column for column in of_types(columns, *SCALARS) if column.role is None], 0, 2)
+    keys = query.some([column for column in of_types(columns, *KEYS) if column.role is None], 0, 2)
     if query.has_ties(source, [*keys, time]):
         raise Unfit
     calls = []
@@ -340,7 +347,7 @@ def equalities(query, left, wanted):
 
 
 def matching(query, left, right):
-    types = {column.type for column in of_types(left, *SCALARS) if column.role is None}
+    types = {column.type for column in of_types(left, *KEYS) if column.role is None}
     candidates = [column for column in right if column.type in types and column.role is None]
     return equalities(query, [column for column in left if column.role is None], query.some(candidates, 1, 1 + query.maybe(0.2)))
 
@@ -412,6 +419,7 @@ def with_ends(rows, key, since):
 
 def newest_rows(query):
     """A table of the newest row of each key of a stream, in WITH. Returns it and its versions."""
+    query.needs_milliseconds()
     source = query.pick(lambda relation: relation.query is None and not relation.is_table and relation.with_role("time"))
     key, time, name = query.some(source.columns[:2], 1, 2), source.with_role("time"), query.job.new_name("w")
     if query.has_ties(source, [*key, time]):
@@ -442,6 +450,7 @@ def source_lookup(query):
 
 def grouped_lookup(query):
     """The table has the totals of a stream, so a record finds those of all records up to its time."""
+    query.needs_milliseconds()
     source = query.pick(lambda relation: relation.query is None and not relation.is_table and relation.with_role("time"))
     key, name = query.some(source.columns[:2], 1, 2), query.job.new_name("w")
     groups, time = ", ".join(quoted(column.name) for column in key), quoted(source.with_role("time").name)
@@ -474,9 +483,58 @@ def table_join(query):
     return joined(query, query.chance.choice(("", ",", "LEFT ", "LEFT ")), sides, on, is_table=True, key=own_key)
 
 
+def three_streams(query):
+    """The time of the first stream bounds both joins."""
+    sides = [query.read(query.stream(needs_time=True), True) for _ in range(3)]
+    times = [next(column for column in columns if column.role == "time") for _, columns in sides]
+    rest = f"FROM {sides[0][0]}"
+    for (item, columns), time in zip(sides[1:], times[1:], strict=True):
+        low, high = query.chance.choice(((0, 30), (-30, 0), (-10, 60), (10, 60)))
+        rest += (f" {query.chance.choice(('', '', 'LEFT '))}JOIN {item} ON {matching(query, sides[0][1], columns)[0]} "
+                 f"AND {time.sql} BETWEEN {moved(times[0], low)} AND {moved(times[0], high)}")
+    columns = plain(column for _, side in sides for column in side)
+    return query.select(query.shown(columns), columns, rest)
+
+
+# ---- Nested values and sinks ----
+
+def unnest_rows(query):
+    item, columns = query.read(query.pick(lambda relation: not relation.is_table and of_types(relation.columns, ROWS)))
+    alias, number, text = (query.job.new_name(prefix) for prefix in ("t", "item", "item"))
+    fields = [Column(None, INT, either(number, f"{number}.n")), Column(None, TEXT, either(text, f"{number}.s"))]
+    return query.select([*query.shown(columns), *fields], columns, f"FROM {item} CROSS JOIN "
+                        f"UNNEST({of_types(columns, ROWS)[0].sql}) AS {alias} ({number}{either(', ' + text, '')})")
+
+
+def equal_rows(query):
+    source = query.pick(lambda relation: not relation.is_table and of_types(relation.columns, ROW))
+    sides = [query.read(source, True) for _ in range(2)]
+    one, other = (of_types(columns, ROW)[0].sql for _, columns in sides)
+    if query.maybe(0.5):
+        return grouped(query, *sides[0], [Column(None, ROW, either(f"canonical({one})", one))], is_table=True)
+    return joined(query, "", sides, matching(query, sides[0][1], sides[1][1]),
+                  [Column(None, BOOLEAN, f"{one} IS DISTINCT FROM {other}")])
+
+
+def upserted(query):
+    """No record's key is the primary key of the sink's table."""
+    source = query.pick(lambda relation: relation.query is None and not relation.is_table and relation.with_role("time"))
+    text, number, time = (quoted(column.name) for column in (*source.columns[:2], source.with_role("time")))
+    label, limit = f"coalesce('#' || {text}, 'none') AS label", query.chance.randint(1, 3)
+    if query.has_ties(source, [source.with_role("time")]) or query.maybe(0.3):
+        return Relation([Column("label", TEXT), Column("seen", INT)], True, primary_key=["label"],
+                        query=f"SELECT {label}, count(*) AS seen FROM {source.name} GROUP BY {text} HAVING count(*) % 3 > 0")
+    return Relation([Column("label", TEXT), Column("place", INT), Column("moment", TIMESTAMP)], True,
+                    f"SELECT {label}, place, {time} AS moment FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY {text} ORDER BY "
+                    f"{number} DESC, {time}) AS place FROM {source.name}) WHERE place <= {limit} AND minute({time}) <> 1",
+                    primary_key=query.chance.choice((["label", "place"], ["moment"], ["label", "moment"])))
+
+
 # The numbers are weights. A construct that few jobs have the inputs for has a larger one.
 CONSTRUCTS = {projection: 2, unnest: 2, union_all: 1.5, distinct: 1, groups: 3, fixed_windows: 2, sessions: 1,
               groups_of_windows: 1, first_or_last: 2, ranks: 2, earlier_rows: 2, interval_join: 2.5, window_join: 1.5,
               unbounded_join: 0.7, lookup: 3, table_join: 5}
 # These count for the odd seeds, whose tables come from connector.py.
 WITH_CONNECTOR = {source_lookup: 6, grouped_lookup: 3}
+# These count for the seeds whose sources come from fine.py.
+WITH_FINE = {three_streams: 2, unnest_rows: 2, equal_rows: 2, upserted: 3}

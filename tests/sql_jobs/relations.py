@@ -9,6 +9,9 @@ INT, TEXT, DECIMAL, DOUBLE, BOOLEAN, TIMESTAMP = "INT", "TEXT", "DECIMAL(9,2)", 
 INEXACT, TEXTS, INTS = "inexact", "ARRAY<TEXT>", "ARRAY<INT>"
 NUMBERS = (INT, DECIMAL, DOUBLE)
 SCALARS = (*NUMBERS, TEXT, BOOLEAN, TIMESTAMP)
+# Only the sources of fine.py have these. LONG and FINE are compared with all their digits.
+LONG, FINE, ROW, ROWS = "DECIMAL(26,12)", "DOUBLE PRECISION", "ROW<n INT, s TEXT>", "ARRAY<ROW<n INT, s TEXT>>"
+KEYS = (*SCALARS, LONG, FINE)
 NAMES = ("a", "b", "c", "d", "e", "id", "n", "key", "value", "timestamp", "Shop", "unitPrice", "first name", "left", "a.b",
          "größe", "record", "f", "g", "h", "i", "j", "k", "m", "p", "q", "u", "w", "x", "y", "z", "total", "state", "count")
 EITHER = re.compile("\1(.*?)\2(.*?)\3", re.S)
@@ -51,6 +54,8 @@ class Relation:
     key: list | None = None  # These columns are the whole key of a table.
     window: tuple | None = None  # The rows are results of windows with this step and size.
     flat: tuple | None = None  # These are the FROM of a join and its columns, which may stand in place of the view.
+    primary_key: list | None = None  # Its sink is a table with this key.
+    has_microseconds: bool = False
     name: str = ""
     construct: str = "source"
     inputs: tuple = ()

@@ -9,6 +9,7 @@ import itertools
 import json
 
 import connector
+import fine
 import producers
 from relations import BOOLEAN, DECIMAL, DOUBLE, INT, INTS, NAMES, TEXT, TEXTS, TIMESTAMP, Column, Relation, interval, quoted
 
@@ -76,13 +77,15 @@ def as_changes(chance, source):
     return changes
 
 
-def draw_source(chance, name, values, is_table, has_connector):
+def draw_source(chance, name, values, is_table, has_connector, is_fine):
     has_time = chance.random() < (0.4 if is_table and not has_connector else 0.9)
     source = Relation(draw_columns(chance, has_time), is_table, name=name, disorder=has_time * chance.choice((0, 10, 60)),
                       is_early=is_table and not has_time and chance.random() < 0.5)
     if is_table:
         source.key = [column.name for column in chance.choice((source.columns[:1], source.columns[1:2], source.columns[:2]))]
     source.records = draw_records(chance, source, values)
+    if is_fine:
+        fine.refine(chance, source)
     if is_table and has_time and has_connector:
         source.is_debezium = chance.random() < 0.5
         source.records = connector.send(chance, list(with_keys(chance, source)), source.is_debezium)
@@ -120,7 +123,7 @@ def load(database, source):
     """A table has its final rows under its name, and all its rows as NAME_versions."""
     rows = [record["row"] for record in source.records]
     final = {record["key"]: record["row"] for record in source.records}.values() if source.is_table else rows
-    spellings = {TEXTS: "TEXT[]", INTS: "BIGINT[]", INT: "BIGINT"}
+    spellings = {TEXTS: "TEXT[]", INTS: "BIGINT[]", INT: "BIGINT"} | fine.SPELLINGS
     types = {column.name: spellings.get(column.type, column.type) for column in source.columns}
     history = f"{source.name}_versions", versions(source), types | {"since_": TIMESTAMP, "until_": TIMESTAMP}
     for name, chosen, columns in [(source.name, final, types)] + [history] * source.is_table:

@@ -15,10 +15,12 @@ import sys
 
 import draw
 import edits
+import fine
 import harness
 import producers
+import upserts
 import ways
-from relations import TIMESTAMP
+from relations import FINE, LONG, ROW, ROWS, TIMESTAMP
 
 WAYS = ways.WAYS | {"edit": edits.with_edit}
 SETTINGS = "SET state.directory = 'state';\n"
@@ -26,6 +28,10 @@ SETTINGS = "SET state.directory = 'state';\n"
 
 def plain(value, type_):
     """DuckDB's value as JSON has it. A fraction of a second loses its last zeros."""
+    if type_ in (LONG, FINE) and value is not None:
+        return repr(float(value)) if type_ == FINE else f"{decimal.Decimal(getattr(value, 'text', value)):z.30f}"
+    if type_ in (ROW, ROWS):
+        return fine.completed(value)
     if isinstance(value, datetime.datetime):
         value = value.isoformat()
     if type_ == TIMESTAMP and isinstance(value, str) and "." in value:
@@ -37,7 +43,7 @@ def is_same(one, other):
     """The types count, so that 1 is not true."""
     if isinstance(one, float) and isinstance(other, float):
         return math.isclose(one, other, rel_tol=1e-8, abs_tol=1e-6)
-    return repr(one) == repr(other)
+    return one == other if isinstance(one, dict) else repr(one) == repr(other)
 
 
 def difference(view, expected, found):
@@ -81,7 +87,8 @@ def failure_of(job, program, way, seed, warnings):
     if (wrong := producers.wrong_warning(job, log)) or producers.has_wrong_key(job):
         return wrong
     late = [line for line in log.splitlines() if "came too late for" in line]
-    for view in job.sinks:
+    rounded = set(re.findall(r'view "(v\d+)".*keeps only 15 digits in a key', log))
+    for view in (view for view in job.sinks if not edits.is_told(view, rounded)):
         if (wrong := difference(view, job.rows[view.name], found[view.name])) and not (late and may_miss_rows(view, pauses)):
             return f"{view.name} ({view.construct}): {wrong}"
     return f"a false warning: {late[0]}" if late and not any(may_miss_rows(view, pauses) for view in job.views) else None
@@ -94,6 +101,7 @@ def run_seed(seed, options):
     for way in options.ways if job.views else ():
         with harness.Job(file="job.sql") as program:
             program.write_file("job.sql", job.text() + SETTINGS)
+            upserts.create_tables(program, job.sinks)
             if failure := failure_of(job, program, way, seed, warnings):
                 if options.keep:
                     shutil.rmtree(options.keep / str(seed), ignore_errors=True)

@@ -9,7 +9,9 @@ import subprocess
 import threading
 import time
 
+import fine
 import harness
+import upserts
 from sources import SPAN_SECONDS, START_MS
 
 
@@ -19,20 +21,26 @@ def lines_of(records):
             for record in records for value in (record["value"], *record.get("others", ()))]
 
 
+def parsed(text):
+    return json.loads(text, parse_float=fine.Number)
+
+
 def with_try(job, program, _):
     inputs = [f"--input={source.name}={program.write_file(source.name, harness.json_lines(lines_of(source.records)))}"
               for source in job.sources]
     done = program.call("try", "--format", "json", "--output", "json", *inputs)
-    results = harness.objects(done.stdout)
+    results = list(map(parsed, done.stdout.splitlines()))
     return {view.name: [result["value"] for result in results if result["node"] == f"out_{view.name}"]
             for view in job.sinks}, done.stderr, []
 
 
 def final_rows(program, view, skipped=0):
+    if view.primary_key:
+        return upserts.rows(program, view)
     records = program.consume(f"out_{view.name}")[skipped:]
     if not view.is_table:
-        return [record["value"] and json.loads(record["value"]) for record in records]
-    return [json.loads(value) for value in {record["key"]: record["value"] for record in records}.values() if value is not None]
+        return [record["value"] and parsed(record["value"]) for record in records]
+    return [parsed(value) for value in {record["key"]: record["value"] for record in records}.values() if value is not None]
 
 
 def kill(program, options, steps):

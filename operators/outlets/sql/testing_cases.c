@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlets/sql/testing_cases.h"
 
+#include "record/extensions/replaced_rows.h"
+
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -291,6 +293,33 @@ static void check_composite_key(const struct database *database)
     cases_expect_answer(database, "SELECT n FROM pair ORDER BY n", "-3 2");
 }
 
+static void check_replaced_rows(const struct database *database)
+{
+    /* Each record has a value, the row that it replaces, and what its key tells. */
+    static const char *const records[][3] = {{"{\"id\":5}", "{\"id\":1}", ""},
+                                             {"{\"id\":2}", "{\"id\":2}", ""},
+                                             {NULL, "{\"id\":3}", ""},
+                                             {NULL, "", "{\"id\":4}"},
+                                             {NULL, "", "{\"id\":2,\"place\":1}"}};
+    enum { COUNT = sizeof records / sizeof *records };
+    leat_header headers[COUNT][2];
+    struct trial trial = {.usual = database->usual};
+    (void)database->ask("CREATE TABLE podium (id int PRIMARY KEY, n int DEFAULT 0)");
+    (void)database->ask("INSERT INTO podium VALUES (1, 10), (2, 20), (3, 30), (4, 40)");
+    cr_assert_eq(trial_open(&trial, PARAMS("upsert", "podium")), STATUS_OK);
+    for (size_t i = 0; i < COUNT; i++) {
+        headers[i][0] = (leat_header){LEAT_REPLACES_HEADER, {records[i][1], strlen(records[i][1])}};
+        headers[i][1] =
+            (leat_header){LEAT_MAY_REPLACE_HEADER, {records[i][2], strlen(records[i][2])}};
+        trial_add(&trial, "all#1", records[i][0]);
+        trial.records[i].headers = headers[i];
+        trial.records[i].header_count = 2;
+    }
+    cr_expect_eq(write_unkept(&trial), STATUS_OK, "%s", trial.error.text);
+    trial_close(&trial);
+    cases_expect_answer(database, "SELECT id + n FROM podium ORDER BY id", "22 5");
+}
+
 /* Kafka Connect writes a string key with its quotes. */
 static void check_quoted_key(const struct database *database)
 {
@@ -423,6 +452,7 @@ void cases_check_upsert(const struct database *database, const char *bytes, cons
     cases_expect(database, params, "1 [1]", "failed at 0: not a JSON object");
     check_composite_key(database);
     check_quoted_key(database);
+    check_replaced_rows(database);
     (void)database->ask("CREATE TABLE heap (n int)");
     cases_expect(database, PARAMS("upsert", "heap"), "", "refused: heap has no primary key");
     cases_expect(database, PARAMS("upsert", "nowhere"), "", "refused: nowhere");
