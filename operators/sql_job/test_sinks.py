@@ -58,6 +58,11 @@ class Sinks(harness.TestCase):
         self.run_and_compare(["best", "by_rank"], RUNS[0], ", params.tombstones = 'skip'")
         self.run_and_compare(["best", "by_rank"], RUNS[1])
 
+    def test_the_view_of_a_sink_may_be_renamed(self):
+        self.run_and_compare(["best"], RUNS[0])
+        self.job.write_file("job.sql", (self.job.folder / "job.sql").read_text().replace(" best", " other"))
+        self.assertIn("to_best_written  kept", self.job.check("--online"))
+
     def test_times_and_decimals_fit_a_schema(self):
         self.job.write_file("avro", json.dumps(AVRO))
         self.job.write_file("protobuf", PROTOBUF)
