@@ -3,7 +3,7 @@
 add_library(operators_sql_job OBJECT compiler.c declared_rows.c document.c dry_run.c from.c groups.c infer.c joins.c memory.c names.c narrow.c
     over.c parse_queries.c parse_statements.c print.c ranks.c relation.c select.c spellings.c statements.c
     table_joins.c table_keys.c types.c window_joins.c)
-target_sources(operators_sql_job PRIVATE dependencies.c dialect.c foreign_syntax.c lineage.c messages.c nested.c precision.c
+target_sources(operators_sql_job PRIVATE dependencies.c dialect.c foreign_syntax.c keys.c lineage.c messages.c nested.c precision.c
     sinks.c updates.c)
 set_target_properties(operators_sql_job PROPERTIES POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden)
 target_link_libraries(operators_sql_job PUBLIC operators_sql PRIVATE leat_flags)

@@ -175,7 +175,7 @@ static void add_bounds(struct selection *selection, const struct table *table)
 
 /* ---- UNNEST ---- */
 
-/* Returns the ROW whose fields the names of UNNEST stand for, or NULL. One name is the whole row. */
+/* Returns the ROW whose fields the names of UNNEST stand for, or NULL. One name is the ROW. */
 static const struct type *find_spread_row(struct selection *selection, const struct table *table)
 {
     const struct scope scope = selection_scope(selection);

@@ -14,7 +14,8 @@
 void narrow_to_declared(struct selection *selection, struct relation *relation);
 /** Makes a field of a column that reads the record's timestamp, if there is one. */
 void narrow_keep_timestamp(struct selection *selection, struct relation *relation);
-/** For a node that stores no rows, this leaves only the fields that its groups and aggregates read, and the column `time`, which may be NULL. A job with dead letters keeps the declared columns. */
+/** For a node that stores no rows, this leaves only the fields that its groups and aggregates read,
+ *  and `time`, which may be NULL. A job with dead letters keeps the declared columns. */
 void narrow_to_used(struct selection *selection, struct relation *relation, struct columns computed,
                     const struct column *time);
 

@@ -165,21 +165,6 @@ const char *exact_sql(struct job *job, const char *sql, const struct type *type)
 /** Returns `sql AS name` for a result of an `sql` node. */
 const char *result_sql(struct job *job, const char *sql, const char *name);
 
-/** A field of a key. */
-struct key_field {
-    const char *name, *sql;
-    const struct type *type;
-    const char *at; /* This is its place for a warning, or NULL. */
-};
-
-struct key_fields {
-    struct key_field *items;
-    int count;
-};
-
-bool key_has_field(struct key_fields fields, const char *name);
-/** Returns the SQL of a key: a JSON object whose bytes are equal for equal values, or `all`. */
-const char *key_sql(struct job *job, struct key_fields fields);
 /** Notes that a node updates the rows of the relation. */
 void relation_set_updater(struct job *job, struct relation *relation, struct updating_node updater);
 

@@ -6,6 +6,7 @@
 #ifndef LEAT_SQL_JOB_SELECT_H
 #define LEAT_SQL_JOB_SELECT_H
 
+#include "keys.h"
 #include "scope.h"
 
 /** A WITH query that may be named here. It is compiled when it is first read. */

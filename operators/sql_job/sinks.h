@@ -5,7 +5,7 @@
 
 #include "relation.h"
 
-/** Call it after the SET statements of sinks, and before those that may name a node that it adds. */
+/** Call it after the SET statements of sinks, and before those that may name a new node. */
 void sinks_fit(struct job *job);
 
 #endif

@@ -11,7 +11,7 @@
 #ifndef LEAT_SQL_JOB_TABLE_KEYS_H
 #define LEAT_SQL_JOB_TABLE_KEYS_H
 
-#include "relation.h"
+#include "keys.h"
 
 /** Returns how a record's key gives a part of the table's key, which is all that a tombstone has.
  *  The field gets this name. */

@@ -88,7 +88,8 @@ static void check_operands(struct tree *tree, struct sql_context *context, struc
                            const struct node *second)
 {
     struct sql_value samples[2], tried[2] = {0}, result;
-    struct sql_call call = {context, &node->site, 2, samples, samples, &result};
+    struct sql_call call = {
+        context, &node->site, 2, samples, samples, &result, node->children[0]->digits};
     if (!has_samples(node->children[0]) || !has_samples(second)) {
         return;
     }

@@ -23,8 +23,8 @@ enum rounding { ROUND_HALF_AWAY, ROUND_TO_ZERO, ROUND_DOWN, ROUND_UP };
 bool long_decimal_read(leat_bytes text, struct long_decimal *number);
 /** Returns false unless the value is an INTEGER, or a REAL that stands for a decimal. */
 bool long_decimal_of(const struct sql_value *value, struct long_decimal *number);
-/** Makes a REAL of the number, or an INTEGER of a long whole one that fits 64 bits. Returns false if
- *  memory is short. */
+/** Makes a REAL of the number, or an INTEGER of a long whole one that fits 64 bits. Returns false
+ *  if memory is short. */
 bool long_decimal_give(struct sql_context *context, struct long_decimal number,
                        struct sql_value *value);
 
