@@ -20,11 +20,11 @@ static enum status read_kinds(const struct config_reader *reader, const struct c
         const char *text = columns->texts[i] == NULL ? "" : columns->texts[i];
         const char *blank = strrchr(text, ' ');
         struct config_column *column = &columns->items[i];
-        for (int kind = first; blank != NULL && blank > text && kind <= COLUMN_INSTANT; kind++) {
+        for (enum column_kind kind = first; blank != NULL && blank > text && kind <= COLUMN_INSTANT;
+             kind++) {
             if (strcmp(blank + 1, kind_names[kind]) == 0) {
-                *column =
-                    (struct config_column){config_copy(reader->arena, text, (size_t)(blank - text)),
-                                           (enum column_kind)kind};
+                *column = (struct config_column){
+                    config_copy(reader->arena, text, (size_t)(blank - text)), kind};
             }
         }
         if (column->name == NULL) {
