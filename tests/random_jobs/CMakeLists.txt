@@ -22,6 +22,8 @@ leat_add_script_test(random_plugins_more LABEL random_jobs prove TIMEOUT 1800 CO
 leat_add_script_test(random_plugin_graphs_more LABEL random_jobs prove TIMEOUT 1800 COMMAND "${tester}" --kind plugin_graphs --seeds 7..150 --parallel 8 --shrink)
 leat_add_script_test(random_keyed LABEL random_jobs TIMEOUT 900 COMMAND "${tester}" --kind keyed --seeds 1..24 --parallel 6)
 leat_add_script_test(random_keyed_more LABEL random_jobs prove TIMEOUT 1800 COMMAND "${tester}" --kind keyed --seeds 25..400 --parallel 8 --shrink)
+leat_add_script_test(random_versions LABEL random_jobs TIMEOUT 900 COMMAND "${tester}" --kind versions --seeds 1..4 --parallel 4)
+leat_add_script_test(random_versions_more LABEL random_jobs prove TIMEOUT 1800 COMMAND "${tester}" --kind versions --seeds 5..200 --parallel 8 --shrink)
 leat_add_script_test(random_changes LABEL random_jobs COMMAND "${tester}" --kind changes --seeds 1..6 --parallel 3)
 leat_add_script_test(random_changes_more LABEL random_jobs prove TIMEOUT 1800 COMMAND "${tester}" --kind changes --seeds 7..300 --parallel 8 --shrink)
 leat_add_script_test(random_splits LABEL random_jobs TIMEOUT 900 COMMAND "${tester}" --kind splits --seeds 1..12 --parallel 6)
@@ -32,6 +34,7 @@ leat_add_script_test(random_deletions_more LABEL random_jobs prove TIMEOUT 1800 
 leat_add_script_test(random_swarm LABEL random_jobs prove TIMEOUT 1800 COMMAND "${tester}" --kind swarm --seeds 1..300 --parallel 8 --shrink)
 leat_add_script_test(random_jobs_planted LABEL random_jobs COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/planted.py" Planted)
 leat_add_script_test(random_deletions_planted LABEL random_jobs prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/planted.py" PlantedInDeletions)
+leat_add_script_test(random_versions_planted LABEL random_jobs prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/planted.py" PlantedInVersions)
 # Each is a part of scripts/prove, which has 30 minutes.
 foreach(first RANGE 81 2080 500)
     math(EXPR last "${first} + 499")

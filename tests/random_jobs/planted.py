@@ -3,17 +3,20 @@
 """Tests the tester. The program gets a job that is slightly wrong, and the first seeds must show that."""
 import copy
 import json
+import re
 import unittest
 
 import connector
 import ways
 from deletions import INCIDENTS, PURGED, DeletionJudge, IncidentTrial, draw_deletion_job
 from draw import Drawing, PluginDrawing, draw_job
+from draw_versions import draw_version_job
 from random_jobs import work_in_memory
 from results import milliseconds
 from shrink import shrink
 from splitting import SplitJudge, growing
 from verdict import LATE_CHANGE, Judge
+from versions import VersionJudge
 
 SEEDS = range(1, 151)
 
@@ -171,6 +174,23 @@ class Planted(unittest.TestCase):
 
     def test_a_run_that_stops(self):
         self.find(each_source(lambda records: [record | {"value": "{"} for record in records]), "a command fails")
+
+
+class PlantedInVersions(unittest.TestCase):
+    def expect_found(self, pattern, replace):
+        """The program gets the job with this change in its JSON text."""
+        judge = VersionJudge(plant=lambda job: json.loads(re.sub(pattern, replace, json.dumps(job))))
+        failure = next(filter(None, (judge.try_job(draw_version_job(seed), seed) for seed in range(1, 21))), None)
+        self.assertEqual(failure and failure.kind, "results differ")
+
+    def test_a_key_that_expires_a_millisecond_late(self):
+        self.expect_found(r"(expire \w \d{12})0", r"\g<1>1")
+
+    def test_a_deletion_that_applies_a_millisecond_late(self):
+        self.expect_found(r'("sent_ms": \d{12})0', r"\g<1>1")
+
+    def test_an_upgrade_that_gets_another_format(self):
+        self.expect_found(r'("format": [1-9]\d*)', r"\g<1>0")
 
 
 if __name__ == "__main__":

@@ -20,8 +20,10 @@ from changes import Changes, draw_changes
 from deletions import DeletionJudge, draw_deletion_job
 from draw import KeyedDrawing, PluginDrawing, SwarmDrawing, draw_job
 from draw_graph import draw_graph
+from draw_versions import draw_version_job
 from splitting import SplitAgreement, SplitJudge, draw_split_graph, draw_split_job
 from verdict import Judge
+from versions import VersionJudge
 
 # How each kind of test draws a job, and what checks it.
 KINDS = {"oracle": (draw_job, Judge), "swarm": (functools.partial(draw_job, drawing_class=SwarmDrawing), Judge),
@@ -29,7 +31,7 @@ KINDS = {"oracle": (draw_job, Judge), "swarm": (functools.partial(draw_job, draw
          "keyed": (functools.partial(draw_job, drawing_class=KeyedDrawing), Judge),
          "plugin_graphs": (functools.partial(draw_graph, with_plugin=True), Agreement), "changes": (draw_changes, Changes),
          "splits": (draw_split_job, SplitJudge), "split_graphs": (draw_split_graph, SplitAgreement),
-         "deletions": (draw_deletion_job, DeletionJudge)}
+         "deletions": (draw_deletion_job, DeletionJudge), "versions": (draw_version_job, VersionJudge)}
 
 
 def seeds(text):

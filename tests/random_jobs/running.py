@@ -30,7 +30,7 @@ def slices(job, after, until):
 def holds_results(topology):
     """Other jobs must give all their results with `--until-end` alone."""
     return any(node["params"].keys() & {"window", "until", "wait", "after"} or node.get("order", "time") != "time"
-               or timers_give_results(node["params"]) or node["use"] in user_plugins.KEYED
+               or timers_give_results(node["params"]) or node["use"] in user_plugins.KEYED or "x-closes" in node
                for node in topology["operators"].values())
 
 
@@ -146,6 +146,7 @@ class Trial:
             self.produce(way, None, after := START_MS - 1)
             self.log += self.program.run(*settings)
         for round_ in way["rounds"]:
+            self.before_round(round_)
             options = [*settings, "--set", f"workers={round_['workers']}"]
             if round_["live"]:
                 self.feed_live(way, after, round_, options)
@@ -163,6 +164,9 @@ class Trial:
 
     def written(self, topic):
         return [self.record(topic, fields) for fields in self.program.consume(self.prefix + topic)]
+
+    def before_round(self, round_):
+        """This method is for versions.py."""
 
     def before_last_run(self, round_):
         """This and the next method are for splitting.py."""
