@@ -16,7 +16,22 @@ class Disturbances:
         self.victims = itertools.cycle(INSTANCES)
 
     def one_round(self):
-        return [self.restart_instance, self.kill_connector, self.lose_instance, self.kill_connector_and_instance]
+        return [self.restart_instance, self.kill_connector, self.replace_plugin, self.lose_instance,
+                self.kill_connector_and_instance, self.replace_plugin]
+
+    def replace_plugin(self):
+        """The first new instance must wait while the old one carries all tasks."""
+        plugin = self.job.install_next_plugin()
+        verdicts = self.job.application.run_command("check", "--online")
+        expect("visits  converted" in verdicts, f"the dry run converts nothing:\n{verdicts}")
+        first, second = next(self.victims), next(self.victims)
+        self.job.kill(first)
+        self.job.start(first)
+        self.job.catch_up()
+        expect(self.job.running[first].phase() == "start", f"instance {first} works beside one with another struct")
+        self.job.kill(second)
+        self.job.start(second)
+        return f"instances {first} and {second} were killed in turn, and started with {plugin}"
 
     def restart_instance(self):
         name = next(self.victims)

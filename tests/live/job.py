@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The job under test, and its instances. expected.sql computes the same results."""
+import itertools
+import shutil
 import time
 
 from application import Application, build_directory, expect, wait_until
@@ -14,7 +16,7 @@ HANG_SECONDS = 300
 def topology(connection):
     return {
         "broker": {"kind": "kafka", "session_timeout": "6s"},
-        "operator_directories": [str(build_directory() / "operators"), str(build_directory() / "tests" / "live_operators")],
+        "operator_directories": [str(build_directory() / "operators")],
         "sources": {
             "orders": {"topic": ORDERS_TOPIC, "timestamp": "placed_ms"},
             "prices": {"topic": PRICES_TOPIC, "timestamp": "changed_ms", "idle": f"{IDLE_SECONDS}s",
@@ -24,7 +26,7 @@ def topology(connection):
                        "by": {"left": "product", "right": "key.product"},
                        "params": {"type": "left", "history": "1m", "wait": f"{WAIT_SECONDS}s"},
                        "select": ["left.customer AS customer", "left.product AS product", "coalesce(right.cents, 0) AS cents"]},
-            "visits": {"use": "visits", "from": "priced", "by": "customer"},
+            "visits": {"use": "./visits.so", "from": "priced", "by": "customer"},
             "sales": {"use": "aggregate", "from": "visits", "by": "product",
                       "params": {"window": "tumbling", "size": "1s", "columns": [
                           "product", "count(*) AS orders", "count_if(cents = 0) AS unpriced", "sum(cents) AS revenue",
@@ -41,6 +43,15 @@ class Job:
         config["broker"]["properties"] = {"bootstrap.servers": kafka.spec.removeprefix("kafka:")}
         self.application = Application(config, kafka.spec, "live")
         self.running = {}
+        self.plugins = itertools.cycle(("visits.so", "other_visits.so"))
+        self.install_next_plugin()
+
+    def install_next_plugin(self):
+        """Renames the other build into place, so that running instances keep theirs. Returns its name."""
+        name, folder = next(self.plugins), self.application.file.parent
+        shutil.copy(build_directory() / "tests" / "live_operators" / name, folder / "next.so")
+        (folder / "next.so").replace(folder / "visits.so")
+        return name
 
     def create_topics(self):
         for topic in (ORDERS_TOPIC, PRICES_TOPIC):

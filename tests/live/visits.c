@@ -2,6 +2,8 @@
 /*
  * visits: numbers the orders of a customer, and adds up their cents until the customer pauses. So
  * an order or a timer that is lost, repeated or out of order changes the results.
+ *
+ * It is built with two structs, which replace each other while the job runs.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -13,9 +15,28 @@ enum { PAUSE_TIMER = 0, PAUSE_MS = 600 }; /* expected.sql has the same pause. */
 enum { PRODUCT, CENTS, FIELD_COUNT };
 enum { RESULT_SIZE = 160 };
 
+#ifdef OTHER_STRUCT
+#define VERSION "2.0.0"
+struct customer {
+    int32_t last_product;
+    int64_t visit_cents;
+    int64_t orders;
+};
+#else
+#define VERSION "1.0.0"
 struct customer {
     int64_t orders;
     int64_t visit_cents;
+};
+#endif
+
+static const leat_member members[] = {
+#ifdef OTHER_STRUCT
+    LEAT_MEMBER(struct customer, last_product),
+#endif
+    LEAT_MEMBER(struct customer, orders),
+    LEAT_MEMBER(struct customer, visit_cents),
+    {0},
 };
 
 static leat_status process(leat_context *ctx, void *state, const leat_record *order)
@@ -28,6 +49,9 @@ static leat_status process(leat_context *ctx, void *state, const leat_record *or
     }
     int64_t product = leat_field_integer(ctx, &fields[PRODUCT], 0);
     int64_t cents = leat_field_integer(ctx, &fields[CENTS], 0);
+#ifdef OTHER_STRUCT
+    customer->last_product = (int32_t)product;
+#endif
     customer->orders++;
     customer->visit_cents += cents;
     leat_key_timer(ctx, PAUSE_TIMER, order->timestamp_ms + PAUSE_MS);
@@ -50,6 +74,7 @@ static leat_status end_visit(leat_context *ctx, void *state, const leat_timer *d
     return LEAT_OK;
 }
 
-LEAT_KEYED_OPERATOR(.name = "visits", .version = "1.0.0",
+LEAT_KEYED_OPERATOR(.name = "visits", .version = VERSION,
                     .summary = "numbers the orders of a customer, and adds up each visit",
-                    .state_size = sizeof(struct customer), .process = process, .timer = end_visit);
+                    .state_size = sizeof(struct customer), .process = process, .timer = end_visit,
+                    .members = members);
