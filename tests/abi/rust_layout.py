@@ -20,7 +20,7 @@ RUST = read("examples/rust_operator/src/leat.rs", "examples/rust_operator/src/le
 STRUCTS = {"bytes": "Bytes", "header": "Header", "record": "Record", "timer": "Timer", "answer": "Answer", "stored": "Stored",
            "host": "Host",
            "param": "Param", "port": "Port", "store_spec": "StoreSpec", "operator": "Description",
-           "keyed_operator": "KeyedDescription", "keyed_host": "KeyedHost", "entry": "Entry"}
+           "keyed_operator": "KeyedDescription", "keyed_host": "KeyedHost", "entry": "Entry", "member": "Member"}
 TYPES = {"void": "c_void", "char": "c_char", "bool": "bool", "double": "f64", "size_t": "usize", "int32_t": "i32",
          "uint32_t": "u32", "int64_t": "i64", "struct": "c_void",
          "leat_context": "Context", "leat_store": "StoreObject", "leat_cursor": "Cursor",

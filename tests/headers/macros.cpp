@@ -35,6 +35,15 @@ leat_status process(leat_context *ctx, void *state, const leat_record *) noexcep
     return LEAT_OK;
 }
 
+struct Listed {
+    int64_t total;
+    std::array<float, 2> means;
+    char shop[8];
+};
+
+[[maybe_unused]] const leat_member members[] = {
+    LEAT_MEMBER(Listed, total), LEAT_MEMBER(Listed, means), LEAT_MEMBER(Listed, shop), {}};
+
 } // namespace
 
 LEAT_KEYED_OPERATOR(.name = "keyed", .state_size = leat::state_size<State>, .process = process);

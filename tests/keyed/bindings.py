@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Operators in C++ and Rust: an exception or a panic fails its record or timer, and Rust's keyed calls work."""
+"""Operators in C++ and Rust: an exception or a panic fails its callback, members are those of C, and Rust's calls work."""
 import functools
+import json
 import pathlib
 import shutil
 import subprocess
@@ -9,6 +10,7 @@ import tempfile
 import unittest
 
 import harness
+import members
 import plugins
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -85,7 +87,42 @@ class Failures:
         self.assertRegex(self.job.call("state", "scan", "n", code=1).stderr, f"(?m)^(?!.*close).*{self.PREFIX}asked to fail")
 
 
-class Cpp(Failures, Case):
+class Members:
+    """The operator in the file MEMBERS replaces one in C."""
+
+    def replace(self, source, keys):
+        """Returns the verdict."""
+        plugins.build(self.job, source)
+        self.job.write(plugins.topology(on_error="skip"))
+        self.job.create_topics()
+        self.send(keys)
+        shutil.copy(build(self.MEMBERS), self.job.folder)
+        return json.loads(self.job.call("check", "--online", "--json").stdout)["changes"][0]["verdict"]
+
+    def send(self, keys, code=0):
+        self.job.produce("in", [{"key": key, "value": "y"} for key in keys])
+        return self.job.run(code=code)
+
+    def row(self):
+        return json.loads(self.job.call("state", "get", "n", "a").stdout[2:])
+
+    def test_members_have_the_layout_that_they_have_in_c(self):
+        struct = "int64_t total; double mean; uint16_t hours[2]; enum { LOW } level; uint8_t grid[2][2]; char shop[3]; bool seen;"
+        row = {"total": -4, "mean": 0.5, "hours": [1, 2], "level": 1, "grid": "01020304", "shop": "y", "seen": True}
+        body = '*s = (struct s){-5, 0.5, {1, 2}, 1, {{1, 2}, {3, 4}}, "xx", true}'
+        self.assertEqual(self.replace(members.source(struct, body, list(row), state_format=1), "a"), "kept")
+        self.send("a")
+        self.assertEqual((self.results(), self.row()), (["xx"], row))
+
+    def test_upgrade_converts_a_key_and_its_failure_stops_the_run(self):
+        self.assertEqual(self.replace(members.source("int64_t n;", "s->n = 3"), ["a", "fail"]), "converted")
+        self.send("aa")
+        self.assertEqual(self.row()["total"], 302)
+        self.assertRegex(self.send(["fail"], code=1), self.PREFIX + 'asked to fail .in the upgrade of key "fail"')
+
+
+class Cpp(Failures, Members, Case):
+    MEMBERS = "members.cpp"
     PREFIX, NO_MESSAGE = "exception: ", "its type is not derived from std::exception"
 
     def kinds(self):
@@ -97,8 +134,9 @@ class Cpp(Failures, Case):
             self.assertIn(text, self.job.run(code=1).splitlines()[-1])
 
 
-class Rust(Failures, Case):
-    PREFIX, NO_MESSAGE = r"panic at failing.rs:\d+: ", "it has no message"
+class Rust(Failures, Members, Case):
+    MEMBERS = "members.rs"
+    PREFIX, NO_MESSAGE = r"panic at (failing|members).rs:\d+: ", "it has no message"
 
     def kinds(self):
         return build("failing.rs"), build("failing.rs", "--cfg=plain")
@@ -122,11 +160,37 @@ class Rust(Failures, Case):
         self.job.run("--close-windows")
         self.assertEqual(self.results(), [f"timer 3 {START + 1000}", f"timer 3 {START + 2000}", f"timer 4 {START + 2500}"])
 
+    def test_expiry(self):
+        self.prepare(build("every_call.rs"), ["add 1", f"until {START + 4000}", f"expire {START + 5000}", *["print 0"] * 3])
+        self.job.run()
+        self.assertEqual(self.results(), ["true Some(1) [1.0, 0.5] 2 [1, 5] [1] Some(7) [1]",
+                                          "true Some(1) [1.0, 0.5] 1 [1] [1] None [1]", "false None [0.0, 0.0] 0 [] [] None []"])
+
+    def test_a_clock_timer_fires_while_the_input_is_idle(self):
+        self.prepare(build("every_call.rs"), ["clock 200"])
+        self.job.start("run", stderr=subprocess.DEVNULL)
+        harness.wait_until(self.results, "the timer")
+        self.assertRegex("|".join(self.results()), r"^timer 5 \d+$")
+
+    def test_the_broadcast_table_and_headers(self):
+        topology = plugins.topology(build("every_call.rs", "--cfg=broadcast"), **{"from": {"in": "in", "rules": "rules"}})
+        topology["sources"]["rules"] = {"topic": "rules"}
+        self.job.write(topology)
+        self.job.create_topics()
+        self.job.produce("rules", [{"key": "2", "value": "y"}, {"key": "1", "value": "x"}])
+        headers = [{"name": "1", "value": value} for value in ("first", "last")]
+        self.job.produce("in", [{"key": "a", "value": value, "headers": headers}
+                                for value in ("row 2", "row 3", "rows 0", "header 1", "header 2")])
+        self.job.run()
+        self.assertEqual(self.results(), ["y", "none", "1x", "2y", "last", "none"])
+
     def test_errors_in_the_code_stop_the_run_and_name_the_fix(self):
         self.prepare(build("every_call.rs"), ["add 1", "misread 0"], "skip")
         self.assertIn("an item of list 1 has 8 bytes, not 1; read it with get_bytes", self.job.run(code=1))
         self.prepare(build("every_call.rs", "--cfg=no_timers"), ["every 1000"], "skip")
         self.assertIn("a timer needs `const HAS_TIMERS: bool = true;`", self.job.run(code=1))
+        self.prepare(build("every_call.rs", "--cfg=no_timers"), ["clock 1"], "skip")
+        self.assertIn("needs `const HAS_CLOCK: bool = true;`", self.job.run(code=1))
 
 
 if __name__ == "__main__":

@@ -3,7 +3,7 @@
 mod leat;
 mod leat_keyed;
 
-use leat::{Context, Record, Status, Timer};
+use leat::{Context, Port, Record, Status, Timer};
 use leat_keyed::{int_of_name, name_join, name_of_int, Key, KeyedDescription, KeyedOperator};
 
 stored! {
@@ -33,6 +33,7 @@ fn describe(key: &Key<State>) -> String {
 impl KeyedOperator for Every {
     type State = State;
     const HAS_TIMERS: bool = !cfg!(no_timers);
+    const HAS_CLOCK: bool = !cfg!(no_timers);
     const HAS_SHOW: bool = true;
 
     fn init(_ctx: &mut Context) -> Result<Every, Status> {
@@ -52,6 +53,12 @@ impl KeyedOperator for Every {
             "drop" => key.list(1).drop_oldest(number as usize),
             "every" => key.every(3, number),
             "timer" => key.timer(4, number),
+            "clock" => key.clock_timer(5, number),
+            "expire" => key.expire(number),
+            "until" => key.map(1).put_until(&name(5), &7i64, number),
+            "header" => key.emit(0, record.header(&number.to_string()).unwrap_or(b"none")),
+            "row" => key.emit(0, key.broadcast().get(number.to_string().as_bytes()).unwrap_or(b"none")),
+            "rows" => key.broadcast().ascending(None).for_each(|(name, value)| key.emit(0, [name, value].concat())),
             "cancel" => key.cancel(number as u32),
             "clear" => key.clear(),
             "delete" => key.emit_tombstone(0),
@@ -76,7 +83,10 @@ impl KeyedOperator for Every {
     }
 }
 
-static DESCRIPTION: KeyedDescription<Every> = KeyedDescription::new([text!("every"), text!("1"), text!("all calls")], &[]);
+static INPUTS: [Port; 3] = [Port { name: text!("in"), ..leat::NO_PORT }, Port { name: text!("rules"), ..leat::NO_PORT }, leat::NO_PORT];
+const ONE_INPUT: KeyedDescription<Every> = KeyedDescription::new([text!("every"), text!("1"), text!("all calls")], &[]);
+static DESCRIPTION: KeyedDescription<Every> =
+    if cfg!(broadcast) { ONE_INPUT.with_ports(&INPUTS, &[]).with_broadcast(text!("rules")) } else { ONE_INPUT };
 
 #[no_mangle]
 extern "C" fn leat_operator_entry() -> &'static KeyedDescription<Every> {

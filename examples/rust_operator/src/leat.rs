@@ -138,6 +138,11 @@ impl Record {
             (CStr::from_ptr(header.name), header.value.get())
         })
     }
+
+    /// The value of the last header with this name, unless it is null.
+    pub fn header(&self, name: &str) -> Option<&[u8]> {
+        self.headers().filter(|(own, _)| own.to_bytes() == name.as_bytes()).last()?.1
+    }
 }
 
 #[repr(C)]

@@ -13,12 +13,19 @@ use std::{iter, ptr, slice};
 
 /// An operator that keeps state for each key. `Self` holds only what `init` has read from the parameters.
 pub trait KeyedOperator: Sized {
-    /// The struct of a key, or `()`. That of a new key is read from zeros. A later version may add fields at its end.
+    /// The struct of a key, or `()`. That of a new key is read from zeros.
     type State: Stored;
-    /// Numbers the layout of the struct, maps and lists. Stored state of another number is refused.
+    /// Set it if `State` is a struct of `stored!`. Stored state then follows the names of its fields.
+    /// Otherwise a later version may only add fields at the end.
+    const HAS_MEMBERS: bool = false;
+    /// Numbers the meaning of the struct, maps and lists. Stored state of a lower number needs `upgrade`.
     const STATE_FORMAT: u32 = 0;
+    /// Set it if `upgrade` is to be called.
+    const HAS_UPGRADE: bool = false;
     /// Set it if `timer` is to be called.
     const HAS_TIMERS: bool = false;
+    /// Set it beside `HAS_TIMERS` to use `Key::clock_timer`.
+    const HAS_CLOCK: bool = false;
     /// Set it if `show` is to be called.
     const HAS_SHOW: bool = false;
 
@@ -31,13 +38,57 @@ pub trait KeyedOperator: Sized {
     fn show(&self, _key: &mut Key<Self::State>) -> Result<(), Status> {
         Ok(())
     }
+    /// Fills the zeroed state of a key that was stored with any lower `STATE_FORMAT`. A failure stops the run.
+    fn upgrade(&self, key: &mut Key<Self::State>, _old_format: u32, _old: &[u8]) -> Result<(), Status> {
+        Err(key.fail(leat::ERR_FATAL, "HAS_UPGRADE needs `fn upgrade` in the impl of KeyedOperator"))
+    }
 }
 
 // ---- Stored values ----
 
+pub const MEMBER_BYTES: u32 = 0;
+pub const MEMBER_SIGNED: u32 = 1;
+pub const MEMBER_UNSIGNED: u32 = 2;
+pub const MEMBER_BOOL: u32 = 3;
+pub const MEMBER_FLOAT: u32 = 4;
+pub const MEMBER_TEXT: u32 = 5;
+
+/// Describes a field of a struct to Leat. Only `stored!` needs it.
+#[repr(C)]
+pub struct Member {
+    name: *const c_char,
+    offset: usize,
+    size: usize,
+    kind: u32,
+    item_size: u32,
+    alignment: u32,
+    struct_alignment: u32,
+}
+
+impl Member {
+    pub const fn of<T: Stored>(name: *const c_char) -> Member {
+        Member { name, offset: 0, size: T::SIZE, kind: T::KIND, item_size: T::ITEM_SIZE, alignment: 1, struct_alignment: 1 }
+    }
+
+    /// Lets each member begin where the one before it ends.
+    pub const fn with_offsets<const N: usize>(mut members: [Member; N]) -> [Member; N] {
+        let mut i = 1;
+        while i < N {
+            members[i].offset = members[i - 1].offset + members[i - 1].size;
+            i += 1;
+        }
+        members
+    }
+}
+
 /// A value of a fixed size. Numbers are little-endian, and there is no padding. `stored!` defines such a struct.
 pub trait Stored {
     const SIZE: usize;
+    /// Its kind as a member, and for an array of numbers the size of an item.
+    const KIND: u32 = MEMBER_BYTES;
+    const ITEM_SIZE: u32 = 0;
+    /// The fields of a struct, and then a member without a name.
+    const MEMBERS: &'static [Member] = &[];
     /// `from` has `SIZE` bytes.
     fn read(from: &[u8]) -> Self;
     /// `to` has `SIZE` bytes.
@@ -45,9 +96,10 @@ pub trait Stored {
 }
 
 macro_rules! stored_numbers {
-    ($($number:ty),*) => {$(
+    ($kind:ident: $($number:ty),*) => {$(
         impl Stored for $number {
             const SIZE: usize = size_of::<Self>();
+            const KIND: u32 = $kind;
             fn read(from: &[u8]) -> Self {
                 Self::from_le_bytes(from.try_into().unwrap())
             }
@@ -57,10 +109,14 @@ macro_rules! stored_numbers {
         }
     )*};
 }
-stored_numbers!(i8, i16, i32, i64, i128, u8, u16, u32, u64, u128, f32, f64);
+stored_numbers!(MEMBER_SIGNED: i8, i16, i32, i64);
+stored_numbers!(MEMBER_UNSIGNED: u8, u16, u32, u64);
+stored_numbers!(MEMBER_FLOAT: f32, f64);
+stored_numbers!(MEMBER_BYTES: i128, u128);
 
 impl Stored for bool {
     const SIZE: usize = 1;
+    const KIND: u32 = MEMBER_BOOL;
     fn read(from: &[u8]) -> bool {
         from[0] != 0
     }
@@ -91,6 +147,8 @@ impl<T: Stored> Stored for Option<T> {
 
 impl<T: Stored, const N: usize> Stored for [T; N] {
     const SIZE: usize = N * T::SIZE;
+    const KIND: u32 = if T::KIND == MEMBER_TEXT || T::ITEM_SIZE > 0 { MEMBER_BYTES } else { T::KIND };
+    const ITEM_SIZE: u32 = if Self::KIND == MEMBER_BYTES { 0 } else { T::SIZE as u32 };
     fn read(from: &[u8]) -> Self {
         std::array::from_fn(|i| T::read(&from[i * T::SIZE..][..T::SIZE]))
     }
@@ -98,6 +156,32 @@ impl<T: Stored, const N: usize> Stored for [T; N] {
         for (i, item) in self.iter().enumerate() {
             item.write(&mut to[i * T::SIZE..][..T::SIZE]);
         }
+    }
+}
+
+/// A text of fewer than `N` bytes, which is stored as `char[N]` is in C.
+#[derive(Clone, Copy, Debug)]
+pub struct Text<const N: usize>([u8; N]);
+
+impl<const N: usize> Text<N> {
+    /// Returns `None` if the text is too long, or has a NUL.
+    pub fn new(text: &[u8]) -> Option<Self> {
+        (text.len() < N && !text.contains(&0)).then(|| Text(std::array::from_fn(|i| text.get(i).copied().unwrap_or(0))))
+    }
+
+    pub fn bytes(&self) -> &[u8] {
+        &self.0[..self.0.iter().position(|&byte| byte == 0).unwrap_or(N)]
+    }
+}
+
+impl<const N: usize> Stored for Text<N> {
+    const SIZE: usize = N;
+    const KIND: u32 = MEMBER_TEXT;
+    fn read(from: &[u8]) -> Self {
+        Text(from.try_into().unwrap())
+    }
+    fn write(&self, to: &mut [u8]) {
+        to.copy_from_slice(&self.0);
     }
 }
 
@@ -112,6 +196,10 @@ macro_rules! stored {
             use $crate::leat_keyed::Stored;
             impl Stored for $name {
                 const SIZE: usize = 0 $(+ <$kind as Stored>::SIZE)+;
+                const MEMBERS: &'static [$crate::leat_keyed::Member] = &$crate::leat_keyed::Member::with_offsets([
+                    $($crate::leat_keyed::Member::of::<$kind>(concat!(stringify!($field), "\0").as_ptr().cast()),)+
+                    $crate::leat_keyed::Member::of::<()>(std::ptr::null()),
+                ]);
                 fn read(from: &[u8]) -> Self {
                     let mut end = 0;
                     $name { $($field: {
@@ -160,6 +248,14 @@ struct Entry {
     value: Bytes,
 }
 
+/// Gives the names and values that `step` finds, beginning after `from`.
+fn entries<'a>(from: Option<&'a [u8]>, step: impl Fn(&mut Entry) -> bool) -> impl Iterator<Item = (&'a [u8], &'a [u8])> {
+    let mut entry = Entry { name: Bytes::or_null(from), value: Bytes::NULL };
+    iter::from_fn(move || {
+        step(&mut entry).then(|| unsafe { (entry.name.get().unwrap_or_default(), entry.value.get().unwrap_or_default()) })
+    })
+}
+
 #[repr(C)]
 struct KeyedHost {
     instance: unsafe extern "C" fn(*mut Context) -> *mut c_void,
@@ -180,6 +276,11 @@ struct KeyedHost {
     list_drop: unsafe extern "C" fn(*mut Context, u32, i64),
     list_get: unsafe extern "C" fn(*mut Context, u32, i64) -> Bytes,
     list_size: unsafe extern "C" fn(*mut Context, u32) -> i64,
+    key_expire: unsafe extern "C" fn(*mut Context, i64),
+    map_put_until: unsafe extern "C" fn(*mut Context, u32, Bytes, *const c_void, usize, i64),
+    broadcast_find: unsafe extern "C" fn(*mut Context, Bytes) -> Bytes,
+    broadcast_next: unsafe extern "C" fn(*mut Context, *mut Entry) -> bool,
+    key_clock_timer: unsafe extern "C" fn(*mut Context, u32, i64),
 }
 
 /// The running callback. Its pointer keeps all that holds it on the callback's thread.
@@ -202,6 +303,7 @@ pub struct Key<'a, State> {
     pub state: State,
     call: Call<'a>,
     has_timers: bool,
+    has_clock: bool,
 }
 
 impl<State> Deref for Key<'_, State> {
@@ -243,14 +345,32 @@ impl<'a, State: Stored> Key<'a, State> {
         unsafe { (self.call.host.key_every)(self.call.ctx, id, interval_ms) }
     }
 
+    /// Sets or moves the timer with this id, by the wall clock.
+    pub fn clock_timer(&self, id: u32, delay_ms: i64) {
+        if !self.has_clock {
+            self.call.stop_run("a clock timer needs `const HAS_CLOCK: bool = true;` in the impl of KeyedOperator");
+        }
+        unsafe { (self.call.host.key_clock_timer)(self.call.ctx, id, delay_ms) }
+    }
+
     pub fn cancel(&self, id: u32) {
         unsafe { (self.call.host.key_cancel)(self.call.ctx, id) }
     }
 
-    /// Zeroes the struct, and removes the key's maps, lists and timers.
+    /// Zeroes the struct, and removes the key's maps, lists, timers and expiry.
     pub fn clear(&mut self) {
         self.state = State::read(&vec![0; State::SIZE]);
         unsafe { (self.call.host.key_clear)(self.call.ctx) }
+    }
+
+    /// Clears the key at this event time. A later call moves the time, and `i64::MAX` cancels it.
+    pub fn expire(&self, time_ms: i64) {
+        unsafe { (self.call.host.key_expire)(self.call.ctx, time_ms) }
+    }
+
+    /// The table that `KeyedDescription::with_broadcast` names.
+    pub fn broadcast(&self) -> Broadcast<'a> {
+        Broadcast { call: self.call }
     }
 
     /// The map with this number, from 0 to 15.
@@ -285,6 +405,16 @@ impl<'a> Map<'a> {
         unsafe { (self.call.host.map_put)(self.call.ctx, self.number, Bytes::of(name), value.as_ptr().cast(), value.len()) }
     }
 
+    /// Puts an entry that is removed at this event time.
+    pub fn put_until(self, name: &[u8], value: &impl Stored, time_ms: i64) {
+        self.put_bytes_until(name, &bytes_of(value), time_ms);
+    }
+
+    pub fn put_bytes_until(self, name: &[u8], value: &[u8], time_ms: i64) {
+        let from = value.as_ptr().cast();
+        unsafe { (self.call.host.map_put_until)(self.call.ctx, self.number, Bytes::of(name), from, value.len(), time_ms) }
+    }
+
     /// A value of another size stops the run.
     pub fn get<T: Stored>(self, name: &[u8]) -> Option<T> {
         let mut bytes = vec![0u8; T::SIZE];
@@ -306,24 +436,29 @@ impl<'a> Map<'a> {
 
     /// The names and values in byte order, after the given name or from the first. The map may change meanwhile.
     pub fn ascending(self, after: Option<&'a [u8]>) -> impl Iterator<Item = (&'a [u8], &'a [u8])> {
-        self.entries(self.call.host.map_next, after)
+        entries(after, move |entry| unsafe { (self.call.host.map_next)(self.call.ctx, self.number, entry) })
     }
 
     /// The same from the last name down.
     pub fn descending(self, before: Option<&'a [u8]>) -> impl Iterator<Item = (&'a [u8], &'a [u8])> {
-        self.entries(self.call.host.map_previous, before)
+        entries(before, move |entry| unsafe { (self.call.host.map_previous)(self.call.ctx, self.number, entry) })
+    }
+}
+
+#[derive(Clone, Copy)]
+pub struct Broadcast<'a> {
+    call: Call<'a>,
+}
+
+impl<'a> Broadcast<'a> {
+    /// The value of the row with this key.
+    pub fn get(self, key: &[u8]) -> Option<&'a [u8]> {
+        unsafe { (self.call.host.broadcast_find)(self.call.ctx, Bytes::of(key)).get() }
     }
 
-    fn entries(
-        self,
-        step: unsafe extern "C" fn(*mut Context, u32, *mut Entry) -> bool,
-        from: Option<&'a [u8]>,
-    ) -> impl Iterator<Item = (&'a [u8], &'a [u8])> {
-        let mut entry = Entry { name: Bytes::or_null(from), value: Bytes::NULL };
-        iter::from_fn(move || unsafe {
-            step(self.call.ctx, self.number, &mut entry)
-                .then(|| (entry.name.get().unwrap_or_default(), entry.value.get().unwrap_or_default()))
-        })
+    /// The keys and values of the rows in byte order, after the given key or from the first.
+    pub fn ascending(self, after: Option<&'a [u8]>) -> impl Iterator<Item = (&'a [u8], &'a [u8])> {
+        entries(after, move |entry| unsafe { (self.call.host.broadcast_next)(self.call.ctx, entry) })
     }
 }
 
@@ -380,7 +515,7 @@ fn with_key<T: KeyedOperator>(
         let host = &*(ctx.host.keyed)(ctx).cast::<KeyedHost>();
         let operator = &*(host.instance)(ctx).cast::<T>();
         let loaded = T::State::read(slice::from_raw_parts(state, T::State::SIZE));
-        let mut key = Key { state: loaded, call: Call { ctx, host }, has_timers: T::HAS_TIMERS };
+        let mut key = Key { state: loaded, call: Call { ctx, host }, has_timers: T::HAS_TIMERS, has_clock: T::HAS_CLOCK };
         body(operator, &mut key)?;
         key.state.write(slice::from_raw_parts_mut(state, T::State::SIZE));
         Ok(())
@@ -397,6 +532,10 @@ extern "C" fn timer<T: KeyedOperator>(ctx: *mut Context, state: *mut c_void, tim
 
 extern "C" fn show<T: KeyedOperator>(ctx: *mut Context, state: *mut c_void) -> Status {
     with_key(ctx, state, T::show)
+}
+
+extern "C" fn upgrade<T: KeyedOperator>(ctx: *mut Context, state: *mut c_void, old_format: u32, old: Bytes) -> Status {
+    with_key(ctx, state, |operator: &T, key| operator.upgrade(key, old_format, unsafe { old.get() }.unwrap_or_default()))
 }
 
 extern "C" fn init<T: KeyedOperator>(ctx: *mut Context, made: *mut *mut T) -> Status {
@@ -428,6 +567,10 @@ pub struct KeyedDescription<T: KeyedOperator> {
     init: extern "C" fn(*mut Context, *mut *mut T) -> Status,
     close: extern "C" fn(*mut T),
     show: Option<extern "C" fn(*mut Context, *mut c_void) -> Status>,
+    members: *const Member,
+    upgrade: Option<extern "C" fn(*mut Context, *mut c_void, u32, Bytes) -> Status>,
+    broadcast: *const c_char,
+    clock: bool,
 }
 
 // All that it points to is constant.
@@ -436,6 +579,7 @@ unsafe impl<T: KeyedOperator> Sync for KeyedDescription<T> {}
 impl<T: KeyedOperator> KeyedDescription<T> {
     /// One input "in", one output "out". `params` is empty, or ends with `NO_PARAM`.
     pub const fn new([name, version, summary]: [*const c_char; 3], params: &'static [Param]) -> Self {
+        assert!(!T::HAS_MEMBERS || !T::State::MEMBERS.is_empty(), "HAS_MEMBERS needs a State that stored! defines");
         KeyedDescription {
             struct_size: size_of::<Self>() as u32,
             abi_version: leat::ABI_VERSION,
@@ -456,7 +600,16 @@ impl<T: KeyedOperator> KeyedDescription<T> {
             init: init::<T>,
             close: leat::close::<T>,
             show: if T::HAS_SHOW { Some(show::<T>) } else { None },
+            members: if T::HAS_MEMBERS { T::State::MEMBERS.as_ptr() } else { ptr::null() },
+            upgrade: if T::HAS_UPGRADE { Some(upgrade::<T>) } else { None },
+            broadcast: ptr::null(),
+            clock: T::HAS_CLOCK,
         }
+    }
+
+    /// Names the input of `with_ports` whose rows every key can read.
+    pub const fn with_broadcast(self, input: *const c_char) -> Self {
+        KeyedDescription { broadcast: input, ..self }
     }
 
     /// Each list ends with `NO_PORT`. An empty one stands for the one port of `new`.

@@ -10,12 +10,21 @@ struct Smooth {
     weight: f64,
 }
 
+stored! {
+    /// The state of a key. It is zero for a new one.
+    struct State {
+        seen: bool,
+        average: f64,
+    }
+}
+
 fn number(text: &[u8]) -> Option<f64> {
     std::str::from_utf8(text).ok()?.parse().ok()
 }
 
 impl KeyedOperator for Smooth {
-    type State = Option<f64>; // The average is None for a new key.
+    type State = State;
+    const HAS_MEMBERS: bool = true;
 
     fn init(ctx: &mut Context) -> Result<Smooth, Status> {
         let weight = ctx.param_double("weight");
@@ -23,10 +32,10 @@ impl KeyedOperator for Smooth {
         Ok(Smooth { weight })
     }
 
-    fn process(&self, key: &mut Key<Option<f64>>, record: &Record) -> Result<(), Status> {
+    fn process(&self, key: &mut Key<State>, record: &Record) -> Result<(), Status> {
         let number = number(record.value()).ok_or_else(|| key.fail(leat::ERR_RECORD, "the value is not a number"))?;
-        let average = key.state.map_or(number, |old| old * (1.0 - self.weight) + number * self.weight);
-        key.state = Some(average);
+        let average = if key.state.seen { key.state.average * (1.0 - self.weight) + number * self.weight } else { number };
+        key.state = State { seen: true, average };
         key.forward(0, record, format!("{average:.2}").as_bytes())
     }
 }
