@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "task/look_ahead.h"
+#include "task/time/late_rows.h"
 #include "task/time/timer.h"
 #include "testing/driver.h"
 
@@ -224,6 +225,10 @@ static bool go_back(struct disturbed *disturbed)
     memcpy(twin->offsets, disturbed->offsets, graph->topic_count * sizeof *disturbed->offsets);
     for (uint32_t i = 0; i < graph->sub_topology_count; i++) {
         node_times_copy(twin->tasks[i]->times, disturbed->times[i]);
+        /* Records that were undone make no row late. The first pass has warned of real ones. */
+        for (size_t n = 0; n < twin->tasks[i]->instance_count; n++) {
+            late_rows_restore(&twin->tasks[i]->instances[n], 0);
+        }
     }
     return leat_driver_restart(twin) == LEAT_OK;
 }

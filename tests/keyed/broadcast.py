@@ -82,6 +82,12 @@ class Broadcast(harness.TestCase):
         self.change(("x", 20))
         self.assertIn("late_rows", self.job.run())
 
+    def test_a_change_at_the_time_of_a_record_is_late_only_with_timestamp(self):
+        for timed in True, False:
+            self.write(timed)
+            log = self.job.test([harness.to("in", "a", "", START), harness.to("rules", "x", {"t": START}, START)]).stderr
+            self.assertEqual("too late" in log, timed)
+
     def test_a_table_without_timestamp_is_loaded_first(self):
         self.start(timed=False)
         self.assertIn("the row that has arrived by then", self.job.check())
@@ -100,6 +106,10 @@ class Broadcast(harness.TestCase):
         self.send(2, commands="count")
         self.job.run()
         self.assertEqual([record["value"] for record in self.job.consume("out")], ["count 1"] * len(KEYS))
+
+    def test_a_table_that_is_not_connected_gets_a_warning(self):
+        self.write(**{"from": {"in": ["in", "rules"]}})
+        self.assertIn('gets no rows; connect the input "rules"', self.job.check())
 
     def test_by_on_the_table_and_a_row_without_a_key_are_refused(self):
         self.write(by={"rules": "key"})

@@ -141,6 +141,28 @@ class Upgrade(Case):
         self.job.run()
         self.assertEqual(self.rows(), {"a": {"n": 13}})
 
+    def test_its_expiry_and_timers_apply_before_the_record_or_timer_that_brings_it(self):
+        timer = """static leat_status timer(leat_context *ctx, void *state, const leat_timer *due)
+            { leat_emit(ctx, 0, leat_text(due->id == 0 ? "old timer" : "new timer")); return LEAT_OK; }"""
+        plugins.build(self.job, source("int n;", "s->n = 1; if (record->value.size) leat_key_timer(ctx, 0, 50)",
+                                       before=timer, timer="timer"))
+        self.job.write(plugins.topology())
+        self.job.create_topics()
+        self.job.produce("in", [{"key": key, "value": "timer" * key.isupper(), "timestamp_ms": 1} for key in "etECMT"])
+        self.job.run()
+        upgrade = """s->n = 1; switch (*(char *)leat_key(ctx).data) {
+            case 'e': case 'E': leat_key_expire(ctx, 20); break;
+            case 't': case 'T': leat_key_timer(ctx, 1, 20); break;
+            case 'C': leat_key_cancel(ctx, 0); break;
+            case 'M': leat_key_timer(ctx, 0, 70); }"""
+        plugins.build(self.job, source("int n;", 'leat_emit(ctx, 0, leat_text(s->n ? "known" : "unknown"))', upgrade=upgrade,
+                                       before=timer, timer="timer", state_format=1))
+        self.job.produce("in", [{"key": key, "value": "", "timestamp_ms": 30} for key in "et"])
+        self.job.run("--close-windows")
+        self.assertEqual([(r["key"], r["timestamp_ms"], r["value"]) for r in self.job.consume("out")],
+                         [("e", 30, "unknown"), ("t", 30, "new timer"), ("t", 30, "known"),
+                          ("T", 49, "old timer"), ("T", 49, "new timer"), ("M", 69, "old timer")])
+
     def test_a_declared_signature_must_still_match(self):
         init = "static leat_status init(leat_context *c, void **self) { leat_declare_state(c, %d, 0, 0); return LEAT_OK; }"
         self.start("a", "int n;", "s->n += 1", before=init % 1, init="init")

@@ -366,6 +366,31 @@ Test(keyed, a_record_that_comes_after_the_expiry_of_its_state_gets_a_warning)
     cr_assert_not_null(strstr(leat_driver_warning(driver, "test", "after_timer"), "an expiry"));
 }
 
+/* ---- The broadcast table ---- */
+
+/* The sources of this driver have no `timestamp`, so the timer sees the newest rows. */
+Test(keyed, the_broadcast_table_outlasts_failures_a_split_and_another_build)
+{
+    static const leat_port inputs[] = {{"in"}, {"rules"}, {0}};
+    leat_keyed_operator *build = new_build();
+    build->inputs = inputs;
+    build->broadcast = "rules";
+    start_with(build);
+    cr_assert_eq(leat_driver_send_text(driver, "rules", "x", "1", 1), LEAT_OK);
+    cr_assert_eq(leat_driver_send_text(driver, "in", "a", "rows; on 0 rows; timer 0 10", 2),
+                 LEAT_OK);
+    cr_assert_eq(leat_driver_send_text(driver, "rules", "y", "2", 3), LEAT_OK);
+    cr_assert_eq(leat_driver_send_text(driver, "in", "b", "rows", 4), LEAT_OK);
+    cr_assert_eq(leat_driver_send_text(driver, "rules", "x", NULL, 5), LEAT_OK);
+    cr_assert_eq(leat_driver_send_text(driver, "rules", "y", "3", 20), LEAT_OK);
+    cr_assert_eq(leat_driver_send_text(driver, "in", "c", "rows", 20), LEAT_OK);
+    prove();
+    cr_assert_null(leat_driver_warning(driver, "test", "late_row"));
+    cr_assert_eq(leat_driver_replace(driver, (const void *)build, NULL), LEAT_OK);
+    cr_assert_eq(leat_driver_send_text(driver, "in", "d", "rows", 21), LEAT_OK);
+    results_are("a@2 x=1|b@4 x=1|b@4 y=2|a@9 timer 0 10 0|a@9 y=3|c@20 y=3|d@21 y=3|");
+}
+
 /* ---- The clock ---- */
 
 Test(keyed, a_clock_timer_fires_once_and_shares_the_ids)

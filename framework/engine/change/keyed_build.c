@@ -80,10 +80,8 @@ static bool read_entry(const struct graph_node *node, const char *metadata, stru
    size, so the format that leaves the smallest size is the stored one. */
 static bool search_format(const struct plugin *plugin, struct build *build)
 {
-    enum {
-        SEARCHED_FORMATS = 16,
-        LIKELY_GROWTH = 1 << 20
-    }; /* Another hash is rarely this close. */
+    enum { SEARCHED_FORMATS = 16 };
+    enum { LIKELY_GROWTH = 1 << 20 }; /* Another hash is rarely this close. */
     uint32_t own = plugin->layout.format, limit = plugin->layout.size + LIKELY_GROWTH;
     layout_finish(&build->layout);
     build->layout = (struct layout){.size = limit};
@@ -179,6 +177,10 @@ enum change_verdict keyed_build_compare(const struct graph_node *node, const cha
                                  "which a keyed operator cannot read; " LAYOUT_START_EMPTY
                                : "its state has another \"state_format\", or is that of another "
                                  "operator; " LAYOUT_START_EMPTY);
+        if (stored.signature != 0 && !stored.is_described && plugin->keyed.upgrade != NULL) {
+            buffer_append_text(text, ". If Leat 0.5.0 wrote a far lower \"state_format\", first "
+                                     "run the old plugin once with this release");
+        }
         return VERDICT_REFUSED;
     }
     if (stored.hides_members && stored.layout.format == plugin->layout.format) {

@@ -153,11 +153,15 @@ static void set_timer(struct keyed *keyed, uint32_t id, int64_t time_ms, int64_t
     key_timers_set(&keyed->key, &timer);
 }
 
+/* `upgrade` cannot know that a timer has brought it, so it may name an earlier time. */
 static void host_key_timer(leat_context *context, uint32_t id, int64_t time_ms)
 {
     struct keyed *keyed = keyed_with_time(context, "leat_key_timer");
-    if (keyed != NULL && keyed->timer != NULL && keyed->timer->kind == LEAT_STREAM_TIME &&
-        time_ms <= keyed->timer->time_ms) {
+    bool is_too_early = keyed != NULL && keyed->timer != NULL &&
+                        keyed->timer->kind == LEAT_STREAM_TIME && time_ms <= keyed->timer->time_ms;
+    if (is_too_early && keyed->upgrading) {
+        set_timer(keyed, id, keyed->timer->time_ms, 0);
+    } else if (is_too_early) {
         KEY_FAIL(&keyed->key, STATUS_BAD_RECORD,
                  "timer %" PRIu32 " for %" PRId64 " has set timer %" PRIu32 " for %" PRId64
                  "; a timer can only set one for a later time than its own",

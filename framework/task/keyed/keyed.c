@@ -133,24 +133,35 @@ static bool survives_expiry(struct keyed *keyed, const struct key_timer *due)
     return key_timers_find(&keyed->key, due->id, &(struct key_timer){0});
 }
 
-static leat_status call_timer(struct keyed *keyed, const struct key_timer *due, int64_t emit_ms)
+/* Upgrades the key of a due timer. Returns whether the timer is still due, since `upgrade` may move
+   it, cancel it or let the key expire. */
+__attribute__((cold, noinline)) static bool upgrade_before_timer(struct keyed *keyed,
+                                                                 struct key_timer *due)
+{
+    const struct key_timer old = *due;
+    return upgrade_key(keyed) && key_timers_find(&keyed->key, old.id, due) &&
+           due->time_ms == old.time_ms && due->by_clock == old.by_clock &&
+           survives_expiry(keyed, due);
+}
+
+static leat_status call_timer(struct keyed *keyed, struct key_timer *due, int64_t emit_ms)
 {
     struct key_state *key = &keyed->key;
     const leat_timer timer = {key_timer_kind(due), due->id, due->time_ms, key->key};
-    if (!survives_expiry(keyed, due)) {
-        return LEAT_OK;
-    }
-    pass_timer(keyed, *due);
-    /* A timer that is part of a deletion goes by that deletion's clock, so it makes no row late. */
-    if (!due->by_clock && !is_in_deletion(keyed)) {
-        fired_timers_note(keyed->fired, timer.key, timer.time_ms);
-    }
+    leat_status returned = LEAT_OK;
     keyed->timer = &timer;
     keyed->now_ms = due->by_clock ? emit_ms : timer.time_ms;
     keyed->emit_ms = emit_ms;
-    leat_status returned = key_needs_upgrade(key) && !upgrade_key(keyed)
-                               ? LEAT_OK
-                               : keyed->plugin->timer(&key->instance->context, key->state, &timer);
+    if (survives_expiry(keyed, due) &&
+        (!key_needs_upgrade(key) || upgrade_before_timer(keyed, due))) {
+        pass_timer(keyed, *due);
+        /* A timer that is part of a deletion goes by that deletion's clock, and so
+           makes no row late. */
+        if (!due->by_clock && !is_in_deletion(keyed)) {
+            fired_timers_note(keyed->fired, timer.key, timer.time_ms);
+        }
+        returned = keyed->plugin->timer(&key->instance->context, key->state, &timer);
+    }
     keyed->timer = NULL;
     expire_until(keyed, larger(keyed->now_ms, 0) - 1);
     return returned;
@@ -270,13 +281,28 @@ void keyed_skip_timer(struct instance *instance, const leat_timer *timer)
 
 /* ---- Records ---- */
 
+/* Upgrades the key of a record, and applies the timers and the expiry that `upgrade` has set in
+   the past. */
+__attribute__((cold, noinline)) static leat_status upgrade_before_record(struct keyed *keyed,
+                                                                         int64_t timestamp_ms)
+{
+    leat_status returned =
+        upgrade_key(keyed) ? fire_in_record(keyed, timestamp_ms, false) : LEAT_OK;
+    keyed->now_ms = keyed->emit_ms = timestamp_ms;
+    expire_until(keyed, timestamp_ms);
+    return returned;
+}
+
 static inline leat_status call_process(struct keyed *keyed, const leat_record *record)
 {
     keyed->now_ms = keyed->emit_ms = record->timestamp_ms;
     keyed->past_ids.size = 0;
     expire_until(keyed, record->timestamp_ms);
-    if (key_needs_upgrade(&keyed->key) && !upgrade_key(keyed)) {
-        return LEAT_OK;
+    if (key_needs_upgrade(&keyed->key)) {
+        leat_status returned = upgrade_before_record(keyed, record->timestamp_ms);
+        if (returned != LEAT_OK || key_has_failed(&keyed->key)) {
+            return returned;
+        }
     }
     return keyed->plugin->process(&keyed->key.instance->context, keyed->key.state, record);
 }

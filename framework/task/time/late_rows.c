@@ -172,7 +172,9 @@ void late_rows_check(struct instance *instance, const leat_record *row)
     bool is_deletion = instance->task->work->record_time.deletion != NO_DELETION;
     int64_t time_ms = is_deletion ? larger(row->timestamp_ms, known->row_ms) : row->timestamp_ms;
     /* A node that keeps versions shows a row to the records of the same time too. */
-    time_ms -= instance->time_use.expires ? 1 : 0;
+    bool keeps_versions = instance->time_use.broadcasts ? instance->graph_node->keeps_versions
+                                                        : instance->time_use.expires;
+    time_ms -= keeps_versions ? 1 : 0;
     if (row->timestamp_ms > 0 && time_ms < instance->joined_ms &&
         (row->key.size > 0 || rows->any_key)) {
         check_key(instance, row, time_ms, known->records);

@@ -132,7 +132,11 @@ static void check_lookup(struct planning *planning, uint32_t index, uint32_t inp
                      "\"order\" to let each record wait for its row",
                      findings_name(planning, index));
     }
-    if (declared->time_use.broadcasts && !flow_has_history(planning, index)) {
+    if (declared->time_use.broadcasts && flow->feed_count == 0) {
+        findings_add(planning, PLAN_WARNING, index, "broadcast",
+                     "its broadcast table gets no rows; connect the input \"%s\" in \"from\"",
+                     port);
+    } else if (declared->time_use.broadcasts && !flow_has_history(planning, index)) {
         findings_add(
             planning, PLAN_NOTE, index, "broadcast",
             "a record is joined with the row that has arrived by then, which is right for a fixed "
