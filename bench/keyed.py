@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""`bench/run keyed`: what leat/keyed.h adds to a count, and what a change costs in a small and a large map."""
+"""`bench/run keyed`: what leat/keyed.h adds to a count, what expiry leaves, and what a change costs in maps of two sizes."""
 
 import heapq
 import json
@@ -13,6 +13,9 @@ from measure import Process, command
 COUNT_BAR, MAP_BAR, MEMORY_BAR_MIB = 1.15, 2.0, 256
 COUNTED_RECORDS, COUNTED_KEYS = (20_000, 220_000), 1000
 SMALL_MAP = 100
+MEMBERS_BAR, EXPIRY_BAR = 1.03, 1.2
+EXPIRING_RECORDS, START_MS = (10_000, 100_000), 1_700_000_000_000
+TTL_S = 1000  # This is as in expiring.c.
 # These three are as in map_changes.c.
 PATTERNS = ("ordered", "random", "book", "replace")
 FILLED_PER_RECORD, SUMMED = 1000, 100
@@ -76,10 +79,34 @@ def instructions_per_record(bench: Any, plugin: str) -> float:
 
 
 def measure_count(bench: Any) -> None:
-    plain, keyed = (instructions_per_record(bench, plugin) for plugin in ("count_plain", "count_keyed"))
-    bench.results["keyed count"] = {"plain": plain, "keyed": keyed}
+    plain, keyed, members = (instructions_per_record(bench, plugin) for plugin in ("count_plain", "count_keyed", "count_members"))
+    bench.results["keyed count"] = {"plain": plain, "keyed": keyed, "members": members}
     print(f"count: {keyed:,.0f} instructions per record, {plain:,.0f} on leat/operator.h: {keyed / plain:.2f} times "
           f"({verdict(keyed / plain, COUNT_BAR)})", flush=True)
+    print(f"members: {members:,.0f} instructions per record: {members / keyed:.3f} times the count without them "
+          f"({verdict(members / keyed, MEMBERS_BAR)})", flush=True)
+
+
+# ---- Expiry ----
+
+def entries_left(bench: Any, records: int) -> int:
+    """A record comes each second. Every other one has the key "busy", and the rest have keys that never come again."""
+    job = Job(bench, "expiring", {})
+    lines = (json.dumps({"key": f"key-{i}" if i % 2 else "busy", "value": "x" if i < records else None,
+                         "timestamp_ms": START_MS + 1000 * i}) for i in range(records + 1))
+    command(job.program, "produce", job.file, "in", "--format", "json", input="\n".join(lines))
+    command(*job.run_words)
+    entries = sum(int(command(job.program, "state", job.file, "count", store))
+                  for store in ("node/keyed_state", "node/keyed_items", ".timers"))
+    check(bench, f"expiry, {records} records", job.finish(), [str(TTL_S // 2 - 1)])
+    return entries
+
+
+def measure_expiry(bench: Any) -> None:
+    short, long = (entries_left(bench, records) for records in EXPIRING_RECORDS)
+    bench.results["keyed expiry"] = {"short": short, "long": long}
+    print(f"expiry: {short:,} entries after {EXPIRING_RECORDS[0]:,} records, {long:,} after {EXPIRING_RECORDS[1]:,}: "
+          f"{long / short:.2f} times ({verdict(long / short, EXPIRY_BAR)})", flush=True)
 
 
 # ---- Changes of a map ----
@@ -128,9 +155,11 @@ def measure_map(bench: Any, pattern: str) -> None:
 
 
 def measure(bench: Any) -> None:
-    only = bench.options.only or ("count", *PATTERNS)
+    only = bench.options.only or ("count", "expiry", *PATTERNS)
     if "count" in only:
         measure_count(bench)
+    if "expiry" in only:
+        measure_expiry(bench)
     for pattern in PATTERNS:
         if pattern in only:
             measure_map(bench, pattern)
