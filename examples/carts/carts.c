@@ -18,6 +18,13 @@ struct cart {
     char country[COUNTRY_SIZE + 1];
 };
 
+static const leat_member members[] = {
+    LEAT_MEMBER(struct cart, pieces),
+    LEAT_MEMBER(struct cart, cents),
+    LEAT_MEMBER(struct cart, country),
+    {0},
+};
+
 static leat_status init(leat_context *ctx, void **self)
 {
     int64_t *idle_ms = malloc(sizeof *idle_ms);
@@ -150,4 +157,5 @@ static const leat_port outputs[] = {
 LEAT_KEYED_OPERATOR(.name = "carts", .version = "2.0.0",
                     .summary = "adds up shopping carts, until they are ordered or abandoned",
                     .params = params, .outputs = outputs, .state_size = sizeof(struct cart),
-                    .process = process, .timer = timer, .init = init, .close = free);
+                    .members = members, .process = process, .timer = timer, .init = init,
+                    .close = free);

@@ -24,6 +24,12 @@ struct Largest {
     std::array<double, max_size> numbers; // The largest is the first.
 };
 
+const leat_member members[] = {
+    LEAT_MEMBER(Largest, count),
+    LEAT_MEMBER(Largest, numbers),
+    {},
+};
+
 double number_of(leat_bytes value)
 {
     const char *text = static_cast<const char *>(value.data);
@@ -92,4 +98,4 @@ const leat_port outputs[] = {
 LEAT_KEYED_OPERATOR(.name = "top", .version = "2.0.0",
                     .summary = "keeps the largest numbers of each key", .params = params,
                     .outputs = outputs, .state_size = leat::state_size<Largest>, .process = process,
-                    .init = init, .close = finish);
+                    .init = init, .close = finish, .members = members);

@@ -7,10 +7,15 @@
 #include <leat/keyed.h>
 
 enum { CENT_PLACES = 2, SMALL_BELOW_CENTS = 100, LARGE_ABOVE_CENTS = 50000 };
-enum { WATCH_TIMER = 0, WATCH_MS = 60000 };
+enum { WATCH_MS = 60000 };
 
 struct account {
     bool is_watched; /* Its last payment was small, and is less than a minute old. */
+};
+
+static const leat_member members[] = {
+    LEAT_MEMBER(struct account, is_watched),
+    {0},
 };
 
 static leat_status process(leat_context *ctx, void *state, const leat_record *payment)
@@ -26,7 +31,7 @@ static leat_status process(leat_context *ctx, void *state, const leat_record *pa
 
     if (cents < SMALL_BELOW_CENTS) {
         account->is_watched = true;
-        leat_key_timer(ctx, WATCH_TIMER, payment->timestamp_ms + WATCH_MS);
+        leat_key_expire(ctx, payment->timestamp_ms + WATCH_MS);
         return LEAT_OK;
     }
     bool is_suspect = account->is_watched && cents > LARGE_ABOVE_CENTS;
@@ -34,14 +39,6 @@ static leat_status process(leat_context *ctx, void *state, const leat_record *pa
     return is_suspect ? leat_forward(ctx, 0, payment) : LEAT_OK;
 }
 
-/* Forgets an account that has made no further payment in its minute. */
-static leat_status timer(leat_context *ctx, void *state, const leat_timer *due)
-{
-    (void)state, (void)due;
-    leat_key_clear(ctx);
-    return LEAT_OK;
-}
-
-LEAT_KEYED_OPERATOR(.name = "fraud", .version = "2.0.0",
+LEAT_KEYED_OPERATOR(.name = "fraud", .version = "3.0.0",
                     .summary = "passes a large payment that directly follows a small one",
-                    .state_size = sizeof(struct account), .process = process, .timer = timer);
+                    .state_size = sizeof(struct account), .members = members, .process = process);

@@ -14,6 +14,11 @@ struct book {
     int64_t sequence; /* It numbers the resting orders in the order of their arrival. */
 };
 
+static const leat_member members[] = {
+    LEAT_MEMBER(struct book, sequence),
+    {0},
+};
+
 /* This is a value of BUYS and SELLS. */
 struct order {
     int64_t cents, quantity;
@@ -158,4 +163,5 @@ static leat_status show(leat_context *ctx, void *book)
 
 LEAT_KEYED_OPERATOR(.name = "order_book", .version = "1.0.0",
                     .summary = "matches limit orders by price and time",
-                    .state_size = sizeof(struct book), .process = process, .show = show);
+                    .state_size = sizeof(struct book), .members = members, .process = process,
+                    .show = show);

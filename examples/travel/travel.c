@@ -21,6 +21,13 @@ struct place {
     double latitude, longitude; /* in degrees */
 };
 
+static const leat_member members[] = {
+    LEAT_MEMBER(struct place, time_ms),
+    LEAT_MEMBER(struct place, latitude),
+    LEAT_MEMBER(struct place, longitude),
+    {0},
+};
+
 static leat_status init(leat_context *ctx, void **self)
 {
     struct travel *travel = calloc(1, sizeof *travel);
@@ -99,5 +106,5 @@ static const leat_param params[] = {
 
 LEAT_KEYED_OPERATOR(.name = "travel", .version = "2.0.0",
                     .summary = "finds payments of one card too far apart for their time",
-                    .params = params, .state_size = sizeof(struct place), .process = process,
-                    .init = init, .close = free);
+                    .params = params, .state_size = sizeof(struct place), .members = members,
+                    .process = process, .init = init, .close = free);

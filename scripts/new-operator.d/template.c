@@ -15,6 +15,12 @@ struct state {
     int64_t count;
 };
 
+/* List each member here. Stored state then follows the names when the struct changes. */
+static const leat_member members[] = {
+    LEAT_MEMBER(struct state, count),
+    {0},
+};
+
 static leat_status init(leat_context *ctx, void **made)
 {
     int64_t every = leat_param_int(ctx, "every");
@@ -48,5 +54,5 @@ static const leat_param params[] = {
 
 LEAT_KEYED_OPERATOR(.name = "template", .version = "1.0.0",
                     .summary = "passes every nth record of a key", .params = params,
-                    .state_size = sizeof(struct state), .process = process, .init = init,
-                    .close = free);
+                    .state_size = sizeof(struct state), .members = members, .process = process,
+                    .init = init, .close = free);

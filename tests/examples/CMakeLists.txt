@@ -18,7 +18,7 @@ if(TARGET python AND NOT LEAT_SANITIZE) # It needs PyPI, and NumPy keeps memory 
     leat_add_script_test(example_scores LABEL engine prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/scores.py")
 endif()
 if(NOT LEAT_SANITIZE AND NOT LEAT_COVERAGE) # a project of one's own cannot link an instrumented test driver
-    set(operators carts fraud long_rides order_book travel cpp_operator file_outlet rust_operator)
+    set(operators carts fraud fraud_rules long_rides order_book travel cpp_operator file_outlet rust_operator)
     foreach(example ${operators})
         leat_add_script_test(example_${example}_installed LABEL engine
             COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/examples.py" ${example} --install)

@@ -6,7 +6,7 @@ compares the result with a recomputation from its input, and with its expected.t
     tests/examples/examples.py EXAMPLE [--install | --kafka HOST:PORT]
     tests/examples/examples.py readme
     tests/examples/examples.py PAGE             a page of docs/, without its folder and .md
-    tests/examples/examples.py carts|fraud|long_rides|order_book|travel|cpp_operator|rust_operator|file_outlet --install
+    tests/examples/examples.py carts|fraud|fraud_rules|long_rides|order_book|travel|cpp_operator|rust_operator|file_outlet --install
     tests/examples/examples.py deployment|upgrading-operators|writing-operators|writing-sinks --install
 
 These run the commands of README.md and of pages of the manual the same way. A page also brings the files
@@ -462,7 +462,8 @@ def check_upgrading(work, binary):
     shutil.copytree(ROOT / "examples" / "hello_operator", example)
     follow((example / "README.md").read_text(encoding="utf-8"), example, binary)
     page = (ROOT / "docs" / "extend" / "upgrading-operators.md").read_text(encoding="utf-8")
-    sections = page.split("\n## ")[3:]  # The first two have no commands.
+    _, keyed, _, *sections = page.split("\n## ")
+    follow(keyed, work, binary)
     assert [section.split("\n")[0] for section in sections] == [
         "The example", "Read both layouts", "A new store", "A new format number"]
     for section in sections:
@@ -500,7 +501,7 @@ def main():
         elif name == "writing-sinks":
             check_write_an_outlet(work, binary)
         elif name.endswith(("_outlet", "_operator")) or name in ("carts", "distance", "earthquakes", "live_totals", "jumps",
-                                                                 "long_rides", "rentals"):
+                                                                 "fraud_rules", "long_rides", "rentals"):
             shutil.copytree(ROOT / "examples" / name, work / name)
             follow((work / name / "README.md").read_text(encoding="utf-8"), work / name, binary)
         elif name == "readme":
