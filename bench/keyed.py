@@ -97,7 +97,7 @@ def entries_left(bench: Any, records: int) -> int:
     command(job.program, "produce", job.file, "in", "--format", "json", input="\n".join(lines))
     command(*job.run_words)
     entries = sum(int(command(job.program, "state", job.file, "count", store))
-                  for store in ("node/keyed_state", "node/keyed_items", ".timers"))
+                  for store in ("node/keyed_state", "node/keyed_items"))
     check(bench, f"expiry, {records} records", job.finish(), [str(TTL_S // 2 - 1)])
     return entries
 

@@ -24,7 +24,7 @@ struct Largest {
     std::array<double, max_size> numbers; // The largest is the first.
 };
 
-const leat_member members[] = {
+constexpr leat_member members[] = {
     LEAT_MEMBER(Largest, count),
     LEAT_MEMBER(Largest, numbers),
     {},

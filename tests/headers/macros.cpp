@@ -41,7 +41,7 @@ struct Listed {
     char shop[8];
 };
 
-[[maybe_unused]] const leat_member members[] = {
+[[maybe_unused]] constexpr leat_member members[] = {
     LEAT_MEMBER(Listed, total), LEAT_MEMBER(Listed, means), LEAT_MEMBER(Listed, shop), {}};
 
 } // namespace

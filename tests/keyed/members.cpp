@@ -18,7 +18,7 @@ struct State {
     bool seen;
 };
 
-const leat_member members[] = {
+constexpr leat_member members[] = {
     LEAT_MEMBER(State, total), LEAT_MEMBER(State, mean),
     LEAT_MEMBER(State, hours), LEAT_MEMBER(State, level),
     LEAT_MEMBER(State, grid),  LEAT_MEMBER(State, shop),

@@ -249,7 +249,7 @@ struct Entry {
 }
 
 /// Gives the names and values that `step` finds, beginning after `from`.
-fn entries<'a>(from: Option<&'a [u8]>, step: impl Fn(&mut Entry) -> bool) -> impl Iterator<Item = (&'a [u8], &'a [u8])> {
+fn entries(from: Option<&[u8]>, step: impl Fn(&mut Entry) -> bool) -> impl Iterator<Item = (&[u8], &[u8])> {
     let mut entry = Entry { name: Bytes::or_null(from), value: Bytes::NULL };
     iter::from_fn(move || {
         step(&mut entry).then(|| unsafe { (entry.name.get().unwrap_or_default(), entry.value.get().unwrap_or_default()) })
