@@ -446,10 +446,16 @@ static void warn_of_timers(const struct graph_node *node, int64_t count, const c
 
 void late_warn_open(const struct graph_node *node, int64_t timers, int64_t wall_timers)
 {
-    if (timers > 0 && node_has_own_timers(node) && node->time_use.releases) {
+    if (timers > 0 && node->time_use.keyed && node->time_use.releases) {
         warn_of_timers(node, timers,
                        "a timer fires once newer records pass its time. If the input is complete, "
                        "run again with --until-end --close-windows");
+    } else if (timers > 0 && node->time_use.releases && node_has_own_timers(node)) {
+        log_warn("task",
+                 "%" PRId64 " timer%s of node \"%s\" %s still open; a timer fires once newer "
+                 "records pass its time. If the input is complete, run again with --until-end "
+                 "--close-windows",
+                 timers, timers == 1 ? "" : "s", node->name, timers == 1 ? "is" : "are");
     } else if (timers > 0 && node->time_use.releases) {
         log_warn("task",
                  "%" PRId64 " window%s of node \"%s\" %s still open. If more input will come, "
