@@ -21,7 +21,7 @@ Figures = dict[str, float]
 
 JOBS = {"distinct": {"use": "distinct", "params": {"ttl": "24h"}},
         "count": {"use": "aggregate", "params": {"function": "count"}}}
-PHASES = ("backlog", "replay", "restore", "export", "import", "growth", "steady", "stretch", "expiry")
+PHASES = ("backlog", "replay", "restore", "live", "export", "import", "growth", "steady", "stretch", "expiry")
 FORMATS = {"seconds": "{:.1f} s", "rate": "{:,.0f} records/s", "cpu": "CPU {:.1f} s", "anonymous_mib": "RssAnon {:.0f} MiB",
            "store_mib": "stores {:.0f} MiB", "growth": "{:.2f} times as large", "bytes": "{:,.0f} bytes a record",
            "writes": "{:.3f} writes a record", "syncs": "{:.1f} syncs/s", "p50_ms": "p50 {:.0f} ms",
@@ -165,11 +165,24 @@ class Job:
         shutil.rmtree(self.state)
         return self.catch_up()
 
-    def move(self, command: str, *words: str) -> Figures:
-        """Runs `topology export` or `import` with the directory of this job's export."""
+    def start_move(self, command: str, *words: str, delay_s: int = 0) -> Process:
+        """Starts `topology export` or `import` with the directory of this job's export."""
         program, _, *rest = self.command([])
-        process = Process([*self.limited, program, command, rest[0], self.exported, *rest[1:], *words],
-                          self.bench.log(self.bench.fresh(command)))
+        return Process([*self.limited, "sh", "-c", f'sleep {delay_s} && exec "$@"', "sh",
+                        program, command, rest[0], self.exported, *rest[1:], *words], self.bench.log(self.bench.fresh(command)))
+
+    def live(self) -> Figures:
+        """Time, CPU and memory are those of the export. It shares the job's cgroup, and begins after the probe's warm-up."""
+        delay_s = WARM_UP_S + 2
+        with self.running(NEW_RECORDS) as (job, _):
+            export = self.start_move("export", "--live", delay_s=delay_s)
+            probed = self.probe(job, "probe-ids", export)
+        shutil.rmtree(self.exported)
+        return {"seconds": probed["seconds"] - delay_s, "cpu": export.cpu or 0, "anonymous_mib": export.anonymous_mib,
+                **{name: probed[name] for name in ("rate", "p50_ms", "max_ms")}}
+
+    def move(self, command: str, *words: str) -> Figures:
+        process = self.start_move(command, *words)
         if process.wait(self.options.limit) != 0:
             raise Failure(f"{command} has ended with {process.code}:\n{process.tail()}")
         return {"seconds": now() - process.began, "cpu": process.cpu or 0, "anonymous_mib": process.anonymous_mib}
@@ -233,7 +246,7 @@ def run_phases(job: Job, limited: list[str], results: dict[str, Figures]) -> Non
     job.limited = limited
     for phase in PHASES:
         applies = (phase != "expiry" or job.kind == "distinct") and (
-            phase not in ("export", "import") or job.system not in ("streams", "before"))
+            phase not in ("live", "export", "import") or job.system not in ("streams", "before"))
         if phase in job.options.phases and applies:
             print(f"{phase:9}", end="", flush=True)
             figures = results[phase] = getattr(job, "import_" if phase == "import" else phase)()

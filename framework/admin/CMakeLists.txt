@@ -5,3 +5,4 @@ leat_room(admin
         import/changelogs.c import/import.c import/job_change.c import/offsets.c import/rewind.c import/sinks.c import/sources.c
         positions.c reset.c reset_moves.c reset_warnings.c source_use.c topics.c verify.c
     LINK leat_registry leat_outlet leat_engine Jansson::Jansson)
+target_sources(leat_admin PRIVATE export/live.c export/log_copy.c export/pause_request.c export/unread_records.c import/records.c)

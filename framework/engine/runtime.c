@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/runtime.h"
 
+#include "base/file_system.h"
 #include "base/log.h"
 #include "base/watchdog.h"
 #include "engine/change/shape_wait.h"
+#include "engine/pause.h"
 #include "engine/recovery/cleanup.h"
 #include "engine/recovery/follower.h"
 #include "engine/recovery/standby.h"
@@ -22,7 +24,6 @@
 #include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <sys/resource.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -87,15 +88,6 @@ static enum status lock_instance(const struct config *config, struct directory *
             (long)holder, config->instance, config->application, config->state.directory);
     }
     return status;
-}
-
-static void raise_file_limit(void)
-{
-    struct rlimit limit;
-    if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < limit.rlim_max) {
-        limit.rlim_cur = limit.rlim_max;
-        (void)setrlimit(RLIMIT_NOFILE, &limit);
-    }
 }
 
 /* Fetches and transactions free many megabytes and soon need them again. By default glibc would
@@ -341,6 +333,7 @@ static void supervise(struct thread *threads, size_t count, size_t workers, stru
                                            : longest_stop_ms(watch->program->config);
         }
         limit_stop(watch, wait_ms);
+        pause_watch_step(atomic_load(stop) == 0 ? worker->pause : NULL);
         warn_late(worker->program, options->metrics, false);
         int64_t now_ms = clock_monotonic_ms(clock);
         if (now_ms - listed_ms >= RUNTIME_LIST_MS && atomic_load(stop) == 0) {
@@ -428,6 +421,7 @@ static enum status run_threads(struct watch *watch, const struct prepared_topics
         .stores = options->stores,
         .standby = followers > 0 ? standby_create(program->graph, options->stores) : NULL,
         .tap = options->tap,
+        .pause = pause_watch_create(program->graph, watch->broker, clock_system()),
         .clock = clock_system(),
         .threads = program->config->broker.kind == CONFIG_BROKER_KAFKA ? threads_system() : NULL,
         .until_end = options->until_end,
@@ -471,6 +465,7 @@ static enum status run_threads(struct watch *watch, const struct prepared_topics
     report_end(watch, status == STATUS_OK && complete);
     key_guard_destroy(worker.key_guard);
     standby_destroy(worker.standby);
+    pause_watch_destroy(worker.pause);
     return status;
 }
 
@@ -528,7 +523,7 @@ enum status runtime_run(const struct program *program, struct broker *broker,
     (void)signal(SIGTERM, SIG_DFL); /* a thread of a plugin may have them open: it dies, not done */
     (void)signal(SIGINT, SIG_DFL);
     (void)signal(SIGPIPE, SIG_IGN); /* A plugin may write to a connection that is closed. */
-    raise_file_limit();
+    file_system_raise_open_limit();
     keep_freed_memory();
     TRY(lock_instance(program->config, &lock, error));
     const struct shape_wait wait = {program,

@@ -42,6 +42,7 @@
 #include "engine/change/task_shape.h"
 #include "engine/keys/key_watch.h"
 #include "engine/packs/packer.h"
+#include "engine/pause.h"
 #include "engine/setup/partitioners.h"
 #include "engine/setup/retention.h"
 #include "engine/stores/checkpoint.h"
@@ -1076,6 +1077,7 @@ enum status transaction_commit(struct transaction *transaction, struct error *er
     flush_delay_publish(transaction->flush_delay);
     env_tick(env); /* The time that the stores took must not count for the next transaction. */
     transaction->committed_us = env->now_us;
+    pause_watch_note_commit(env->options.pause, env->now_us);
     recorder_commit(env->recorder, env_wall_ms(env), env->now_us - began_us);
     (void)meters_turn_to(env->meters, busy);
     TRY(stores);

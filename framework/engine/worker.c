@@ -11,6 +11,7 @@
 
 #include "base/log.h"
 #include "engine/change/growth.h"
+#include "engine/pause.h"
 #include "engine/process.h"
 #include "engine/recovery/recovery.h"
 #include "engine/recovery/warm_up.h"
@@ -257,6 +258,11 @@ static enum status poll(struct worker *worker, bool *idle, struct error *error)
 
 static enum status advance_tasks(struct worker *worker, struct error *error)
 {
+    if (pause_is_requested(worker->env)) {
+        TRY(transaction_commit(worker->transaction, error));
+        pause_await_end(worker->env);
+        worker->drained = false; /* Records may have come meanwhile. */
+    }
     worker->advanced_us = worker->env->now_us;
     recorder_heartbeat(worker->env->recorder, worker->env->now_us);
     watermarks_fetch(worker->watermarks, worker->drained);

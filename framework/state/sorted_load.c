@@ -287,6 +287,18 @@ enum status sorted_load_add(struct sorted_load *load, uint32_t table, struct byt
     return STATUS_OK;
 }
 
+enum status sorted_load_shrink(struct sorted_load *load, size_t memory, struct error *error)
+{
+    ensure(load->map == NULL && memory > 0);
+    load->memory = memory;
+    if (load->changes.capacity <= memory) {
+        return STATUS_OK;
+    }
+    enum status status = load->count > 0 ? write_run(load, error) : STATUS_OK;
+    buffer_finish(&load->changes);
+    return status;
+}
+
 /* ---- Merging them ---- */
 
 static enum status begin_reading(struct sorted_load *load, struct error *error)
@@ -319,6 +331,13 @@ static void merge_copy(struct merge *to, const struct merge *from)
     memcpy(to->runs, from->runs, from->count * sizeof *from->runs);
     to->count = from->count;
     to->taken = from->taken;
+}
+
+void sorted_load_release_pages(const struct sorted_load *load)
+{
+    if (load->map != NULL) {
+        (void)madvise((void *)(uintptr_t)load->map, load->size, MADV_DONTNEED);
+    }
 }
 
 void sorted_load_mark(struct sorted_load *load)

@@ -28,9 +28,13 @@ void sorted_load_destroy(struct sorted_load *load);
  * ERROR_DENIED, ERROR_LIMIT or ERROR_IO. */
 enum status sorted_load_add(struct sorted_load *load, uint32_t table, struct bytes key,
                             struct bytes value, struct error *error);
+/** Lowers the limit of memory, and frees what exceeds it. It fails as sorted_load_add does. */
+enum status sorted_load_shrink(struct sorted_load *load, size_t memory, struct error *error);
 /** The next entry by table and key, or STATUS_NOT_FOUND. Views live as long as the load. */
 enum status sorted_load_next(struct sorted_load *load, uint32_t *table, struct bytes *key,
                              struct bytes *value, struct error *error);
+/** Takes the pages that were read out of the resident set. Views stay valid. */
+void sorted_load_release_pages(const struct sorted_load *load);
 /** Notes how far sorted_load_next has come. */
 void sorted_load_mark(struct sorted_load *load);
 /** Goes back to the last mark, or to the start: what was taken since comes once more. */

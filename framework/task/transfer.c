@@ -60,8 +60,8 @@ static bool has_prefix(struct bytes key, const char *prefix)
     return key.size >= strlen(prefix) && memcmp(key.data, prefix, strlen(prefix)) == 0;
 }
 
-/* The entry has the offset up to which a table is read first. A repartition was read to its end
-   before the export, and begins anew. */
+/* The entry has the offset up to which a table is read first. A repartition has other
+   offsets after an import, so its end no longer counts. */
 static enum status add_first_end(const struct heirs *heirs, struct heirs_entry entry,
                                  struct error *error)
 {

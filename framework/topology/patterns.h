@@ -12,6 +12,9 @@
 
 #include "topology/config.h"
 
+/** The application's name and this give the pause topic (engine/pause.h). */
+#define PAUSE_TOPIC_SUFFIX "-export-pause"
+
 /** Whether some source has a pattern. */
 bool patterns_in_sources(const struct config *config);
 /** Whether the source names the topic, or would list it if it existed. */

@@ -480,12 +480,6 @@ class Refusals(Case):
         self.assertIn("has not run since a reset", self.job.call("export", "first", code=1).stderr)
         self.assertFalse((self.job.folder / "first").exists())
 
-    def test_unread_records_are_refused(self):
-        self.begin()
-        self.job.produce(f"{self.name}-totals_by-repartition", [{"key": key, "value": {"n": 1}} for key in KEYS[:5]])
-        self.assertIn("totals_by has 5 unread records; run with --until-end first",
-                      self.job.call("export", "tuesday", code=1).stderr)
-
     def test_an_interrupted_import_stops_a_run_until_it_is_repeated(self):
         sinks = {"db": {"use": "sqlite", "from": "totals", "timeout": "1s",
                         "params": {"file": "shop.db", "write": "INSERT INTO rows VALUES (:value.n)"}}}

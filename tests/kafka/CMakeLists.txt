@@ -115,6 +115,9 @@ leat_needs_fixture(kafka_reset_wait kafka)
 leat_add_script_test(kafka_reset_losses LABEL kafka prove TIMEOUT 900
     COMMAND env "LEAT_TEST_KAFKA=127.0.0.1:${kafka_port}" "${PROJECT_SOURCE_DIR}/tests/jobs/reset_losses.py")
 leat_needs_fixture(kafka_reset_losses kafka)
+leat_add_script_test(kafka_backups LABEL kafka prove TIMEOUT 1200
+    COMMAND env "LEAT_TEST_KAFKA=127.0.0.1:${kafka_port}" "${PROJECT_SOURCE_DIR}/tests/jobs/backups.py")
+leat_needs_fixture(kafka_backups kafka)
 leat_add_script_test(kafka_moving_state LABEL kafka prove TIMEOUT 1200
     COMMAND env "LEAT_TEST_KAFKA=127.0.0.1:${kafka_port}" "${PROJECT_SOURCE_DIR}/tests/jobs/moving_state.py")
 leat_needs_fixture(kafka_moving_state kafka)

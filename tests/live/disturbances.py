@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """What happens to the job while the writer writes. Each disturbance checks that it has had its effect, and describes it."""
 import itertools
+import json
+import shutil
 import time
 
 from application import expect
-from job import IDLE_SECONDS, INSTANCES, WAIT_SECONDS
+from job import HANG_SECONDS, IDLE_SECONDS, INSTANCES, WAIT_SECONDS
 
 # `wait` alone must not cover an outage.
 OUTAGE_SECONDS = 2 * WAIT_SECONDS
@@ -17,7 +19,7 @@ class Disturbances:
 
     def one_round(self):
         return [self.restart_instance, self.kill_connector, self.replace_plugin, self.lose_instance,
-                self.kill_connector_and_instance, self.replace_plugin]
+                self.kill_connector_and_instance, self.replace_plugin, self.restore_backup]
 
     def replace_plugin(self):
         """The first new instance must wait while the old one carries all tasks."""
@@ -65,3 +67,27 @@ class Disturbances:
 
     def kill_connector_and_instance(self):
         return self.kill_connector(self.restart_instance)
+
+    def restore_backup(self):
+        """The sink's table loses what followed the export, so that only the imported job can bring those rows back."""
+        application = self.job.application
+        backup = application.directory / "backup"
+        report = json.loads(application.run_command("export", str(backup), "--live", "--json", seconds=HANG_SECONDS))
+        exported_ms = self.database.number("SELECT max(window_end) FROM sales")
+        self.job.catch_up()
+        for name in INSTANCES:
+            self.job.kill(name)
+            application.delete_state(name)
+        topics = [json.loads(line)["topic"] for line in application.run_command("topics", "list", "--json").splitlines()]
+        internal = [topic for topic in topics if topic.startswith(f"{application.name}-")]
+        for topic in internal:
+            application.run_command("topics", "delete", topic)
+        rows = self.database.number(f"WITH lost AS (DELETE FROM sales WHERE window_end > {exported_ms} RETURNING 1) "
+                                    "SELECT count(*) FROM lost")
+        expect(internal and rows > 0, "no topic or no row was lost")
+        application.run_command("import", str(backup), "--rewind", "--execute", seconds=HANG_SECONDS)
+        shutil.rmtree(backup)
+        for name in INSTANCES:
+            self.job.start(name)
+        unread = sum(node["records"] for node in report.get("unread", []))
+        return f"{len(internal)} topics, all disks and {rows} rows were lost; a live export with {unread} unread records was imported"

@@ -28,6 +28,7 @@ leat_add_script_test(random_changes LABEL random_jobs COMMAND "${tester}" --kind
 leat_add_script_test(random_changes_more LABEL random_jobs prove TIMEOUT 1800 COMMAND "${tester}" --kind changes --seeds 7..300 --parallel 8 --shrink)
 leat_add_script_test(random_splits LABEL random_jobs TIMEOUT 900 COMMAND "${tester}" --kind splits --seeds 1..12 --parallel 6)
 leat_add_script_test(random_splits_more LABEL random_jobs prove TIMEOUT 1800 COMMAND "${tester}" --kind splits --seeds 13..650 --parallel 8 --shrink)
+leat_add_script_test(random_backups LABEL random_jobs prove TIMEOUT 1800 COMMAND "${tester}" --kind backups --seeds 1..500 --parallel 8)
 leat_add_script_test(random_split_graphs LABEL random_jobs prove TIMEOUT 1800 COMMAND "${tester}" --kind split_graphs --seeds 1..200 --parallel 8 --shrink)
 leat_add_script_test(random_deletions LABEL random_jobs TIMEOUT 900 COMMAND "${tester}" --kind deletions --seeds 1..10 --parallel 6)
 leat_add_script_test(random_deletions_more LABEL random_jobs prove TIMEOUT 1800 COMMAND "${tester}" --kind deletions --seeds 11..400 --parallel 8 --shrink)

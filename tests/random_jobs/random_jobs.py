@@ -16,6 +16,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import harness
 from agreement import Agreement
+from backups import BackupJudge
 from changes import Changes, draw_changes
 from deletions import DeletionJudge, draw_deletion_job
 from draw import KeyedDrawing, PluginDrawing, SwarmDrawing, draw_job
@@ -30,6 +31,7 @@ KINDS = {"oracle": (draw_job, Judge), "swarm": (functools.partial(draw_job, draw
          "plugins": (functools.partial(draw_job, drawing_class=PluginDrawing), Judge), "graphs": (draw_graph, Agreement),
          "keyed": (functools.partial(draw_job, drawing_class=KeyedDrawing), Judge),
          "plugin_graphs": (functools.partial(draw_graph, with_plugin=True), Agreement), "changes": (draw_changes, Changes),
+         "backups": (draw_split_job, BackupJudge),
          "splits": (draw_split_job, SplitJudge), "split_graphs": (draw_split_graph, SplitAgreement),
          "deletions": (draw_deletion_job, DeletionJudge), "versions": (draw_version_job, VersionJudge)}
 

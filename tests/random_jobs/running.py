@@ -48,6 +48,7 @@ class Trial:
         self.prefix = f"random_{uuid.uuid4().hex[:12]}_" if kafka else ""
         self.events = collections.Counter()
         self.log = ""
+        self.copies = []  # These are further results that must be right, as `run` returns them.
         self.last_run_begins = 0  # in the log
         self.outputs = [sink["topic"] for sink in self.topology["sinks"].values()]
         self.outputs += [self.topology["dead_letter"]] if "dead_letter" in self.topology else []

@@ -23,8 +23,8 @@ from verdict import Judge
 
 DRAWINGS = Drawing, SwarmDrawing, PluginDrawing, Drawing, SwarmDrawing, KeyedDrawing
 CHANGED_KEY = re.compile(r'cannot be split; .* may change the key after the repartition "(\w+)"')
-# A run that was interrupted may have left work for which the export or the import is refused.
-UNFINISHED = re.compile("with --until-end")
+# A run that was interrupted may have left a record whose results cannot be split.
+UNFINISHED = re.compile("the last run ended within a record")
 
 
 def splittable_parts(trial):
@@ -62,15 +62,14 @@ class GrowingTrial(Trial):
         self.export_count += 1
         directory = f"export{self.export_count}"
         file = json.loads((self.program.folder / self.program.file).read_text())
-        done = self.program.call("export", directory, code=None)
-        if done.returncode == 0:
-            done = self.import_grown(file, directory, growth)
+        self.program.call("export", directory)
+        done = self.import_grown(file, directory, growth, *["--rewind"] * growth["renames"])
         if done.returncode != 0:
             assert may_be_unfinished and UNFINISHED.search(done.stderr), done.stderr
             self.program.write(file)
         return done.returncode == 0
 
-    def import_grown(self, file, directory, growth):
+    def import_grown(self, file, directory, growth, *options):
         counts = collections.Counter(row["topic"] for row in harness.objects(self.program.call("lag", "--json").stdout))
         parts = splittable_parts(self)
         if growth["renames"]:
@@ -80,7 +79,7 @@ class GrowingTrial(Trial):
             for part in parts:
                 grown = with_partitions(grown, part, counts[part["inputs"][0]["topic"]] * growth["factor"])
             self.program.write(grown)
-            done = self.program.call("import", directory, "--execute", *["--rewind"] * growth["renames"], code=None)
+            done = self.program.call("import", directory, "--execute", *options, code=None)
             if not (refused := CHANGED_KEY.search(done.stderr)):
                 break
             kept = [part for part in parts if part["name"] != refused[1]]
@@ -88,7 +87,7 @@ class GrowingTrial(Trial):
             parts = kept
             self.events["refusals for a changed key"] += 1
         if done.returncode == 0:
-            self.count_split([part for part in parts if part["stateful"]], growth)
+            self.count_split([part for part in parts if part["stateful"] and growth["factor"] > 1], growth)
         return done
 
     def count_split(self, parts, growth):

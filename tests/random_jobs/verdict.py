@@ -85,8 +85,9 @@ class Judge:
                 said = [line for line in str(error).splitlines() if "level=info" not in line]
                 return Failure("a command fails", "\n".join(said)[:3000], job, way)
             self.events += trial.events
-        lines = [f"{topic}: {line}" for topic, records in expected.items()
-                 for line in differences(records, written[topic], with_timestamps=way != ways.TEST)]
+        lines = [f"{'' if found is written else 'the copy, '}{topic}: {line}" for found in (written, *trial.copies)
+                 for topic, records in expected.items()
+                 for line in differences(records, found[topic], with_timestamps=way != ways.TEST)]
         warnings = sorted({line.partition("level=warn ")[2][:600] for line in trial.log.splitlines() if "level=warn" in line})
         if lines:
             return Failure("results differ", "\n".join([*lines[:12], f"({len(lines)} in all)", *warnings[:6]]), job, way)

@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "engine/change/shape_wait.h"
 #include "engine/offset_metadata.h"
+#include "engine/pause.h"
 #include "workers.h"
 
 #include <stdio.h>
@@ -74,6 +75,14 @@ static void lower_ends(const struct job_world *job, const struct graph *graph,
     }
 }
 
+static void watch_pauses(void *argument)
+{
+    const struct worker_options *options = argument;
+    for (; atomic_load(options->stop) == 0; clock_sleep_ms(options->clock, 100)) {
+        pause_watch_step(options->pause);
+    }
+}
+
 /* Does what `topology run` does, and returns whether the process has to start again. */
 static bool run_process(struct instance *instance)
 {
@@ -89,20 +98,27 @@ static bool run_process(struct instance *instance)
                                     .pause = pause_start,
                                     .self = instance};
     atomic_bool ended = false;
-    const struct worker_options options = {.program = process->program,
-                                           .broker = instance->broker,
-                                           .threads = world_threads(instance),
-                                           .stop = &process->stop,
-                                           .ended = &ended,
-                                           .interrupts_always = world->options.seed % 3 == 0,
-                                           .until_end = job->until_end,
-                                           .close_windows = job->close_windows};
+    struct worker_options options = {.program = process->program,
+                                     .broker = instance->broker,
+                                     .threads = world_threads(instance),
+                                     .stop = &process->stop,
+                                     .ended = &ended,
+                                     .interrupts_always = world->options.seed % 3 == 0,
+                                     .until_end = job->until_end,
+                                     .close_windows = job->close_windows};
     struct prepared_topics prepared = {0};
     struct error error = {0};
     enum status status = shape_wait_and_prepare(&wait, &prepared, &error);
     if (status == STATUS_OK) {
         lower_ends(job, options.program->graph, &prepared);
+        if (job->watches_pauses) {
+            options.pause =
+                pause_watch_create(process->program->graph, instance->broker, wait.clock);
+            options.clock = wait.clock;
+            world_spawn(instance, watch_pauses, &options);
+        }
         status = workers_run(instance, options, &prepared, &error);
+        pause_watch_destroy(options.pause);
     }
     prepare_finish(&prepared);
     if (status != STATUS_OK && job->ends_at_import &&

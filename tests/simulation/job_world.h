@@ -26,7 +26,8 @@ struct job_world {
     bool stopping;      /* An instance that ends does not start again. */
     /* An instance may refuse to run because of an import, and does not start again then. */
     bool ends_at_import;
-    void *owner; /* The conditions of job_world_wait may use this. */
+    bool watches_pauses; /* An instance obeys a live export. It must not run with `until_end`. */
+    void *owner;         /* The conditions of job_world_wait may use this. */
     void (*read_log)(void *owner, const char *line); /* It may be NULL. */
     struct verdict verdict;
 };

@@ -430,6 +430,23 @@ static enum status get_unstable(struct broker *broker, const char *group,
     return STATUS_OK;
 }
 
+/* Kafka would wait for the transaction. A refusal at once has the caller try at more moments. */
+static enum status get_stable(struct broker *broker, const char *group,
+                              struct broker_offset *offsets, size_t count, int64_t timeout_ms,
+                              struct error *error)
+{
+    TRY(get_unstable(broker, group, offsets, count, timeout_ms, error));
+    struct sim_group *found = sim_group_get(cluster_of(broker), group);
+    for (size_t i = 0; i < count; i++) {
+        if (sim_group_offset_get(found, offsets[i].topic, offsets[i].partition)->pending_count >
+            0) {
+            return error_set(error, STATUS_RETRY, ERROR_TIMED_OUT,
+                             "a transaction holds offsets of group %s", group);
+        }
+    }
+    return STATUS_OK;
+}
+
 /* DescribeGroups, without the assignments. */
 static const char *copy_text(struct arena *arena, const char *text)
 {
@@ -600,6 +617,7 @@ static const struct broker_ops operations = {
     .stable_ends = get_stable_ends,
     .delete_records = remove_records,
     .committed_unstable = get_unstable,
+    .committed_stable = get_stable,
     .group = get_members,
     .group_offsets = get_group_offsets,
     .set_offsets = set_offsets,

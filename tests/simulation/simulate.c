@@ -14,6 +14,7 @@
 #include "changed_log.h"
 #include "drawn_job.h"
 #include "job.h"
+#include "live_export.h"
 #include "moved_job.h"
 #include "rollout.h"
 #include "scenario.h"
@@ -152,6 +153,9 @@ static void run_seed(uint64_t seed, const char *directory, enum scenario_store s
     }
     if (moved_job_has_seed(seed) && history == NULL && verdict->failure[0] == '\0') {
         moved_job_run(seed, directory, verbose, verdict);
+    }
+    if (live_export_has_seed(seed) && history == NULL && verdict->failure[0] == '\0') {
+        live_export_run(seed, directory, verbose, verdict);
     }
     if (drawn_job_has_seed(seed) && history == NULL && verdict->failure[0] == '\0') {
         drawn_job_run(seed, directory, verbose, verdict);

@@ -6,6 +6,7 @@ import collections
 import concurrent.futures
 import datetime
 import decimal
+import itertools
 import math
 import pathlib
 import random
@@ -13,6 +14,7 @@ import re
 import shutil
 import sys
 
+import backups
 import draw
 import edits
 import fine
@@ -22,7 +24,7 @@ import upserts
 import ways
 from relations import FINE, LONG, ROW, ROWS, TIMESTAMP
 
-WAYS = ways.WAYS | {"edit": edits.with_edit}
+WAYS = ways.WAYS | {"edit": edits.with_edit, "backup": backups.with_backup}
 SETTINGS = "SET state.directory = 'state';\n"
 
 
@@ -77,7 +79,7 @@ def may_miss_rows(view, pauses):
 
 def failure_of(job, program, way, seed, warnings):
     try:
-        found, log, pauses = WAYS[way](job, program, random.Random(f"{way} {seed}"))
+        found, log, pauses, *copies = WAYS[way](job, program, random.Random(f"{way} {seed}"))
     except AssertionError as error:
         if producers.has_wrong_key(job) and "exit code 1," in str(error):
             return producers.wrong_warning(job, str(error))
@@ -88,9 +90,9 @@ def failure_of(job, program, way, seed, warnings):
         return wrong
     late = [line for line in log.splitlines() if "came too late for" in line]
     rounded = set(re.findall(r'view "(v\d+)".*keeps only 15 digits in a key', log))
-    for view in (view for view in job.sinks if not edits.is_told(view, rounded)):
-        if (wrong := difference(view, job.rows[view.name], found[view.name])) and not (late and may_miss_rows(view, pauses)):
-            return f"{view.name} ({view.construct}): {wrong}"
+    for rows, view in itertools.product([found, *copies], (view for view in job.sinks if not edits.is_told(view, rounded))):
+        if (wrong := difference(view, job.rows[view.name], rows[view.name])) and not (late and may_miss_rows(view, pauses)):
+            return f"{view.name} ({view.construct}){'' if rows is found else ' of the copy'}: {wrong}"
     return f"a false warning: {late[0]}" if late and not any(may_miss_rows(view, pauses) for view in job.views) else None
 
 

@@ -37,7 +37,10 @@ def with_try(job, program, _):
 def final_rows(program, view, skipped=0):
     if view.primary_key:
         return upserts.rows(program, view)
-    records = program.consume(f"out_{view.name}")[skipped:]
+    return rows_of(view, program.consume(f"out_{view.name}")[skipped:])
+
+
+def rows_of(view, records):
     if not view.is_table:
         return [record["value"] and parsed(record["value"]) for record in records]
     return [parsed(value) for value in {record["key"]: record["value"] for record in records}.values() if value is not None]

@@ -14,6 +14,7 @@ struct export
     /* This opens a store on this machine. If it is NULL, all state comes from the changelogs. */
     enum status (*store_open)(const char *directory, const struct store_options *options,
                               struct store **store, struct error *error);
+    bool is_live; /* The job may run meanwhile (live.h). */
 
     struct manifest manifest;
     struct consumer *reader;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * An *export* is a directory with all that a stopped job needs to go on: the state of each task,
- * the committed offsets that belong to it, and what `topology import` needs to refuse a wrong use.
- * docs/internals/protocol.md has the steps.
+ * An *export* is a directory with all that a job needs to go on: the state of each task, the
+ * committed offsets that belong to it, the unread records of its internal topics, and what
+ * `topology import` needs to refuse a wrong use. docs/internals/protocol.md has the steps.
  */
 #ifndef LEAT_ADMIN_EXPORT_EXPORT_H
 #define LEAT_ADMIN_EXPORT_EXPORT_H

@@ -17,7 +17,8 @@
 /* The file begins so. The checksum is of all bytes that follow. */
 #define HEAD_FORMAT "{\n \"checksum\": \"%08" PRIx32 "\","
 
-enum { FORMAT = 1, HEAD_SIZE = 26, SIZE_LIMIT = 256 << 20 };
+/* Release 0.5.0 reads format 1, and would ignore unread records. */
+enum { FIRST_FORMAT = 1, FORMAT = 2, HEAD_SIZE = 26, SIZE_LIMIT = 256 << 20 };
 
 void manifest_init(struct manifest *manifest)
 {
@@ -94,9 +95,10 @@ static json_t *pack_input(const struct exported_input *input)
         append(offsets, json_pack("{s:I, s:s, s:s}", "offset", (json_int_t)offset->offset,
                                   "metadata", offset->metadata, "log", noted.metadata));
     }
-    return json_pack("{s:s, s:s, s:s*, s:b, s:o}", "topic", input->topic, "node", input->node,
+    return json_pack("{s:s, s:s, s:s*, s:b, s:o, s:o*}", "topic", input->topic, "node", input->node,
                      "sink", input->sink, "internal", (int)input->is_internal, "partitions",
-                     offsets);
+                     offsets, "unread",
+                     input->unread.name == NULL ? NULL : pack_file(&input->unread));
 }
 
 static json_t *pack_state(const struct exported_state *state)
@@ -237,7 +239,8 @@ static bool unpack_input(struct manifest *manifest, json_t *json, struct exporte
     input->is_internal = is_internal != 0;
     input->offsets = allocate_items(manifest, offsets, sizeof *input->offsets, &count);
     input->partition_count = (int32_t)count;
-    bool valid = count > 0;
+    json_t *unread = json_object_get(json, "unread");
+    bool valid = count > 0 && (unread == NULL || unpack_file(manifest, unread, &input->unread));
     for (size_t p = 0; p < count && valid; p++) {
         valid = unpack_offset(manifest, json_array_get(offsets, p), &input->offsets[p]);
     }
@@ -396,7 +399,7 @@ enum status manifest_read(struct manifest *manifest, const char *directory, stru
                          " reads; import it with the release that wrote it",
                          path, (long long)format);
     }
-    return format == FORMAT && unpack_manifest(manifest, json)
+    return format >= FIRST_FORMAT && unpack_manifest(manifest, json)
                ? STATUS_OK
                : export_refuse_file(path, "is not a manifest", error);
 }

@@ -26,6 +26,7 @@ struct exported_input {
     bool is_internal;
     int32_t partition_count;
     struct exported_offset *offsets; /* by partition */
+    struct entry_file unread;        /* See unread_records.h. Its name is NULL if there are none. */
 };
 
 struct exported_task {

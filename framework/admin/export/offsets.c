@@ -1,17 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/export/offsets.h"
 
-#include "base/text.h"
 #include "broker/log_check.h"
-#include "broker/pack.h"
 #include "engine/change/shape.h"
-#include "outlet/progress.h"
+#include "policy/start.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { ANSWER_MS = 5000, COUNT_LIMIT = 1000000 };
+enum { ANSWER_MS = 5000, STABLE_MS = 1000 };
 
 #define RUN_FIRST "run with --until-end first"
 
@@ -19,7 +16,7 @@ enum { ANSWER_MS = 5000, COUNT_LIMIT = 1000000 };
 
 /* Sets `*offsets` to what the input's group has committed. The caller frees it. */
 static enum status fetch(const struct export *export, const struct exported_input *input,
-                         struct broker_offset **offsets, struct error *error)
+                         bool stable, struct broker_offset **offsets, struct error *error)
 {
     const struct admin *admin = &export->admin;
     const char *application = export->manifest.application;
@@ -29,6 +26,9 @@ static enum status fetch(const struct export *export, const struct exported_inpu
     *offsets = memory_allocate(count * sizeof **offsets);
     for (int32_t p = 0; p < input->partition_count; p++) {
         (*offsets)[p] = (struct broker_offset){input->topic, p, BROKER_NO_OFFSET, ""};
+    }
+    if (stable && input->sink == NULL) {
+        return broker_committed_stable(admin->broker, group, *offsets, count, STABLE_MS, error);
     }
     TRY_PATIENTLY(
         admin, broker_committed_unstable(admin->broker, group, *offsets, count, ANSWER_MS, error));
@@ -43,8 +43,8 @@ static enum status refuse_new_job(const struct export *export, const char *topic
                      export->manifest.application, topic);
 }
 
-/* Only a partition that a source has gained may lack an offset, and only without state. */
-static enum status check_task_offset(const struct export *export, const struct graph_topic *topic,
+/* A task that has never made its claim has no offsets. */
+static enum status check_task_offset(const struct export *export,
                                      const struct broker_offset *offset, struct error *error)
 {
     const struct graph *graph = export->admin.program->graph;
@@ -52,15 +52,13 @@ static enum status check_task_offset(const struct export *export, const struct g
     struct offset_metadata metadata;
     metadata_read(&metadata, offset->metadata, application);
     if (offset->offset == BROKER_NO_OFFSET) {
-        bool is_added = topic->role == TOPIC_SOURCE && offset->partition > 0 &&
-                        !graph->sub_topologies[topic->sub_topology].stateful;
-        return is_added ? STATUS_OK : refuse_new_job(export, topic->name, error);
+        return STATUS_OK;
     }
     TRY(metadata.importing ? metadata_refuse_import(error) : STATUS_OK);
     if (!metadata.known) {
         return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
                          "%s has not run since %s set its offset of topic %s; " RUN_FIRST,
-                         application, metadata.reset ? "a reset" : "another tool", topic->name);
+                         application, metadata.reset ? "a reset" : "another tool", offset->topic);
     }
     if (metadata.shape.version > 0 && metadata.shape.hash != shape_hash(graph)) {
         return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
@@ -72,37 +70,85 @@ static enum status check_task_offset(const struct export *export, const struct g
 }
 
 /* Metadata that another tool has written may not be text, and are left out. */
-static enum status check_sink_offset(const struct exported_input *input,
-                                     struct broker_offset *offset, struct error *error)
+static void drop_binary_metadata(struct broker_offset *offset)
 {
-    struct progress progress = {offset->topic, offset->partition};
-    progress_read(&progress, offset);
-    if (progress.intent > 0) {
-        return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
-                         "sink \"%s\" has not finished a batch of topic %s; " RUN_FIRST,
-                         input->sink, input->topic);
-    }
     for (const char *at = offset->metadata; *at != 0; at++) {
         if (*at < ' ' || *at > '~') {
             offset->metadata[0] = 0;
         }
     }
+}
+
+static enum status refresh_input(struct export *export, const struct exported_input *input,
+                                 bool stable, struct error *error)
+{
+    AUTO_FREE struct broker_offset *offsets = NULL;
+    TRY(fetch(export, input, stable, &offsets, error));
+    for (int32_t p = 0; p < input->partition_count; p++) {
+        if (input->sink == NULL) {
+            TRY(check_task_offset(export, &offsets[p], error));
+        } else {
+            drop_binary_metadata(&offsets[p]);
+        }
+        input->offsets[p] = (struct exported_offset){
+            offsets[p].offset, manifest_keep(&export->manifest, offsets[p].metadata),
+            log_note_read(&offsets[p])};
+    }
     return STATUS_OK;
 }
 
-/* The embedded broker's own offsets have no note, and a note may lack a fingerprint. */
-static void take_fingerprints(const struct export *export, struct exported_input *input)
+enum status export_offsets_refresh(struct export *export, bool stable, struct error *error)
 {
-    const struct admin *admin = &export->admin;
-    AUTO_FREE struct log_probe *probes =
-        memory_allocate((size_t)input->partition_count * sizeof *probes);
-    for (int32_t p = 0; p < input->partition_count; p++) {
-        probes[p] =
-            (struct log_probe){input->topic, p, input->offsets[p].offset, &input->offsets[p].note};
+    for (size_t i = 0; i < export->manifest.input_count; i++) {
+        TRY(refresh_input(export, &export->manifest.inputs[i], stable, error));
     }
-    struct log_check *check = log_check_create(admin->broker, admin->clock, ADMIN_PATIENCE_MS);
-    log_check_take(check, probes, (size_t)input->partition_count);
-    log_check_destroy(check);
+    return STATUS_OK;
+}
+
+static bool has_offset(const struct exported_input *input)
+{
+    bool found = false;
+    for (int32_t p = 0; p < input->partition_count; p++) {
+        found = found || input->offsets[p].offset != BROKER_NO_OFFSET;
+    }
+    return found;
+}
+
+static bool has_read_record(const struct manifest *manifest, const struct exported_input *input)
+{
+    struct offset_metadata metadata = {.record_time = METADATA_NO_TIME};
+    for (int32_t p = 0; p < input->partition_count && metadata.record_time == METADATA_NO_TIME;
+         p++) {
+        metadata_read(&metadata, input->offsets[p].metadata, manifest->application);
+    }
+    return metadata.record_time != METADATA_NO_TIME;
+}
+
+/* A job may be killed before all of its tasks have begun. But if it has read records, and no
+   repartition has an offset or a record, these topics may have been created anew. */
+static enum status check_begun(const struct export *export, struct error *error)
+{
+    const struct manifest *manifest = &export->manifest;
+    const char *unread = NULL;
+    const char *empty = NULL;
+    bool has_begun = false;
+    bool has_read = false;
+    bool has_repartitioned = false;
+    for (size_t i = 0; i < manifest->input_count && manifest->inputs[i].sink == NULL; i++) {
+        const struct exported_input *input = &manifest->inputs[i];
+        int64_t end_sum = 0;
+        unread = unread == NULL ? input->topic : unread;
+        has_begun = has_begun || has_offset(input);
+        has_read = has_read || has_read_record(manifest, input);
+        if (input->is_internal && !has_repartitioned) {
+            TRY(has_offset(input) ? STATUS_OK
+                                  : admin_sum_ends(&export->admin, input->topic, &end_sum, error));
+            has_repartitioned = has_offset(input) || end_sum > 0;
+            empty = has_repartitioned ? NULL : input->topic;
+        }
+    }
+    const char *refused = !has_begun ? unread : has_read ? empty : NULL;
+    return refused == NULL ? STATUS_OK : refuse_new_job(export, refused, error);
 }
 
 static enum status add_input(struct export *export, const struct graph_topic *topic,
@@ -117,21 +163,9 @@ static enum status add_input(struct export *export, const struct graph_topic *to
     if (input->partition_count == 0) {
         return refuse_new_job(export, topic->name, error);
     }
-    AUTO_FREE struct broker_offset *offsets = NULL;
-    TRY(fetch(export, input, &offsets, error));
     input->offsets =
         manifest_allocate(manifest, (size_t)input->partition_count, sizeof *input->offsets);
-    for (int32_t p = 0; p < input->partition_count; p++) {
-        TRY(sink == NULL ? check_task_offset(export, topic, &offsets[p], error)
-                         : check_sink_offset(input, &offsets[p], error));
-        input->offsets[p] = (struct exported_offset){offsets[p].offset,
-                                                     manifest_keep(manifest, offsets[p].metadata),
-                                                     log_note_read(&offsets[p])};
-    }
-    if (!input->is_internal) {
-        take_fingerprints(export, input);
-    }
-    return STATUS_OK;
+    return refresh_input(export, input, false, error);
 }
 
 enum status export_offsets_read(struct export *export, struct error *error)
@@ -150,54 +184,7 @@ enum status export_offsets_read(struct export *export, struct error *error)
             TRY(add_input(export, &graph->topics[t], graph->nodes[outlet->node].name, error));
         }
     }
-    return STATUS_OK;
-}
-
-/* ---- Unread records ---- */
-
-struct unread {
-    bool has_packs;
-    int64_t count;
-};
-
-static enum status count_record(void *self, const struct broker_record *record, struct error *error)
-{
-    struct unread *unread = self;
-    AUTO_FREE struct pack *pack = NULL;
-    TRY(unread->has_packs && pack_is_one(record) ? pack_open(record, &pack, error) : STATUS_OK);
-    unread->count += pack == NULL ? 1 : pack->count;
-    return unread->count < COUNT_LIMIT ? STATUS_OK : STATUS_NOT_FOUND;
-}
-
-static enum status check_input(const struct export *export, const struct exported_input *input,
-                               struct error *error)
-{
-    struct unread unread = {.has_packs = input->sink == NULL};
-    bool is_cut = false;
-    for (int32_t p = 0; p < input->partition_count && !is_cut; p++) {
-        TRY(admin_read_log(&export->admin, export->reader,
-                           (struct broker_position){input->topic, p, input->offsets[p].offset},
-                           (struct log_visitor){"checking", count_record, &unread}, error));
-        is_cut = unread.count >= COUNT_LIMIT;
-        unread.count -= metadata_find(input->offsets[p].metadata, METADATA_DONE, 0, 0);
-    }
-    if (unread.count == 0) {
-        return STATUS_OK;
-    }
-    AUTO(buffer_finish) struct buffer count = {0};
-    text_print_count(&count, unread.count);
-    return error_set(error, STATUS_FATAL, ERROR_MISMATCH, "%s has %s%s unread record%s; " RUN_FIRST,
-                     input->node, is_cut ? "at least " : "", buffer_text(&count),
-                     unread.count == 1 ? "" : "s");
-}
-
-enum status export_offsets_check_unread(struct export *export, struct error *error)
-{
-    for (size_t i = 0; i < export->manifest.input_count; i++) {
-        const struct exported_input *input = &export->manifest.inputs[i];
-        TRY(input->is_internal ? check_input(export, input, error) : STATUS_OK);
-    }
-    return STATUS_OK;
+    return check_begun(export, error);
 }
 
 /* ---- The second look ---- */
@@ -207,7 +194,7 @@ enum status export_offsets_check_again(struct export *export, struct error *erro
     for (size_t i = 0; i < export->manifest.input_count; i++) {
         const struct exported_input *input = &export->manifest.inputs[i];
         AUTO_FREE struct broker_offset *offsets = NULL;
-        TRY(fetch(export, input, &offsets, error));
+        TRY(fetch(export, input, false, &offsets, error));
         for (int32_t p = 0; p < input->partition_count; p++) {
             if (offsets[p].offset != input->offsets[p].offset ||
                 (input->sink == NULL &&
@@ -215,9 +202,71 @@ enum status export_offsets_check_again(struct export *export, struct error *erro
                 return error_set(
                     error, STATUS_FATAL, ERROR_NOT_OWNER,
                     "%s has run during the export, and committed an offset of topic %s; "
-                    "stop it, and export again",
+                    "stop it, or add --live",
                     export->manifest.application, input->topic);
             }
+        }
+    }
+    return STATUS_OK;
+}
+
+enum status export_offsets_check_counts(const struct export *export, struct error *error)
+{
+    for (size_t i = 0; i < export->manifest.input_count; i++) {
+        const struct exported_input *input = &export->manifest.inputs[i];
+        int32_t count = 0;
+        TRY(admin_count_partitions(&export->admin, input->topic, &count, error));
+        if (count != input->partition_count) {
+            return error_set(
+                error, STATUS_FATAL, ERROR_MISMATCH,
+                "the partition count of topic %s has changed during the export; export again",
+                input->topic);
+        }
+    }
+    return STATUS_OK;
+}
+
+/* ---- Sources ---- */
+
+/* An import would read such a topic from its beginning, as it does an added partition. */
+static enum status apply_start(const struct admin *admin, const struct exported_input *input,
+                               struct error *error)
+{
+    const struct graph *graph = admin->program->graph;
+    const struct graph_node *node =
+        &graph->nodes[graph->topics[graph_find_input(graph, input->topic)].node];
+    for (int32_t p = 0; p < input->partition_count; p++) {
+        const struct partition_reader reader = {input->topic, p,
+                                                &graph->config->sources[node->config_index]};
+        TRY_PATIENTLY(admin,
+                      start_offset(&reader, admin->broker, &input->offsets[p].offset, error));
+    }
+    return STATUS_OK;
+}
+
+/* The embedded broker's own offsets have no note, and a note may lack a fingerprint. */
+static void take_fingerprints(const struct admin *admin, const struct exported_input *input)
+{
+    AUTO_FREE struct log_probe *probes =
+        memory_allocate((size_t)input->partition_count * sizeof *probes);
+    for (int32_t p = 0; p < input->partition_count; p++) {
+        probes[p] =
+            (struct log_probe){input->topic, p, input->offsets[p].offset, &input->offsets[p].note};
+    }
+    struct log_check *check = log_check_create(admin->broker, admin->clock, ADMIN_PATIENCE_MS);
+    log_check_take(check, probes, (size_t)input->partition_count);
+    log_check_destroy(check);
+}
+
+enum status export_offsets_complete(struct export *export, struct error *error)
+{
+    for (size_t i = 0; i < export->manifest.input_count; i++) {
+        const struct exported_input *input = &export->manifest.inputs[i];
+        if (!input->is_internal) {
+            TRY(input->sink != NULL || has_offset(input)
+                    ? STATUS_OK
+                    : apply_start(&export->admin, input, error));
+            take_fingerprints(&export->admin, input);
         }
     }
     return STATUS_OK;

@@ -41,6 +41,7 @@ enum status export_outputs(struct export *export, struct error *error)
     AUTO_FREE char **topics = NULL;
     size_t count = 0;
     TRY_PATIENTLY(admin, broker_topic_list(admin->broker, &topics, &count, error));
+    manifest->output_count = 0;
     manifest->outputs =
         manifest_allocate(manifest, count + graph->outlet_count, sizeof *manifest->outputs);
     for (size_t i = 0; i < count; i++) {

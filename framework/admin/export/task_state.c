@@ -23,6 +23,7 @@ struct task_export {
     struct buffer marker; /* This is the value of the last commit marker. */
     struct buffer table;  /* This is the table of the last entry that was written, with its NUL. */
 
+    struct log_copy copy;
     struct audit audit;
     struct sorted_load *load;
     const char **tables; /* These are the task's tables in byte order. */
@@ -32,8 +33,21 @@ struct task_export {
     bool store_is_current;
 };
 
-static void task_export_finish(struct task_export *own)
+struct task_export *task_export_create(struct export *export, uint32_t sub_topology,
+                                       struct exported_state *state, int32_t partition)
 {
+    const struct program *program = export->admin.program;
+    const struct task_export own = {
+        export, &program->graph->sub_topologies[sub_topology], state, partition,
+        task_create(program, sub_topology, partition, NULL, NULL, NULL)};
+    return memory_copy(&own, sizeof own);
+}
+
+void task_export_destroy(struct task_export *own)
+{
+    if (own == NULL) {
+        return;
+    }
     store_close(own->store);
     sorted_load_destroy(own->load);
     entry_writer_finish(&own->writer);
@@ -42,6 +56,7 @@ static void task_export_finish(struct task_export *own)
     free((void *)own->tables);
     free(own->inputs);
     task_destroy(own->task);
+    free(own);
 }
 
 static struct bytes view(const struct buffer *buffer)
@@ -141,10 +156,9 @@ static enum status refuse_mismatch(const struct task_export *own, const char *wh
         own->task->name, why);
 }
 
-static enum status read_changelog(struct task_export *own, struct error *error)
+static void begin_changelog(struct task_export *own)
 {
     const struct task *task = own->task;
-    int32_t partition_count = 0;
     own->tables = (const char **)memory_allocate(task->table_count * sizeof *own->tables);
     for (uint32_t t = 0; t < task->table_count; t++) {
         own->tables[t] = task->tables[t].name;
@@ -153,12 +167,35 @@ static enum status read_changelog(struct task_export *own, struct error *error)
     own->load = sorted_load_create(own->export->directory, SORT_SIZE);
     own->marker.size = 0;
     audit_init(&own->audit, own->sub->changelog, own->partition);
+}
+
+enum status task_export_copy(struct task_export *own, size_t memory, struct log_copies *copies,
+                             struct error *error)
+{
+    struct log_copy *copy = &own->copy;
+    begin_changelog(own);
+    *copy = (struct log_copy){{own->sub->changelog, own->partition}, take_record, own};
+    log_copies_add(copies, copy);
+    TRY_PATIENTLY(&own->export->admin,
+                  log_copies_advance(own->export, (struct log_copies){&copy, 1}, INT64_MAX, error));
+    return sorted_load_shrink(own->load, memory, error);
+}
+
+static enum status read_changelog(struct task_export *own, struct error *error)
+{
+    int32_t partition_count = 0;
+    begin_changelog(own);
     TRY(admin_count_partitions(&own->export->admin, own->sub->changelog, &partition_count, error));
     if (own->partition < partition_count) {
         TRY(admin_read_log(&own->export->admin, own->export->reader,
                            (struct broker_position){own->sub->changelog, own->partition, 0},
                            (struct log_visitor){"reading", take_record, own}, error));
     }
+    return STATUS_OK;
+}
+
+static enum status check_changelog(struct task_export *own, struct error *error)
+{
     audit_end(&own->audit);
     return own->audit.torn ? refuse_mismatch(own, own->audit.why, error)
            : own->unmarked_count > 0
@@ -177,6 +214,9 @@ static enum status write_sorted(struct task_export *own, struct error *error)
         const char *table = number % 2 == 1 ? own->tables[number / 2] : NULL;
         ensure(table != NULL || changelog_split(key, &table, &key));
         TRY(write_entry(own, table, key, value, own->change_count, error));
+        if (own->writer.file->entry_count % REPORT_ENTRIES == 0) {
+            sorted_load_release_pages(own->load);
+        }
     }
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
@@ -200,6 +240,9 @@ static void find_current_store(struct task_export *own)
 {
     const struct export *export = own->export;
     const struct config *config = export->admin.program->config;
+    if (!own->inputs[0].metadata.known) {
+        return;
+    }
     char instance[BROKER_METADATA_SIZE];
     metadata_instance(&own->inputs[0].metadata, instance);
     AUTO_FREE char *path = memory_format("%s/%s/%s/%s", config->state.directory,
@@ -306,22 +349,19 @@ static enum status take_marker(struct task_export *own, struct exported_task *ta
     return STATUS_OK;
 }
 
-enum status task_state_export(struct export *export, uint32_t sub_topology,
-                              struct exported_state *state, int32_t partition, struct error *error)
+enum status task_export_write(struct task_export *own, struct error *error)
 {
-    const struct program *program = export->admin.program;
-    struct exported_task *task = &state->tasks[partition];
-    AUTO(task_export_finish)
-    struct task_export own = {export, &program->graph->sub_topologies[sub_topology], state,
-                              partition,
-                              task_create(program, sub_topology, partition, NULL, NULL, NULL)};
-    find_inputs(&own);
-    find_current_store(&own);
-    TRY(own.store_is_current ? STATUS_OK : read_changelog(&own, error));
-    TRY(take_marker(&own, task, error));
-    AUTO_FREE char *name = memory_format("%s.state", own.task->name);
-    task->file.name = manifest_keep(&export->manifest, name);
-    TRY(entry_writer_open(&own.writer, export->directory, &task->file, error));
-    TRY(own.store_is_current ? write_store(&own, error) : write_sorted(&own, error));
-    return entry_writer_commit(&own.writer, error);
+    struct exported_task *task = &own->state->tasks[own->partition];
+    find_inputs(own);
+    if (own->load == NULL) {
+        find_current_store(own);
+        TRY(own->store_is_current ? STATUS_OK : read_changelog(own, error));
+    }
+    TRY(own->store_is_current ? STATUS_OK : check_changelog(own, error));
+    TRY(take_marker(own, task, error));
+    AUTO_FREE char *name = memory_format("%s.state", own->task->name);
+    task->file.name = manifest_keep(&own->export->manifest, name);
+    TRY(entry_writer_open(&own->writer, own->export->directory, &task->file, error));
+    TRY(own->store_is_current ? write_store(own, error) : write_sorted(own, error));
+    return entry_writer_commit(&own->writer, error);
 }

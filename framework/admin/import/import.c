@@ -4,6 +4,7 @@
 #include "admin/empty_group.h"
 #include "admin/export/resume_positions.h"
 #include "admin/import/parts.h"
+#include "admin/import/records.h"
 #include "base/log.h"
 #include "engine/setup/stand_ins.h"
 
@@ -53,6 +54,7 @@ enum status import_plan(struct import *import, struct error *error)
     TRY(job_change_check(import, error));
     TRY(job_change_plan_topics(import, error));
     TRY(changelogs_try_split(import, error));
+    TRY(records_check(import, error));
     TRY(admin_identify_broker(&import->admin, &broker, error));
     import->same_broker = broker == manifest->broker;
     import->same_application =
@@ -159,6 +161,7 @@ static enum status write_topics(struct import *import, struct error *error)
     TRY(admin_open_producer(admin, id, &producer, error));
     TRY(renew_topics(import, error));
     TRY(changelogs_write(import, producer, error));
+    TRY(records_write_repartitions(import, producer, error));
     return resume_positions_import(admin, &import->manifest, import->options.directory, producer,
                                    error);
 }
@@ -184,6 +187,7 @@ static enum status replace_state(struct import *import, struct error *error)
         import->options.seed += 1;
     }
     TRY(sinks_move(import, error));
+    TRY(records_write_sinks(import, error));
     TRY(admin_report(admin, "committing", application, 0, 1, error));
     return offsets_commit(import, error);
 }

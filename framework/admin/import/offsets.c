@@ -276,7 +276,12 @@ static bool write_times(const struct import *import, uint32_t index, int64_t seq
     metadata_write(offset->metadata, id, sequence, old.published, old.record_time);
     bool fits = metadata_copy_entries(offset->metadata, text, untimed_entries) &&
                 groupings_write(graph, &graph->topics[index], offset->metadata);
-    if (old.chosen || gets_other_records(import, index)) {
+    /* A task that was killed before its first claim has yet to read its tables first. */
+    bool is_unclaimed =
+        input->exported != NULL &&
+        *input->exported->offsets[offset->partition % input->exported->partition_count].metadata ==
+            0;
+    if (old.chosen || is_unclaimed || gets_other_records(import, index)) {
         fits = fits && metadata_add(offset->metadata, METADATA_CHOSEN, 0, 1);
     }
     groupings_read_removed(&removed, graph,

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Command export: writes a stopped job to a directory (admin/export/export.h), and prints what. */
+/* Command export: writes a job to a directory (admin/export/export.h), and prints what. */
 #include "admin/export/export.h"
 
+#include "base/file_system.h"
 #include "base/text.h"
 #include "cli/admin/admin_progress.h"
 #include "cli/progress_bar.h"
@@ -9,7 +10,27 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-static const struct option_spec options[] = {{0}};
+static const struct option_spec options[] = {
+    {"live", NULL, "export a job that runs; its workers pause for a moment at the end", NULL}, {0}};
+
+/* Adds a line for each node with unread records. Returns the same as JSON, or NULL if there is none. */
+static json_t *describe_unread(const struct manifest *manifest, struct buffer *text)
+{
+    json_t *nodes = NULL;
+    for (size_t i = 0; i < manifest->input_count; i++) {
+        const struct exported_input *input = &manifest->inputs[i];
+        int64_t count = input->unread.entry_count;
+        if (count > 0) {
+            buffer_format(text, "  %-11s  ", input->node);
+            text_print_count(text, count);
+            buffer_format(text, " unread record%s\n", count == 1 ? "" : "s");
+            nodes = nodes == NULL ? json_array() : nodes;
+            (void)json_array_append_new(
+                nodes, json_pack("{s:s, s:I}", "name", input->node, "records", (json_int_t)count));
+        }
+    }
+    return nodes;
+}
 
 static void print_export(const struct command_line *line, const struct export *export)
 {
@@ -28,9 +49,10 @@ static void print_export(const struct command_line *line, const struct export *e
                                                       "partitions", (int)state->task_count,
                                                       "entries", (json_int_t)entry_count));
     }
+    json_auto_t *unread = describe_unread(manifest, &text);
     if (command_json(line)) {
-        command_print_json(
-            json_pack("{s:s, s:O}", "application", manifest->application, "states", states));
+        command_print_json(json_pack("{s:s, s:O, s:O*}", "application", manifest->application,
+                                     "states", states, "unread", unread));
     } else {
         (void)fputs(buffer_text(&text), stdout);
     }
@@ -44,7 +66,9 @@ static int run_export(const struct command_line *line)
     if (status == STATUS_OK) {
         struct admin_progress progress;
         struct export export = {admin_progress_begin(&progress, "export", &job),
-                                command_argument(line, 1), store_lmdb_open};
+                                command_argument(line, 1), store_lmdb_open,
+                                command_flag(line, "live")};
+        file_system_raise_open_limit(); /* A live export has a temporary file for each task. */
         status = export_run(&export, &error);
         progress_bar_erase();
         if (status == STATUS_OK) {
@@ -59,7 +83,7 @@ static int run_export(const struct command_line *line)
 const struct command command_export = {
     .name = "export",
     .arguments = "FILE DIRECTORY",
-    .summary = "Writes the state and the offsets of a stopped job to a new directory.",
+    .summary = "Writes the state and the offsets of a job to a new directory.",
     .options = options,
     .argument_min = 2,
     .argument_max = 2,
