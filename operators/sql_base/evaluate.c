@@ -742,7 +742,8 @@ static void prepare_call(struct tree *tree, struct node *node)
 static void keep_digits_of_literal(struct tree *tree, struct node *literal)
 {
     struct long_decimal number;
-    if (literal->type == NODE_LITERAL && literal->value.kind == KIND_REAL && !literal->in_key &&
+    bool is_key = literal->in_key && literal->parent->kinds != KINDS_BOOLEAN;
+    if (literal->type == NODE_LITERAL && literal->value.kind == KIND_REAL && !is_key &&
         long_decimal_read(literal->digits, &number)) {
         char *text = tree_allocate(tree, DECIMAL_SIZE + 1);
         const leat_bytes digits = {text, decimal_write(number.digits, number.scale, text)};

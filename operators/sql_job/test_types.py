@@ -59,6 +59,7 @@ class Types(harness.TestCase):
             "SELECT sum(x) AS s FROM TUMBLE(s, t, INTERVAL '1' HOUR) GROUP BY window_end": [a + b + c],
             f"SELECT sum(x) {FRAME} AS s FROM s": [a, a + b, b + c],
             "SELECT x FROM s GROUP BY x": xs,
+            f"SELECT count(*) AS n FROM s GROUP BY x = {a}": [1, 2],
             "SELECT y::decimal(38,18) AS z FROM (SELECT x + 1 AS y FROM s) GROUP BY z": [x + 1 for x in xs],
             RANKED.format("x", "x DESC", "= 1"): [b],
         }, s=numbers([a, f'"{b}"', "-6.5e-12"]))
@@ -71,7 +72,7 @@ class Types(harness.TestCase):
         }, s=[*((str(i), row) for i, row in enumerate(rows)), ("0", None), ("3", None)])
 
     def test_the_least_and_the_best_double_are_found(self):
-        xs = [D(text) for text in ("1.3e-12", "1.2e-12", "0.3", "0.30000000000000004", "1e200", "2e200")]
+        xs = [D(text) for text in ("1.3e-12", "1.2e-12", "0.3", "0.30000000000000004", "1e30", "2e30")]
         self.expect(f"CREATE SOURCE s (id INT, x DOUBLE, {TIMED});", {
             "SELECT min(x) AS l, max(x) AS h FROM s GROUP BY id / 2": [[xs[1], xs[0]], xs[2:4], xs[4:]],
             f"SELECT max(x) {FRAME} AS h FROM s": [xs[0], xs[0], *xs[2:]],

@@ -37,7 +37,7 @@ leat_status top_read(const struct call *call, const leat_json_field *field)
     const struct column *column = call->column;
     struct total *total = call->total;
     char number[DECIMAL_SIZE];
-    leat_bytes json = {number, 0}, digits;
+    leat_bytes json, digits;
     total->set = true;
     leat_status status =
         exact_read_compared(&call->column->numbers, call->ctx, column_number_text(call->ctx, field),
