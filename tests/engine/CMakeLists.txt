@@ -4,7 +4,7 @@
 # four for the plan, one with timers, one with many results, one that looks ahead, one that renews a
 # secret, and a sink plugin that gives advice.
 
-foreach(operator advising alarms members script pure newer faulty declaring listing listing_first backdating multiplying natural older preparing preparing_keyed renewing)
+foreach(operator advising alarms members script pure newer faulty declaring listing listing_first backdating fraud_rules multiplying natural older preparing preparing_keyed renewing)
     add_library(engine_${operator} MODULE)
     target_link_libraries(engine_${operator} PRIVATE leat::operator leat_flags)
     set_target_properties(engine_${operator} PROPERTIES PREFIX "" OUTPUT_NAME ${operator} SUFFIX ".so"
@@ -23,6 +23,8 @@ target_sources(engine_listing PRIVATE listing.c)
 target_sources(engine_listing_first PRIVATE listing.c)
 target_compile_definitions(engine_listing_first PRIVATE FIRST=true)
 target_sources(engine_backdating PRIVATE backdating.c)
+target_sources(engine_fraud_rules PRIVATE "${PROJECT_SOURCE_DIR}/examples/fraud_rules/fraud_rules.c")
+target_link_libraries(engine_fraud_rules PRIVATE leat::json)
 target_sources(engine_multiplying PRIVATE multiplying.c)
 target_sources(engine_natural PRIVATE natural.c)
 target_link_libraries(engine_natural PRIVATE leat::json)

@@ -18,6 +18,8 @@ SCRIPT, PREPARING = DECLARING.with_name("script.so"), DECLARING.with_name("prepa
 LISTING = DECLARING.with_name("listing_first.so")
 LOCAL = {"sources": {"a": {"timestamp": "at", "timestamp_zone": "Asia/Kolkata"}}}
 LOCAL_DAYS = {"size": "1d", "time_zone": "Europe/Berlin"}
+FRAUD_RULES = node(DECLARING.with_name("fraud_rules.so"), {"payments": "a", "rules": "b"}, by={"payments": "x"})
+ROW = {"columns": ["x number"]}
 ANY_KEY = {"input_flags": 32}
 ALARMS = DECLARING.with_name("alarms.so")
 
@@ -70,6 +72,9 @@ CASES = [
     *(Case("lookup_repartition", 'give both inputs "by"',
            {"top": {"repartitions": {"r": {"from": "b"} | way}}, "j": lookup("r", HISTORY)},
            {"top": None, "j": lookup("b", HISTORY, by=BOTH)}) for way in ({"partition": "all"}, {"partitioner": "crc32"})),
+    Case("broadcast", 'set "timestamp" on their source', {"n": FRAUD_RULES}, {"sources": {"b": {"timestamp": "at"}}}),
+    Case("changes_without_key", "add PRIMARY KEY", {"sources": {"a": DEBEZIUM | {"row": ROW}}, "n": sql("a")},
+         {"sources": {"a": DEBEZIUM | {"row": ROW | {"primary_key": ["x"]}}}}),
     Case("partial_table", '"partition": "all"', {"n": node(DECLARING, "a", ANY_KEY, by="x")},
          {"top": {"repartitions": {"r": {"from": "a", "partition": "all"}}}, "n": node(DECLARING, "r", ANY_KEY)}),
     setting("small_batches", '"by": "key" on "h"', {"k": keyed("a"), "h": node("http_lookup", "k", LOOKUP)}, "h", by="key"),
