@@ -192,10 +192,13 @@ static enum status read_to_end(struct log_reading *reading, struct error *error)
         event.kind = status == STATUS_RETRY ? CONSUMER_NOTHING : event.kind;
         if (event.kind == CONSUMER_RECORD) {
             idle_since_ms = -1;
+            bool is_last = reading->visitor.is_passive && event.record.offset + 1 >= reading->end;
             TRY(take_record(reading, &event.record, error));
+            TRY(is_last ? STATUS_NOT_FOUND : STATUS_OK);
             continue;
         }
-        if (event.kind == CONSUMER_END && event.offset >= reading->end) {
+        if (event.kind == CONSUMER_END &&
+            (event.offset >= reading->end || reading->visitor.is_passive)) {
             return STATUS_OK;
         }
         int64_t now_ms = clock_monotonic_ms(admin->clock);
@@ -206,7 +209,8 @@ static enum status read_to_end(struct log_reading *reading, struct error *error)
                              "transaction is open, or the broker is slow; try again",
                              reading->from.topic, reading->from.partition);
         }
-        if (now_ms - larger(idle_since_ms, fenced_ms) > BLOCKED_MS) {
+        if (!reading->visitor.is_passive &&
+            now_ms - larger(idle_since_ms, fenced_ms) > BLOCKED_MS) {
             struct error ignored; /* The next round tries again. */
             (void)fence_blocker(admin, reading->from, &ignored);
             fenced_ms = clock_monotonic_ms(admin->clock);

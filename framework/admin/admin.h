@@ -67,6 +67,7 @@ struct log_visitor {
     /* STATUS_NOT_FOUND ends the reading without an error. */
     enum status (*visit)(void *self, const struct broker_record *record, struct error *error);
     void *self;
+    bool is_passive; /* The reading fences nobody, and ends before the first open transaction. */
 };
 
 /** Reads the committed records from a position, or from the start of the log if that is later. It

@@ -13,6 +13,7 @@ struct walk {
     const struct program *program;
     uint8_t *reached; /* by node */
     bool table, stream;
+    bool other_table; /* A table that is no lookup table has the records. */
     struct source_use use;
 };
 
@@ -49,6 +50,7 @@ static void follow_to_operator(struct walk *walk, const struct graph_edge *edge,
                       : stores_rows(walk->program, edge) ? ways & AS_RECORDS
                                                          : 0;
     walk->table |= as_rows != 0;
+    walk->other_table |= as_rows != 0 && !is_lookup(walk->program, edge);
     if ((as_rows & AS_RECORDS) != 0 && walk->use.table_node == NULL) {
         walk->use.table_node = name;
     }
@@ -94,5 +96,7 @@ struct source_use source_use_find(const struct program *program, uint32_t source
         }
     }
     walk.use.only_tables = walk.table && !walk.stream;
+    walk.use.only_lookups =
+        walk.use.only_tables && !walk.other_table && walk.use.state_node == NULL;
     return walk.use;
 }

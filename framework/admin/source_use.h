@@ -13,7 +13,8 @@
 #include "task/program.h"
 
 struct source_use {
-    bool only_tables;       /* It feeds a table, and is not a stream. */
+    bool only_tables;  /* It feeds a table, and is not a stream. */
+    bool only_lookups; /* Its records are only rows of lookup tables, so they may be read again. */
     const char *table_node; /* The first node that has the records themselves as rows, or NULL. */
     const char *state_node; /* The first node that keeps other state of them, or NULL. */
 };

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/verify.h"
 
+#include "admin/admin.h"
 #include "base/clock.h"
 #include "base/text.h"
+#include "engine/recovery/lost_state.h"
 #include "engine/setup/prepare.h"
 #include "engine/stores/checkpoint.h"
 
@@ -650,6 +652,25 @@ void verify_task_destroy(struct verify_task *task)
 
 /* ---- All tasks ---- */
 
+/* The tasks of a lost state look new, or do not exist. */
+static enum status check_lost_states(const struct verify *verify, struct error *error)
+{
+    const struct graph *graph = verify->program->graph;
+    const struct admin admin = {verify->program, verify->broker, clock_system()};
+    struct lost_state_search search = {graph, verify->broker, verify->topics};
+    AUTO(arena_finish) struct arena arena = {0};
+    arena_init(&arena, 0);
+    if (graph->sub_topology_count > 1) {
+        TRY_PATIENTLY(&admin,
+                      broker_group_offsets(verify->broker, graph->config->application, &arena,
+                                           &search.offsets, &search.offset_count, error));
+    }
+    for (uint32_t s = 0; s < graph->sub_topology_count; s++) {
+        TRY(lost_state_check(&search, &graph->sub_topologies[s], error));
+    }
+    return STATUS_OK;
+}
+
 enum status verify_open(struct verify *verify, const struct program *program, struct broker *broker,
                         bool (*stop_asked)(void), struct error *error)
 {
@@ -664,6 +685,7 @@ enum status verify_open(struct verify *verify, const struct program *program, st
             continue;
         }
         enum status status = broker_topic_get(broker, topic->name, &facts, error);
+        verify->topics[t].missing = status == STATUS_NOT_FOUND;
         if (status != STATUS_NOT_FOUND) {
             TRY(status);
             /* Wrong settings may have cost input records. */
@@ -671,6 +693,7 @@ enum status verify_open(struct verify *verify, const struct program *program, st
             verify->topics[t].partition_count = facts.partition_count;
         }
     }
+    TRY(check_lost_states(verify, error));
     return consumer_open(broker, &(struct consumer_options){0}, &verify->consumer, error);
 }
 

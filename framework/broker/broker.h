@@ -156,6 +156,19 @@ struct broker_topic {
     int64_t segment_size;  /* segment.bytes */
 };
 
+/** The arguments of broker_topic_create. */
+struct broker_new_topic {
+    const char *name;
+    int32_t partitions, replication;
+    const struct broker_property *properties;
+    size_t property_count;
+};
+
+struct broker_setting_visitor {
+    void (*visit)(void *self, const char *name, const char *value);
+    void *self;
+};
+
 /** Hashes of the ids of a cluster and of one of its topics. Each is 0 if it is not told. */
 struct log_identity {
     uint32_t cluster, topic;
@@ -202,6 +215,11 @@ struct broker_ops {
                                 int32_t replication, const struct broker_property *, size_t count,
                                 struct error *);
     enum status (*topic_delete)(struct broker *, const char *name, struct error *);
+    /* The next three may be NULL. */
+    enum status (*check_creation)(struct broker *, const struct broker_new_topic *, struct error *);
+    enum status (*check_deletion)(struct broker *, const char *name, struct error *);
+    enum status (*topic_settings)(struct broker *, const char *name, struct broker_setting_visitor,
+                                  struct error *);
     enum status (*log_range)(struct broker *, const char *topic, int32_t partition, int64_t *start,
                              int64_t *end, struct error *);
     enum status (*log_ends)(struct broker *, const struct broker_partition *, size_t count,
@@ -307,6 +325,30 @@ static inline enum status broker_topic_delete(struct broker *broker, const char 
                                               struct error *error)
 {
     return broker->ops->topic_delete(broker, name, error);
+}
+/** Fails as broker_topic_create would if no topic had that name. It changes nothing. */
+static inline enum status broker_check_creation(struct broker *broker,
+                                                const struct broker_new_topic *topic,
+                                                struct error *error)
+{
+    return broker->ops->check_creation == NULL ? STATUS_OK
+                                               : broker->ops->check_creation(broker, topic, error);
+}
+/** Fails if the user may not delete this topic, or the cluster deletes none. It changes nothing. */
+static inline enum status broker_check_deletion(struct broker *broker, const char *name,
+                                                struct error *error)
+{
+    return broker->ops->check_deletion == NULL ? STATUS_OK
+                                               : broker->ops->check_deletion(broker, name, error);
+}
+/** Visits the settings that an existing topic has in place of the broker's defaults. */
+static inline enum status broker_topic_settings(struct broker *broker, const char *name,
+                                                struct broker_setting_visitor visitor,
+                                                struct error *error)
+{
+    return broker->ops->topic_settings == NULL
+               ? STATUS_OK
+               : broker->ops->topic_settings(broker, name, visitor, error);
 }
 /** Log start and read_uncommitted end, asked for after the call (R5). */
 static inline enum status broker_log_range(struct broker *broker, const char *topic,

@@ -16,6 +16,7 @@
 #include "broker/log_check.h"
 
 #include "base/log.h"
+#include "record/topic_name.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -417,7 +418,18 @@ static enum log_verdict explain_gap(const struct log_check *check, const struct 
     if (facts.deleted && !facts.compacted && !probe->note->identity.compacted) {
         return prove(search, "lacks the record", offset);
     }
-    if (search->findings[search->target_count - 1] != EQUAL) {
+    if (search->findings[search->target_count - 1] == EQUAL) {
+        return LOG_ACCEPTED;
+    }
+    /* A gap is normal after a restart. Kafka deletes a group's offsets with their topic, but those
+       of a remote topic outlast it. */
+    bool may_be_new = leat_topic_is_remote(probe->topic) && search->identity.topic == 0;
+    if (facts.compacted && probe->note->identity.compacted && !may_be_new) {
+        log_info("consumer",
+                 "topic %s was compacted or created anew: partition %" PRId32
+                 " lacks the record that was read at offset %" PRId64 ", and is read on",
+                 probe->topic, probe->partition, offset);
+    } else {
         log_warn("consumer",
                  "topic %s was compacted or created anew, or its log was truncated (partition "
                  "%" PRId32 " lacks the record that was read at offset %" PRId64 "). Unless it was "
@@ -426,8 +438,8 @@ static enum log_verdict explain_gap(const struct log_check *check, const struct 
                  facts.compacted || facts.deleted
                      ? ""
                      : ". With the right DescribeConfigs, Leat can rule out compaction");
-        probe->note->last = (struct fingerprint){0};
     }
+    probe->note->last = (struct fingerprint){0};
     return LOG_ACCEPTED;
 }
 

@@ -4,13 +4,14 @@ leat_room(engine
         assignment.c batches.c environment.c failures.c inputs.c merge.c offset_metadata.c process.c runtime.c
             pause.c transaction.c turns.c worker.c
         change/compatibility.c change/former_members.c change/groupings.c change/growth.c change/shape.c
-            change/dependencies.c change/keyed_build.c change/shape_wait.c change/task_shape.c
+            change/dependencies.c change/keyed_build.c change/later_import.c change/shape_wait.c change/task_shape.c
         keys/key_guard.c keys/key_watch.c
         packs/packer.c packs/peers.c
         recovery/chosen_offset.c recovery/cleanup.c recovery/fence.c recovery/file_change.c recovery/follower.c
             recovery/local_store.c recovery/reconcile.c recovery/recovery.c recovery/replacement.c recovery/restore.c
-            recovery/standby.c recovery/warm_up.c
+            recovery/lost_state.c recovery/standby.c recovery/warm_up.c
         setup/partitioners.c setup/past_sources.c setup/prepare.c setup/retention.c setup/settings.c setup/stand_ins.c
+            setup/internal_topic.c
         stores/audit.c stores/changelog.c stores/checkpoint.c stores/flush_delay.c stores/open_stores.c
             stores/page_budget.c stores/state_page.c
         time/fetch.c time/headers.c time/kept_results.c time/open_timers.c time/request.c time/sort_limits.c time/until_end.c

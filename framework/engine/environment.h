@@ -65,6 +65,7 @@ struct worker_options {
     int64_t shape_version; /* See change/shape.h; 0 counts as 1. */
     bool begun;            /* the application had committed offsets or left state before this run */
     bool offsets_lost;     /* the group had no offset of Leat's, but had written to a repartition */
+    bool state_lost;       /* See lost_state_check. R8 then starts no task empty. */
     /* For tests: records per store commit of a restore, and keys per transaction of a replacement.
        0 means 20,000 and 10,000. */
     int64_t restore_batch;
@@ -87,6 +88,7 @@ struct environment {
     char *transactional_id; /* APPLICATION/INSTANCE/WORKER: the same after a restart */
     int64_t now_us;         /* monotonic */
     int64_t wall_offset_ms, wall_read_us;
+    bool states_claimed; /* recovery.c sets it, by lost_state_all_claimed. */
 };
 
 struct environment *env_create(const struct worker_options *options);

@@ -56,10 +56,13 @@ enum metadata_entry {
         'n', /* 1: an import has moved the input, so a table there is read first. Its hash is 0. */
     METADATA_EXPORT =
         'e', /* 1: an import has set the offset. Its hash is the manifest's checksum. */
-    METADATA_SHAPE = 'f', /* Its hash is the shape, and its number the version. */
-    METADATA_TASK = 't',  /* Its hash is of the sub-topology's name. 0: some 'h' did not fit. */
-    METADATA_STATE = 'h', /* Twice the node's signature, plus 1 if it has state. */
-    METADATA_BUILD = 'm', /* The build of a keyed operator (keyed_build.h). It has a text. */
+    METADATA_SETTINGS =
+        'y', /* In the mark of an import: a topic's replicas, and settings as text. */
+    METADATA_CLAIMED = 'v', /* 1: each state has offsets (recovery/lost_state.h). Its hash is 0. */
+    METADATA_SHAPE = 'f',   /* Its hash is the shape, and its number the version. */
+    METADATA_TASK = 't',    /* Its hash is of the sub-topology's name. 0: some 'h' did not fit. */
+    METADATA_STATE = 'h',   /* Twice the node's signature, plus 1 if it has state. */
+    METADATA_BUILD = 'm',   /* The build of a keyed operator (keyed_build.h). It has a text. */
     METADATA_DEPENDENCY = 'l', /* What the state of a node in SQL depends on (dependencies.h). */
     METADATA_SUMMARY = 's',    /* the smallest fired time of the nodes without 'p' behind a clock */
     METADATA_PUBLISHED = 'p',  /* the fired time of a timed node or repartition; else <published> */

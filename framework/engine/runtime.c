@@ -4,6 +4,7 @@
 #include "base/file_system.h"
 #include "base/log.h"
 #include "base/watchdog.h"
+#include "engine/change/later_import.h"
 #include "engine/change/shape_wait.h"
 #include "engine/pause.h"
 #include "engine/recovery/cleanup.h"
@@ -268,6 +269,9 @@ struct watch {
     bool signalled, outdated;
     int64_t stop_left_ms; /* After a signal, the threads have so long to end. */
     struct no_output_line no_output;
+    int64_t awake_ms;    /* This is the wall time of the last look_for_import, or 0. */
+    bool was_suspended;  /* The broker is yet to be asked for an import. */
+    struct error import; /* It is set if an import ends the run. */
 };
 
 static bool await_signal(struct watch *watch, int64_t ms)
@@ -309,6 +313,26 @@ static void limit_stop(struct watch *watch, int64_t waited_ms)
     }
 }
 
+/* An import needs an empty group, so a process can only miss one while it is away for a session.
+   Afterwards it may get no task, and would then never come to R4. */
+static void look_for_import(struct watch *watch, const struct worker_options *worker)
+{
+    int64_t away_ms = clock_wall_ms(worker->clock) - watch->awake_ms;
+    watch->was_suspended |=
+        watch->awake_ms != 0 && away_ms > watch->program->config->broker.session_timeout_ms / 2;
+    if (watch->was_suspended && atomic_load(worker->stop) == 0) {
+        struct error error;
+        enum status status = later_import_ask(worker, &error);
+        watch->was_suspended = status == STATUS_RETRY;
+        if (status == STATUS_FATAL) {
+            watch->import = error;
+            atomic_store(worker->leaves, true);
+            atomic_store(worker->stop, 2);
+        }
+    }
+    watch->awake_ms = clock_wall_ms(worker->clock);
+}
+
 /* The main thread: signals, the statistics line, the end. The workers are the first threads. */
 static void supervise(struct thread *threads, size_t count, size_t workers, struct watch *watch,
                       const struct worker_options *worker, atomic_bool *fed)
@@ -334,6 +358,7 @@ static void supervise(struct thread *threads, size_t count, size_t workers, stru
         }
         limit_stop(watch, wait_ms);
         pause_watch_step(atomic_load(stop) == 0 ? worker->pause : NULL);
+        look_for_import(watch, worker);
         warn_late(worker->program, options->metrics, false);
         int64_t now_ms = clock_monotonic_ms(clock);
         if (now_ms - listed_ms >= RUNTIME_LIST_MS && atomic_load(stop) == 0) {
@@ -435,6 +460,7 @@ static enum status run_threads(struct watch *watch, const struct prepared_topics
         .shape_version = topics->compatibility.version,
         .topics = topics->items,
         .begun = topics->begun,
+        .state_lost = topics->compatibility.state_lost,
         .offsets_lost = topics->offsets_lost,
         .store_open = store_lmdb_open,
     };
@@ -457,6 +483,10 @@ static enum status run_threads(struct watch *watch, const struct prepared_topics
     }
     supervise(threads, count, workers, watch, &worker, &fed);
     enum status status = join_threads(threads, count, error);
+    if (watch->import.status != STATUS_OK) {
+        *error = watch->import;
+        status = error->status;
+    }
     warn_late(program, options->metrics, true);
     bool complete = options->until_end && atomic_load(&stop) == 0;
     if (status == STATUS_OK) {
@@ -479,7 +509,8 @@ static bool pause_start(void *watch, int64_t ms)
 static enum status conclude(struct watch *watch, enum status status, struct error *error)
 {
     status = status == STATUS_RETRY && error->code == ERROR_STOPPED ? STATUS_OK : status;
-    bool has_rival = status != STATUS_OK && error->code == ERROR_FENCED_INSTANCE;
+    bool has_rival = status != STATUS_OK &&
+                     (error->code == ERROR_FENCED_INSTANCE || watch->import.status != STATUS_OK);
     if (status != STATUS_OK && !has_rival && look_for_other_topics(watch)) {
         log_warn("runtime", "%s", error->text);
     }

@@ -3,7 +3,6 @@
 
 #include "base/arena.h"
 #include "base/bytes.h"
-#include "base/hash.h"
 #include "base/log.h"
 #include "base/try.h"
 #include "outlet/intent.h"
@@ -186,29 +185,6 @@ bool input_is_pending(const struct input *input, int64_t end)
 }
 
 /* ---- The position ---- */
-
-static uint32_t hash_number(uint32_t crc, int64_t number)
-{
-    uint8_t bytes[8]; /* little-endian */
-    for (int i = 0; i < 8; i++) {
-        bytes[i] = (uint8_t)((uint64_t)number >> (8 * i));
-    }
-    return hash_crc32c(crc, bytes, sizeof bytes);
-}
-
-/* Databases have stored this hash, so it never changes. */
-static int64_t position_hash(const struct broker_record *record)
-{
-    uint32_t crc = 0;
-    const struct bytes *const parts[] = {&record->key, &record->value};
-    for (int i = 0; i < 2; i++) {
-        bool null = parts[i]->data == NULL;
-        crc = hash_number(crc, null ? -1 : (int64_t)parts[i]->size);
-        crc = null ? crc : hash_crc32c(crc, parts[i]->data, parts[i]->size);
-    }
-    crc = hash_number(crc, record->timestamp_ms);
-    return crc == 0 ? 1 : crc;
-}
 
 static enum status moved(const struct input *input, struct error *error)
 {

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlet/progress.h"
 
+#include "base/hash.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -63,4 +65,27 @@ void progress_reset(struct progress *progress, int64_t offset)
                                   .version = progress->version,
                                   .revision = progress->revision,
                                   .has_revision = progress->revision > 0};
+}
+
+static uint32_t hash_number(uint32_t crc, int64_t number)
+{
+    uint8_t bytes[8]; /* little-endian */
+    for (int i = 0; i < 8; i++) {
+        bytes[i] = (uint8_t)((uint64_t)number >> (8 * i));
+    }
+    return hash_crc32c(crc, bytes, sizeof bytes);
+}
+
+/* Databases have stored this hash, so it never changes. */
+int64_t position_hash(const struct broker_record *record)
+{
+    uint32_t crc = 0;
+    const struct bytes *const parts[] = {&record->key, &record->value};
+    for (int i = 0; i < 2; i++) {
+        bool null = parts[i]->data == NULL;
+        crc = hash_number(crc, null ? -1 : (int64_t)parts[i]->size);
+        crc = null ? crc : hash_crc32c(crc, parts[i]->data, parts[i]->size);
+    }
+    crc = hash_number(crc, record->timestamp_ms);
+    return crc == 0 ? 1 : crc;
 }

@@ -28,5 +28,7 @@ void progress_reset(struct progress *progress, int64_t offset);
 /** Makes the offset to commit. A `has_time` of -1 is left out. */
 void progress_write(const struct progress *progress, const char *instance,
                     struct broker_offset *offset);
+/** Returns the hash that a database stores of the record before its position. It is never 0. */
+int64_t position_hash(const struct broker_record *record);
 
 #endif

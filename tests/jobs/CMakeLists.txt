@@ -11,6 +11,9 @@ leat_add_script_test(engine_backups LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE
 leat_add_script_test(engine_backups_running LABEL engine prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/backups.py" RunningJob)
 leat_add_script_test(engine_moving_state LABEL engine
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/moving_state.py" GoingBack Moving DatabaseSinks Refusals)
+leat_add_script_test(engine_mirrors LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/mirrors.py")
+leat_add_script_test(engine_lost_state LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/lost_state.py" Lost Imports)
+leat_add_script_test(engine_older_processes LABEL engine prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/lost_state.py" OlderProcesses)
 leat_add_script_test(engine_moving_state_running LABEL engine prove
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/moving_state.py" RunningInstances)
 leat_add_script_test(engine_splitting_state LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/splitting_state.py")

@@ -121,6 +121,14 @@ leat_needs_fixture(kafka_backups kafka)
 leat_add_script_test(kafka_moving_state LABEL kafka prove TIMEOUT 1200
     COMMAND env "LEAT_TEST_KAFKA=127.0.0.1:${kafka_port}" "${PROJECT_SOURCE_DIR}/tests/jobs/moving_state.py")
 leat_needs_fixture(kafka_moving_state kafka)
+foreach(name mirrors lost_state)
+    leat_add_script_test(kafka_${name} LABEL kafka prove TIMEOUT 900
+        COMMAND env "LEAT_TEST_KAFKA=127.0.0.1:${kafka_port}" "${PROJECT_SOURCE_DIR}/tests/jobs/${name}.py")
+    leat_needs_fixture(kafka_${name} kafka)
+endforeach()
+foreach(name mirror_maker restricted_import)
+    leat_add_script_test(kafka_${name} LABEL kafka prove TIMEOUT 900 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/${name}.py")
+endforeach()
 leat_add_script_test(kafka_moving_job LABEL kafka prove TIMEOUT 1200 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/moving_job.py")
 
 # A rolling upgrade from the real program of release 0.2.0.

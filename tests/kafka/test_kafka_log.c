@@ -320,3 +320,26 @@ Test(kafka_log, records_that_fill_the_queue_alone_do_not_stop_a_reader)
     memset(value, 'x', sizeof value - 1);
     read_through_a_small_queue(16 << 10, 20, value);
 }
+
+/* Each interruption costs a comparison of the log, which would slow a slow job further. A busy
+   machine causes some by itself, so one round without any is enough. */
+Test(kafka_log, a_record_that_waits_for_a_slow_caller_ends_no_silence)
+{
+    struct broker *broker = cluster_open();
+    char name[NAME_SIZE], text[64];
+    int64_t end = 0;
+    cluster_topic(broker, name, 1, NULL, 0);
+    struct consumer *consumer = cluster_reader(broker, name, 0, 0, false);
+    cluster_read_to_end(consumer, text, sizeof text, &end);
+    bool interrupted = true;
+    for (int round = 0; round < 20 && interrupted; round++) {
+        uint64_t before = consumer->interruptions;
+        cluster_write(broker, name, 0, "a");
+        clock_sleep_ms(clock_system(), 1100);
+        cluster_read_to_end(consumer, text, sizeof text, &end);
+        interrupted = consumer->interruptions != before;
+    }
+    cr_assert_not(interrupted);
+    consumer_close(consumer);
+    broker_close(broker);
+}

@@ -40,7 +40,7 @@ static bool is_about_import(const struct error *error)
 {
     return error->code == ERROR_NO_TOPIC ||
            strstr(error->text, "an import was interrupted") != NULL ||
-           strstr(error->text, "another partition count") != NULL ||
+           strstr(error->text, "an import has replaced") != NULL ||
            strstr(error->text, "If an import") != NULL ||
            strstr(error->text, "was made anew while") != NULL ||
            strstr(error->text, " are needed: ") != NULL;
@@ -117,6 +117,7 @@ static bool run_process(struct instance *instance)
             options.clock = wait.clock;
             world_spawn(instance, watch_pauses, &options);
         }
+        process->shape_version = prepared.compatibility.version;
         status = workers_run(instance, options, &prepared, &error);
         pause_watch_destroy(options.pause);
     }

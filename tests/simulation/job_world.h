@@ -14,6 +14,7 @@
 struct job_process {
     struct config *config;
     struct program *program;
+    int64_t shape_version; /* It is that of its last start. */
     atomic_int stop;
 };
 

@@ -3,7 +3,9 @@
 
 #include "admin/export/export.h"
 #include "admin/import/import.h"
+#include "engine/change/later_import.h"
 #include "job_world.h"
+#include "sim_cluster.h"
 #include "workers.h"
 
 #include <stdio.h>
@@ -103,7 +105,8 @@ static enum status try_import(struct moved_job *job, struct error *error)
     struct import import = {open_admin(job, &clock),
                             {job->export_directory, .rewind = true,
                              .seed = random_next(&job->random),
-                             .batch_records = 1 + random_below(&job->random, 4)}};
+                             .batch_records = 1 + random_below(&job->random, 4),
+                             .temporary_directory = job->export_directory}};
     enum status status = import_plan(&import, error);
     if (status == STATUS_OK) {
         status = import_execute(&import, error);
@@ -235,7 +238,20 @@ static void judge(struct moved_job *job)
     }
 }
 
-/* A zombie that wakes after the import may work beside the new instances, or must stop. */
+/* A zombie that wakes after the import must commit nothing, unless it has started again. */
+static void check_zombie(struct moved_job *job)
+{
+    struct world *world = job->base.world;
+    AUTO_FREE char *prefix = memory_format("app/%s/", world->instances[ZOMBIE].name);
+    for (int32_t p = 0; p < job->source_count; p++) {
+        const char *metadata = sim_group_metadata(world->cluster, "app", "in", p);
+        if (job->base.processes[ZOMBIE].shape_version < IMPORT_VERSION_STEP &&
+            strstr(metadata, prefix) == metadata) {
+            job_world_fail(&job->base, "a process from before the import has committed");
+        }
+    }
+}
+
 static void run_imported_job(struct moved_job *job)
 {
     struct world *world = job->base.world;
@@ -247,6 +263,7 @@ static void run_imported_job(struct moved_job *job)
     }
     for (int i = 0; i < 30; i++) {
         (void)world_run(world, 600, never);
+        check_zombie(job);
         feed(job, 1);
     }
     job_world_stop(&job->base);
@@ -277,7 +294,10 @@ static void run_phases(struct moved_job *job, int partitions)
     }
     go_on_and_leave_zombie(job);
     json_decref(job->options.topology);
-    job->options.topology = make_topology(partitions * (1 + (int)random_below(&job->random, 3)));
+    int factor = 1 + (int)random_below(&job->random, 3);
+    world->cluster->deletes_no_topics = job->options.seed % 4 == 0;
+    job->options.topology =
+        make_topology(partitions * (world->cluster->deletes_no_topics ? 1 : factor));
     for (uint32_t i = ZOMBIE + 1; i < world->options.instance_count; i++) {
         job_world_reload(&job->base, i, &job->options);
     }

@@ -300,6 +300,13 @@ static enum status create_topic(struct broker *broker, const char *name, int32_t
     return STATUS_OK;
 }
 
+static enum status check_deletion(struct broker *broker, const char *name, struct error *error)
+{
+    return cluster_of(broker)->deletes_no_topics
+               ? error_set(error, STATUS_FATAL, ERROR_DENIED, "%s may not be deleted", name)
+               : STATUS_OK;
+}
+
 static enum status delete_topic(struct broker *broker, const char *name, struct error *error)
 {
     struct sim_cluster *cluster = cluster_of(broker);
@@ -612,6 +619,7 @@ static const struct broker_ops operations = {
     .topic_list = list_topics,
     .topic_create = create_topic,
     .topic_delete = delete_topic,
+    .check_deletion = check_deletion,
     .log_range = get_range,
     .log_ends = get_ends,
     .stable_ends = get_stable_ends,

@@ -293,6 +293,7 @@ enum status sim_request(const struct sim_handle *handle, const char *call, struc
 struct sim_cluster {
     struct sim_log_changes log_changes;
     uint32_t last_topic_id;
+    bool deletes_no_topics; /* Only broker_check_deletion obeys it. */
     struct sim *sim;
     struct sim_faults faults;
     struct sim_statistics statistics;

@@ -30,6 +30,7 @@ enum status workers_run(struct instance *instance, struct worker_options options
     options.topics = prepared->items;
     options.leaves = &leaves;
     options.shape_version = prepared->compatibility.version;
+    options.state_lost = prepared->compatibility.state_lost;
     options.begun = prepared->begun;
     options.store_open = sim_store_open;
     for (uint32_t i = count; i-- > 0;) {

@@ -1,13 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Writes the exported state to new changelogs (X4). The entry file of one exported task is read
+ * Writes the exported state to the changelogs (X4). The entry file of one exported task is read
  * once, and a transfer (task/transfer.h) hands each entry to the changelog partitions of its heirs.
  *
  * The transactions have a limited size. As in engine/recovery/replacement.c, only the last commit
  * marker of a task names offsets, so no run takes a part of the state for the whole.
+ *
+ * A kept changelog (topics.c) first gets a tombstone for each key, and its sequence goes on. So any
+ * store of it can replay the import.
  */
 #include "admin/import/parts.h"
 
+#include "admin/import/old_changelog.h"
 #include "base/random.h"
 
 #include <inttypes.h>
@@ -26,12 +30,14 @@ struct changelog_writer {
     struct import *import;
     struct producer *producer;
     uint32_t sub_topology;
-    const struct exported_state *state;
+    const struct exported_state *state; /* It is NULL if the export has none. */
     const char *changelog;
     uint32_t topic; /* This is the producer's number of the changelog. */
-    int32_t task_count;
-    int32_t parent;     /* This is the exported task that is being read. */
-    struct heir *heirs; /* by partition */
+    int32_t task_count, parent_count;
+    bool is_kept;
+    int32_t parent;             /* This is the exported task that is being read. */
+    struct heir *heirs;         /* by partition */
+    const struct heir *emptied; /* If it is set, only this one gets commit markers. */
     struct transfer *transfer;
     bool in_transaction;
     size_t batch_records, batch_size;
@@ -95,7 +101,7 @@ static enum status send_marker(struct changelog_writer *writer, int32_t partitio
 }
 
 /* The deletion of a topic cannot be fenced. If another import has created the changelog anew, it
- * has    fewer offsets than this one has sent records. */
+ * has fewer offsets than this one has sent records. */
 static enum status check_continuity(const struct changelog_writer *writer, int32_t partition,
                                     struct error *error)
 {
@@ -116,7 +122,7 @@ static enum status check_continuity(const struct changelog_writer *writer, int32
 /* NOLINTBEGIN(bugprone-macro-parentheses): the argument is declared here */
 #define FOR_EACH_HEIR(partition, writer)                                                           \
     for (int32_t partition = (writer)->parent; partition < (writer)->task_count;                   \
-         partition += (writer)->state->task_count)
+         partition += (writer)->parent_count)
 /* NOLINTEND(bugprone-macro-parentheses) */
 
 static enum status commit_batch(struct changelog_writer *writer, bool is_last, struct error *error)
@@ -124,10 +130,12 @@ static enum status commit_batch(struct changelog_writer *writer, bool is_last, s
     const struct admin *admin = &writer->import->admin;
     FOR_EACH_HEIR(partition, writer)
     {
-        TRY(send_marker(writer, partition, is_last, error));
+        if (writer->emptied == NULL || writer->emptied == &writer->heirs[partition]) {
+            TRY(send_marker(writer, partition, is_last, error));
+        }
     }
     TRY(admin_report(admin, "committing", writer->changelog, (uint64_t)writer->parent,
-                     (uint64_t)writer->state->task_count, error));
+                     (uint64_t)writer->parent_count, error));
     TRY(admin_commit(admin, writer->producer, error));
     writer->in_transaction = false;
     writer->batch_records = writer->batch_size = 0;
@@ -142,21 +150,19 @@ static enum status commit_batch(struct changelog_writer *writer, bool is_last, s
                                               : STATUS_OK;
 }
 
-static enum status send_entry(void *self, int32_t partition, const char *table, struct bytes key,
-                              struct bytes value, struct error *error)
+static enum status commit_if_full(struct changelog_writer *writer, struct error *error)
 {
-    struct changelog_writer *writer = self;
-    if (writer->producer == NULL) {
-        return STATUS_OK;
-    }
     size_t limit = writer->import->options.batch_records;
-    if (writer->batch_records >= (limit > 0 ? limit : BATCH_RECORDS) ||
-        writer->batch_size >= BATCH_SIZE) {
-        TRY(commit_batch(writer, false, error));
-    }
+    bool is_full = writer->batch_records >= (limit > 0 ? limit : BATCH_RECORDS) ||
+                   writer->batch_size >= BATCH_SIZE;
+    return is_full ? commit_batch(writer, false, error) : STATUS_OK;
+}
+
+/* Sends a change of `writer->key`. */
+static enum status send_change(struct changelog_writer *writer, int32_t partition,
+                               struct bytes value, struct error *error)
+{
     struct commit_marker *marker = &writer->heirs[partition].marker;
-    writer->key.size = 0;
-    changelog_key(&writer->key, table, key);
     TRY(send_record(writer, partition, value, false, error));
     marker->checksum = changelog_checksum(
         marker->checksum, (struct bytes){writer->key.data, writer->key.size}, value);
@@ -166,7 +172,67 @@ static enum status send_entry(void *self, int32_t partition, const char *table, 
     return STATUS_OK;
 }
 
+static enum status send_entry(void *self, int32_t partition, const char *table, struct bytes key,
+                              struct bytes value, struct error *error)
+{
+    struct changelog_writer *writer = self;
+    if (writer->producer == NULL) {
+        return STATUS_OK;
+    }
+    TRY(commit_if_full(writer, error));
+    writer->key.size = 0;
+    changelog_key(&writer->key, table, key);
+    return send_change(writer, partition, value, error);
+}
+
+/* ---- Kept changelogs ---- */
+
+/* Deletes the keys of one partition, in transactions that touch no other. */
+static enum status delete_old_keys(struct changelog_writer *writer, int32_t partition,
+                                   struct error *error)
+{
+    AUTO(old_changelog_finish) struct old_changelog old = {0};
+    struct commit_marker *marker = &writer->heirs[partition].marker;
+    TRY(old_changelog_read(&old, writer->import,
+                           (struct broker_partition){writer->changelog, partition}, false, error));
+    marker->sequence = old.audit.sequence > 0 ? old.audit.sequence : marker->sequence;
+    uint32_t table = 0;
+    struct bytes key;
+    struct bytes value;
+    enum status status;
+    writer->emptied = &writer->heirs[partition];
+    while ((status = sorted_load_next(old.keys, &table, &key, &value, error)) == STATUS_OK) {
+        TRY(commit_if_full(writer, error));
+        writer->key.size = 0;
+        buffer_append(&writer->key, key.data, key.size);
+        TRY(send_change(writer, partition, (struct bytes){0}, error));
+    }
+    TRY(status == STATUS_NOT_FOUND ? STATUS_OK : status);
+    TRY(writer->in_transaction ? commit_batch(writer, false, error) : STATUS_OK);
+    writer->emptied = NULL;
+    return STATUS_OK;
+}
+
 /* ---- Reading ---- */
+
+/* A store has the offset up to which it reads a table first. Returns that offset for a mirror. */
+static int64_t shift_first_end(const struct changelog_writer *writer, struct bytes key, int64_t end)
+{
+    const struct import *import = writer->import;
+    int32_t p = writer->parent;
+    for (uint32_t t = 0; t < import->admin.program->graph->topic_count; t++) {
+        const struct import_input *input = &import->inputs[t];
+        AUTO_FREE char *name = input->exported == NULL || input->continues == NULL
+                                   ? NULL
+                                   : memory_format("=first/%s", input->exported->topic);
+        if (name != NULL && bytes_equal(key, bytes_of(name)) &&
+            p < smaller(import_count(import, t), input->exported->partition_count) &&
+            input->continues[p]) {
+            return larger(end + input->offsets[p] - input->exported->offsets[p].offset, 0);
+        }
+    }
+    return end;
+}
 
 static enum status take_entry(void *self, struct bytes record_key, struct bytes value,
                               struct error *error)
@@ -177,6 +243,11 @@ static enum status take_entry(void *self, struct bytes record_key, struct bytes 
     if (!changelog_split(record_key, &table, &key)) {
         return export_refuse_file(writer->state->tasks[writer->parent].file.name,
                                   "has an entry without a table", error);
+    }
+    uint8_t end[sizeof(int64_t)];
+    if (strcmp(table, ".formats") == 0 && value.size == sizeof end) {
+        put_u64(end, (uint64_t)shift_first_end(writer, key, (int64_t)get_u64(value.data)));
+        value.data = end;
     }
     return transfer_add(writer->transfer, table, key, value, error);
 }
@@ -207,19 +278,22 @@ static enum status transfer_task(struct changelog_writer *writer, const char *ve
     return status;
 }
 
-/* `state` stays NULL if the sub-topology has no state to import. */
 static struct changelog_writer writer_of(struct import *import, uint32_t index,
                                          struct producer *producer)
 {
     const struct graph_sub_topology *sub = &import->admin.program->graph->sub_topologies[index];
     const struct exported_state *state = import_state_of(import, sub);
+    int32_t count = sub->stateful ? import_count(import, sub->changelog_topic) : 0;
     return (struct changelog_writer){
         import,
         producer,
         index,
         state,
         sub->changelog,
-        .task_count = state == NULL ? 0 : import_count(import, sub->changelog_topic)};
+        .task_count = count,
+        .parent_count = state == NULL ? count : state->task_count,
+        .is_kept = producer != NULL && sub->stateful &&
+                   import->internal_topics[sub->changelog_topic].why_kept != NULL};
 }
 
 enum status changelogs_try_split(struct import *import, struct error *error)
@@ -241,7 +315,9 @@ enum status changelogs_try_split(struct import *import, struct error *error)
 static struct commit_marker first_marker(const struct changelog_writer *writer, const char *id,
                                          struct random *random)
 {
-    const struct exported_task *task = &writer->state->tasks[writer->parent];
+    static const struct exported_task empty = {.watermark = INT64_MIN};
+    const struct exported_task *task =
+        writer->state == NULL ? &empty : &writer->state->tasks[writer->parent];
     struct commit_marker marker = {.application =
                                        writer->import->admin.program->config->application,
                                    .transactional_id = id,
@@ -278,13 +354,14 @@ static enum status write_state(struct changelog_writer *writer, struct random *r
     import->sequences[writer->sub_topology] = sequences;
     writer->heirs = memory_allocate((size_t)writer->task_count * sizeof *writer->heirs);
     TRY_PATIENTLY(&import->admin, find_topic(writer, error));
-    for (; writer->parent < writer->state->task_count; writer->parent++) {
+    for (; writer->parent < writer->parent_count; writer->parent++) {
         writer->wall_ms = clock_wall_ms(import->admin.clock);
         FOR_EACH_HEIR(partition, writer)
         {
             writer->heirs[partition].marker = first_marker(writer, id, random);
+            TRY(writer->is_kept ? delete_old_keys(writer, partition, error) : STATUS_OK);
         }
-        TRY(transfer_task(writer, "importing", error));
+        TRY(writer->state == NULL ? STATUS_OK : transfer_task(writer, "importing", error));
         TRY(commit_batch(writer, true, error));
         FOR_EACH_HEIR(partition, writer)
         {
@@ -304,7 +381,8 @@ enum status changelogs_write(struct import *import, struct producer *producer, s
     for (uint32_t s = 0; s < count; s++) {
         AUTO(changelog_writer_finish)
         struct changelog_writer writer = writer_of(import, s, producer);
-        TRY(writer.state == NULL ? STATUS_OK : write_state(&writer, &random, error));
+        TRY(writer.state == NULL && !writer.is_kept ? STATUS_OK
+                                                    : write_state(&writer, &random, error));
     }
     return STATUS_OK;
 }

@@ -6,25 +6,38 @@
 #include "admin/export/manifest.h"
 #include "admin/reset_moves.h"
 #include "engine/setup/prepare.h"
+#include "leat/outlet.h"
 #include "task/transfer.h"
 
 struct import_options {
     const char *directory;
-    const struct reset_target *sources; /* It is NULL without --sources. */
+    const struct reset_target *sources; /* It is NULL unless --sources has a WHEN. */
     bool rewind;
     uint64_t seed;
     size_t batch_records; /* A test may limit the records of a transaction. 0 is the default. */
+    const struct broker_position *given; /* These are the offsets that --sources names. */
+    size_t given_count;
+    const char *temporary_directory;
 };
 
 /** How a topic that tasks read goes on. */
 struct import_input {
     const struct exported_input *exported; /* It is NULL if the export does not know the topic. */
-    /* sources.c writes the rest, and only for a source. */
-    bool is_moved;          /* --sources has chosen the offset of some partition. */
-    bool *continues;        /* by partition: it goes on at its exported offset */
-    int64_t *offsets;       /* by partition */
-    struct log_note *notes; /* by partition */
-    int64_t repeated_count; /* The job has read so many records from `offsets` on. */
+    /* sources.c writes the rest for a source. topics.c writes `offsets` of a kept repartition. */
+    bool is_found, is_given; /* The search, or the user, has given some partition another offset. */
+    bool is_read_whole;      /* It is a lookup table, and so does not obey WHEN of --sources. */
+    bool is_moved;           /* WHEN has chosen the offset of some partition. */
+    bool *continues;         /* by partition: it goes on after the last exported record */
+    int64_t *offsets;        /* by partition */
+    struct log_note *notes;  /* by partition */
+    int64_t repeated_count;  /* The job has read so many records from `offsets` on. */
+};
+
+/** What becomes of an internal topic. topics.c writes it. */
+struct import_topic {
+    const char *why_kept; /* If it is set, the topic is overwritten in place of being recreated. */
+    int32_t replicas;     /* This and the next are as in struct internal_topic. */
+    const char *settings;
 };
 
 enum import_sink_fate {
@@ -41,6 +54,8 @@ struct import_sink {
     bool is_shared;                /* The exported job has written to the same destination. */
     struct broker_offset *offsets; /* Its group gets these. */
     size_t offset_count;
+    leat_batch *moves; /* These move the positions in its database to a mirror. */
+    size_t move_count;
 };
 
 /** The caller sets the first two fields, and zeroes the others. */
@@ -50,6 +65,8 @@ struct import {
 
     /* import.c writes these. */
     struct manifest manifest;
+    struct consumer *reader;
+    size_t *largest_entries; /* These are sizes in bytes, by exported state. */
     bool same_application, same_broker;
     const struct broker_group_offset *present; /* These are the offsets that the group has now. */
     size_t present_count;
@@ -65,7 +82,8 @@ struct import {
     const char **lost_topics; /* The job has read these, and no topic of the file continues them. */
     size_t lost_count;
 
-    struct import_sink *sinks; /* It is indexed like graph->outlets. */
+    struct import_topic *internal_topics; /* It is indexed like graph->topics. */
+    struct import_sink *sinks;            /* It is indexed like graph->outlets. */
     /* changelogs.c writes this. For each sub-topology whose state is imported, it has the sequence
        of each task's last commit marker, and else NULL. */
     int64_t **sequences;
@@ -76,6 +94,13 @@ static inline const struct exported_state *import_state_of(const struct import *
                                                            const struct graph_sub_topology *sub)
 {
     return sub->stateful ? manifest_find_state(&import->manifest, sub->name) : NULL;
+}
+
+/** Returns the name of a topic without its cluster. */
+static inline const char *import_bare_name(const char *topic)
+{
+    const char *slash = strchr(topic, '/');
+    return slash == NULL ? topic : slash + 1;
 }
 
 /** Returns whether a topic has the name of one of the job's repartitions. */
@@ -93,7 +118,7 @@ static inline int32_t import_count(const struct import *import, uint32_t topic)
     return import->topics.items[topic].partition_count;
 }
 
-/** Returns the offset at which an input goes on. A repartition is created anew. */
+/** Returns the offset at which an input goes on. That is 0 in a new repartition. */
 static inline int64_t import_offset(const struct import *import, uint32_t topic, int32_t partition)
 {
     const struct import_input *input = &import->inputs[topic];

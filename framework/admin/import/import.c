@@ -26,15 +26,28 @@ static enum status read_present_offsets(struct import *import, struct error *err
 
 /* ---- X1: the plan ---- */
 
-static enum status check_files(const struct import *import, struct error *error)
+static enum status measure_entry(void *self, struct bytes key, struct bytes value,
+                                 struct error *error)
+{
+    (void)error;
+    size_t *largest = self;
+    *largest = key.size + value.size > *largest ? key.size + value.size : *largest;
+    return STATUS_OK;
+}
+
+static enum status check_files(struct import *import, struct error *error)
 {
     const struct manifest *manifest = &import->manifest;
     const char *directory = import->options.directory;
     const struct entry_visitor visitor = {"checking"};
+    import->largest_entries = manifest_allocate(&import->manifest, manifest->state_count,
+                                                sizeof *import->largest_entries);
     for (size_t i = 0; i < manifest->state_count; i++) {
+        const struct entry_visitor measurer = {"checking", measure_entry,
+                                               &import->largest_entries[i]};
         for (int32_t p = 0; p < manifest->states[i].task_count; p++) {
             TRY(entry_file_read(&import->admin, directory, &manifest->states[i].tasks[p].file,
-                                visitor, error));
+                                measurer, error));
         }
     }
     for (size_t i = 0; i < manifest->positions_count; i++) {
@@ -42,6 +55,17 @@ static enum status check_files(const struct import *import, struct error *error)
                             error));
     }
     return STATUS_OK;
+}
+
+/* The id is not the import's own, so that a dry run does not fence an import that is under way. */
+static enum status check_transactions(const struct admin *admin, struct error *error)
+{
+    const struct config *config = admin->program->config;
+    AUTO_FREE char *id = memory_format("%s" IMPORT_ID_SUFFIX "-check", config->application);
+    AUTO(producer_close_at) struct producer *producer = NULL;
+    return config->broker.kind == CONFIG_BROKER_KAFKA
+               ? admin_open_producer(admin, id, &producer, error)
+               : STATUS_OK;
 }
 
 enum status import_plan(struct import *import, struct error *error)
@@ -59,9 +83,12 @@ enum status import_plan(struct import *import, struct error *error)
     import->same_broker = broker == manifest->broker;
     import->same_application =
         strcmp(import->admin.program->config->application, manifest->application) == 0;
+    TRY(consumer_open(import->admin.broker, &(struct consumer_options){0}, &import->reader, error));
     TRY(sources_plan(import, error));
     TRY(sinks_plan(import, error));
     TRY(read_present_offsets(import, error));
+    TRY(topics_plan(import, error));
+    TRY(check_transactions(&import->admin, error));
     return offsets_check(import, error);
 }
 
@@ -70,7 +97,7 @@ enum status import_check_rewind(const struct import *import, struct error *error
     return rewind_check(import, error);
 }
 
-/* ---- X3: fences and new topics ---- */
+/* ---- X3: fences ---- */
 
 /* Only its changelog names a worker in its claim. Once that is deleted, nobody could fence the
    worker, and its pending offsets would block the imported job until the transaction's timeout. */
@@ -87,70 +114,6 @@ static enum status fence_old_job(const struct import *import, struct error *erro
     return STATUS_OK;
 }
 
-static enum status ask_deletion(struct broker *broker, const char *topic, struct error *error)
-{
-    enum status status = broker_topic_delete(broker, topic, error);
-    if (status == STATUS_OK) {
-        log_info("topics", "deleted topic=%s", topic);
-    }
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-}
-
-/* Kafka answers before all of its brokers know of a deletion. */
-static enum status check_deletion(const struct admin *admin, const char *topic, struct error *error)
-{
-    int32_t count = 0;
-    TRY(admin_count_partitions(admin, topic, &count, error));
-    return count == 0 ? STATUS_OK
-                      : error_set(error, STATUS_RETRY, ERROR_TOPIC_EXISTS,
-                                  "topic %s was deleted, but is still there; the cluster must not "
-                                  "create topics by itself",
-                                  topic);
-}
-
-static enum status delete_topic(const struct admin *admin, const char *topic, struct error *error)
-{
-    TRY(admin_report(admin, "deleting", topic, 0, 1, error));
-    TRY_PATIENTLY(admin, ask_deletion(admin->broker, topic, error));
-    TRY_PATIENTLY(admin, check_deletion(admin, topic, error));
-    return STATUS_OK;
-}
-
-static enum status create_topics(struct import *import, struct error *error)
-{
-    const struct admin *admin = &import->admin;
-    const struct graph *graph = admin->program->graph;
-    AUTO_FREE struct topic_facts *planned =
-        memory_copy(import->topics.items, graph->topic_count * sizeof *planned);
-    TRY_PATIENTLY(admin, prepare_import(admin->program, admin->broker, import->default_counts,
-                                        &import->topics, error));
-    for (uint32_t t = 0; t < graph->topic_count; t++) {
-        int64_t end_sum = 0;
-        if (!graph_holds_state(&graph->topics[t])) {
-            continue;
-        }
-        TRY(admin_sum_ends(admin, graph->topics[t].name, &end_sum, error));
-        if (end_sum > 0 || import_count(import, t) != planned[t].partition_count) {
-            return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
-                             "another process has created topic %s meanwhile",
-                             graph->topics[t].name);
-        }
-    }
-    return STATUS_OK;
-}
-
-static enum status renew_topics(struct import *import, struct error *error)
-{
-    const struct graph *graph = import->admin.program->graph;
-    for (uint32_t t = 0; t < graph->topic_count; t++) {
-        if (graph_holds_state(&graph->topics[t])) {
-            TRY(delete_topic(&import->admin, graph->topics[t].name, error));
-        }
-    }
-    TRY(create_topics(import, error));
-    return offsets_mark_repartitions(import, error);
-}
-
 /* ---- X3 to X5 ---- */
 
 static enum status write_topics(struct import *import, struct error *error)
@@ -159,7 +122,8 @@ static enum status write_topics(struct import *import, struct error *error)
     AUTO_FREE char *id = memory_format("%s" IMPORT_ID_SUFFIX, admin->program->config->application);
     AUTO(producer_close_at) struct producer *producer = NULL;
     TRY(admin_open_producer(admin, id, &producer, error));
-    TRY(renew_topics(import, error));
+    TRY(topics_renew(import, error));
+    TRY(offsets_mark_repartitions(import, error));
     TRY(changelogs_write(import, producer, error));
     TRY(records_write_repartitions(import, producer, error));
     return resume_positions_import(admin, &import->manifest, import->options.directory, producer,
@@ -216,7 +180,9 @@ void import_finish(struct import *import)
     for (uint32_t i = 0; import->sinks != NULL && i < import->admin.program->graph->outlet_count;
          i++) {
         free(import->sinks[i].offsets);
+        free(import->sinks[i].moves);
     }
+    consumer_close(import->reader);
     prepare_finish(&import->topics);
     manifest_finish(&import->manifest);
 }

@@ -5,11 +5,14 @@
  * docs/internals/protocol.md has the steps, X1 to X5.
  *
  *   job_change.c  matches the file with the export, and chooses the partition counts
+ *   topics.c      proves that the internal topics can be replaced, and replaces them
+ *   places.c      finds exported positions in the topics, and in mirrors of them
  *   sources.c     finds where each source goes on
  *   sinks.c       finds where each database sink goes on
  *   rewind.c      refuses to write results again without the user's consent
  *   offsets.c     commits the marks and the imported offsets
  *   changelogs.c  splits the state, and writes it
+ *   old_changelog.c  reads the keys of a changelog that is overwritten
  */
 #ifndef LEAT_ADMIN_IMPORT_IMPORT_H
 #define LEAT_ADMIN_IMPORT_IMPORT_H

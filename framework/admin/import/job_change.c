@@ -17,13 +17,6 @@
 
 /* ---- Which topic continues which ---- */
 
-/* Returns the name of a topic without its cluster. */
-static const char *bare_name(const char *topic)
-{
-    const char *slash = strchr(topic, '/');
-    return slash == NULL ? topic : slash + 1;
-}
-
 static bool has_reader(const struct exported_input *input, const char *sink)
 {
     return !input->is_internal &&
@@ -43,8 +36,15 @@ static bool is_only_topic(const struct manifest *manifest, const struct exported
     return true;
 }
 
+/* MirrorMaker 2 puts the name of the origin and a dot before that of a topic. */
+static bool is_mirror_name(const char *mirror, const char *topic)
+{
+    const char *dot = strchr(import_bare_name(mirror), '.');
+    return dot != NULL && strcmp(dot + 1, import_bare_name(topic)) == 0;
+}
+
 /* Returns how surely a topic is the exported one, from 0 to 4. A source that keeps its name may
- * have    a copy under another name, which only the fingerprints can confirm. */
+ * have a copy under another name, which only the fingerprints can confirm. */
 static int likeness(const struct import *import, const struct graph_topic *topic,
                     const struct exported_input *input)
 {
@@ -57,8 +57,12 @@ static int likeness(const struct import *import, const struct graph_topic *topic
     if (graph_find_input(graph, input->topic) != GRAPH_NONE) {
         return 0;
     }
-    if (strcmp(bare_name(input->topic), bare_name(topic->name)) == 0) {
+    if (strcmp(import_bare_name(input->topic), import_bare_name(topic->name)) == 0) {
         return same_node ? 3 : 2;
+    }
+    if (same_node &&
+        (is_mirror_name(topic->name, input->topic) || is_mirror_name(input->topic, topic->name))) {
+        return 1;
     }
     return same_node && config_source_is_single(&graph->config->sources[node->config_index]) &&
            is_only_topic(&import->manifest, input);
@@ -169,8 +173,9 @@ static enum status check_same_job(const struct import *import, struct error *err
                            (topic->role == TOPIC_SOURCE || topic->role == TOPIC_OUTSIDE);
              i++) {
             const struct exported_input *input = &manifest->inputs[i];
-            shares_source |= strcmp(bare_name(input->topic), bare_name(topic->name)) == 0 ||
-                             strcmp(input->node, graph->nodes[topic->node].name) == 0;
+            shares_source |=
+                strcmp(import_bare_name(input->topic), import_bare_name(topic->name)) == 0 ||
+                strcmp(input->node, graph->nodes[topic->node].name) == 0;
         }
     }
     for (uint32_t n = 0; n < graph->node_count; n++) {

@@ -7,23 +7,17 @@
 #include "admin/import/parts.h"
 
 #include "engine/change/groupings.h"
+#include "engine/change/later_import.h"
 #include "engine/setup/partitioners.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 /* The entries that describe the file, the task's state or the log, and not event time. */
-static const char untimed_entries[] = {METADATA_DONE,
-                                       METADATA_CHOSEN,
-                                       METADATA_EXPORT,
-                                       METADATA_SHAPE,
-                                       METADATA_TASK,
-                                       METADATA_STATE,
-                                       METADATA_GROUPING,
-                                       METADATA_REMOVED,
-                                       METADATA_DELETIONS,
-                                       METADATA_AWAITED,
-                                       0};
+static const char untimed_entries[] = {METADATA_DONE,     METADATA_CHOSEN,  METADATA_EXPORT,
+                                       METADATA_SHAPE,    METADATA_TASK,    METADATA_STATE,
+                                       METADATA_GROUPING, METADATA_REMOVED, METADATA_DELETIONS,
+                                       METADATA_AWAITED,  METADATA_CLAIMED, 0};
 
 struct offset_list {
     struct broker_offset *items;
@@ -69,7 +63,7 @@ static int64_t exported_version(const struct manifest *manifest)
 }
 
 /* The version is above all that a process can know from before the import, so that such a process
-   notices the import (task_shape.c). It has chosen at most one more than the group has. */
+   notices the import (later_import.h). It has chosen at most one more than the group has. */
 static struct job_shape next_shape(const struct import *import)
 {
     int64_t version = larger(exported_version(&import->manifest), 1);
@@ -79,7 +73,8 @@ static struct job_shape next_shape(const struct import *import)
                       import->admin.program->config->application);
         version = larger(version, metadata.shape.version + 1);
     }
-    return (struct job_shape){shape_hash(import->admin.program->graph), version + 1};
+    return (struct job_shape){shape_hash(import->admin.program->graph),
+                              (version / IMPORT_VERSION_STEP + 1) * IMPORT_VERSION_STEP};
 }
 
 /* ---- Topics that the file does not read ---- */
@@ -168,6 +163,13 @@ enum status offsets_mark(struct import *import, struct error *error)
         }
     }
     add_marks(import, TOPIC_SOURCE, &list);
+    for (size_t i = 0; i < list.count; i++) {
+        struct broker_offset *offset = &list.items[i];
+        if (offset->partition == 0 &&
+            graph_find_input(import->admin.program->graph, offset->topic) == 0) {
+            topics_note_settings(import, offset->metadata);
+        }
+    }
     return commit(import, &list, error);
 }
 
@@ -290,8 +292,8 @@ static bool write_times(const struct import *import, uint32_t index, int64_t seq
     return fits;
 }
 
-/* A task whose state is not imported gets no sequence. It begins empty at these offsets, as one
- * does    that a changed file has given its first stateful node. */
+/* A task whose changelog is empty gets no sequence. It begins empty at these offsets, as one
+ * does that a changed file has given its first stateful node. */
 static enum status add_input(const struct import *import, uint32_t index, struct job_shape shape,
                              struct offset_list *list, struct error *error)
 {
@@ -304,9 +306,9 @@ static enum status add_input(const struct import *import, uint32_t index, struct
     for (int32_t p = 0; p < import_count(import, index); p++) {
         struct broker_offset *offset =
             add_offset(list, topic->name, p, import_offset(import, index, p));
-        int64_t sequence = state == NULL       ? METADATA_NO_SEQUENCE
-                           : sequences == NULL ? INT64_MAX
-                                               : sequences[p];
+        int64_t sequence = sequences != NULL ? sequences[p]
+                           : state == NULL   ? METADATA_NO_SEQUENCE
+                                             : INT64_MAX;
         if (!write_times(import, index, sequence, offset) ||
             !metadata_add(offset->metadata, METADATA_EXPORT, import->manifest.checksum, 1) ||
             !metadata_add(offset->metadata, METADATA_SHAPE, shape.hash, shape.version)) {
@@ -318,6 +320,9 @@ static enum status add_input(const struct import *import, uint32_t index, struct
         }
         if (state != NULL) {
             add_node_entries(import, state, p, offset->metadata);
+        }
+        if (topic->role == TOPIC_SOURCE && graph_feeds_state(graph, topic->sub_topology)) {
+            (void)metadata_add(offset->metadata, METADATA_CLAIMED, 0, 1);
         }
         partitioners_note(topic, offset->metadata);
         if (topic->role == TOPIC_SOURCE &&

@@ -23,18 +23,15 @@ const struct exported_input *job_change_match_source(const struct import *import
 /* ---- sources.c ---- */
 
 enum status sources_plan(struct import *import, struct error *error);
-/** How a topic compares with an exported one. The arrays are by exported partition. */
-struct comparison {
-    bool *matches;          /* The partition can be read on from its exported offset. */
-    struct log_note *notes; /* These are for the topic's own log. */
-    struct buffer why;      /* It is empty if all match, and else a predicate about the topic. */
-};
 
-/** `comparison` begins as {0}, and is to be finished in any case. */
-enum status sources_compare(const struct import *import, const char *topic,
-                            const struct exported_input *exported, struct comparison *comparison,
-                            struct error *error);
-void comparison_finish(struct comparison *comparison);
+/* ---- topics.c ---- */
+
+/** Chooses for each internal topic whether it is recreated or kept, and fails if neither works. */
+enum status topics_plan(struct import *import, struct error *error);
+/** Adds the settings of the topics to a mark, since a kill may follow their deletion. */
+void topics_note_settings(const struct import *import, char mark[BROKER_METADATA_SIZE]);
+/** X3: recreates the topics, and notes where the kept repartitions end. It can be repeated. */
+enum status topics_renew(struct import *import, struct error *error);
 
 /* ---- sinks.c ---- */
 
@@ -68,7 +65,7 @@ enum status offsets_commit(struct import *import, struct error *error);
 
 /** Splits the state of each sub-topology that gets more partitions, and drops the result. */
 enum status changelogs_try_split(struct import *import, struct error *error);
-/** X4: writes the state to the new changelogs. */
+/** X4: writes the state to the changelogs. */
 enum status changelogs_write(struct import *import, struct producer *producer, struct error *error);
 
 #endif

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Finds where each source goes on after an import. That is at its exported offsets, if the topic
- * still has them, and the same records before them. The topic may be a copy on another broker.
+ * Chooses where each source goes on after an import: at the places of its exported offsets
+ * (places.h), or where --sources says.
  */
 #include "admin/import/parts.h"
 
+#include "admin/import/places.h"
 #include "admin/source_use.h"
+#include "base/log.h"
 #include "broker/log_check.h"
 #include "policy/start.h"
 #include "topology/patterns.h"
@@ -13,116 +15,10 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-/* The start and the end of each partition of a topic. */
-struct ranges {
-    int32_t count;
-    int64_t *starts, *ends;
-};
-
-static void ranges_finish(struct ranges *ranges)
-{
-    free(ranges->starts);
-    free(ranges->ends);
-}
-
-static enum status ask_ranges(const struct admin *admin, const char *topic, struct ranges *ranges,
-                              struct error *error)
-{
-    TRY(admin_count_partitions(admin, topic, &ranges->count, error));
-    size_t count = (size_t)ranges->count;
-    AUTO_FREE struct broker_partition *partitions =
-        memory_allocate((count + 1) * sizeof *partitions);
-    ranges->starts = memory_allocate((count + 1) * sizeof *ranges->starts);
-    ranges->ends = memory_allocate((count + 1) * sizeof *ranges->ends);
-    for (int32_t p = 0; p < ranges->count; p++) {
-        partitions[p] = (struct broker_partition){topic, p};
-    }
-    TRY_PATIENTLY(admin, broker_log_ranges(admin->broker, partitions, count, ranges->starts,
-                                           ranges->ends, error));
-    return STATUS_OK;
-}
-
-/* ---- Comparing ---- */
-
-void comparison_finish(struct comparison *comparison)
-{
-    free(comparison->matches);
-    free(comparison->notes);
-    buffer_finish(&comparison->why);
-}
-
-/* Returns whether the partition has its exported offset. `why` gets the first reason. */
-static bool compare_range(const struct ranges *ranges, int32_t partition, int64_t offset,
-                          struct buffer *why)
-{
-    bool exists = partition < ranges->count;
-    if (exists ? offset < 0 ||
-                     (offset >= ranges->starts[partition] && offset <= ranges->ends[partition])
-               : offset <= 0) {
-        return true;
-    }
-    if (why->size == 0 && !exists) {
-        buffer_format(why, "has no partition %" PRId32, partition);
-    } else if (why->size == 0) {
-        buffer_format(why,
-                      "lacks the exported offset %" PRId64 " of partition %" PRId32
-                      ", which reaches from %" PRId64 " to %" PRId64,
-                      offset, partition, ranges->starts[partition], ranges->ends[partition]);
-    }
-    return false;
-}
-
-/* A note of another cluster would be ignored, so it loses the cluster's id. It keeps that of the
-   topic, by which a copy is refused unless it has the record of the fingerprint. */
-enum status sources_compare(const struct import *import, const char *topic,
-                            const struct exported_input *exported, struct comparison *comparison,
-                            struct error *error)
-{
-    const struct admin *admin = &import->admin;
-    size_t all = (size_t)exported->partition_count;
-    AUTO(ranges_finish) struct ranges ranges = {0};
-    AUTO_FREE struct log_probe *probes = memory_allocate(all * sizeof *probes);
-    size_t count = 0;
-    comparison->matches = memory_allocate(all * sizeof *comparison->matches);
-    comparison->notes = memory_allocate(all * sizeof *comparison->notes);
-    TRY(ask_ranges(admin, topic, &ranges, error));
-    for (int32_t p = 0; p < exported->partition_count; p++) {
-        int64_t offset = exported->offsets[p].offset;
-        comparison->matches[p] = compare_range(&ranges, p, offset, &comparison->why);
-        if (comparison->matches[p] && offset > 0) {
-            comparison->notes[p] = exported->offsets[p].note;
-            comparison->notes[p].identity.cluster = 0;
-            probes[count++] =
-                (struct log_probe){topic, p, offset, &comparison->notes[p], .awaited = true};
-        }
-    }
-    struct log_check *check = log_check_create(admin->broker, admin->clock, ADMIN_PATIENCE_MS);
-    log_check_compare(check, probes, count);
-    log_check_destroy(check);
-    for (const struct log_probe *probe = probes; probe < probes + count; probe++) {
-        if (probe->verdict != LOG_CHANGED && probe->note->overdue) {
-            return error_set(error, STATUS_FATAL, ERROR_TIMED_OUT,
-                             "topic %s partition %" PRId32
-                             " cannot be compared with the export now; try again",
-                             topic, probe->partition);
-        }
-        comparison->matches[probe->partition] = probe->verdict != LOG_CHANGED;
-        if (probe->verdict == LOG_CHANGED && comparison->why.size == 0) {
-            buffer_format(&comparison->why,
-                          "has other records than the exported job has read: partition %" PRId32
-                          " %s",
-                          probe->partition, probe->proof);
-        }
-    }
-    return STATUS_OK;
-}
-
-/* ---- Choosing ---- */
-
 /* Applies --sources as `topology reset` applies --to, or without that option `start`. */
 static enum status choose_offset(const struct import *import, const struct graph_topic *topic,
-                                 const struct ranges *ranges, int32_t partition, int64_t *offset,
-                                 struct error *error)
+                                 const struct partition_place *place, int32_t partition,
+                                 int64_t *offset, struct error *error)
 {
     const struct admin *admin = &import->admin;
     const struct program *program = admin->program;
@@ -131,11 +27,10 @@ static enum status choose_offset(const struct import *import, const struct graph
         const struct partition_reader reader = {
             topic->name, partition,
             &program->config->sources[program->graph->nodes[topic->node].config_index]};
-        return start_in_range(&reader, ranges->starts[partition], ranges->ends[partition], offset,
-                              error);
+        return start_in_range(&reader, place->start, place->end, offset, error);
     }
-    if (to->beginning || source_use_find(program, topic->node).only_tables) {
-        *offset = ranges->starts[partition];
+    if (to->beginning || import->inputs[topic - program->graph->topics].is_read_whole) {
+        *offset = place->start;
     } else if (to->end) {
         const struct broker_partition asked = {topic->name, partition};
         TRY_PATIENTLY(admin, broker_stable_ends(admin->broker, &asked, 1, offset, error));
@@ -158,61 +53,138 @@ static void take_fingerprints(const struct admin *admin, const char *topic,
     log_check_destroy(check);
 }
 
-/* A partition that the export does not know has only records that came after it. One that matches
-   never goes back before its exported offset, since the state has those records. */
+static bool is_all_given(const struct import *import, uint32_t index)
+{
+    for (int32_t p = 0; p < import_count(import, index); p++) {
+        if (places_given(import, import->admin.program->graph->topics[index].name, p) < 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Returns whether the topic is proved to continue the export. A partition without a last record
+   then has only records that came later. */
+static bool is_continued(const struct places *places)
+{
+    bool is_proved = false;
+    for (int32_t p = 0; p < places->count; p++) {
+        is_proved |= places->items[p].kind == PLACE_PROVED;
+    }
+    return is_proved && places->why.size == 0;
+}
+
+/* A job that was killed before its first commit has not applied `start` yet. */
+static bool was_read(const struct exported_input *exported)
+{
+    for (int32_t p = 0; exported != NULL && p < exported->partition_count; p++) {
+        if (exported->offsets[p].offset != BROKER_NO_OFFSET) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A proved partition never goes back, since the state has those records. */
 static enum status plan_partition(struct import *import, uint32_t index,
-                                  const struct ranges *ranges, const struct comparison *comparison,
-                                  int32_t partition, struct error *error)
+                                  const struct places *places, int32_t partition,
+                                  struct error *error)
 {
     const struct graph_topic *topic = &import->admin.program->graph->topics[index];
+    const struct partition_place *place = &places->items[partition];
     struct import_input *input = &import->inputs[index];
     const struct exported_input *exported = input->exported;
-    ensure(exported == NULL || comparison->matches != NULL);
-    bool matches =
-        exported != NULL && partition < exported->partition_count && comparison->matches[partition];
-    int64_t old = matches ? exported->offsets[partition].offset : BROKER_NO_OFFSET;
-    int64_t offset = ranges->starts[partition];
-    if (exported == NULL || input->is_moved) {
-        TRY(choose_offset(import, topic, ranges, partition, &offset, error));
+    int64_t old = exported != NULL && partition < exported->partition_count
+                      ? exported->offsets[partition].offset
+                      : BROKER_NO_OFFSET;
+    int64_t least = place->kind == PLACE_PROVED ? place->offset : place->start;
+    int64_t given = places_given(import, topic->name, partition);
+    bool obeys = import->options.sources != NULL &&
+                 (place->kind == PLACE_PROVED ? places->is_other : !is_continued(places));
+    int64_t offset = place->offset;
+    if (given >= 0 && (given < least || given > place->end)) {
+        return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+                         "--sources %s:%" PRId32 "=%" PRId64 ": expected an offset from %" PRId64
+                         " to %" PRId64 "%s",
+                         topic->name, partition, given, least, place->end,
+                         least > place->start ? ", since the state has the records before" : "");
     }
-    input->offsets[partition] = larger(offset, old);
-    input->continues[partition] = input->offsets[partition] == old && (old > 0 || !input->is_moved);
-    if (matches && input->continues[partition]) {
-        input->notes[partition] = comparison->notes[partition];
+    if (given >= 0) {
+        offset = given;
+        input->is_given = true;
+        input->continues[partition] = old >= 0;
+    } else if (!was_read(exported) || obeys) {
+        TRY(choose_offset(import, topic, place, partition, &offset, error));
+        offset = larger(offset, least);
+        input->is_moved = exported != NULL && obeys;
+        input->continues[partition] = place->kind == PLACE_PROVED && offset == least && old > 0;
+    } else {
+        input->is_found |= old >= 0 && offset != old;
+        input->continues[partition] = old >= 0;
+    }
+    input->offsets[partition] = offset;
+    if (place->kind == PLACE_PROVED && offset == place->offset) {
+        input->notes[partition] = place->note;
     }
     return STATUS_OK;
 }
 
-static enum status plan_source(struct import *import, uint32_t index, struct error *error)
+/* Returns whether some partition has neither a place nor an offset from the user. */
+static bool lacks_place(const struct import *import, uint32_t index, const struct places *places)
+{
+    const char *topic = import->admin.program->graph->topics[index].name;
+    if (places->why.size == 0 || import->options.sources != NULL) {
+        return false;
+    }
+    bool has_given = false;
+    for (int32_t p = 0; p < places->count; p++) {
+        bool is_given = places_given(import, topic, p) >= 0;
+        has_given |= is_given;
+        if (!is_given && places->items[p].kind >= PLACE_DOUBTFUL) {
+            return true;
+        }
+    }
+    return !has_given;
+}
+
+/* `found` gets the places that a search has given, as --sources takes them. */
+static enum status plan_source(struct import *import, uint32_t index, struct buffer *found,
+                               struct error *error)
 {
     const struct graph *graph = import->admin.program->graph;
     const struct graph_topic *topic = &graph->topics[index];
+    const struct source_use use = source_use_find(import->admin.program, topic->node);
     struct import_input *input = &import->inputs[index];
-    AUTO(ranges_finish) struct ranges ranges = {0};
-    AUTO(comparison_finish) struct comparison comparison = {0};
-    TRY(ask_ranges(&import->admin, topic->name, &ranges, error));
-    if (ranges.count != import_count(import, index)) {
+    AUTO(places_finish) struct places places = {0};
+    TRY(places_find(&places, import, topic->name, input->exported, error));
+    if (places.count != import_count(import, index)) {
         return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
                          "topic %s has just changed; try again", topic->name);
     }
-    size_t count = (size_t)ranges.count;
+    for (int32_t p = 0; p < places.count; p++) {
+        if (places.items[p].kind == PLACE_PROVED && input->exported != NULL &&
+            places.items[p].offset != input->exported->offsets[p].offset) {
+            buffer_format(found, "%s%s:%" PRId32 "=%" PRId64, found->size == 0 ? "" : ",",
+                          topic->name, p, places.items[p].offset);
+        }
+    }
+    if (lacks_place(import, index, &places)) {
+        return error_set(error, STATUS_FATAL, ERROR_OFFSET_LOST,
+                         "source \"%s\": topic %s %s; say with --sources where it begins: "
+                         "beginning, end, a time, or TOPIC:PARTITION=OFFSET for each partition",
+                         graph->nodes[topic->node].name, topic->name, buffer_text(&places.why));
+    }
+    size_t count = (size_t)places.count;
     input->offsets = manifest_allocate(&import->manifest, count, sizeof *input->offsets);
     input->continues = manifest_allocate(&import->manifest, count, sizeof *input->continues);
     input->notes = manifest_allocate(&import->manifest, count, sizeof *input->notes);
-    TRY(input->exported == NULL
-            ? STATUS_OK
-            : sources_compare(import, topic->name, input->exported, &comparison, error));
-    input->is_moved = comparison.why.size > 0;
-    if (input->is_moved && import->options.sources == NULL) {
-        return error_set(error, STATUS_FATAL, ERROR_OFFSET_LOST,
-                         "source \"%s\": topic %s %s; say with --sources where it begins: "
-                         "beginning, end, or a time",
-                         graph->nodes[topic->node].name, topic->name, buffer_text(&comparison.why));
+    /* Any other table would count its records twice, unless they are new to the job. */
+    input->is_read_whole =
+        use.only_lookups || (use.only_tables && input->exported == NULL && import->lost_count == 0);
+    for (int32_t p = 0; p < places.count; p++) {
+        TRY(plan_partition(import, index, &places, p, error));
     }
-    for (int32_t p = 0; p < ranges.count; p++) {
-        TRY(plan_partition(import, index, &ranges, &comparison, p, error));
-    }
-    take_fingerprints(&import->admin, topic->name, input, ranges.count);
+    take_fingerprints(&import->admin, topic->name, input, places.count);
     return STATUS_OK;
 }
 
@@ -231,7 +203,7 @@ static enum status check_lost_topics(const struct import *import, struct error *
                 ? &graph->config->sources[graph->nodes[topic->node].config_index]
                 : NULL;
         for (size_t i = 0; source != NULL && i < import->lost_count; i++) {
-            if (import->inputs[t].exported != NULL &&
+            if ((import->inputs[t].exported != NULL || is_all_given(import, t)) &&
                 !patterns_source_reads(graph->config, source, import->lost_topics[i])) {
                 continue;
             }
@@ -246,12 +218,43 @@ static enum status check_lost_topics(const struct import *import, struct error *
     return STATUS_OK;
 }
 
+static enum status check_given(const struct import *import, const struct broker_position *given,
+                               struct error *error)
+{
+    const struct graph *graph = import->admin.program->graph;
+    for (uint32_t t = 0; t < graph->topic_count; t++) {
+        const struct graph_topic *topic = &graph->topics[t];
+        if ((topic->role == TOPIC_SOURCE || topic->role == TOPIC_OUTSIDE) &&
+            strcmp(topic->name, given->topic) == 0 && given->partition < import_count(import, t)) {
+            return STATUS_OK;
+        }
+    }
+    return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+                     "--sources: no source of the file reads topic %s partition %" PRId32,
+                     given->topic, given->partition);
+}
+
+/* --sources ends the search, so a refusal comes with all places that were found. */
 enum status sources_plan(struct import *import, struct error *error)
 {
     const struct graph *graph = import->admin.program->graph;
+    AUTO(buffer_finish) struct buffer found = {0};
+    struct error refusal = {0};
+    for (size_t i = 0; i < import->options.given_count; i++) {
+        TRY(check_given(import, &import->options.given[i], error));
+    }
     TRY(check_lost_topics(import, error));
     for (uint32_t t = 0; t < graph->topic_count; t++) {
-        TRY(graph->topics[t].role == TOPIC_SOURCE ? plan_source(import, t, error) : STATUS_OK);
+        if (graph->topics[t].role == TOPIC_SOURCE &&
+            plan_source(import, t, &found, error) != STATUS_OK) {
+            TRY(error->code == ERROR_OFFSET_LOST ? STATUS_OK : error->status);
+            refusal = refusal.status == STATUS_OK ? *error : refusal;
+        }
     }
-    return STATUS_OK;
+    if (refusal.status != STATUS_OK && found.size > 0) {
+        log_warn("import", "other partitions have a proved place, so add these to the list: %s",
+                 buffer_text(&found));
+    }
+    *error = refusal;
+    return refusal.status;
 }

@@ -30,6 +30,24 @@ static enum status joined_topic_create(struct broker *broker, const char *name, 
                                error);
 }
 
+static enum status joined_check_creation(struct broker *broker,
+                                         const struct broker_new_topic *topic, struct error *error)
+{
+    return broker_check_creation(home_of(broker), topic, error);
+}
+
+static enum status joined_check_deletion(struct broker *broker, const char *name,
+                                         struct error *error)
+{
+    return broker_check_deletion(home_of(broker), name, error);
+}
+
+static enum status joined_topic_settings(struct broker *broker, const char *name,
+                                         struct broker_setting_visitor visitor, struct error *error)
+{
+    return broker_topic_settings(home_of(broker), name, visitor, error);
+}
+
 static enum status joined_topic_delete(struct broker *broker, const char *name, struct error *error)
 {
     return broker_topic_delete(home_of(broker), name, error);
@@ -274,6 +292,9 @@ static const struct broker_ops joined_ops = {
     .topic_list = joined_topic_list,
     .topic_create = joined_topic_create,
     .topic_delete = joined_topic_delete,
+    .check_creation = joined_check_creation,
+    .check_deletion = joined_check_deletion,
+    .topic_settings = joined_topic_settings,
     .delete_records = joined_delete_records,
     .purge = joined_purge,
     .check_cluster = joined_check_cluster,

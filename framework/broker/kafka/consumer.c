@@ -8,6 +8,7 @@
  *  - `records` counts what was delivered and not released: a handle is not destroyed under them.
  */
 #include "broker/kafka/consumer.h"
+#include "base/bounds.h"
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/log.h"
@@ -110,18 +111,21 @@ prefetch_later_records(const rd_kafka_message_t *from)
 }
 
 /* A topic can be replaced before librdkafka asks for metadata, so a silence of all its partitions
-   counts as an interruption too. It is counted when it ends, which costs an idle job nothing. */
+   counts as an interruption too. It is counted when it ends, which costs an idle job nothing.
+   Records may have waited in the queue during a slow commit, so a short silence is known only up
+   to the last poll that found none. */
 static void leave_end(struct kafka_consumer *consumer, struct kafka_slot *slot)
 {
-    enum { SILENCE_MS = 1000 };
+    enum { SILENCE_MS = 1000, LONGEST_WAIT_MS = 10000 };
     if (!slot->at_end || slot->restore) {
         return;
     }
     int64_t now_ms = clock_monotonic_ms(clock_system());
-    bool silent = now_ms - slot->ended_ms >= SILENCE_MS;
+    int64_t known_ms = larger(consumer->drained_ms, now_ms - LONGEST_WAIT_MS);
+    bool silent = known_ms - slot->ended_ms >= SILENCE_MS;
     for (size_t i = 0; silent && i < consumer->slots.count; i++) {
         const struct kafka_slot *other = &consumer->slots.items[i];
-        silent = other->topic != slot->topic || now_ms - other->ended_ms >= SILENCE_MS;
+        silent = other->topic != slot->topic || known_ms - other->ended_ms >= SILENCE_MS;
     }
     consumer->base.interruptions += silent;
     slot->at_end = false;
@@ -393,6 +397,7 @@ static enum status kafka_poll(struct consumer *base, int64_t timeout_ms,
         rd_kafka_message_t *from = next_message(consumer, rk, kafka_timeout(rest));
         adapt_fetch_wait(consumer, from != NULL);
         if (from == NULL) {
+            consumer->drained_ms = clock_monotonic_ms(clock_system());
             const struct kafka_handle *handle = rd_kafka_opaque(rk);
             return report_rebalance(consumer, event) ? STATUS_OK
                                                      : kafka_login_check(handle->login, error);

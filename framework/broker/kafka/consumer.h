@@ -35,6 +35,7 @@ struct kafka_consumer {
     char *member_file;            /* or NULL */
     size_t records;
     int64_t cut_warned_ms;  /* when a header name that is cut was last logged; 0: never */
+    int64_t drained_ms;     /* when a poll last found the queue empty (monotonic) */
     unsigned interruptions; /* The count of the fetching handle when it was last passed on. */
     size_t paused_count;    /* of the slots */
     struct broker_partition *partitions; /* of the last assignment */

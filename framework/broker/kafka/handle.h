@@ -192,6 +192,10 @@ enum status kafka_topic_list(struct broker *, char ***, size_t *, struct error *
 enum status kafka_topic_create(struct broker *, const char *, int32_t, int32_t,
                                const struct broker_property *, size_t, struct error *);
 enum status kafka_check_cluster(struct broker *, struct error *);
+enum status kafka_check_creation(struct broker *, const struct broker_new_topic *, struct error *);
+enum status kafka_check_deletion(struct broker *, const char *, struct error *);
+enum status kafka_topic_settings(struct broker *, const char *, struct broker_setting_visitor,
+                                 struct error *);
 enum status kafka_topic_delete(struct broker *, const char *, struct error *);
 enum status kafka_log_ends(struct broker *, const struct broker_partition *, size_t, int64_t *,
                            struct error *);

@@ -5,6 +5,7 @@
  */
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/random.h"
 #include "broker/kafka/error.h"
 #include "broker/kafka/handle.h"
 #include "broker/kafka/request.h"
@@ -86,8 +87,10 @@ static int64_t entry_integer(const char *text, int64_t otherwise)
     return sscanf(text, "%" SCNd64, &value) == 1 ? value : otherwise;
 }
 
-static void read_entry(void *opaque, const char *name, const char *value)
+static void read_entry(void *opaque, const rd_kafka_ConfigEntry_t *entry)
 {
+    const char *name = rd_kafka_ConfigEntry_name(entry);
+    const char *value = rd_kafka_ConfigEntry_value(entry);
     struct kafka_topic_settings *settings = opaque;
     struct broker_topic *topic = &settings->topic;
     if (strcmp(name, "cleanup.policy") == 0) {
@@ -123,7 +126,7 @@ static void read_entry(void *opaque, const char *name, const char *value)
    that is named may be dead, so it gets less time. */
 static enum status describe(struct broker_kafka *broker, rd_kafka_ResourceType_t type,
                             const char *name, int32_t node,
-                            void (*take)(void *opaque, const char *name, const char *value),
+                            void (*take)(void *opaque, const rd_kafka_ConfigEntry_t *entry),
                             void *opaque, struct error *error)
 {
     AUTO(kafka_request_finish)
@@ -143,9 +146,8 @@ static enum status describe(struct broker_kafka *broker, rd_kafka_ResourceType_t
     ensure(count == 1);
     const rd_kafka_ConfigEntry_t **entries = rd_kafka_ConfigResource_configs(answer, &count);
     for (size_t i = 0; i < count; i++) {
-        const char *value = rd_kafka_ConfigEntry_value(entries[i]);
-        if (value != NULL) {
-            take(opaque, rd_kafka_ConfigEntry_name(entries[i]), value);
+        if (rd_kafka_ConfigEntry_value(entries[i]) != NULL) {
+            take(opaque, entries[i]);
         }
     }
     return kafka_status(error, rd_kafka_ConfigResource_error(answer),
@@ -230,6 +232,23 @@ enum status kafka_topic_get(struct broker *base, const char *name, struct broker
     return STATUS_OK;
 }
 
+static void visit_override(void *opaque, const rd_kafka_ConfigEntry_t *entry)
+{
+    const struct broker_setting_visitor *visitor = opaque;
+    if (rd_kafka_ConfigEntry_source(entry) == RD_KAFKA_CONFIG_SOURCE_DYNAMIC_TOPIC_CONFIG &&
+        !rd_kafka_ConfigEntry_is_read_only(entry)) {
+        visitor->visit(visitor->self, rd_kafka_ConfigEntry_name(entry),
+                       rd_kafka_ConfigEntry_value(entry));
+    }
+}
+
+enum status kafka_topic_settings(struct broker *base, const char *name,
+                                 struct broker_setting_visitor visitor, struct error *error)
+{
+    return describe(kafka_of(base), RD_KAFKA_RESOURCE_TOPIC, name, ANY_NODE, visit_override,
+                    &visitor, error);
+}
+
 static int compare_names(const void *a, const void *b)
 {
     return strcmp(*(char *const *)a, *(char *const *)b);
@@ -278,11 +297,11 @@ struct wanted_setting {
     int64_t value;
 };
 
-static void read_wanted(void *opaque, const char *name, const char *value)
+static void read_wanted(void *opaque, const rd_kafka_ConfigEntry_t *entry)
 {
     struct wanted_setting *wanted = opaque;
-    if (strcmp(name, wanted->name) == 0) {
-        wanted->value = entry_integer(value, 0);
+    if (strcmp(rd_kafka_ConfigEntry_name(entry), wanted->name) == 0) {
+        wanted->value = entry_integer(rd_kafka_ConfigEntry_value(entry), 0);
     }
 }
 
@@ -360,24 +379,26 @@ enum status kafka_check_cluster(struct broker *base, struct error *error)
 
 /* ---- Creating and deleting topics ---- */
 
-static enum status create_once(struct broker_kafka *broker, const char *name, int32_t partitions,
-                               int32_t replication, const struct broker_property *properties,
-                               size_t count, struct error *error)
+static enum status create_once(struct broker_kafka *broker, const struct broker_new_topic *wanted,
+                               bool only_validates, struct error *error)
 {
+    const char *name = wanted->name;
     char words[256];
     rd_kafka_NewTopic_t *topic =
-        rd_kafka_NewTopic_new(name, partitions, replication, words, sizeof words);
+        rd_kafka_NewTopic_new(name, wanted->partitions, wanted->replication, words, sizeof words);
     if (topic == NULL) {
         return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG, "topic %s: %s", name, words);
     }
-    for (size_t i = 0; i < count; i++) {
-        rd_kafka_resp_err_t code =
-            rd_kafka_NewTopic_set_config(topic, properties[i].name, properties[i].value);
+    for (size_t i = 0; i < wanted->property_count; i++) {
+        rd_kafka_resp_err_t code = rd_kafka_NewTopic_set_config(topic, wanted->properties[i].name,
+                                                                wanted->properties[i].value);
         ensure(code == RD_KAFKA_RESP_ERR_NO_ERROR);
     }
     AUTO(kafka_request_finish)
     struct kafka_request request =
         kafka_request_begin(broker, RD_KAFKA_ADMIN_OP_CREATETOPICS, KAFKA_REQUEST_MS);
+    ensure(rd_kafka_AdminOptions_set_validate_only(request.options, only_validates, words,
+                                                   sizeof words) == RD_KAFKA_RESP_ERR_NO_ERROR);
     rd_kafka_CreateTopics(broker->probe.rk, &topic, 1, request.options, request.queue);
     rd_kafka_NewTopic_destroy(topic);
     TRY(kafka_request_wait(&request, name, error));
@@ -387,7 +408,7 @@ static enum status create_once(struct broker_kafka *broker, const char *name, in
     ensure(answered == 1);
     rd_kafka_resp_err_t code = rd_kafka_topic_result_error(results[0]);
     if (code == RD_KAFKA_RESP_ERR_INVALID_REPLICATION_FACTOR &&
-        has_brokers_for(broker, replication)) {
+        has_brokers_for(broker, wanted->replication)) {
         code = RD_KAFKA_RESP_ERR_BROKER_NOT_AVAILABLE;
     }
     return kafka_status(error, code, rd_kafka_topic_result_error_string(results[0]), "%s", name);
@@ -457,7 +478,8 @@ enum status kafka_topic_create(struct broker *base, const char *name, int32_t pa
                                size_t count, struct error *error)
 {
     ensure(count == 0 || properties != NULL);
-    TRY(create_once(kafka_of(base), name, partitions, replication, properties, count, error));
+    const struct broker_new_topic wanted = {name, partitions, replication, properties, count};
+    TRY(create_once(kafka_of(base), &wanted, false, error));
     return wait_leaders(kafka_of(base), name, partitions, error);
 }
 
@@ -479,4 +501,45 @@ enum status kafka_topic_delete(struct broker *base, const char *name, struct err
                ? STATUS_NOT_FOUND
                : kafka_status(error, code, rd_kafka_topic_result_error_string(results[0]), "%s",
                               name);
+}
+
+/* ---- Asking without a change ---- */
+
+/* Returns a name that no topic has, and to which the prefixed ACLs of this topic apply. */
+static char *unused_name(const char *name)
+{
+    return memory_format("%.230s-%016" PRIx64, name, random_system_seed());
+}
+
+/* For an existing topic, CreateTopics checks only the right, and neither settings nor policies. */
+enum status kafka_check_creation(struct broker *base, const struct broker_new_topic *topic,
+                                 struct error *error)
+{
+    enum status status = create_once(kafka_of(base), topic, true, error);
+    if (status == STATUS_OK || error->code != ERROR_TOPIC_EXISTS) {
+        return status;
+    }
+    AUTO_FREE char *name = unused_name(topic->name);
+    struct broker_new_topic other = *topic;
+    other.name = name;
+    return create_once(kafka_of(base), &other, true, error);
+}
+
+/* DeleteTopics has no dry run. But DeleteRecords needs the same right, and deletes nothing before
+   offset 0. And with delete.topic.enable=false, even a topic that does not exist is refused. */
+enum status kafka_check_deletion(struct broker *base, const char *name, struct error *error)
+{
+    enum status status = kafka_delete_records(base, name, 0, 0, error);
+    if (status == STATUS_RETRY || (status != STATUS_OK && error->code == ERROR_DENIED)) {
+        return status;
+    }
+    AUTO_FREE char *other = unused_name(name);
+    status = kafka_topic_delete(base, other, error);
+    if (status == STATUS_OK || status == STATUS_NOT_FOUND || error->code == ERROR_DENIED) {
+        return STATUS_OK;
+    }
+    return status == STATUS_RETRY
+               ? status
+               : error_set(error, STATUS_FATAL, ERROR_LIMIT,
+                           "the cluster deletes no topics (delete.topic.enable)");
 }

@@ -122,25 +122,48 @@ static enum status local_topic_list(struct broker *broker, char ***names, size_t
     return STATUS_OK;
 }
 
-static enum status local_topic_make(struct broker *broker, const char *name, int32_t partitions,
-                                    int32_t replication, const struct broker_property *properties,
-                                    size_t count, struct error *error)
+static enum status read_new_topic(const struct broker_new_topic *wanted, struct local_topic *topic,
+                                  struct error *error)
 {
-    ensure(count == 0 || properties != NULL);
-    if (replication != -1 && replication != 1) {
+    ensure(wanted->property_count == 0 || wanted->properties != NULL);
+    if (wanted->replication != -1 && wanted->replication != 1) {
         return error_set(
             error, STATUS_BAD_CONFIG, ERROR_LIMIT,
             "topic %s: replication factor %d asked for; the local broker keeps one copy "
             "(leave the factor out)",
-            name, replication);
+            wanted->name, wanted->replication);
     }
-    struct local_topic topic = {.partition_count = partitions};
-    struct error own;
-    enum status status = local_topic_properties(properties, count, &topic, &own);
-    if (status != STATUS_OK) {
-        return error_set(error, status, own.code, "topic %s: %s", name, own.text);
-    }
+    topic->partition_count = wanted->partitions;
+    enum status status =
+        local_topic_properties(wanted->properties, wanted->property_count, topic, error);
+    return status == STATUS_OK ? status : error_prefix(error, "topic %s", wanted->name);
+}
+
+static enum status local_topic_make(struct broker *broker, const char *name, int32_t partitions,
+                                    int32_t replication, const struct broker_property *properties,
+                                    size_t count, struct error *error)
+{
+    const struct broker_new_topic wanted = {name, partitions, replication, properties, count};
+    struct local_topic topic = {0};
+    TRY(read_new_topic(&wanted, &topic, error));
     return local_topic_create(local_of(broker)->environment, name, &topic, error);
+}
+
+static enum status local_check_creation(struct broker *broker,
+                                        const struct broker_new_topic *wanted, struct error *error)
+{
+    struct local_topic topic = {0};
+    TRY(read_new_topic(wanted, &topic, error));
+    return local_topic_check(local_of(broker)->environment, wanted->name, &topic, error);
+}
+
+static enum status local_topic_settings(struct broker *broker, const char *name,
+                                        struct broker_setting_visitor visitor, struct error *error)
+{
+    struct local_topic found = {0};
+    TRY(topic_find(broker, name, &found, error));
+    local_topic_visit_limits(&found, visitor);
+    return STATUS_OK;
 }
 
 static enum status local_topic_remove(struct broker *broker, const char *name, struct error *error)
@@ -311,6 +334,8 @@ static const struct broker_ops local_broker_ops = {
     .topic_list = local_topic_list,
     .topic_create = local_topic_make,
     .topic_delete = local_topic_remove,
+    .check_creation = local_check_creation,
+    .topic_settings = local_topic_settings,
     .log_range = local_log_range,
     .delete_records = local_delete_records,
     .purge = local_purge,

@@ -217,6 +217,22 @@ enum status local_topic_properties(const struct broker_property *properties, siz
     return STATUS_OK;
 }
 
+void local_topic_visit_limits(const struct local_topic *topic,
+                              struct broker_setting_visitor visitor)
+{
+    struct local_topic defaults = {0};
+    struct error unused;
+    (void)local_topic_properties(NULL, 0, &defaults, &unused);
+    for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++) {
+        int64_t number = 0;
+        memcpy(&number, (const char *)topic + numbers[i].offset, sizeof number);
+        if (memcmp(&number, (const char *)&defaults + numbers[i].offset, sizeof number) != 0) {
+            AUTO_FREE char *value = memory_format("%lld", (long long)number);
+            visitor.visit(visitor.self, numbers[i].name, value);
+        }
+    }
+}
+
 /* ---- Creating ---- */
 
 struct creation {
@@ -258,8 +274,8 @@ static enum status create_work(struct local_environment *environment, MDB_txn *t
     return status;
 }
 
-enum status local_topic_create(struct local_environment *environment, const char *name,
-                               struct local_topic *topic, struct error *error)
+enum status local_topic_check(const struct local_environment *environment, const char *name,
+                              const struct local_topic *topic, struct error *error)
 {
     ensure(topic->id == 0);
     if (!local_topic_name_valid(name) || (strchr(name, '/') != NULL && !environment->temporary)) {
@@ -271,6 +287,13 @@ enum status local_topic_create(struct local_environment *environment, const char
                          "topic %s: %d partitions asked for; 1 to %d are possible", name,
                          topic->partition_count, PARTITIONS_MOST);
     }
+    return STATUS_OK;
+}
+
+enum status local_topic_create(struct local_environment *environment, const char *name,
+                               struct local_topic *topic, struct error *error)
+{
+    TRY(local_topic_check(environment, name, topic, error));
     struct creation creation = {name, topic};
     return local_write(environment, LOCAL_WRITE_TIMEOUT_MS, create_work, &creation, error);
 }

@@ -35,6 +35,12 @@ bool local_topic_name_valid(const char *name);
 /** Fills all but id and count: defaults, then properties. STATUS_BAD_CONFIG names the property. */
 enum status local_topic_properties(const struct broker_property *properties, size_t count,
                                    struct local_topic *topic, struct error *error);
+/** Visits the limits of time and size that differ from the defaults. */
+void local_topic_visit_limits(const struct local_topic *topic,
+                              struct broker_setting_visitor visitor);
+/** Checks the name and the partition count of a new topic. */
+enum status local_topic_check(const struct local_environment *environment, const char *name,
+                              const struct local_topic *topic, struct error *error);
 /** STATUS_FATAL/ERROR_TOPIC_EXISTS. `topic` is without an id; it gets one. */
 enum status local_topic_create(struct local_environment *environment, const char *name,
                                struct local_topic *topic, struct error *error);

@@ -7,14 +7,18 @@
 #include "cli/admin/admin_progress.h"
 #include "cli/admin/when.h"
 #include "cli/progress_bar.h"
+#include "cli/spool/spool.h"
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 static const struct option_spec options[] = {
     {"sources", "WHEN",
      "where a source begins that lacks the exported offsets: beginning, end, a time "
-     "(2026-12-17T06:00:00Z), or a duration (2h = that long ago). Tables start at their beginning",
+     "(2026-12-17T06:00:00Z), or a duration (2h = that long ago). Lookup tables start at their "
+     "beginning. Items TOPIC:PARTITION=OFFSET, with commas between, may come with it or alone. "
+     "Without this option, the places are searched",
      NULL},
     {"rewind", NULL, "accept that outputs get results again which they have already", NULL},
     {"execute", NULL, "do it; without this, it is only told what would happen", NULL},
@@ -56,11 +60,22 @@ static void tell_source(struct report *report, uint32_t index)
     struct buffer *text = &report->text;
     int32_t new_count = count_new_partitions(input, import_count(import, index));
     buffer_format(text, "  %-11s  topic %s ", node, topic->name);
-    if (input->exported == NULL) {
+    if (input->is_read_whole && import->options.sources != NULL && !input->is_given &&
+        (input->exported == NULL || input->is_moved)) {
+        buffer_format(text, "%s the export, and is read whole, since it is a table",
+                      input->is_moved ? "does not continue" : "is not in");
+    } else if (input->exported == NULL) {
         buffer_format(text, "is not in the export, and begins where %s says",
-                      import->options.sources == NULL ? "\"start\"" : "--sources");
+                      import->options.sources == NULL && !input->is_given ? "\"start\""
+                                                                          : "--sources");
     } else if (input->is_moved) {
         buffer_append_text(text, "does not continue the export, and begins where --sources says");
+    } else if (input->is_given || input->is_found) {
+        buffer_append_text(text, input->is_given ? "goes on where --sources says, at"
+                                                 : "is a copy with other offsets, and goes on at");
+        for (int32_t p = 0; p < import_count(import, index); p++) {
+            buffer_format(text, "%s %" PRId64, p == 0 ? "" : ",", input->offsets[p]);
+        }
     } else {
         buffer_append_text(text, "goes on at the exported offsets");
         if (new_count > 0) {
@@ -74,11 +89,15 @@ static void tell_source(struct report *report, uint32_t index)
         buffer_format(text, " record%s will be read again", plural(input->repeated_count));
     }
     buffer_append_text(text, "\n");
+    json_t *offsets = json_array();
+    for (int32_t p = 0; p < import_count(import, index); p++) {
+        (void)json_array_append_new(offsets, json_integer(input->offsets[p]));
+    }
     add_item(report, "sources",
-             json_pack("{s:s, s:s, s:b, s:b, s:i, s:I}", "node", node, "topic", topic->name,
+             json_pack("{s:s, s:s, s:b, s:b, s:i, s:I, s:o}", "node", node, "topic", topic->name,
                        "exported", (int)(input->exported != NULL), "moved", (int)input->is_moved,
                        "new_partitions", (int)new_count, "read_again",
-                       (json_int_t)input->repeated_count));
+                       (json_int_t)input->repeated_count, "offsets", offsets));
 }
 
 static void tell_former_inputs(struct report *report)
@@ -124,6 +143,20 @@ static void tell_state(struct report *report, const struct graph_sub_topology *s
                        state == NULL ? 0 : (int)state->task_count, "partitions", (int)count));
 }
 
+static void tell_topic(struct report *report, uint32_t index)
+{
+    const struct import_topic *plan = &report->import->internal_topics[index];
+    const char *topic = report->graph->topics[index].name;
+    if (plan->why_kept != NULL) {
+        buffer_format(&report->text, "  %-11s  topic %s is overwritten, since %s\n", "-", topic,
+                      plan->why_kept);
+        add_item(report, "overwritten_topics", json_string(topic));
+    } else if (plan->settings != NULL) {
+        buffer_format(&report->text, "  %-11s  topic %s keeps %.*s\n", "-", topic,
+                      (int)strlen(plan->settings) - 1, plan->settings);
+    }
+}
+
 static void tell_sink(struct report *report, uint32_t index)
 {
     static const char *const fates[] = {
@@ -161,10 +194,10 @@ static void tell(const struct command_line *line, const struct import *import, b
     const struct graph *graph = import->admin.program->graph;
     const char *application = graph->config->application;
     struct report report = {import, graph};
-    report.json = json_pack("{s:s, s:s, s:I, s:b, s:[], s:[], s:[]}", "application", application,
-                            "exported_application", import->manifest.application, "exported_at",
-                            (json_int_t)import->manifest.time_ms, "executed", (int)executed,
-                            "sources", "states", "sinks");
+    report.json = json_pack("{s:s, s:s, s:I, s:b, s:[], s:[], s:[], s:[]}", "application",
+                            application, "exported_application", import->manifest.application,
+                            "exported_at", (json_int_t)import->manifest.time_ms, "executed",
+                            (int)executed, "sources", "states", "sinks", "overwritten_topics");
     buffer_format(&report.text,
                   executed ? "%s goes on from %s with its next start.\n"
                            : "%s would go on from %s. Nothing was changed; --execute does it.\n",
@@ -180,6 +213,9 @@ static void tell(const struct command_line *line, const struct import *import, b
     }
     for (uint32_t i = 0; i < graph->outlet_count; i++) {
         tell_sink(&report, i);
+    }
+    for (uint32_t t = 0; t < graph->topic_count; t++) {
+        tell_topic(&report, t);
     }
     if (command_json(line)) {
         command_print_json(report.json);
@@ -205,11 +241,67 @@ static enum status import_job(const struct command_line *line, struct import *im
     return execute ? STATUS_OK : import_check_rewind(import, error);
 }
 
+/* The value of --sources. */
+struct sources {
+    char *text; /* The topics of `given` point into it. */
+    bool has_when;
+    struct reset_target when;
+    struct broker_position *given;
+    size_t given_count;
+};
+
+static void sources_finish(struct sources *sources)
+{
+    free(sources->text);
+    free(sources->given);
+}
+
+static int read_given(const struct command_line *line, char *item, struct sources *sources)
+{
+    AUTO_FREE char *whole = memory_text(item);
+    struct broker_position given = {strsep(&item, ":")};
+    const char *digits = strsep(&item, "=");
+    int64_t partition = 0;
+    if (item == NULL || !value_parse_integer(digits, &partition) || partition < 0 ||
+        partition > INT32_MAX || !value_parse_integer(item, &given.offset) || given.offset < 0) {
+        return command_usage(
+            line, "--sources expects TOPIC:PARTITION=OFFSET like orders:0=180, found \"%s\"",
+            whole);
+    }
+    given.partition = (int32_t)partition;
+    for (size_t i = 0; i < sources->given_count; i++) {
+        if (sources->given[i].partition == partition &&
+            strcmp(sources->given[i].topic, given.topic) == 0) {
+            return command_usage(line, "--sources names %s:%s twice", given.topic, digits);
+        }
+    }
+    sources->given = memory_resize(sources->given, (sources->given_count + 1) * sizeof given);
+    sources->given[sources->given_count++] = given;
+    return EXIT_DONE;
+}
+
+/* A time may have a decimal comma, so only a value with offsets is a list. */
+static int read_sources(const struct command_line *line, struct sources *sources)
+{
+    const char *value = command_option(line, "sources");
+    char *rest = sources->text = value == NULL ? NULL : memory_text(value);
+    int code = EXIT_DONE;
+    while (value != NULL && rest != NULL && code == EXIT_DONE) {
+        char *item = strsep(&rest, strchr(value, '=') == NULL ? "" : ",");
+        if (sources->has_when || strchr(item, '=') != NULL) {
+            code = read_given(line, item, sources);
+        } else {
+            sources->has_when = true;
+            code = when_read(line, "sources", item, &sources->when);
+        }
+    }
+    return code;
+}
+
 static int run_import(const struct command_line *line)
 {
-    struct reset_target sources = {0};
-    bool has_sources = command_option(line, "sources") != NULL;
-    if (has_sources && when_read(line, "sources", &sources) != EXIT_DONE) {
+    AUTO(sources_finish) struct sources sources = {0};
+    if (read_sources(line, &sources) != EXIT_DONE) {
         return EXIT_USAGE;
     }
     struct command_job job;
@@ -219,8 +311,10 @@ static int run_import(const struct command_line *line)
     if (status == STATUS_OK) {
         struct admin_progress progress;
         struct import import = {admin_progress_begin(&progress, "import", &job),
-                                {command_argument(line, 1), has_sources ? &sources : NULL,
-                                 command_flag(line, "rewind"), random_system_seed()}};
+                                {command_argument(line, 1), sources.has_when ? &sources.when : NULL,
+                                 command_flag(line, "rewind"), random_system_seed(),
+                                 .given = sources.given, .given_count = sources.given_count,
+                                 .temporary_directory = temporary_directory()}};
         status = import_job(line, &import, &error);
         import_finish(&import);
     }

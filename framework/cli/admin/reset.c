@@ -311,7 +311,7 @@ static int run_reset(const struct command_line *line)
     struct reset_target to = {0};
     struct command_job job;
     struct error error;
-    int code = when_read(line, "to", &to);
+    int code = when_read(line, "to", command_option(line, "to"), &to);
     if (code != EXIT_DONE) {
         return code;
     }

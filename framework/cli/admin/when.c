@@ -23,9 +23,9 @@ static bool read_time(const char *when, int64_t *time_ms)
     return result == LEAT_TIME_DATE && *time_ms >= 0;
 }
 
-int when_read(const struct command_line *line, const char *option, struct reset_target *to)
+int when_read(const struct command_line *line, const char *option, const char *when,
+              struct reset_target *to)
 {
-    const char *when = command_option(line, option);
     int64_t ago_ms = 0;
     if (when == NULL) {
         return command_usage(line, "--%s is needed: beginning, end, a time or a duration", option);

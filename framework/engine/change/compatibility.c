@@ -18,6 +18,7 @@
 #include "engine/change/dependencies.h"
 #include "engine/change/growth.h"
 #include "engine/change/keyed_build.h"
+#include "engine/recovery/lost_state.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -726,6 +727,35 @@ static enum status check_nodes(struct check *check, const struct topic_facts *to
     return STATUS_OK;
 }
 
+/* A local store may still have the lost state, and R8 then offers to go on with it. */
+static enum status check_lost_state(const struct check *check, const struct topic_facts *topics,
+                                    struct error *error)
+{
+    struct compatibility *compatibility = check->compatibility;
+    if (check->count == 0 || topics == NULL) {
+        return STATUS_OK;
+    }
+    const struct lost_state_search search = {check->graph, check->broker, topics,
+                                             check->offsets[0].offset, check->count};
+    for (uint32_t s = 0; s < check->graph->sub_topology_count; s++) {
+        const struct graph_sub_topology *sub = &check->graph->sub_topologies[s];
+        enum status status = lost_state_check(&search, sub, error);
+        if (status == STATUS_OK || error->code != ERROR_MISMATCH) {
+            TRY(status);
+        } else if (check->from == CONTINUE_EMPTY || check->from == CONTINUE_OFFSETS) {
+            log_warn("recovery", "continuing from %s, although the state in %s is lost",
+                     continue_from_name(check->from), sub->changelog);
+            compatibility->uses_continue_from = true;
+        } else if (lost_state_has_store(check->graph->config, sub,
+                                        topics[sub->changelog_topic].partition_count)) {
+            compatibility->state_lost = true;
+        } else {
+            compatibility->lost_input = *error;
+        }
+    }
+    return STATUS_OK;
+}
+
 enum status compatibility_check(struct compatibility *compatibility, const struct graph *graph,
                                 struct broker *broker, const struct topic_facts *topics,
                                 enum continue_from from, struct error *error)
@@ -735,6 +765,7 @@ enum status compatibility_check(struct compatibility *compatibility, const struc
     TRY(read_offsets(&check, error));
     mark_valid_offsets(&check);
     TRY(find_unread(&check, error));
+    TRY(check_lost_state(&check, topics, error));
     return check_nodes(&check, topics, error);
 }
 

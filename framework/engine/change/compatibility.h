@@ -31,8 +31,9 @@ struct compatibility {
     bool made;               /* The check has run to its end. */
     bool same_shape;         /* The shape is unchanged, so the process may join running members. */
     bool uses_continue_from; /* Without that option a node would be refused. */
+    bool state_lost;         /* The broker has lost a state of which this instance has a store. */
     int64_t version; /* This is committed with the shape, and rises when the shape changes. */
-    struct error lost_input; /* This is set if a task reads none of the topics of its state. */
+    struct error lost_input; /* A state is lost, or its task reads none of its topics. */
 };
 
 /** Checks the file, and fills `compatibility` anew. `topics` is indexed like graph->topics, and

@@ -16,6 +16,7 @@
 #include "engine/change/dependencies.h"
 #include "engine/change/growth.h"
 #include "engine/change/keyed_build.h"
+#include "engine/change/later_import.h"
 #include "engine/change/shape.h"
 #include "engine/stores/checkpoint.h"
 #include "task/keyed/layouts.h"
@@ -30,6 +31,7 @@ struct task_shape {
     const struct environment *env;
     struct job_shape shape;
     bool had_state;             /* The offsets had a task entry of this sub-topology. */
+    bool has_claimed_entry;     /* An offset of this shape had METADATA_CLAIMED. */
     struct node_entry *entries; /* These node entries followed that task entry. */
     size_t entry_count;
     char *dependencies; /* These are the entries of dependencies.h, or NULL. */
@@ -76,7 +78,7 @@ static enum status check_inputs(const struct assigned_task *assigned, struct err
     return STATUS_OK;
 }
 
-/* Fails if an import has given a repartition another partition count since this process started. It
+/* Fails if a repartition has got another partition count since this process started. It
    would send records to tasks that lack their state. */
 static enum status check_partition_counts(const struct environment *env, struct error *error)
 {
@@ -98,13 +100,13 @@ static enum status check_partition_counts(const struct environment *env, struct 
     return STATUS_OK;
 }
 
-/* Fails if an import is under way. One that has ended shows in a higher version of the shape. */
+/* Fails after an import. A reset, and an import of 0.5.0, show in a higher version of the shape. */
 static enum status check_import(const struct assigned_task *assigned, struct error *error)
 {
     const struct job_shape own = assigned->shape->shape;
     bool is_later = false;
     FOR_EACH_INPUT (input, assigned) {
-        TRY(input->metadata.importing ? metadata_refuse_import(error) : STATUS_OK);
+        TRY(later_import_check(&assigned->shape->env->options, &input->metadata, error));
         is_later |=
             input->metadata.shape.hash == own.hash && input->metadata.shape.version > own.version;
     }
@@ -146,7 +148,11 @@ static void read_entries(const struct assigned_task *assigned, const struct brok
 {
     struct task_shape *own = assigned->shape;
     const struct input *latest = NULL;
+    own->has_claimed_entry = false;
     FOR_EACH_INPUT (input, assigned) {
+        own->has_claimed_entry |=
+            !shape_is_later(own->shape, input->metadata.shape) &&
+            metadata_find(offsets[input - assigned->inputs].metadata, METADATA_CLAIMED, 0, 0) == 1;
         if (input_names_task(input) &&
             (latest == NULL || shape_is_later(input->metadata.shape, latest->metadata.shape))) {
             latest = input;
@@ -317,5 +323,9 @@ enum status task_shape_write(struct assigned_task *assigned, char metadata[BROKE
         set_dependencies(assigned, "");
     }
     dependencies_write(own->dependencies, metadata);
+    if ((own->has_claimed_entry || own->env->states_claimed || own->env->options.state_lost) &&
+        assigned->inputs[0].source != NULL) {
+        (void)metadata_add(metadata, METADATA_CLAIMED, 0, 1);
+    }
     return STATUS_OK;
 }

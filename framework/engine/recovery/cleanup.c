@@ -34,6 +34,7 @@ struct other_copies {
     int64_t start, end;               /* of the changelog */
     uint64_t sequence;                /* of its last commit marker; 0: it has none */
     uint8_t incarnation[16];
+    bool is_imported;
 };
 
 static bool is_stopped(const struct worker_options *options)
@@ -67,6 +68,7 @@ static enum status take_marker(struct other_copies *copies, struct bytes value, 
     arena_init(&arena, 0);
     TRY(marker_decode(value, &arena, &marker, error));
     copies->sequence = marker_is_partial(&marker) ? 0 : marker.sequence;
+    copies->is_imported = marker_is_imported(&marker);
     memcpy(copies->incarnation, marker.incarnation, sizeof copies->incarnation);
     return STATUS_OK;
 }
@@ -130,7 +132,9 @@ static const char *find_doubt(const struct commit_marker *marker, const struct o
     }
     if (copies->sequence == 0 ||
         memcmp(marker->incarnation, copies->incarnation, sizeof copies->incarnation) != 0) {
-        return "its changelog was lost or replaced";
+        /* An import has replaced the state on purpose. */
+        return copies->sequence > 0 && copies->is_imported ? NULL
+                                                           : "its changelog was lost or replaced";
     }
     return marker->sequence < copies->sequence ? NULL : "its changelog is not ahead of it";
 }

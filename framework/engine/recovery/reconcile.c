@@ -196,7 +196,7 @@ static bool offsets_name_kept(const struct check *check)
             (is_same_instance(id, kept->transactional_id) && !differs(check, kept, why)));
 }
 
-/* A task without state and without offsets is new, unless the application has run before. */
+/* A task without state and without offsets is new, unless a kept store or the offsets of the sources (lost_state.h) show otherwise. */
 static bool state_is_gone(struct check *check)
 {
     const struct assigned_task *assigned = check->reconciler->assigned;
@@ -204,18 +204,11 @@ static bool state_is_gone(struct check *check)
     for (size_t i = 0; i < assigned->input_count; i++) {
         gone = gone && assigned->inputs[i].committed == BROKER_NO_OFFSET;
     }
-    const struct topic_facts *topics = check->reconciler->env->options.topics;
-    if (gone && check->kept == NULL && !topics[assigned->task->sub->changelog_topic].missing) {
-        log_info("recovery", "task %s starts with an empty state: it has committed nothing so far",
-                 assigned->task->name);
-        return false; /* The run that created its changelog has ended before the first commit. */
-    }
-    if (gone && check->kept == NULL) {
-        log_warn("recovery",
-                 "task %s starts with an empty state: it has neither offsets nor a changelog nor a "
-                 "local state, though the application has run before. Unless this task is new, "
-                 "its topics were deleted",
-                 assigned->task->name);
+    bool is_lost = check->reconciler->env->options.state_lost;
+    if (gone && check->kept == NULL && (!is_lost || check->from != CONTINUE_NOTHING)) {
+        log_write(is_lost ? LOG_WARN : LOG_INFO, "recovery",
+                  "task %s starts with an empty state: %s", assigned->task->name,
+                  is_lost ? "this instance has no store of it" : "it has committed nothing so far");
         return false;
     }
     return gone &&
@@ -242,6 +235,17 @@ static enum status stop(const struct check *check, struct error *error)
         metadata_instance(metadata, instance);
         (void)snprintf(copy, sizeof copy,
                        "; instance \"%s\" may still have the state: run that one", instance);
+    }
+    if (check->present == NULL) {
+        return error_set(
+            error, STATUS_FATAL, ERROR_MISMATCH,
+            "task %s: %s%s; nothing was processed. To go on: run %s--continue-from empty (the "
+            "committed offsets, no state), or bring back a backup with topology import%s",
+            assigned->task->name, check->why, copy,
+            check->kept != NULL || check->reconciler->env->options.state_lost
+                ? "--continue-from state (the local state, its offsets) or "
+                : "",
+            check->from == CONTINUE_STATE ? "; there is no state to continue from" : "");
     }
     return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
                      "task %s: %s%s; nothing was processed. To go on: run --continue-from state "

@@ -5,6 +5,7 @@
 #include "engine/change/growth.h"
 #include "engine/change/task_shape.h"
 #include "engine/keys/key_watch.h"
+#include "engine/recovery/lost_state.h"
 #include "engine/recovery/reconcile.h"
 #include "engine/recovery/restore.h"
 #include "engine/recovery/standby.h"
@@ -636,6 +637,7 @@ static enum status claim_tasks(struct recovery *recovery, struct error *error)
             TRY(start_task(recovery, assigned, error));
         }
     }
+    recovery->env->states_claimed |= lost_state_all_claimed(recovery->env, recovery->assignment);
     return STATUS_OK;
 }
 

@@ -5,6 +5,7 @@
 #include "engine/change/groupings.h"
 #include "engine/change/growth.h"
 #include "engine/offset_metadata.h"
+#include "engine/recovery/lost_state.h"
 #include "engine/setup/partitioners.h"
 #include "engine/setup/retention.h"
 #include "engine/setup/stand_ins.h"
@@ -13,11 +14,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 enum { ANSWER_MS = 5000, OTHERS_SIZE = 159 };
-
-#define UNLIMITED_MS "9223372036854775807"
 
 void prepare_finish(struct prepared_topics *topics)
 {
@@ -167,111 +165,6 @@ static enum status missing(const struct survey *survey, const struct graph_topic
         config->file, topic->name, config->broker.option, OTHERS_SIZE, buffer_text(&others));
 }
 
-/* The value that `internal_topics.properties` gives a setting, or NULL. */
-static const char *own_setting(const struct config *config, const char *name)
-{
-    const struct config_properties *own = &config->internal_topics.properties;
-    for (size_t i = 0; i < own->count; i++) {
-        if (strcmp(own->items[i].name, name) == 0) {
-            return own->items[i].value.text;
-        }
-    }
-    return NULL;
-}
-
-/* Kafka frees the space of deleted records only by whole segments. */
-#define REPARTITION_SEGMENT_SIZE "20971520"
-
-/* Returns segment.bytes for a new topic. Kafka refuses a batch that is larger than a segment, so
-   this is at least max.message.bytes. */
-static const char *segment_size_of(const struct config *config, bool changelog)
-{
-    const char *usual = changelog ? PREPARE_SEGMENT_SIZE : REPARTITION_SEGMENT_SIZE;
-    const char *batch = own_setting(config, "max.message.bytes");
-    return batch != NULL && strtoll(batch, NULL, 10) > strtoll(usual, NULL, 10) ? batch : usual;
-}
-
-/* Managed services allow 8 MiB a message or less, and not every setting. Kafka before 3.6 has no
-   limits for timestamps. No error code says which setting was refused, so the attempts go through
-   all combinations of those that Leat can do without, the best first. */
-enum { SIZE_CHOICES = 3, CREATE_ATTEMPTS = SIZE_CHOICES * 2 * 2 * 2 };
-
-/* `changed` gets how this attempt differs from the first. */
-static enum status try_create(const struct survey *survey, const struct graph_topic *topic,
-                              int32_t partitions, int attempt, struct buffer *changed,
-                              struct error *error)
-{
-    static const char *const sizes[SIZE_CHOICES] = {"17825792", "8388608", NULL};
-    const struct config *config = survey->program->config;
-    const struct config_properties *own = &config->internal_topics.properties;
-    bool changelog = topic->role == TOPIC_CHANGELOG;
-    const char *timestamps = attempt / SIZE_CHOICES % 2 == 0 ? UNLIMITED_MS : NULL;
-    const char *tombstones = attempt / SIZE_CHOICES / 4 == 0 ? "86400000" : NULL;
-    const char *segment_size = segment_size_of(config, changelog);
-    const char *segments = attempt / SIZE_CHOICES / 2 % 2 == 0 ? segment_size : NULL;
-    const struct broker_property fixed[] = {
-        {"max.message.bytes", sizes[attempt % SIZE_CHOICES], false},
-        {"cleanup.policy", roles[topic->role].cleanup, false},
-        {changelog ? "delete.retention.ms" : "retention.ms", changelog ? tombstones : "-1", false},
-        {"message.timestamp.type", "CreateTime", false},
-        {"message.timestamp.before.max.ms", timestamps, false},
-        {"message.timestamp.after.max.ms", timestamps, false},
-        {"retention.bytes", "-1", false},
-        {"segment.bytes", segments, false},
-    };
-    size_t fixed_count = sizeof fixed / sizeof *fixed;
-    AUTO_FREE struct broker_property *all =
-        memory_allocate((fixed_count + own->count) * sizeof *all);
-    size_t count = 0;
-    changed->size = 0;
-    for (size_t i = 0; i < fixed_count; i++) {
-        if (own_setting(config, fixed[i].name) != NULL) {
-            continue;
-        }
-        if (fixed[i].value != NULL) {
-            all[count++] = fixed[i];
-        }
-        if (fixed[i].value == NULL || (i == 0 && fixed[i].value != sizes[0])) {
-            buffer_format(changed, " %s=%s", fixed[i].name,
-                          fixed[i].value == NULL ? "default" : fixed[i].value);
-        }
-    }
-    for (size_t k = 0; k < own->count; k++) {
-        all[count++] = (struct broker_property){own->items[k].name, own->items[k].value.text,
-                                                own->items[k].secret};
-    }
-    return broker_topic_create(survey->broker, topic->name, partitions,
-                               config->internal_topics.replication_factor, all, count, error);
-}
-
-static enum status create(const struct survey *survey, const struct graph_topic *topic,
-                          int32_t partitions, struct error *error)
-{
-    ensure(partitions > 0);
-    bool kafka = survey->program->config->broker.kind == CONFIG_BROKER_KAFKA;
-    AUTO(buffer_finish) struct buffer changed = {0};
-    enum status status = STATUS_OK;
-    bool refused = true;
-    int attempts = topic->role == TOPIC_CHANGELOG ? CREATE_ATTEMPTS : CREATE_ATTEMPTS / 2;
-    for (int attempt = 0; refused && attempt < attempts; attempt++) {
-        status = try_create(survey, topic, partitions, attempt, &changed, error);
-        refused = kafka && status != STATUS_OK &&
-                  (status == STATUS_BAD_CONFIG || error->code == ERROR_LIMIT);
-    }
-    if (status == STATUS_OK) {
-        log_write(changed.size == 0 ? LOG_INFO : LOG_WARN, "topics",
-                  "created%s topic=%s partitions=%" PRId32 "%s",
-                  changed.size == 0 ? "" : " within the limits of this cluster", topic->name,
-                  partitions, buffer_text(&changed));
-    }
-    if (refused) {
-        return error_prefix(error, "the cluster refuses an internal topic; set what it allows in "
-                                   "internal_topics.properties or "
-                                   "internal_topics.replication_factor");
-    }
-    return status != STATUS_OK && error->code == ERROR_TOPIC_EXISTS ? STATUS_OK : status;
-}
-
 enum status prepare_check_settings(const struct config *config, const struct graph_topic *topic,
                                    const struct broker_topic *found, struct error *error)
 {
@@ -297,7 +190,7 @@ enum status prepare_check_settings(const struct config *config, const struct gra
     };
     AUTO(buffer_finish) struct buffer text = {0};
     for (size_t i = 0; i < sizeof needs / sizeof *needs; i++) {
-        const char *own = own_setting(config, needs[i].name);
+        const char *own = internal_topic_setting(config, needs[i].name);
         bool chosen = needs[i].negotiable && own != NULL && strcmp(own, needs[i].value) != 0;
         if (needs[i].wrong && !chosen) {
             buffer_format(&text, "%s %s=%s (or else %s)", text.size == 0 ? "" : ",", needs[i].name,
@@ -483,7 +376,8 @@ static enum status create_topic(const struct survey *survey, uint32_t index, str
     TRY(survey_topic(survey, index,
                      error)); /* Its count may follow that of a topic just created. */
     if (facts->missing) {
-        TRY(create(survey, topic, facts->partition_count, error));
+        struct internal_topic wanted = {survey->program->config, topic, facts->partition_count};
+        TRY(internal_topic_create(&wanted, survey->broker, error));
         TRY(survey_topic(survey, index, error));
     }
     return facts->missing ? error_set(error, STATUS_RETRY, ERROR_NO_TOPIC,
@@ -513,11 +407,11 @@ static enum status find_state(const struct survey *survey, struct error *error)
             TRY(ask_ends(survey, t, ends, error));
         }
         for (int32_t p = 0; p < count && !survey->topics->begun; p++) {
-            AUTO_FREE char *store = memory_format(
-                "%s/%s/%s/%s-%" PRId32 "/data.mdb", config->state.directory, config->application,
-                config->instance, survey->graph->sub_topologies[topic->sub_topology].name, p);
-            survey->topics->begun = ends[p] > 0 || access(store, F_OK) == 0;
+            survey->topics->begun = ends[p] > 0;
         }
+        survey->topics->begun |=
+            count > 0 && lost_state_has_store(
+                             config, &survey->graph->sub_topologies[topic->sub_topology], count);
     }
     return STATUS_OK;
 }
@@ -849,19 +743,6 @@ enum status prepare_check_import(const struct program *program, struct broker *b
         program, graph, broker, topics, .missing = missing, .deleted = deleted, .counts = counts};
     prepare_finish(topics);
     return check_topics_as_they_are(&survey, error);
-}
-
-enum status prepare_import(const struct program *program, struct broker *broker,
-                           const int32_t *counts, struct prepared_topics *topics,
-                           struct error *error)
-{
-    const struct survey survey = {program, program->graph, broker, topics, .counts = counts};
-    for (uint32_t t = 0; t < survey.graph->topic_count; t++) {
-        if (roles[survey.graph->topics[t].role].user == NULL) {
-            TRY(create_topic(&survey, t, error));
-        }
-    }
-    return STATUS_OK;
 }
 
 /* Replaces the error if an import was interrupted, since that may have left topics of any kind. */

@@ -8,10 +8,8 @@
 #define LEAT_ENGINE_PREPARE_H
 
 #include "engine/change/compatibility.h"
+#include "engine/setup/internal_topic.h"
 #include "engine/worker.h"
-
-/** segment.bytes of a changelog. Kafka never compacts the open segment, so a restore reads it. */
-#define PREPARE_SEGMENT_SIZE "67108864"
 
 struct prepared_topics {
     struct topic_facts *items; /* by index of graph->topics */
@@ -43,10 +41,6 @@ enum status prepare_reset(const struct program *program, struct broker *broker,
 enum status prepare_check_import(const struct program *program, struct broker *broker,
                                  const int32_t *counts, struct prepared_topics *topics,
                                  struct error *missing, struct error *error);
-/** After prepare_check_import and the deletion: creates the internal topics that are missing. */
-enum status prepare_import(const struct program *program, struct broker *broker,
-                           const int32_t *counts, struct prepared_topics *topics,
-                           struct error *error);
 void prepare_finish(struct prepared_topics *topics);
 
 /** The first input of a sub-topology that has the most partitions, and so one for each task. */
