@@ -11,7 +11,7 @@ import threading
 import unittest
 
 import harness
-from moving_state import ELSEWHERE, KAFKA, KEYS, TOTALS, Case
+from moving_state import ELSEWHERE, KAFKA, KEYS, TOTALS, WINDOWS, Case
 
 
 class UnreadRecords(Case):
@@ -35,6 +35,17 @@ class UnreadRecords(Case):
         file = self.job.folder / "tuesday" / "totals_by.records"
         file.write_bytes(file.read_bytes().replace(b":10", b":11"))
         self.assertIn("totals_by.records does not have its checksum", self.restore(directory="tuesday", code=2))
+
+    def test_they_count_as_state_for_a_changed_file(self):
+        self.write()
+        self.job.create_topics(partitions=2)
+        self.job.run()
+        self.job.produce(f"{self.name}-totals_by-repartition", [{"key": KEYS[0], "value": {"n": 1}}])
+        self.job.call("export", "monday")
+        for changed in (WINDOWS, {**TOTALS, "by": "till"}):
+            with self.subTest(changed):
+                self.write(changed)
+                self.assertIn('node "totals" does not fit the export', self.restore(code=2))
 
     def test_each_partition_of_a_broadcast_goes_to_its_heirs(self):
         def write(partitions):

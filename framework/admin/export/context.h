@@ -18,6 +18,7 @@ struct export
 
     struct manifest manifest;
     struct consumer *reader;
+    size_t copied_count, task_count; /* A live export has made the first copy of so many tasks. */
 };
 
 #endif

@@ -136,9 +136,10 @@ static enum status copy_running_job(struct export *export, struct parts *parts, 
 {
     int64_t began_ms = clock_monotonic_ms(export->admin.clock);
     log_info("export", "copying the state while the job runs tasks=%zu", parts->task_count);
-    for (size_t i = 0; i < parts->task_count; i++) {
-        TRY(task_export_copy(parts->tasks[i], CHANGES_SIZE / parts->task_count, &parts->copies,
-                             error));
+    for (export->task_count = parts->task_count; export->copied_count < parts->task_count;
+         export->copied_count++) {
+        TRY(task_export_copy(parts->tasks[export->copied_count], CHANGES_SIZE / parts->task_count,
+                             &parts->copies, error));
     }
     TRY(live_find_cut(export, parts->copies, parts->unread, began_ms, error));
     log_info("export", "the job goes on; writing the files");

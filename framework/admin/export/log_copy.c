@@ -85,11 +85,14 @@ static enum status take_event(struct round *round, struct consumer_event *event,
 
 static enum status report_progress(const struct round *round, struct error *error)
 {
-    const struct broker_partition *log = &round->copies.items[0]->log;
-    AUTO_FREE char *name = memory_format("%s partition %" PRId32, log->topic, log->partition);
-    return admin_report(&round->export->admin, "copying",
-                        round->copies.count == 1 ? name : "the newest records",
-                        (uint64_t)(round->total - round->left), (uint64_t)round->total, error);
+    const struct export *export = round->export;
+    uint64_t total = (uint64_t)round->total;
+    uint64_t done = total - (uint64_t)round->left;
+    return export->copied_count < export->task_count
+               ? admin_report(&export->admin, "copying", "the state",
+                              (export->copied_count * total) + done, export->task_count * total,
+                              error)
+               : admin_report(&export->admin, "copying", "the newest records", done, total, error);
 }
 
 static enum status read_round(struct round *round, int64_t until_ms, struct error *error)

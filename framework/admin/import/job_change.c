@@ -202,8 +202,10 @@ static enum status check_signatures(struct import *import, struct error *error)
     AUTO_FREE struct broker_group_offset *offsets = NULL;
     const char **states =
         (const char **)manifest_allocate(manifest, manifest->state_count, sizeof *states);
+    const char **unread =
+        (const char **)manifest_allocate(manifest, manifest->input_count, sizeof *unread);
     struct exported_group group = {manifest->application, .states = states,
-                                   .state_count = manifest->state_count};
+                                   .state_count = manifest->state_count, .unread_topics = unread};
     for (size_t i = 0; i < manifest->state_count; i++) {
         states[i] = manifest->states[i].name;
     }
@@ -211,6 +213,9 @@ static enum status check_signatures(struct import *import, struct error *error)
         const struct exported_input *input = &manifest->inputs[i];
         uint32_t successor = find_successor(import, input);
         const char *topic = successor == GRAPH_NONE ? input->topic : graph->topics[successor].name;
+        if (input->unread.name != NULL) {
+            unread[group.unread_count++] = topic;
+        }
         offsets = memory_resize(offsets,
                                 (group.count + (size_t)input->partition_count) * sizeof *offsets);
         for (int32_t p = 0; p < input->partition_count && input->sink == NULL; p++) {
@@ -250,6 +255,20 @@ static int64_t exported_grouping(const struct manifest *manifest, const struct g
     return grouping;
 }
 
+/* Such records have the keys that the exported `by` of the node has given them. */
+static bool has_unread_records(const struct import *import, uint32_t node)
+{
+    const struct graph *graph = import->admin.program->graph;
+    for (uint32_t t = 0; t < graph->topic_count; t++) {
+        const struct exported_input *input = import->inputs[t].exported;
+        if (input != NULL && input->unread.name != NULL &&
+            graph->nodes[graph->topics[t].node].owner == node) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* The keys of a state must reach the same tasks as before, or their heirs. */
 static enum status check_keys(const struct import *import, struct error *error)
 {
@@ -257,7 +276,8 @@ static enum status check_keys(const struct import *import, struct error *error)
     for (uint32_t n = 0; n < graph->node_count; n++) {
         const struct graph_node *node = &graph->nodes[n];
         if (node->has_store && !graph_is_part(graph, n) &&
-            has_exported_entries(&import->manifest, node->name) &&
+            (has_exported_entries(&import->manifest, node->name) ||
+             has_unread_records(import, n)) &&
             exported_grouping(&import->manifest, node) != node->grouping) {
             return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
                              "node \"%s\" does not fit the export: " GROUPINGS_CHANGED, node->name);

@@ -783,6 +783,11 @@ enum status compatibility_check_export(struct compatibility *compatibility,
     }
     take_offsets(&check, group->offsets, group->count, group->application);
     mark_valid_offsets(&check);
+    FOR_EACH_COMMITTED (committed, &check) {
+        for (size_t i = 0; i < group->unread_count; i++) {
+            committed->unread |= strcmp(group->unread_topics[i], committed->offset->topic) == 0;
+        }
+    }
     return check_nodes(&check, NULL, error);
 }
 

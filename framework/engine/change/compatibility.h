@@ -50,6 +50,8 @@ struct exported_group {
     size_t count;
     const char *const *states; /* These are the names of its stateful sub-topologies. */
     size_t state_count;
+    const char *const *unread_topics; /* The export has unread records of these. */
+    size_t unread_count;
 };
 
 /** Checks the file against the state of an export, in place of the job's own. */
