@@ -87,7 +87,8 @@ class UnwrittenResults(Case):
         self.assertCountEqual(self.database.execute("SELECT * FROM rows"), [(key, n) for key in KEYS for n in (1, 11)])
 
     def export(self):
-        self.assertEqual(json.loads(self.job.call("export", "tuesday", "--json").stdout)["unread"], [{"name": "db", "records": 12}])
+        report = json.loads(self.job.call("export", "tuesday", "--json").stdout)
+        self.assertEqual(report["unread"], [{"name": "db", "records": 12}])
 
     def test_a_topic_that_survives_does_not_get_them_again(self):
         self.leave_unwritten()

@@ -90,4 +90,4 @@ class Disturbances:
         for name in INSTANCES:
             self.job.start(name)
         unread = sum(node["records"] for node in report.get("unread", []))
-        return f"{len(internal)} topics, all disks and {rows} rows were lost; a live export with {unread} unread records was imported"
+        return f"{len(internal)} topics, all disks and {rows} rows were lost; the live export had {unread} unread records"

@@ -45,7 +45,8 @@ class BackupTrial(GrowingTrial):
         self.log += busy_export.export(self.program, options, backup["live"], backup["commits"], self.produce_rest)
         self.events["live exports" if backup["live"] else "exports after a kill"] += 1
         self.events["jobs that paused"] += "paused for an export" in self.log
-        self.events["exports with unread records"] += any("unread" in read for read in busy_export.manifest(self.program)["inputs"])
+        inputs = busy_export.manifest(self.program)["inputs"]
+        self.events["exports with unread records"] += any("unread" in read for read in inputs)
 
     def run_copy(self, backup):
         original = {topic: self.program.consume(self.prefix + topic) for topic in self.outputs}
@@ -56,7 +57,8 @@ class BackupTrial(GrowingTrial):
         assert done.returncode == 0, done.stderr
         self.log += self.program.run(*self.closing)
         return {topic: [self.record(topic, fields) for fields in busy_export.results_of_copy(
-            self.program, self.prefix + topic, records, backup["live"] and topic not in exact)] for topic, records in original.items()}
+            self.program, self.prefix + topic, records, backup["live"] and topic not in exact)]
+            for topic, records in original.items()}
 
 
 class BackupJudge(Judge):

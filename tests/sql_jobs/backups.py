@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The way `backup`: the job is exported while input keeps coming, live or after a kill. Then it and an imported copy end the input."""
+"""Exports a job while input keeps coming, live or after a kill. Then it and an imported copy end the input."""
 import math
 
 import busy_export

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A *live export* copies the internal topics of a job that runs, and then looks for a *cut*: offsets
+ * A *live export* copies the internal topics of a job that runs, and looks for a *cut*: offsets
  * that belong to exactly the records that it has copied. docs/internals/protocol.md has the steps,
  * E1 to E5, and tests/model/export.pml their model.
  */

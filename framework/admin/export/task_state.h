@@ -13,11 +13,11 @@ struct task_export *task_export_create(struct export *export, uint32_t sub_topol
 /** Takes NULL. */
 void task_export_destroy(struct task_export *own);
 
-/** For a live export: copies the changelog as it is now, and adds that copy to `copies`. The changes
+/** For a live export: copies the changelog as it is now, and adds it to `copies`. The changes
  *  of later rounds may take `memory` bytes. */
 enum status task_export_copy(struct task_export *own, size_t memory, struct log_copies *copies,
                              struct error *error);
-/** Fills `state->tasks[partition]`, and adds to `state->nodes`. It first reads the state, unless that
+/** Fills `state->tasks[partition]`, and adds to `state->nodes`. It reads the state, unless that
  *  was copied. ERROR_MISMATCH: the state does not belong to the offsets of the manifest. */
 enum status task_export_write(struct task_export *own, struct error *error);
 

@@ -7,7 +7,6 @@
 #include "base/log.h"
 #include "broker/pack.h"
 #include "outlet/progress.h"
-#include "record/partitioner.h"
 
 #include <inttypes.h>
 
@@ -222,7 +221,7 @@ static enum status compare_with_last(void *self, const struct broker_record *rec
     return STATUS_NOT_FOUND;
 }
 
-/* The topic has survived if the last exported record is in its place, or the sink has deleted it. */
+/* The topic has survived if the last exported record is in its place, or was deleted. */
 static enum status find_last_record(const struct record_writer *writer, bool *survives,
                                     struct error *error)
 {
@@ -271,7 +270,7 @@ static enum status skip_partition(const struct admin *admin, const char *group,
     return broker_set_offsets(admin->broker, group, &offset, 1, error);
 }
 
-/* Moves the sink to the end of its topic, where an earlier import may have written the same records.
+/* Moves the sink to the end of its topic, where an earlier import may have put the same records.
    Partition 0 comes last, as in outlet/positions.c. */
 static enum status skip_present_records(const struct record_writer *writer, uint32_t sink,
                                         struct error *error)

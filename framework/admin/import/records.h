@@ -10,7 +10,7 @@ enum status records_check(const struct import *import, struct error *error);
 /** X4: appends the records of the repartitions after their imported offsets. */
 enum status records_write_repartitions(const struct import *import, struct producer *producer,
                                        struct error *error);
-/** Writes the records of each sink whose topic lacks them. It follows sinks_move, and can be repeated. */
+/** Writes the records of each sink whose topic lacks them. It follows sinks_move. */
 enum status records_write_sinks(const struct import *import, struct error *error);
 
 #endif

@@ -13,7 +13,7 @@
 static const struct option_spec options[] = {
     {"live", NULL, "export a job that runs; its workers pause for a moment at the end", NULL}, {0}};
 
-/* Adds a line for each node with unread records. Returns the same as JSON, or NULL if there is none. */
+/* Adds a line for each node with unread records. Returns the same as JSON, or NULL for none. */
 static json_t *describe_unread(const struct manifest *manifest, struct buffer *text)
 {
     json_t *nodes = NULL;
