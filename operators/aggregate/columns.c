@@ -107,6 +107,10 @@ static const char *misfit_of_window(leat_context *ctx, unsigned traits)
         return "goes by arrival, which the parts of a hopping or session window do not keep; use "
                "first or last, which go by timestamp";
     }
+    if ((traits & BY_ARRIVAL) != 0 && kind == WINDOW_CUMULATING) {
+        return "goes by arrival, which the steps of a cumulating window do not keep; use first or "
+               "last, which go by timestamp";
+    }
     if ((traits & AT_CLOSE) != 0 && update) {
         return "needs a `window` with emit \"close\", since each update would read all its values";
     }

@@ -162,6 +162,19 @@ leat_status entries_merge(const struct entries *entries, struct total *totals,
     return status;
 }
 
+leat_status entries_move(const struct entries *entries, struct total *totals, int64_t from,
+                         int64_t to)
+{
+    for (size_t i = 0; i < entries->columns->count; i++) {
+        if (entries->columns->column[i].in_entries) {
+            totals[i].time = to;
+            TRY(drain(entries, entry_key(entries, from, i, empty), &(int64_t){INT64_MAX}, i,
+                      &totals[i]));
+        }
+    }
+    return LEAT_OK;
+}
+
 leat_status entries_finish(const struct entries *entries, struct total *totals,
                            const int64_t *panes, size_t count)
 {

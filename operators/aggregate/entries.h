@@ -34,6 +34,10 @@ leat_status entries_count(const struct entries *entries, struct total *totals, s
  *  is added to `totals`. */
 leat_status entries_merge(const struct entries *entries, struct total *totals,
                           const struct total *other);
+/** Moves the values of the pane with the time `from` to the pane `to`, whose totals these are. Call
+ *  it before the totals of the two panes are added. */
+leat_status entries_move(const struct entries *entries, struct total *totals, int64_t from,
+                         int64_t to);
 
 /* Below, NULL in place of the times of panes stands for the time that each total has. */
 

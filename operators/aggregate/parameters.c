@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "parameters.h"
 
-#include "aggregate/windows/months.h"
+#include "base/periods.h"
 #include "base/try.h"
 
 #include <string.h>
@@ -16,10 +16,12 @@ const leat_param aggregate_parameters[] = {
      "what the result has: fields, and functions of fields or expressions: \"sum(price * qty) AS "
      "total\""},
     {"window", LEAT_PARAM_ENUM, "none",
-     "none|tumbling|hopping|session|sliding: over which records of a key the columns go"},
+     "none|tumbling|hopping|session|sliding|cumulating: over which records of a key the columns "
+     "go"},
     {"size", LEAT_PARAM_PERIOD, "0ms",
      "length of a window; tumbling ones may be months or years: 3mo, 1y"},
-    {"advance", LEAT_PARAM_PERIOD, "0ms", "how long after a hopping window the next one begins"},
+    {"advance", LEAT_PARAM_PERIOD, "0ms",
+     "how long after a hopping or cumulating window the next one ends"},
     {"offset", LEAT_PARAM_DURATION, "0ms",
      "moves the starts of the windows; 23h = midnight in UTC+1"},
     {"time_zone", LEAT_PARAM_STRING, "UTC",
@@ -53,9 +55,11 @@ const leat_param aggregate_parameters[] = {
 
 enum window_kind parameters_window(leat_context *ctx)
 {
-    static const char *const kinds[] = {"none", "tumbling", "hopping", "session", "sliding"};
+    static const char *const kinds[] = {"none",    "tumbling", "hopping",
+                                        "session", "sliding",  "cumulating"};
     enum window_kind kind = WINDOW_NONE;
-    while (kind != WINDOW_SLIDING && strcmp(leat_param_string(ctx, "window"), kinds[kind]) != 0) {
+    while (kind != WINDOW_CUMULATING &&
+           strcmp(leat_param_string(ctx, "window"), kinds[kind]) != 0) {
         kind++;
     }
     return kind;
@@ -67,6 +71,11 @@ bool parameters_update(leat_context *ctx)
            strcmp(leat_param_string(ctx, "emit"), "update") == 0;
 }
 
+bool parameters_have_advance(enum window_kind kind)
+{
+    return kind == WINDOW_HOPPING || kind == WINDOW_CUMULATING;
+}
+
 bool parameters_have_zone(leat_context *ctx)
 {
     return strcmp(leat_param_string(ctx, "time_zone"), "UTC") != 0;
@@ -75,8 +84,9 @@ bool parameters_have_zone(leat_context *ctx)
 /* ---- Checks ---- */
 
 enum {
-    HOPPING = 1 << WINDOW_HOPPING,
-    PANES = 1 << WINDOW_TUMBLING | HOPPING,
+    OVERLAPPING = 1 << WINDOW_HOPPING | 1 << WINDOW_CUMULATING,
+    FILLED = 1 << WINDOW_TUMBLING | 1 << WINDOW_HOPPING,
+    PANES = 1 << WINDOW_TUMBLING | OVERLAPPING,
     SESSION = 1 << WINDOW_SESSION,
     SLIDING = 1 << WINDOW_SLIDING
 };
@@ -86,11 +96,11 @@ static const struct duration {
     unsigned needed, allowed; /* Sets of the kinds of window. */
 } durations[] = {
     {"size", PANES | SLIDING, PANES | SLIDING},
-    {"advance", HOPPING, HOPPING},
+    {"advance", OVERLAPPING, OVERLAPPING},
     {"offset", 0, PANES},
     {"gap", SESSION, SESSION},
     {"grace", 0, PANES | SESSION | SLIDING},
-    {"fill", 0, PANES},
+    {"fill", 0, FILLED},
     {0},
 };
 
@@ -109,7 +119,7 @@ static leat_status check_durations(leat_context *ctx, enum window_kind kind)
                              "window",
                              duration->name, window);
         }
-        if (ms > TIME_LIMIT_MS || ms < -TIME_LIMIT_MS / MONTHS_DAY_MS / 31) {
+        if (ms > TIME_LIMIT_MS || ms < -TIME_LIMIT_MS / PERIODS_DAY_MS / 31) {
             return leat_fail(ctx, LEAT_ERR_FATAL, "`%s` is too long", duration->name);
         }
     }
@@ -145,7 +155,12 @@ static const char *mistake_of_mode(leat_context *ctx, enum window_kind kind)
         return "`window_key` does not work with window \"sliding\", whose results have no window "
                "bounds; remove it";
     }
-    if (leat_param_int(ctx, "fill") != 0 && ((PANES & 1U << kind) == 0 || parameters_update(ctx))) {
+    if (kind == WINDOW_CUMULATING && parameters_update(ctx)) {
+        return "emit \"update\" does not work with window \"cumulating\"; for the total so far "
+               "after each record, write window \"tumbling\" and remove `advance`";
+    }
+    if (leat_param_int(ctx, "fill") != 0 &&
+        ((FILLED & 1U << kind) == 0 || parameters_update(ctx))) {
         return "`fill` needs window \"tumbling\" or \"hopping\" with emit \"close\"; remove it, or "
                "choose such a window";
     }
@@ -167,8 +182,8 @@ static const char *mistake_of_calendar(leat_context *ctx, enum window_kind kind)
         return "`time_zone` has no effect with window \"sliding\"; remove it";
     }
     if (parameters_have_zone(ctx) && size >= 0 &&
-        (size == 0 || size % MONTHS_DAY_MS != 0 ||
-         leat_param_int(ctx, "advance") % MONTHS_DAY_MS != 0)) {
+        (size == 0 || size % PERIODS_DAY_MS != 0 ||
+         leat_param_int(ctx, "advance") % PERIODS_DAY_MS != 0)) {
         return "`time_zone` needs windows whose `size` and `advance` are whole days, such as "
                "\"1d\"; remove it, or move other windows with `offset`";
     }
@@ -194,7 +209,7 @@ leat_status parameters_check_window(leat_context *ctx)
     if (mistake != NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "%s", mistake);
     }
-    const char *step = kind == WINDOW_HOPPING ? "advance" : "size";
+    const char *step = parameters_have_advance(kind) ? "advance" : "size";
     TRY(check_multiple(ctx, "size", step, OVERLAP_LIMIT));
     return check_multiple(ctx, "fill", step, FILL_LIMIT);
 }

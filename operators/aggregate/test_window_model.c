@@ -26,6 +26,7 @@ struct result {
 struct run {
     uint64_t random;
     int64_t size, advance, offset, gap, grace;
+    bool cumulates;
     struct sample samples[RECORDS];
     int count;
     struct result results[RESULTS];
@@ -74,22 +75,34 @@ static void add_result(struct run *run, int key, int64_t start, int64_t end, int
     (void)snprintf(result->text + size, TEXT - (size_t)size, "}");
 }
 
+static int64_t start_of(const struct run *run, int64_t end)
+{
+    int64_t start = end - run->size;
+    while (run->cumulates && (start - run->offset) % run->size != 0) {
+        start += run->advance;
+    }
+    return start;
+}
+
 /* The window of a key that ends at `end`: pane after pane, for that is the order of its list. */
 static void model_window(struct run *run, int key, int64_t end)
 {
     const struct sample *in[RECORDS];
     int count = 0;
-    for (int64_t pane = end - run->size; pane < end; pane += run->advance) {
+    for (int64_t pane = start_of(run, end); pane < end; pane += run->advance) {
         for (int i = 0; i < run->count; i++) {
             const struct sample *sample = &run->samples[i];
-            if (sample->key == key && sample->time >= pane && sample->time < pane + run->advance &&
-                end + run->grace > sample->now) {
+            /* A cumulating window lists a record whose pane has closed with the first open one. */
+            int64_t open = sample->now - run->grace;
+            int64_t time = run->cumulates && sample->time < open ? open : sample->time;
+            if (sample->key == key && time >= pane && time < pane + run->advance &&
+                sample->time >= start_of(run, end) && end + run->grace > sample->now) {
                 in[count++] = sample;
             }
         }
     }
     if (count > 0) {
-        add_result(run, key, end - run->size, end, end + run->grace, in, count);
+        add_result(run, key, start_of(run, end), end, end + run->grace, in, count);
     }
 }
 
@@ -98,7 +111,7 @@ static void model_windows(struct run *run)
     int64_t first = run->offset % run->advance;
     for (int i = 0; i < run->count; i++) {
         int64_t end = first; /* of the last window that has it */
-        while (end - run->size + run->advance <= run->samples[i].time) {
+        while (start_of(run, end + run->advance) <= run->samples[i].time) {
             end += run->advance;
         }
         run->samples[i].late = end + run->grace <= run->samples[i].now;
@@ -193,8 +206,9 @@ static leat_driver *open_run(const struct run *run)
         return open_driver(PARAMS("columns", ALL ",list(v) AS list", "window", "tumbling", "size",
                                   size, "offset", offset, "grace", grace));
     }
-    return open_driver(PARAMS("columns", ALL ",list(v) AS list", "window", "hopping", "size", size,
-                              "advance", advance, "offset", offset, "grace", grace));
+    return open_driver(PARAMS("columns", ALL ",list(v) AS list", "window",
+                              run->cumulates ? "cumulating" : "hopping", "size", size, "advance",
+                              advance, "offset", offset, "grace", grace));
 }
 
 static void send_samples(struct run *run, leat_driver *driver)
@@ -261,12 +275,13 @@ static void make_samples(struct run *run)
     }
 }
 
-static void check(bool sessions)
+static void check(bool sessions, bool cumulates)
 {
     for (uint64_t seed = 1; seed <= RUNS; seed++) {
         struct run *run = calloc(1, sizeof *run);
         run->random = seed * UINT64_C(0x9e3779b97f4a7c15);
         run->grace = below(run, 2) * below(run, 30);
+        run->cumulates = cumulates;
         if (sessions) {
             run->gap = 1 + below(run, 15);
         } else {
@@ -283,10 +298,15 @@ static void check(bool sessions)
 
 Test(window_model, tumbling_and_hopping)
 {
-    check(false);
+    check(false, false);
+}
+
+Test(window_model, cumulating)
+{
+    check(false, true);
 }
 
 Test(window_model, sessions)
 {
-    check(true);
+    check(true, false);
 }

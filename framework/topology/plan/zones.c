@@ -103,10 +103,11 @@ static bool has_window(const struct planning *planning, uint32_t node, const cha
                                "window", LEAT_PARAM_ENUM, kind);
 }
 
-/* Returns how far the starts of tumbling or hopping windows are apart, or else 0. */
+/* Returns how far the starts of tumbling, hopping or cumulating windows are apart, or else 0. */
 static int64_t window_step(const struct planning *planning, uint32_t node)
 {
-    return has_window(planning, node, "tumbling")  ? given_period(planning, node, "size")
+    return has_window(planning, node, "tumbling") || has_window(planning, node, "cumulating")
+               ? given_period(planning, node, "size")
            : has_window(planning, node, "hopping") ? given_period(planning, node, "advance")
                                                    : 0;
 }
@@ -117,7 +118,8 @@ static void check_alignment(struct planning *planning, uint32_t node, int64_t st
                             const struct local_time *local)
 {
     const struct zone_offsets *offsets = &local->offsets;
-    bool takes_zone = step < 0 || step % DAY_MS == 0;
+    bool takes_zone =
+        step < 0 || (step % DAY_MS == 0 && given_period(planning, node, "advance") % DAY_MS == 0);
     int64_t period = takes_zone ? DAY_MS : step;
     int64_t moved_ms = given_period(planning, node, "offset") % period;
     bool aligned =

@@ -13,6 +13,7 @@
 #include "pane_closing.h"
 
 #include "base/try.h"
+#include "cumulating.h"
 #include "old_panes.h"
 #include "pane_timers.h"
 #include "pane_times.h"
@@ -156,7 +157,7 @@ leat_status closing_add_pane(const struct windows *windows, leat_context *ctx, i
 {
     struct bounds bounds;
     leat_status status = load_bounds(windows, ctx, &bounds);
-    *late = pane_plus(windows, start, windows->size) <= bounds.closed;
+    *late = pane_last_end(windows, start) <= bounds.closed;
     if (status != LEAT_OK || *late) {
         return status;
     }
@@ -248,7 +249,9 @@ static leat_status remove_panes(const struct windows *windows, leat_context *ctx
 static leat_status close_key(const struct windows *windows, leat_context *ctx, bool reports)
 {
     const struct pane_merge *merge = &windows->closing->merge;
-    int64_t end = windows->closing->end, start = pane_plus(windows, end, -windows->size);
+    int64_t end = windows->closing->end, start = pane_window_start(windows, end);
+    bool cumulates = windows->kind == WINDOW_CUMULATING;
+    bool is_last = end == pane_last_end(windows, start); /* No later window has its first pane. */
     size_t first = 0; /* Earlier releases left panes behind when a result was bad. */
     while (first < merge->count && merge->panes[first].time < start) {
         first++;
@@ -260,14 +263,20 @@ static leat_status close_key(const struct windows *windows, leat_context *ctx, b
     leat_status status = marks ? LEAT_OK : use_mark(windows, ctx, empty, totals, &filled);
     /* A window without a length is a day that the time zone has skipped. */
     reports = reports && !windows->update && (!empty || filled) && from != to;
-    if (status == LEAT_OK && reports) {
+    if (status == LEAT_OK && reports && !is_last) {
+        struct pane total = {pane_time(start)};
+        TRY(cumulating_merge(windows, ctx, merge->key, merge->panes + first, merge->count - first,
+                             &total));
+        status = add_up(windows, ctx, &total, 1, totals);
+    } else if (status == LEAT_OK && reports) {
         status = add_up(windows, ctx, merge->panes + first, merge->count - first, totals);
     }
     if (status == LEAT_OK && marks) {
         status = put_mark(windows, ctx, totals, reports);
     }
-    if (status == LEAT_OK) {
-        status = remove_panes(windows, ctx, pane_plus(windows, start, windows->advance));
+    if (status == LEAT_OK && is_last) {
+        status = remove_panes(windows, ctx,
+                              cumulates ? end : pane_plus(windows, start, windows->advance));
     }
     if (status == LEAT_OK && windows->update) {
         status = results_forget(windows->results, ctx, merge->key, from);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Closing: the timers of tumbling and hopping windows (pane_times.h). */
+/* Closing: the timers of the windows that are made of panes (pane_times.h). */
 #ifndef LEAT_AGGREGATE_PANE_CLOSING_H
 #define LEAT_AGGREGATE_PANE_CLOSING_H
 

@@ -54,9 +54,9 @@ static leat_status add_window(const struct columns *columns, leat_context *ctx,
 }
 
 static leat_status read_window(const struct windows *windows, leat_context *ctx, leat_record row,
-                               struct reading *reading, int64_t start)
+                               struct reading *reading, int64_t end)
 {
-    int64_t end = pane_plus(windows, start, windows->size);
+    int64_t start = pane_window_start(windows, end);
     int64_t from = pane_instant(windows, start), to = pane_instant(windows, end);
     if (end <= reading->closed || to + windows->grace <= leat_stream_time(ctx) || from == to) {
         return LEAT_OK;
@@ -78,13 +78,14 @@ static leat_status read_key(const struct windows *windows, leat_context *ctx, le
     struct reading reading = {.count = count};
     leat_status status = closing_find_last(windows, ctx, &reading.closed);
     status = status == LEAT_OK && count > 0 ? load_all(windows, ctx, panes, &reading) : status;
-    int64_t start = INT64_MIN;
+    int64_t end = INT64_MIN;
     for (; status == LEAT_OK && reading.first < reading.count; reading.first++) {
         int64_t pane = pane_local_start(windows, reading.times[reading.first]);
-        int64_t earliest = pane_plus(windows, pane, windows->advance - windows->size);
-        for (start = start > earliest ? start : earliest; status == LEAT_OK && start <= pane;
-             start = pane_plus(windows, start, windows->advance)) {
-            status = read_window(windows, ctx, row, &reading, start);
+        int64_t earliest = pane_plus(windows, pane, windows->advance),
+                last = pane_last_end(windows, pane);
+        for (end = end > earliest ? end : earliest; status == LEAT_OK && end <= last;
+             end = pane_plus(windows, end, windows->advance)) {
+            status = read_window(windows, ctx, row, &reading, end);
         }
     }
     return status;

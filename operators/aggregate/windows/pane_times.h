@@ -8,6 +8,7 @@
  *   pane_closing.c  the timers
  *   pane_reading.c  shows the open windows
  *   pane_merge.c    goes through the panes key by key, for these two
+ *   cumulating.c    merges the closed panes of a period
  *   old_panes.c     the layout of releases up to 0.2.0
  *
  * Starts and ends are local times here, in the store and in timers' keys, so that every day has 24
@@ -16,13 +17,18 @@
 #ifndef LEAT_AGGREGATE_PANE_TIMES_H
 #define LEAT_AGGREGATE_PANE_TIMES_H
 
+#include "base/periods.h"
 #include "base/stored.h"
-#include "months.h"
 #include "windows.h"
+
+static inline struct periods pane_periods(const struct windows *windows, int64_t length)
+{
+    return (struct periods){length, windows->months, windows->offset, windows->zone};
+}
 
 static inline int64_t pane_instant(const struct windows *windows, int64_t local)
 {
-    return windows->zone == NULL ? local : leat_zone_to_utc(windows->zone, local);
+    return periods_instant(pane_periods(windows, windows->advance), local);
 }
 
 /** The stream time at which the window with this end closes. */
@@ -34,34 +40,35 @@ static inline int64_t pane_due_time(const struct windows *windows, int64_t end)
 /** The bound of a pane that is `length` after this one, in the unit of `size`. */
 static inline int64_t pane_plus(const struct windows *windows, int64_t bound, int64_t length)
 {
-    return windows->months
-               ? months_start(months_of(bound - windows->offset) + length) + windows->offset
-               : bound + length;
+    return periods_plus(pane_periods(windows, windows->advance), bound, length);
 }
 
 /** Where the pane begins that a local time lies in; with an offset it may be before 1970. */
 static inline int64_t pane_local_start(const struct windows *windows, int64_t time)
 {
-    int64_t advance = windows->advance, start = time - windows->offset;
-    start = windows->months ? months_start(calendar_divide(months_of(start), advance) * advance)
-                            : calendar_divide(start, advance) * advance;
-    return start + windows->offset;
+    return periods_local_start(pane_periods(windows, windows->advance), time);
 }
 
 /** The same for a timestamp. */
 static inline int64_t pane_start(const struct windows *windows, int64_t time)
 {
-    int64_t advance = windows->advance, start = pane_local_start(windows, time);
-    if (windows->zone == NULL) {
-        return start;
-    }
-    while (pane_instant(windows, start) > time) {
-        start = pane_plus(windows, start, -advance);
-    }
-    while (pane_instant(windows, pane_plus(windows, start, advance)) <= time) {
-        start = pane_plus(windows, start, advance);
-    }
-    return start;
+    return periods_start(pane_periods(windows, windows->advance), time);
+}
+
+/** The start of the window with this end. */
+static inline int64_t pane_window_start(const struct windows *windows, int64_t end)
+{
+    return windows->kind == WINDOW_CUMULATING
+               ? periods_local_start(pane_periods(windows, windows->size), end - 1)
+               : pane_plus(windows, end, -windows->size);
+}
+
+/** The end of the last window that has the pane with this start. */
+static inline int64_t pane_last_end(const struct windows *windows, int64_t start)
+{
+    return windows->kind == WINDOW_CUMULATING
+               ? pane_window_start(windows, start + 1) + windows->size
+               : pane_plus(windows, start, windows->size);
 }
 
 /** The T of a pane. One that begins before 1970 has 0: then there is none that begins at 0. */

@@ -5,6 +5,7 @@
 #include "aggregate/equality.h"
 #include "aggregate/functions/ranks.h"
 #include "base/try.h"
+#include "cumulating.h"
 #include "pane_closing.h"
 #include "pane_merge.h"
 
@@ -184,11 +185,16 @@ leat_status pane_process(const struct windows *windows, leat_context *ctx,
     int64_t start = pane_start(windows, arrivals->time), now = leat_stream_time(ctx);
     int64_t first_end = pane_instant(windows, pane_plus(windows, start, windows->advance));
     if (first_end + windows->grace <= now) {
-        if (pane_due_time(windows, pane_plus(windows, start, windows->size)) <= now) {
+        if (pane_due_time(windows, pane_last_end(windows, start)) <= now) {
             return windows_late(windows, ctx, arrivals, now - first_end + 1);
         }
         leat_report_late(ctx, LEAT_LATE_IN_PART, now - first_end + 1);
     }
+    bool late = false; /* `grace` may have been raised too late. */
+    if (windows->kind == WINDOW_CUMULATING) {
+        TRY(cumulating_find_open_pane(windows, ctx, &start, &late));
+    }
     closing_forget(windows->closing);
-    return add_to_pane(windows, ctx, arrivals, start);
+    return late ? windows_late(windows, ctx, arrivals, windows->grace)
+                : add_to_pane(windows, ctx, arrivals, start);
 }

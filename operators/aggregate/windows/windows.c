@@ -41,10 +41,10 @@ static void read_parameters(leat_context *ctx, struct windows *windows)
     windows->months = size < 0;
     windows->size = windows->months ? -size : size;
     windows->advance =
-        windows->kind == WINDOW_HOPPING ? leat_param_int(ctx, "advance") : windows->size;
+        parameters_have_advance(windows->kind) ? leat_param_int(ctx, "advance") : windows->size;
     windows->offset = leat_param_int(ctx, "offset");
     if (windows->advance > 0 && !windows->months) {
-        windows->offset %= windows->advance;
+        windows->offset %= windows->kind == WINDOW_CUMULATING ? windows->size : windows->advance;
     }
     windows->gap = leat_param_int(ctx, "gap");
     windows->grace = leat_param_int(ctx, "grace");
@@ -235,6 +235,7 @@ static const char *const state_parameters[] = {
     [WINDOW_HOPPING] = "window, size, advance, offset, time_zone, columns, function, places",
     [WINDOW_SESSION] = "window, gap, columns, function, places",
     [WINDOW_SLIDING] = "window, size, columns, function, places",
+    [WINDOW_CUMULATING] = "window, size, advance, offset, time_zone, columns, function, places",
 };
 
 static leat_status open_with(leat_context *ctx, const char *store, struct windows *windows)
@@ -259,7 +260,7 @@ leat_status windows_open(leat_context *ctx, struct windows *windows)
     if (status == LEAT_OK && long_lists_may_occur(&windows->columns)) {
         status = leat_store_open(ctx, "entries", &windows->chunks);
     }
-    bool panes = windows->kind == WINDOW_TUMBLING || windows->kind == WINDOW_HOPPING;
+    bool panes = windows->kind == WINDOW_TUMBLING || parameters_have_advance(windows->kind);
     return status == LEAT_OK && panes ? closing_open(ctx, windows) : status;
 }
 

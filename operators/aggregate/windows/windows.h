@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Windows: columns over the records of a key, in windows of time or without any. Tumbling and
- * hopping ones are made of panes (pane_times.h), the others are sessions (sessions.c). Here is what
+ * Windows: columns over the records of a key, in windows of time or without any. Tumbling, hopping
+ * and cumulating ones are made of panes (pane_times.h), the others are sessions (sessions.c). Here is what
  * both share, also with sliding windows (sliding.h) and tables (tables.h).
  *
  * Invariants
@@ -23,7 +23,7 @@ struct windows {
     enum window_kind kind;
     int64_t size, advance; /* advance = size: they are tumbling */
     bool months;           /* These two count calendar months, not ms. */
-    int64_t offset;        /* less than `advance`, unless that is months */
+    int64_t offset;        /* less than the distance of two starts, unless that is months */
     int64_t gap, grace, fill_ms;
     leat_zone *zone; /* NULL = UTC */
     bool update;     /* a result for each record, none at the close */
@@ -34,7 +34,7 @@ struct windows {
     leat_store *store;
     leat_store *entries;     /* NULL unless a column has counted values. */
     leat_store *chunks;      /* The same store, or NULL unless a column may be a long list. */
-    leat_store *panes;       /* NULL unless the windows are tumbling or hopping. */
+    leat_store *panes;       /* NULL unless the windows are made of panes. */
     struct closing *closing; /* The same. */
     struct results *results; /* The owner opens them, and windows_close closes them. */
     struct steps *steps;     /* The owner sets this. */

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Cumulating windows go from the start of a *period*, which is as long as `size`, to the end of
+ * each of its panes. A pane that closes merges into the period's first pane. So a key has its open
+ * panes and one total, and a quiet step writes nothing.
+ *
+ * After a failed result, the panes stay apart until the next window closes.
+ */
+#ifndef LEAT_AGGREGATE_CUMULATING_H
+#define LEAT_AGGREGATE_CUMULATING_H
+
+#include "pane_merge.h"
+#include "windows.h"
+
+/** If the pane at `*start` has closed, sets that to the first open pane of its period. Sets `*late`
+ *  if there is none. */
+leat_status cumulating_find_open_pane(const struct windows *windows, leat_context *ctx,
+                                      int64_t *start, bool *late);
+/** Replaces these panes of a key by `*total`, whose time the caller has set. */
+leat_status cumulating_merge(const struct windows *windows, leat_context *ctx, leat_bytes key,
+                             const struct pane *panes, size_t count, struct pane *total);
+
+#endif
