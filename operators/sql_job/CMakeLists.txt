@@ -5,6 +5,7 @@ add_library(operators_sql_job OBJECT compiler.c declared_rows.c document.c dry_r
     table_joins.c table_keys.c types.c window_joins.c)
 target_sources(operators_sql_job PRIVATE dependencies.c dialect.c foreign_syntax.c keys.c lineage.c messages.c nested.c precision.c
     sinks.c updates.c)
+target_sources(operators_sql_job PRIVATE parse_windows.c window_rows.c windows.c)
 set_target_properties(operators_sql_job PROPERTIES POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden)
 target_link_libraries(operators_sql_job PUBLIC operators_sql PRIVATE leat_flags)
 leat_add_operator(sql_job $<TARGET_OBJECTS:operators_sql_job>)

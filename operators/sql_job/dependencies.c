@@ -10,6 +10,7 @@
 #include "join.h"
 #include "lineage.h"
 #include "messages.h"
+#include "windows.h"
 
 #include <string.h>
 
@@ -121,10 +122,10 @@ static const char *describe(const struct selection *selection, const struct node
 
 static uint32_t add_window(const struct selection *selection, const struct scope *scope)
 {
-    const struct window_call *window = &selection->window->window;
+    const struct window_call *window = selection->window;
     uint32_t time = read_expression(scope, window->time);
     (void)add(selection->job, "time", time, describe(selection, window->time));
-    return lineage_mix(lineage_mix(time, (uint64_t)window->size_ms), (uint64_t)window->step_ms);
+    return windows_hash(time, window);
 }
 
 void dependencies_of_groups(struct selection *selection, const struct relation *input)

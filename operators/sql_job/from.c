@@ -2,6 +2,7 @@
 /* The items of FROM: names, subqueries, windows and UNNEST. */
 #include "lineage.h"
 #include "narrow.h"
+#include "windows.h"
 
 #include <string.h>
 #include <strings.h>
@@ -129,48 +130,15 @@ static struct relation read_table(struct selection *selection, const struct tabl
         (relation.is_table && !only_projects(selection->job, select))) {
         narrow_keep_timestamp(selection, &relation);
     }
-    return relation;
-}
-
-/* ---- Windows ---- */
-
-/* The bounds get their paths from GROUP BY. They hide those of an earlier window. */
-static void add_bounds(struct selection *selection, const struct table *table)
-{
-    static const char *const names[] = {"", "window_start", "window_end", "window_time"};
-    struct job *job = selection->job;
-    struct relation *relation = &selection->relation;
-    const struct scope scope = selection_scope(selection);
-    const struct node *time = table->window.time;
-    if (relation->is_table) {
-        refuse(job->tree, table->at,
-               "a window over a table is not supported; put the window on the stream that the "
-               "table is made of");
-    }
-    const struct column *column = scope_column(&scope, time);
-    if (column == NULL || !column->meaning.is_time) {
-        refuse(job->tree, time->text.data,
-               "\"%.*s\" is not a time column; declare it with WATERMARK FOR, and select it "
-               "unchanged, or take window_time",
-               (int)time->text.size, (const char *)time->text.data);
-    }
-    struct columns columns = {0};
-    for (int i = 0; i < relation->columns.count; i++) {
-        struct column kept = relation->columns.items[i];
-        kept.meaning.bound = BOUND_NONE;
-        if (strcasecmp(kept.name, names[1]) != 0 && strcasecmp(kept.name, names[2]) != 0 &&
-            strcasecmp(kept.name, names[3]) != 0) {
-            *list_add(job->tree, columns) = kept;
+    if (table->window.kind != WINDOW_NONE) {
+        window_rows_add_bounds(selection->job, &relation, &table->window, table);
+        if (select->tables.count > 1 || select->group_window.kind != WINDOW_NONE) {
+            window_rows_assign(selection, &relation, &table->window);
+        } else {
+            selection->window = &table->window;
         }
     }
-    for (enum bound bound = BOUND_START; bound <= BOUND_TIME; bound++) {
-        *list_add(job->tree, columns) = (struct column){
-            names[bound], name_of(table),
-            type_of_kind(column->type->kind == TYPE_INSTANT ? TYPE_INSTANT : TYPE_TIMESTAMP),
-            .meaning.bound = bound};
-    }
-    relation->columns = columns;
-    selection->window = table;
+    return relation;
 }
 
 /* ---- UNNEST ---- */
@@ -284,21 +252,11 @@ void from_compile(struct selection *selection)
 {
     const struct table *tables = selection->select->tables.items;
     int count = selection->select->tables.count;
-    for (int i = 0; count > 1 && i < count; i++) {
-        if (tables[i].window.kind != WINDOW_NONE) {
-            refuse(selection->job->tree, tables[i].at,
-                   "a window needs GROUP BY before it is joined; put it into a subquery with GROUP "
-                   "BY window_start, window_end");
-        }
-    }
     if (tables[0].as_of != NULL) {
         refuse(selection->job->tree, tables[0].at,
                "only the right input of a join takes a time; write FOR SYSTEM_TIME AS OF there");
     }
     selection->relation = read_table(selection, &tables[0]);
-    if (tables[0].window.kind != WINDOW_NONE) {
-        add_bounds(selection, &tables[0]);
-    }
     for (int i = 1; i < count; i++) {
         if (tables[i].array != NULL) {
             const struct scope before = selection_scope(selection);
@@ -307,5 +265,9 @@ void from_compile(struct selection *selection)
         } else {
             joins_compile(selection, &tables[i], read_table(selection, &tables[i]));
         }
+    }
+    if (selection->select->group_window.kind != WINDOW_NONE) {
+        selection->window = &selection->select->group_window;
+        window_rows_add_bounds(selection->job, &selection->relation, selection->window, NULL);
     }
 }

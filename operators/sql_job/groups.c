@@ -7,6 +7,7 @@
 #include "nested.h"
 #include "precision.h"
 #include "table_keys.h"
+#include "windows.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -17,12 +18,12 @@ struct grouping {
     struct job *job;
     struct scope input;
     struct key_fields key;
-    const struct meaning *bound; /* A group is this bound of a window, or else it is NULL. */
-    struct names calls;          /* These are the columns of the node, without AS. */
-    struct names exact;          /* These columns of the node keep all places. */
-    const struct column *time;   /* A function goes by its microseconds, or else it is NULL. */
-    bool needs_records;          /* A function keeps the node from combining its records. */
-    struct columns columns;      /* These are the columns of its result. */
+    const struct column *bound; /* A group is this bound of a window, or else it is NULL. */
+    struct names calls;         /* These are the columns of the node, without AS. */
+    struct names exact;         /* These columns of the node keep all places. */
+    const struct column *time;  /* A function goes by its microseconds, or else it is NULL. */
+    bool needs_records;         /* A function keeps the node from combining its records. */
+    struct columns columns;     /* These are the columns of its result. */
 };
 
 /* ---- Groups ---- */
@@ -71,9 +72,15 @@ static const struct node *find_shown(const struct grouping *grouping, const stru
     return group;
 }
 
-static bool is_same_window(const struct meaning *one, const struct meaning *other)
+struct nodes groups_resolve(struct selection *selection)
 {
-    return one->size_ms == other->size_ms && one->step_ms == other->step_ms;
+    const struct grouping grouping = {selection, selection->job, selection_scope(selection)};
+    struct nodes groups = {0};
+    for (int i = 0; i < selection->select->groups.count; i++) {
+        *list_add(selection->job->tree, groups) =
+            (struct node *)resolve_group(&grouping, selection->select->groups.items[i]);
+    }
+    return groups;
 }
 
 static void add_group(struct grouping *grouping, const struct node *group)
@@ -81,8 +88,9 @@ static void add_group(struct grouping *grouping, const struct node *group)
     struct job *job = grouping->job;
     const struct column *named = scope_column(&grouping->input, group);
     if (named != NULL && named->meaning.bound != BOUND_NONE &&
-        (grouping->bound == NULL || is_same_window(grouping->bound, &named->meaning))) {
-        grouping->bound = &named->meaning;
+        (grouping->bound == NULL ||
+         windows_have_same(&grouping->bound->meaning, &named->meaning))) {
+        grouping->bound = named;
         return;
     }
     struct key_field field =
@@ -286,9 +294,9 @@ static void add_aggregates(struct grouping *grouping, const struct node *node)
 
 /* ---- Windows ---- */
 
-static void check_sessions(const struct grouping *grouping, const struct table *table)
+static void check_sessions(const struct grouping *grouping, const struct window_call *window)
 {
-    const struct nodes partition = table->window.partition;
+    const struct nodes partition = window->partition;
     bool *is_used = tree_allocate(grouping->job->tree, (size_t)grouping->key.count + 1);
     int used = 0;
     bool equal = true;
@@ -303,66 +311,10 @@ static void check_sessions(const struct grouping *grouping, const struct table *
         is_used[group] = true;
     }
     if (!equal || used != grouping->key.count) {
-        refuse(grouping->job->tree, table->at,
+        refuse(grouping->job->tree, window->at,
                "PARTITION BY of SESSION must be the groups, apart from the bounds; write the same "
                "columns in both");
     }
-}
-
-void groups_follow_window(struct job *job, struct entry *node, const struct meaning *bound)
-{
-    struct entry *params = entry_member(job->tree, node, "params");
-    (void)entry_set_text(job->tree, params, "window", "tumbling");
-    entry_set_duration(job->tree, params, "size", bound->step_ms);
-}
-
-static void set_window(const struct grouping *grouping, struct entry *node)
-{
-    static const char *const kinds[] = {"", "tumbling", "hopping", "session"};
-    struct tree *tree = grouping->job->tree;
-    const struct table *table = grouping->selection->window;
-    struct entry *params = entry_member(tree, node, "params");
-    if (table == NULL) {
-        groups_follow_window(grouping->job, node, grouping->bound);
-    } else {
-        enum window_kind kind = table->window.kind;
-        (void)entry_set_text(tree, params, "window", kinds[kind]);
-        entry_set_duration(tree, params, kind == WINDOW_SESSION ? "gap" : "size",
-                           table->window.size_ms);
-        if (kind == WINDOW_HOP) {
-            entry_set_duration(tree, params, "advance", table->window.step_ms);
-        }
-    }
-    if (grouping->selection->relation.disorder_ms > 0) {
-        entry_set_duration(tree, params, "grace", grouping->selection->relation.disorder_ms);
-    }
-}
-
-/* The node ends a session 1 ms after its last record, and SQL one gap after it. */
-static struct column make_bound(const struct grouping *grouping, const struct column *before)
-{
-    struct job *job = grouping->job;
-    const struct table *table = grouping->selection->window;
-    bool is_session = table != NULL && table->window.kind == WINDOW_SESSION;
-    struct meaning meaning = before->meaning;
-    if (table != NULL) {
-        meaning.size_ms = table->window.size_ms;
-        meaning.step_ms = table->window.step_ms;
-    }
-    int64_t shift_ms = (is_session ? meaning.size_ms - 1 : 0) - (meaning.bound == BOUND_TIME);
-    bool reads_start = meaning.bound == BOUND_START && table != NULL;
-    shift_ms = meaning.bound != BOUND_START ? shift_ms : reads_start ? 0 : -meaning.size_ms;
-    meaning.is_time = meaning.bound == BOUND_TIME;
-    return (struct column){
-        .name = before->name,
-        .type = before->type,
-        .before = "epoch_ms(",
-        .path = reads_start ? "value.window_start" : "value.window_end",
-        .after = shift_ms == 0
-                     ? tree_format(job->tree, ")%s", before->type->cast)
-                     : tree_format(job->tree, " + %" PRId64 ")%s", shift_ms, before->type->cast),
-        .meaning = is_session ? (struct meaning){0} : meaning,
-        .grouped_sql = before->path == NULL ? before->name : column_sql(job, before)};
 }
 
 static void add_bounds(struct grouping *grouping)
@@ -372,9 +324,10 @@ static void add_bounds(struct grouping *grouping)
     }
     for (int i = 0; i < grouping->input.columns.count; i++) {
         const struct column *before = &grouping->input.columns.items[i];
-        if (before->meaning.bound != BOUND_NONE &&
-            is_same_window(grouping->bound, &before->meaning)) {
-            struct column bound = make_bound(grouping, before);
+        if (windows_have_same(&grouping->bound->meaning, &before->meaning)) {
+            struct column bound = windows_read_bound(grouping->job, before, STAGE_CLOSED);
+            bound.grouped_sql =
+                before->path == NULL ? before->name : column_sql(grouping->job, before);
             *list_add(grouping->job->tree, grouping->columns) = bound;
         }
     }
@@ -420,12 +373,11 @@ static void add_node(struct grouping *grouping)
     }
     precision_aggregate_by(job, node, grouping->time);
     if (grouping->bound != NULL) {
-        set_window(grouping, node);
         *list_add(job->tree, job->timed_nodes) = (struct timed_node){node, relation->disorder_ms};
         add_bounds(grouping);
-        *relation = (struct relation){node->key,
-                                      .delay_ms = larger(relation->delay_ms, relation->disorder_ms),
-                                      .is_held = true, .late_node = node->key};
+        *relation = (struct relation){node->key, .disorder_ms = relation->disorder_ms,
+                                      .delay_ms = relation->delay_ms};
+        windows_set(job, relation, node, grouping->bound, grouping->key);
     } else {
         const struct updating_node updater = {
             node, relation->is_table ? 0 : relation->disorder_ms, {relation->updater}};
@@ -446,13 +398,10 @@ void groups_compile(struct selection *selection)
     for (int i = 0; i < select->groups.count; i++) {
         add_group(&grouping, resolve_group(&grouping, select->groups.items[i]));
     }
-    if (selection->window != NULL && grouping.bound == NULL) {
-        refuse(selection->job->tree, selection->window->at,
-               "a window needs GROUP BY with one of its bounds; write GROUP BY window_start, "
-               "window_end");
-    }
-    if (selection->window != NULL && selection->window->window.kind == WINDOW_SESSION) {
-        check_sessions(&grouping, selection->window);
+    if (selection->window != NULL && selection->window->kind == WINDOW_SESSION) {
+        if (selection->window != &select->group_window) {
+            check_sessions(&grouping, selection->window);
+        }
         precision_warn_of_milliseconds(selection->job, &selection->relation, "SESSION",
                                        selection->window->at);
     }

@@ -39,6 +39,7 @@ struct join {
     /* This follows from bounds on columns that lag. Not all pairs within it meet these terms. */
     struct join_interval implied;
     struct nodes lagging_bounds;
+    const struct window_call *window; /* Both records lie in one of these windows, or it is NULL. */
 };
 
 /** Adds the node of the join, with its inputs and its type. */

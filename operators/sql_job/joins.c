@@ -4,6 +4,7 @@
 #include "lineage.h"
 #include "narrow.h"
 #include "precision.h"
+#include "windows.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -112,8 +113,25 @@ static bool have_equal_times(const struct column *left, const struct column *rig
         return false;
     }
     const struct meaning *a = &left->meaning, *b = &right->meaning;
-    return (a->is_time && b->is_time) || (a->bound != BOUND_NONE && a->bound == b->bound &&
-                                          (a->bound != BOUND_START || a->size_ms == b->size_ms));
+    return (a->is_time && b->is_time) ||
+           (a->stage == STAGE_CLOSED && b->stage == STAGE_CLOSED && windows_end_together(a, b));
+}
+
+/* Each record lies within its window, so equal bounds limit the distance of the two. */
+static void limit_to_window(struct join *join, const struct column *left,
+                            const struct column *right)
+{
+    if (left == NULL || right == NULL || !windows_end_together(&left->meaning, &right->meaning)) {
+        return;
+    }
+    const struct meaning *a = &left->meaning, *b = &right->meaning;
+    int64_t before_ms = b->stage == STAGE_CLOSED ? 0 : windows_longest_ms(b->window);
+    int64_t after_ms = a->stage == STAGE_CLOSED ? 0 : windows_longest_ms(a->window);
+    limit_times(join, -before_ms, after_ms);
+    limit_interval(&join->closed, -before_ms, after_ms);
+    if (windows_are_equal(a->window, b->window)) {
+        join->window = a->window;
+    }
 }
 
 static void add_equality(struct join *join, struct equality equality)
@@ -133,6 +151,8 @@ static void add_equality(struct join *join, struct equality equality)
             equality.left = equality.right =
                 (struct key_field){NULL, TIMESTAMP_PATH, type_of_kind(TYPE_INTEGER)};
         }
+    } else {
+        limit_to_window(join, equality.left_column, equality.right_column);
     }
     equality.left.at = equality.right.at = equality.at;
     *list_add(join->job->tree, join->equalities) = equality;
@@ -442,6 +462,19 @@ static void fit_interval(struct join *join)
     join->closed.most_ms -= shift_ms;
 }
 
+/* The bounds of the window that both records lie in are also those of their result. Other
+ * overlapping windows may differ between the two sides. */
+static void keep_assigned_bound(const struct join *join, struct column *column, bool keeps_time)
+{
+    enum join_type type = join->table->join;
+    bool is_present = type == JOIN_INNER || (type == JOIN_LEFT && column->side == SIDE_LEFT);
+    bool is_shared =
+        join->window != NULL && windows_are_equal(join->window, column->meaning.window);
+    if (is_shared ? !is_present : !keeps_time || windows_overlap(column->meaning.window)) {
+        column->meaning = (struct meaning){0};
+    }
+}
+
 /* A result has the later of the two times. So the columns of a side keep their meaning if that side
  * is never the earlier one, and never missing. Otherwise its time column lags. */
 static void keep_meanings(struct join *join)
@@ -453,7 +486,10 @@ static void keep_meanings(struct join *join)
     limit_interval(&widest, join->implied.least_ms, join->implied.most_ms);
     for (int i = 0; i < join->result.columns.count; i++) {
         struct column *column = &join->result.columns.items[i];
-        if (column->side == SIDE_LEFT ? !keeps_left : !keeps_right) {
+        bool keeps_time = column->side == SIDE_LEFT ? keeps_left : keeps_right;
+        if (column->meaning.stage == STAGE_ASSIGNED) {
+            keep_assigned_bound(join, column, keeps_time);
+        } else if (!keeps_time) {
             int64_t lag_ms =
                 column->meaning.lag_ms +
                 larger(column->side == SIDE_LEFT ? widest.most_ms : -widest.least_ms, 0);

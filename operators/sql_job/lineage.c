@@ -25,7 +25,7 @@ static uint32_t add_type(uint32_t hash, const struct type *type)
 
 /* ---- Expressions ---- */
 
-/* Only a bound of a window that is not computed yet has no lineage. */
+/* A column has no lineage until its step is complete. */
 static uint32_t add_column(struct job *job, struct lineage *result, const struct column *column)
 {
     if (column->lineage == NULL) {

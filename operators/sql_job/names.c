@@ -80,9 +80,24 @@ static void add_step(struct job *job, struct reference *reference, struct step s
     reference->name = step.is_index ? "" : name;
 }
 
+/* Finds the column for TUMBLE_START or its like. */
+static struct reference find_bound(struct columns columns, enum bound bound)
+{
+    for (int i = 0; i < columns.count; i++) {
+        const struct column *column = &columns.items[i];
+        if (column->meaning.bound == bound) {
+            return (struct reference){column, "", column->name, column->type};
+        }
+    }
+    return (struct reference){0};
+}
+
 struct reference names_find(struct job *job, struct columns columns, const struct node *name)
 {
     enum { STEP_LIMIT = 32 };
+    if (name->operation != BOUND_NONE) {
+        return find_bound(columns, (enum bound)name->operation);
+    }
     const char *after_first = NULL;
     struct step first = {.at = ""}, step;
     (void)token_step(name->token, &after_first, &first);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The grammar of queries. It refuses by name what other engines have and the compiler has not. */
 #include "foreign_syntax.h"
+#include "parse_windows.h"
 
 #include <stdlib.h>
 
@@ -53,78 +54,13 @@ static void parse_relation(struct parser *parser, struct table *table)
     }
 }
 
-static int64_t parse_length(struct parser *parser)
-{
-    parser_expect(parser, ",");
-    const struct node *node = parse_expression(parser, LEVEL_OR);
-    int64_t ms = 0;
-    if (!job_read_interval(parser->tree, node, &ms) || ms <= 0) {
-        refuse(parser->tree, node->text.data,
-               "a window needs a constant length above 0; write one as INTERVAL '5' MINUTE");
-    }
-    return ms;
-}
-
-static void parse_session_partition(struct parser *parser, struct window_call *window)
-{
-    parser_expect(parser, "BY");
-    job_parse_expressions(parser, &window->partition);
-    if (window->partition.count < 3) {
-        parser_refuse(parser, "expected the time column and the gap");
-    }
-    /* The list has taken the last two arguments too. The gap is read again. */
-    window->time = window->partition.items[window->partition.count - 2];
-    const struct node *gap = window->partition.items[window->partition.count - 1];
-    window->partition.count -= 2;
-    if (!job_read_interval(parser->tree, gap, &window->size_ms) || window->size_ms <= 0) {
-        refuse(parser->tree, gap->text.data,
-               "a session needs a constant gap above 0; write one as INTERVAL '5' MINUTE");
-    }
-    const struct node *first = window->partition.items[0];
-    if (window->partition.count == 1 && first->type == NODE_ROW) {
-        window->partition = (struct nodes){first->children, first->count};
-    }
-}
-
-static void parse_window_call(struct parser *parser, struct table *table)
-{
-    struct window_call *window = &table->window;
-    struct token word = parser_advance(parser);
-    table->at = word.at;
-    window->kind = token_is(word, "tumble") ? WINDOW_TUMBLE
-                   : token_is(word, "hop")  ? WINDOW_HOP
-                                            : WINDOW_SESSION;
-    parser_expect(parser, "(");
-    (void)parser_take(parser, "table");
-    parse_relation(parser, table);
-    if (window->kind == WINDOW_SESSION && parser_take(parser, "partition")) {
-        parse_session_partition(parser, window);
-    } else {
-        parser_expect(parser, ",");
-        window->time = parse_expression(parser, LEVEL_OR);
-        window->step_ms = parse_length(parser);
-        window->size_ms = window->kind == WINDOW_HOP ? parse_length(parser) : window->step_ms;
-    }
-    if (node_calls(window->time, "descriptor") && window->time->count == 1) {
-        window->time = window->time->children[0];
-    }
-    if (token_is(parser->token, ",")) {
-        refuse(parser->tree, parser->token.at,
-               "the offset of a window is not supported; write CREATE OPERATOR with aggregate");
-    }
-    parser_expect(parser, ")");
-    if (window->kind == WINDOW_HOP &&
-        (window->size_ms % window->step_ms != 0 || window->size_ms / window->step_ms > 1000)) {
-        refuse(parser->tree, word.at,
-               "the size of a window must be a multiple of its step, and at most 1000 steps; HOP "
-               "takes the step first");
-    }
-}
-
 static void parse_table_function(struct parser *parser, struct table *table)
 {
-    if (token_is(parser->token, "tumble hop session")) {
-        parse_window_call(parser, table);
+    if (parse_windows_is_at_call(parser)) {
+        table->at = parser->token.at;
+        parse_windows_begin(parser, &table->window);
+        parse_relation(parser, table);
+        parse_windows_end(parser, &table->window);
     } else if (parser_take(parser, "unnest")) {
         parser_expect(parser, "(");
         table->array = parse_expression(parser, LEVEL_OR);
@@ -133,12 +69,10 @@ static void parse_table_function(struct parser *parser, struct table *table)
         if (table->has_ordinality) {
             parser_expect(parser, "ORDINALITY");
         }
-    } else if (token_is(parser->token, "cumulate")) {
-        refuse(parser->tree, parser->token.at, "CUMULATE is not supported; write TUMBLE or HOP");
     } else {
         refuse(parser->tree, parser->token.at,
-               "this function is not supported in FROM; write TUMBLE, HOP, SESSION or UNNEST, or "
-               "CREATE OPERATOR for a plugin");
+               "this function is not supported in FROM; write TUMBLE, HOP, CUMULATE, SESSION or "
+               "UNNEST, or CREATE OPERATOR for a plugin");
     }
 }
 
@@ -240,16 +174,19 @@ static void parse_groups(struct parser *parser, struct select *select)
     if (token_is(parser->token, "all")) {
         refuse(parser->tree, parser->token.at, "GROUP BY ALL is not supported; list the groups");
     }
-    job_parse_expressions(parser, &select->groups);
+    do {
+        struct node *group = parse_windows_is_at_call(parser) ? parse_windows_group(parser, select)
+                                                              : parse_expression(parser, LEVEL_OR);
+        if (select->groups.count == ITEM_LIMIT) {
+            refuse(parser->tree, group->text.data, "this is one group too many; write at most %d",
+                   ITEM_LIMIT);
+        }
+        *list_add(parser->tree, select->groups) = group;
+    } while (parser_take(parser, ","));
     for (int i = 0; i < select->groups.count; i++) {
         if (node_calls(select->groups.items[i], "rollup cube")) {
             refuse(parser->tree, select->groups.items[i]->text.data,
                    "ROLLUP and CUBE are not supported; list the groups, in one view for each set");
-        }
-        if (node_calls(select->groups.items[i], "tumble hop session")) {
-            refuse(parser->tree, select->groups.items[i]->text.data,
-                   "TUMBLE in GROUP BY is not supported, and neither are HOP and SESSION; write "
-                   "FROM TUMBLE(t, c, size) GROUP BY window_start, window_end");
         }
     }
 }
@@ -278,6 +215,7 @@ static struct select *parse_select(struct parser *parser)
         parse_groups(parser, select);
     }
     select->having = parser_take(parser, "having") ? parse_expression(parser, LEVEL_OR) : NULL;
+    parse_windows_name_bounds(parser->tree, select);
     return select;
 }
 

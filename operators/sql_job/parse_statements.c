@@ -45,7 +45,7 @@ void job_parse_expressions(struct parser *parser, struct nodes *list)
     } while (parser_take(parser, ","));
 }
 
-bool job_read_interval(struct tree *tree, const struct node *node, int64_t *ms)
+bool job_read_period(struct tree *tree, const struct node *node, int *months, int64_t *ms)
 {
     if (!node_calls(node, "#interval") || node->children[0]->type != NODE_LITERAL) {
         return false;
@@ -62,15 +62,25 @@ bool job_read_interval(struct tree *tree, const struct node *node, int64_t *ms)
     if (!sql_interval_read((leat_bytes){text, strlen(text) - (unit.size == 0)}, &interval)) {
         refuse(tree, node->text.data, "this is no interval; write it as INTERVAL '5' MINUTE");
     }
-    if (interval.months != 0 || interval.us % 1000 != 0) {
-        refuse(
-            tree, node->text.data,
-            "this interval needs a fixed length of whole milliseconds; for windows of months or "
-            "years, write CREATE OPERATOR ... WITH (use = 'aggregate', from = '...', by = '...', "
-            "params.window = 'tumbling', params.size = '1mo', params.columns = ARRAY['...'])");
+    if (interval.us % 1000 != 0) {
+        refuse(tree, node->text.data,
+               "this interval needs a fixed length of whole milliseconds; round it");
     }
+    *months = interval.months;
     *ms = (int64_t)interval.days * (SQL_DAY_US / 1000) + interval.us / 1000;
     return true;
+}
+
+bool job_read_interval(struct tree *tree, const struct node *node, int64_t *ms)
+{
+    int months = 0;
+    bool is_interval = job_read_period(tree, node, &months, ms);
+    if (months != 0) {
+        refuse(tree, node->text.data,
+               "this interval needs a fixed length, since only the size of TUMBLE may be months or "
+               "years; write it in days");
+    }
+    return is_interval;
 }
 
 /* ---- Options ---- */

@@ -8,6 +8,7 @@
 #include "dry_run.h"
 #include "foreign_syntax.h"
 #include "nested.h"
+#include "parse_windows.h"
 #include "sql_base/functions/table.h"
 #include "sql_base/functions/user.h"
 
@@ -47,6 +48,12 @@ static void check_function(const struct printer *printer, const struct node *cal
         refuse(printer->tree, at, "%s does not take TEXT; add a CAST", call->name);
     }
     bool is_users = sql_user_find(functions, call->name, -1) != NULL;
+    if (!is_users && parse_windows_is_bound(call)) {
+        refuse(printer->tree, at,
+               "%s needs its window in GROUP BY; write it in SELECT or HAVING of that query, "
+               "outside OVER",
+               call->name);
+    }
     if (!is_users && sql_function_find(call->name, -1) == NULL) {
         char fix[256];
         foreign_syntax_refuse_lambda(printer->tree, call);

@@ -2,6 +2,7 @@
 /* ROW_NUMBER with a limit: the first or last row of each key, or its n best rows. */
 #include "narrow.h"
 #include "precision.h"
+#include "windows.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -13,9 +14,9 @@ struct ranking {
     struct job *job;
     const struct node *call;
     struct key_fields key;
-    struct nodes partition;      /* These are the expressions of that key. */
-    const struct meaning *bound; /* The rows are partitioned by this bound too, or it is NULL. */
-    const struct column *time;   /* The last term of ORDER BY is this time column, or it is NULL. */
+    struct nodes partition;     /* These are the expressions of that key. */
+    const struct column *bound; /* The rows are partitioned by this bound too, or it is NULL. */
+    const struct column *time;  /* The last term of ORDER BY is this time column, or it is NULL. */
 };
 
 /* ---- The limit ---- */
@@ -173,8 +174,8 @@ static void keep_best(const struct ranking *ranking, const struct order_term *te
                           tree_format(tree, "%" PRId64, limit));
     }
     if (ranking->bound != NULL) {
-        groups_follow_window(ranking->job, node, ranking->bound);
-        relation->late_node = node->key;
+        windows_set(ranking->job, relation, node, ranking->bound, ranking->key);
+        windows_close_bounds(ranking->job, relation->columns, &ranking->bound->meaning);
     }
     relation->disorder_ms = 0;
 }
@@ -184,8 +185,12 @@ static void read_partition(struct ranking *ranking, struct nodes partition)
     const struct scope scope = selection_scope(ranking->selection);
     for (int i = 0; i < partition.count; i++) {
         const struct column *column = scope_column(&scope, partition.items[i]);
-        if (column != NULL && column->meaning.bound != BOUND_NONE) {
-            ranking->bound = &column->meaning;
+        if (column != NULL && column->meaning.bound != BOUND_NONE &&
+            (ranking->bound == NULL ||
+             windows_have_same(&ranking->bound->meaning, &column->meaning) ||
+             (ranking->bound->meaning.stage == STAGE_CLOSED &&
+              column->meaning.stage == STAGE_CLOSED))) {
+            ranking->bound = column;
             continue;
         }
         struct key_field field =

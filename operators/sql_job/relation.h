@@ -12,15 +12,21 @@
 
 #define TIMESTAMP_PATH "record.timestamp"
 
-enum bound { BOUND_NONE, BOUND_START, BOUND_END, BOUND_TIME };
+/** How a record relates to the window whose bounds it has. */
+enum window_stage {
+    STAGE_CLOSED,   /* It is a result, and the window ends 1 ms after its timestamp. */
+    STAGE_ASSIGNED, /* Its timestamp lies within the window. It comes once for each such window. */
+    STAGE_PENDING   /* It comes once, and the next node computes its windows. */
+};
+
 enum side { SIDE_LEFT = 1, SIDE_RIGHT = 2 };
 
 /** What a column says about its record. A column that is selected unchanged keeps it. */
 struct meaning {
-    bool is_time; /* It equals the record's timestamp. */
-    /* It is a bound of the window that ends 1 ms after the record's timestamp. */
-    enum bound bound;
-    int64_t size_ms, step_ms;
+    bool is_time;     /* It equals the record's timestamp. */
+    enum bound bound; /* It is this bound of a window, and the next two are set. */
+    const struct window_call *window;
+    enum window_stage stage;
     int key_part; /* It is this part of the table's key, from 1 on; or 0. */
     bool is_rank; /* It is the rank that ends the table's key. */
     /* It was a time column before a join, and lies up to `lag_ms` before the record's timestamp. */

@@ -3,6 +3,7 @@
 
 #include "lineage.h"
 #include "precision.h"
+#include "windows.h"
 
 #include <string.h>
 #include <strings.h>
@@ -264,6 +265,7 @@ static struct relation compile_select(struct job *job, const struct select *sele
     select_add_terms(job->tree, select->where, &selection.conditions);
     from_compile(&selection);
     list_results(&selection, column_names);
+    window_rows_prepare(&selection);
     add_condition(&selection, select->where);
     const struct relation ungrouped = selection.relation;
     groups_compile(&selection);
@@ -303,8 +305,8 @@ static void add_branch(struct job *job, struct relation *all, const struct relat
             (meaning.lags || meaning.is_time) && (other->meaning.lags || other->meaning.is_time);
         meaning.lag_ms = larger(meaning.lag_ms, other->meaning.lag_ms);
         meaning.is_time &= other->meaning.is_time;
-        if (meaning.bound != other->meaning.bound || meaning.size_ms != other->meaning.size_ms ||
-            meaning.step_ms != other->meaning.step_ms) {
+        if (meaning.bound != other->meaning.bound ||
+            !windows_have_same(&meaning, &other->meaning)) {
             meaning.bound = BOUND_NONE;
         }
         struct lineage *lineage = column->lineage;

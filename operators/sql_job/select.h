@@ -46,9 +46,9 @@ struct selection {
     struct surroundings *surroundings;
     struct nodes conditions; /* These are the terms of WHERE. */
     LIST(struct result) results;
-    struct relation relation;   /* This is the result of the steps so far. */
-    const struct table *window; /* FROM is this window, or else it is NULL. */
-    struct columns ungrouped;   /* After GROUP BY, these are the columns of FROM. */
+    struct relation relation;         /* This is the result of the steps so far. */
+    const struct window_call *window; /* GROUP BY computes this window, or else it is NULL. */
+    struct columns ungrouped;         /* After GROUP BY, these are the columns of FROM. */
     bool is_grouped;
 };
 
@@ -86,8 +86,8 @@ void joins_compile(struct selection *selection, const struct table *table, struc
 
 /** Adds the node `aggregate` if the SELECT has groups or aggregates. */
 void groups_compile(struct selection *selection);
-/** Gives an `aggregate` the windows that this bound belongs to. Its input is their results. */
-void groups_follow_window(struct job *job, struct entry *node, const struct meaning *bound);
+/** Returns the groups, with expressions in place of positions and aliases. */
+struct nodes groups_resolve(struct selection *selection);
 
 /* over.c */
 

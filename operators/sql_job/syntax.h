@@ -21,13 +21,20 @@ struct names {
     int count;
 };
 
-enum window_kind { WINDOW_NONE, WINDOW_TUMBLE, WINDOW_HOP, WINDOW_SESSION };
+enum window_kind { WINDOW_NONE, WINDOW_TUMBLE, WINDOW_HOP, WINDOW_SESSION, WINDOW_CUMULATE };
+
+/** TUMBLE_START and its like become a NODE_NAME whose `operation` is the bound. */
+enum bound { BOUND_NONE, BOUND_START, BOUND_END, BOUND_TIME };
 
 struct window_call {
     enum window_kind kind;
+    const char *at;
     struct node *time;
     struct nodes partition;
     int64_t size_ms, step_ms; /* The size of a session is its gap. */
+    int months;               /* If this is the size, those two are 0. */
+    int64_t offset_ms;        /* It is not negative. */
+    const char *zone;         /* It is NULL unless time_zone is given. */
 };
 
 enum join_type { JOIN_INNER, JOIN_LEFT, JOIN_FULL };
@@ -60,6 +67,7 @@ struct select {
     LIST(struct table) tables;
     struct node *where, *having;
     struct nodes groups;
+    struct window_call group_window; /* This call stood among the groups. */
 };
 
 struct with_query {
@@ -134,6 +142,8 @@ struct names job_parse_names(struct parser *parser);
 void job_parse_expressions(struct parser *parser, struct nodes *list);
 /** Reads the window of a call that has `is_window`. */
 struct over_clause job_parse_over(struct tree *tree, const struct node *call);
+/** Reads a constant INTERVAL that may have months, or returns false for another node. */
+bool job_read_period(struct tree *tree, const struct node *node, int *months, int64_t *ms);
 /** Whether the node is a constant INTERVAL. It is refused unless it has a fixed length. */
 bool job_read_interval(struct tree *tree, const struct node *node, int64_t *ms);
 

@@ -9,6 +9,7 @@ import duckdb
 import queries
 import sources
 import upserts
+import windows
 from relations import for_duckdb, for_leat
 
 ROW_LIMIT = 300
@@ -29,6 +30,7 @@ class Job:
             sources.load(self.database, source)
         self.relations = list(self.sources)
         weights = queries.CONSTRUCTS | (queries.WITH_CONNECTOR if has_connector else {}) | (queries.WITH_FINE if is_fine else {})
+        weights |= windows.CONSTRUCTS if seed % 5 > 2 or constructs else {}
         weights = {draw: weight for draw, weight in weights.items() if not constructs or draw.__name__ in constructs}
         wanted = self.chance.randint(2, 5)
         for draw in self.chance.choices(list(weights), list(weights.values()), k=100):

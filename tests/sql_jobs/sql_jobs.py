@@ -20,11 +20,12 @@ import edits
 import fine
 import harness
 import producers
+import splits
 import upserts
 import ways
 from relations import FINE, LONG, ROW, ROWS, TIMESTAMP
 
-WAYS = ways.WAYS | {"edit": edits.with_edit, "backup": backups.with_backup}
+WAYS = ways.WAYS | {"edit": edits.with_edit, "split": splits.with_split, "backup": backups.with_backup}
 SETTINGS = "SET state.directory = 'state';\n"
 
 

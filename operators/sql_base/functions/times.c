@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The functions that compute with times and intervals. */
 #include "arguments.h"
+#include "base/periods.h"
 #include "cache.h"
 #include "casts.h"
 #include "groups.h"
@@ -231,6 +232,29 @@ static bool call_time_bucket(struct sql_call *call)
         time->time_us, step, call->count > 2 ? call->arguments[2].time_us : default_origin(step));
     bool needs_clock = time->kind == KIND_DATE && start % SQL_DAY_US != 0;
     return sql_return_time(call, needs_clock ? KIND_TIMESTAMP : time->kind, start);
+}
+
+/* Jobs in SQL compute the bounds of windows with leat_period_bound(time, length, offset, shift
+ * [, zone]). It gives the start of the time's period plus `shift`. All are in ms, but a negative
+ * length and its shift count months. */
+static bool call_period_bound(struct sql_call *call)
+{
+    const struct sql_value *x = call->arguments;
+    bool months = x[1].integer < 0;
+    for (int i = 0; i < 4; i++) {
+        int64_t limit = INT64_C(1) << (months && i % 2 == 1 ? 20 : 50);
+        if (x[i].integer > limit || x[i].integer < -limit) {
+            return sql_fail_for_time_range(call);
+        }
+    }
+    if (!months && x[1].integer < (call->count > 4 ? PERIODS_DAY_MS : 1)) {
+        return sql_call_mismatch(call, &x[1], "is too short for a period");
+    }
+    const struct periods periods = {months ? -x[1].integer : x[1].integer, months, x[2].integer,
+                                    call->count > 4 ? sql_zone_get(call, x[4].text) : NULL};
+    int64_t bound = periods_plus(periods, periods_start(periods, x[0].integer), x[3].integer);
+    return (call->count == 4 || periods.zone != NULL) &&
+           sql_return(call, sql_integer(periods_instant(periods, bound)));
 }
 
 static bool call_last_day(struct sql_call *call)
@@ -590,6 +614,7 @@ const struct sql_function sql_time_functions[] = {
      "time_bucket(width, time[, origin])",
      "Rounds down to a multiple of an interval, counted from Monday, 2000-01-03.",
      "time_bucket('15 minutes', '2024-05-01 10:20')", "\"2024-05-01T10:15:00\""},
+    {"leat_period_bound", "iiii?t", KINDS_INTEGER, 0, call_period_bound},
     {"last_day", "d", KINDS_DATE, 0, call_last_day, "last_day(time)",
      "Gives the last day of the month.", "last_day('2024-02-10')", "\"2024-02-29\""},
     {"timestampadd dateadd", "tid", KINDS_TIME, FUNCTION_UNIT_FIRST, call_timestampadd,
