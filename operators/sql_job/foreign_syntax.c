@@ -59,6 +59,9 @@ struct token job_next_token(struct token token)
  * brackets takes it one token further. */
 static bool causes_error(const struct construct *construct, struct token token, const char *at)
 {
+    if (token_is(token, "=>") && token.at != at) { /* A window has taken it. */
+        return false;
+    }
     bool opens_list = false;
     for (int i = 0; i < WORD_LIMIT && construct->words[i] != NULL; i++) {
         if (!token_is(token, construct->words[i])) {

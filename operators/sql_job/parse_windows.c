@@ -31,13 +31,13 @@ static const struct form {
 
 static bool is_at_named_argument(const struct parser *parser)
 {
-    return parser->token.kind == TOKEN_NAME && strncmp(parser_peek(parser, 1).at, "=>", 2) == 0;
+    return parser->token.kind == TOKEN_NAME && token_is(parser_peek(parser, 1), "=>");
 }
 
 static void skip_argument_name(struct parser *parser)
 {
     (void)parser_advance(parser);
-    parser->token = token_read(parser->token.at + strlen("=>"), parser->subscripts);
+    parser_expect(parser, "=>");
 }
 
 _Noreturn static void refuse_arguments(struct parser *parser, const struct form *form,

@@ -17,7 +17,7 @@ FIXES = {
     "SELECT s.k FROM s JOIN u FOR SYSTEM_TIME AS OF PROCTIME() USING (k)": "write FOR SYSTEM_TIME AS OF the stream's time column",
     "SELECT s.k FROM s JOIN u FOR SYSTEM_TIME AS OF s.t USING (k)": "the interval in the table's WATERMARK",
     "SELECT k, count(*) AS n FROM s GROUP BY k": "write SET operators.v_groups.order = 'time'",
-    WINDOWS.format("z", "DAY"): "write CREATE OPERATOR with aggregate",
+    WINDOWS.format("z", "DAY"): "the last argument time_zone => 'Europe/Berlin'",
     f"SELECT z.k FROM ({WINDOWS.format('s', 'HOUR')}) w JOIN z ON z.k = w.k AND z.t = w.t": "put one window on a UNION ALL",
 }
 

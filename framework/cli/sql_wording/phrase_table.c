@@ -77,9 +77,10 @@ const struct phrase phrase_table[] = {
     {OF_ANY, "expected it beside \"timestamp\", *",
      "the source has no time to apply this to; declare a TIMESTAMP column, and write the option in "
      "WITH"},
-    {OF_GENERATED, "set \"%\": \"%\" in its \"params\"*",
-     "the windows of a query always are, so for local ones write CREATE OPERATOR with aggregate "
-     "and params.$1 = '$2'"},
+    {OF_GENERATED, "set \"time_zone\": \"%\" in its \"params\"*",
+     "give the window the last argument time_zone => '$1', or time_zone => 'UTC' if UTC is meant"},
+    {OF_GENERATED, "set \"offset\": \"%\" in its \"params\"*, or \"time_zone\": \"UTC\"",
+     "give the window the offset INTERVAL '$1' as its last argument$2, or time_zone => 'UTC'"},
 
     /* ---- Tables and joins ---- */
     {OF_GENERATED, "give the results the key of their row again, and ", ""},
