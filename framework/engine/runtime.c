@@ -483,10 +483,6 @@ static enum status run_threads(struct watch *watch, const struct prepared_topics
     }
     supervise(threads, count, workers, watch, &worker, &fed);
     enum status status = join_threads(threads, count, error);
-    if (watch->import.status != STATUS_OK) {
-        *error = watch->import;
-        status = error->status;
-    }
     warn_late(program, options->metrics, true);
     bool complete = options->until_end && atomic_load(&stop) == 0;
     if (status == STATUS_OK) {
@@ -508,9 +504,12 @@ static bool pause_start(void *watch, int64_t ms)
    first. If there is more to it, it comes again in the next run. */
 static enum status conclude(struct watch *watch, enum status status, struct error *error)
 {
+    if (watch->import.status != STATUS_OK) {
+        *error = watch->import;
+        return error->status;
+    }
     status = status == STATUS_RETRY && error->code == ERROR_STOPPED ? STATUS_OK : status;
-    bool has_rival = status != STATUS_OK &&
-                     (error->code == ERROR_FENCED_INSTANCE || watch->import.status != STATUS_OK);
+    bool has_rival = status != STATUS_OK && error->code == ERROR_FENCED_INSTANCE;
     if (status != STATUS_OK && !has_rival && look_for_other_topics(watch)) {
         log_warn("runtime", "%s", error->text);
     }

@@ -6,8 +6,7 @@
  * The transactions have a limited size. As in engine/recovery/replacement.c, only the last commit
  * marker of a task names offsets, so no run takes a part of the state for the whole.
  *
- * A kept changelog (topics.c) first gets a tombstone for each key, and its sequence goes on. So any
- * store of it can replay the import.
+ * A kept changelog (topics.c) first gets a tombstone for each key, and its sequence goes on.
  */
 #include "admin/import/parts.h"
 
@@ -346,6 +345,7 @@ static enum status find_topic(struct changelog_writer *writer, struct error *err
 static enum status write_state(struct changelog_writer *writer, struct random *random,
                                struct error *error)
 {
+    ensure(writer->producer != NULL);
     struct import *import = writer->import;
     AUTO_FREE char *id =
         memory_format("%s" IMPORT_ID_SUFFIX, import->admin.program->config->application);

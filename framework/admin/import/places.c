@@ -256,8 +256,8 @@ static struct search search_of(const struct comparison *comparison, int32_t part
     return (struct search){{comparison->topic, partition, last.offset}, last};
 }
 
-/* A mirror lacks the transaction markers that the exported offset has passed, so its next record may
-   lie before that offset. */
+/* A mirror lacks the transaction markers that the exported offset has passed, so its next record
+   may lie before that offset. */
 static enum status compare_other_log(const struct comparison *comparison, int32_t partition,
                                      struct error *error)
 {

@@ -32,7 +32,8 @@ struct places {
     struct buffer why; /* It is empty if all have a place, and else a predicate about the topic. */
 };
 
-/** Searches only without --sources. `exported` may be NULL. `places` begins as {0}, and is to be finished in any case. */
+/** Searches only without --sources. `exported` may be NULL. `places` begins as {0}, and is to be
+ *  finished in any case. */
 enum status places_find(struct places *places, const struct import *import, const char *topic,
                         const struct exported_input *exported, struct error *error);
 void places_finish(struct places *places);

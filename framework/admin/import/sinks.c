@@ -171,8 +171,8 @@ static enum status plan_move(const struct sink_input *input, leat_position from,
     if (from.offset == exported_progress(input->exported, from.partition).position) {
         TRY(from.hash == 0 ? places_find(&places, import, input->topic, input->exported, error)
                            : STATUS_OK);
-        bool has_place =
-            from.partition < places.count && places.items[from.partition].kind < PLACE_DOUBTFUL;
+        bool has_place = places.items != NULL && from.partition < places.count &&
+                         places.items[from.partition].kind < PLACE_DOUBTFUL;
         offset =
             has_place ? places.items[from.partition].offset : given_offset(input, from.partition);
     }
@@ -217,7 +217,7 @@ static enum status plan_database_positions(const struct sink_input *input, bool 
     return STATUS_OK;
 }
 
-/* MirrorMaker can bring the offsets of a group along with their metadata, but only approximately. */
+/* MirrorMaker can copy the offsets of a group with their metadata, but only approximately. */
 static bool is_translated(const struct import *import, const struct broker_offset *offset)
 {
     if (import->same_broker || strstr(offset->metadata, " log=") == NULL) {
@@ -364,7 +364,7 @@ static enum status move_to_mirror(struct outlet *database, const struct import_s
     return STATUS_OK;
 }
 
-/* Sets the positions that a database has of the sink's former topic to the end of the present one. */
+/* Sets the positions of the sink's former topic in a database to the end of the present one. */
 static enum status move_to_ends(const struct import *import, struct outlet *database,
                                 uint32_t topic, struct error *error)
 {

@@ -3,8 +3,8 @@
  * Replaces the repartitions and changelogs (X3), after proving that this will work (X1).
  *
  * A topic is *recreated* with its settings, if the broker confirms that it would delete and create
- * it. Otherwise it is *kept*, which needs the right partition count. The job then goes on at the end
- * of a kept repartition, and changelogs.c deletes the old keys of a kept changelog.
+ * it. Otherwise it is *kept*, which needs the right partition count. The job then goes on at the
+ * end of a kept repartition, and changelogs.c deletes the old keys of a kept changelog.
  */
 #include "admin/import/old_changelog.h"
 #include "admin/import/parts.h"

@@ -6,7 +6,8 @@
 #include "admin/reset_moves.h"
 #include "cli/cli.h"
 
-/** Reads `when`, a value of the option. NULL is refused. Returns EXIT_DONE, or EXIT_USAGE after a message. */
+/** Reads `when`, a value of the option. NULL is refused. Returns EXIT_DONE, or EXIT_USAGE
+ *  after a message. */
 int when_read(const struct command_line *line, const char *option, const char *when,
               struct reset_target *to);
 

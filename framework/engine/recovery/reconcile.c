@@ -196,7 +196,8 @@ static bool offsets_name_kept(const struct check *check)
             (is_same_instance(id, kept->transactional_id) && !differs(check, kept, why)));
 }
 
-/* A task without state and without offsets is new, unless a kept store or the offsets of the sources (lost_state.h) show otherwise. */
+/* A task without state and without offsets is new, unless a kept store or the offsets of the
+   sources (lost_state.h) show otherwise. */
 static bool state_is_gone(struct check *check)
 {
     const struct assigned_task *assigned = check->reconciler->assigned;

@@ -466,6 +466,11 @@ static enum status replay_marker(struct restore *restore, const struct broker_re
     if (compares && !continues_store(checkpoint, record->offset, &marker)) {
         return diverge(restore, "its last commit marker is not the one the changelog holds");
     }
+    if (restore->sorted == NULL && marker_is_imported(&marker) &&
+        !continues_store(checkpoint, record->offset, &marker)) {
+        /* A replay would keep the key guard's samples, whose keys a split has moved. */
+        return diverge(restore, "an import has overwritten the changelog");
+    }
     restore->unverified = false;
     audit_marker(&restore->audit, record->offset, &marker);
     if (record->offset < checkpoint_offset(checkpoint)) {

@@ -79,7 +79,7 @@ bool internal_topic_is_default(const struct internal_topic *wanted, const char *
     return usual != NULL && strcmp(usual, value) == 0;
 }
 
-/* Lists the settings of the file, and then those in `former`, which it cuts up. Returns their count. */
+/* Lists the settings of the file and of `former`, which it cuts up. Returns their count. */
 static size_t list_given(const struct config *config, char *former, struct broker_property *all)
 {
     const struct config_properties *own = &config->internal_topics.properties;
