@@ -5,12 +5,13 @@
 #include "base/try.h"
 #include "record/sql_lexer.h"
 #include "sql_base/expressions.h"
+#include "sql_base/values/times.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
-static const char *const function_names[] = {"lag", "count", "sum", "avg", "min", "max"};
+static const char *const function_names[] = {"lag", "count", "sum", "avg", "min", "max", "stddev"};
 
 enum { FUNCTION_COUNT = sizeof function_names / sizeof *function_names };
 
@@ -103,15 +104,55 @@ static leat_status read_lag(struct reader *reader, struct over_column *column)
     return expect(reader, ")", "\")\"");
 }
 
+/* Reads INTERVAL '5' MINUTE, INTERVAL 5 MINUTE or INTERVAL '5 minutes'. */
+static bool take_interval(struct reader *reader, int64_t *us)
+{
+    struct reader ahead = *reader;
+    bool has_word = take(&ahead, "interval");
+    const struct sql_token count = leat_sql_next(ahead.at, SQL_SQLITE);
+    struct sql_token unit = leat_sql_next(count.text + count.size, SQL_SQLITE);
+    unit.size = leat_sql_is_one_of(unit.text, unit.size, "preceding") ? 0 : unit.size;
+    int quote = count.kind == SQL_STRING && !count.unclosed;
+    char text[128];
+    int size = snprintf(text, sizeof text, "%.*s%s%.*s", (int)count.size - 2 * quote,
+                        count.text + quote, unit.size > 0 ? " " : "", (int)unit.size, unit.text);
+    struct sql_interval interval;
+    if (!has_word || (size_t)size >= sizeof text ||
+        !sql_interval_read((leat_bytes){text, (size_t)size}, &interval) || interval.months != 0) {
+        return false;
+    }
+    __int128 length_us = sql_interval_length_us(interval);
+    if (length_us < 0 || length_us > INT64_MAX) {
+        return false;
+    }
+    *us = (int64_t)length_us;
+    reader->at = unit.text + unit.size;
+    return true;
+}
+
+static leat_status read_range(struct reader *reader, struct over_column *column)
+{
+    column->is_range = column->has_current = true;
+    column->rows = take(reader, "unbounded") ? OVER_UNBOUNDED : OVER_BY_TIME;
+    if (column->rows == OVER_BY_TIME && !take_interval(reader, &column->range_us)) {
+        return refuse(reader, "UNBOUNDED or a fixed length, such as INTERVAL '5' MINUTE,");
+    }
+    return expect(reader, "preceding and current row )", "PRECEDING AND CURRENT ROW)");
+}
+
 static leat_status read_frame(struct reader *reader, struct over_column *column)
 {
     if (column->function != OVER_COUNT || !take(reader, "*")) {
         TRY(read_expression(reader, &column->argument));
     }
     TRY(expect(reader, ")", "\")\""));
-    TRY(expect(reader, "over ( rows between",
-               "OVER (ROWS BETWEEN n PRECEDING AND CURRENT ROW), since the node's \"by\" and "
-               "\"order\" take the place of PARTITION BY and ORDER BY,"));
+    if (take(reader, "over ( range between")) {
+        return read_range(reader, column);
+    }
+    TRY(expect(
+        reader, "over ( rows between",
+        "OVER (ROWS BETWEEN n PRECEDING AND CURRENT ROW) or a RANGE, since the node's \"by\" and "
+        "\"order\" take the place of PARTITION BY and ORDER BY,"));
     struct reader start = *reader;
     column->rows = OVER_UNBOUNDED;
     if (!take(reader, "unbounded")) {
@@ -154,7 +195,7 @@ leat_status over_column_read(leat_context *ctx, const char *text, struct over_co
         function++;
     }
     if (function == FUNCTION_COUNT) {
-        return refuse(&reader, "lag, count, sum, avg, min or max");
+        return refuse(&reader, "lag, count, sum, avg, stddev, min or max");
     }
     column->function = (enum over_function)function;
     (void)snprintf(column->label, sizeof column->label, "columns: \"%.200s\"", text);
@@ -163,7 +204,8 @@ leat_status over_column_read(leat_context *ctx, const char *text, struct over_co
     TRY(read_name(&reader, column));
     TRY(numbers_open(&column->numbers, ctx, function_names[function], column->argument));
     column->numbers.computed = true;
-    column->numbers.is_exact = function >= OVER_SUM && exact_is_listed(ctx, column->name);
+    column->numbers.is_exact =
+        function >= OVER_SUM && function != OVER_STDDEV && exact_is_listed(ctx, column->name);
     return LEAT_OK;
 }
 
@@ -178,10 +220,14 @@ void over_column_finish(struct over_column *column)
 uint32_t over_column_hash(uint32_t hash, const struct over_column *column)
 {
     char text[64];
-    bool adds = column->function == OVER_SUM || column->function == OVER_AVG;
+    bool adds = over_column_adds(column);
     (void)snprintf(text, sizeof text, "%d %" PRId64 " %d", (int)column->function, column->rows,
                    adds ? column->numbers.places : 0);
     hash = stored_hash(hash, text);
+    if (column->is_range) {
+        (void)snprintf(text, sizeof text, "range %" PRId64, column->range_us);
+        hash = stored_hash(hash, text);
+    }
     for (struct sql_token token = {.text = column->argument == NULL ? "" : column->argument};
          (token = leat_sql_next(token.text + token.size, SQL_SQLITE)).kind != SQL_END;) {
         for (size_t i = 0; i < token.size; i++) {

@@ -4,6 +4,7 @@
  *
  *   column = ("lag" "(" x ["," n ["," default]] ")" | function "(" x ")" "OVER" frame) "AS" name
  *   frame  = "(ROWS BETWEEN" (n | "UNBOUNDED") "PRECEDING AND" ("CURRENT ROW" | "1 PRECEDING") ")"
+ *          | "(RANGE BETWEEN" (interval | "UNBOUNDED") "PRECEDING AND CURRENT ROW)"
  */
 #ifndef LEAT_OVER_COLUMNS_H
 #define LEAT_OVER_COLUMNS_H
@@ -11,15 +12,19 @@
 #include "aggregate/exact.h"
 
 enum { OVER_COLUMN_LIMIT = 100, OVER_ROW_LIMIT = 100000, OVER_UNBOUNDED = -1 };
+/** A RANGE with an interval has this in place of n, so it has a slot for each of its rows. */
+enum { OVER_BY_TIME = INT32_MAX };
 
 /** The numbers are part of the signature of stored state. */
-enum over_function { OVER_LAG, OVER_COUNT, OVER_SUM, OVER_AVG, OVER_MIN, OVER_MAX };
+enum over_function { OVER_LAG, OVER_COUNT, OVER_SUM, OVER_AVG, OVER_MIN, OVER_MAX, OVER_STDDEV };
 
 struct over_column {
     enum over_function function;
     char *argument;   /* It is NULL for count(*). */
     char *fallback;   /* This is the default of lag, or NULL. */
-    int64_t rows;     /* This is n, or OVER_UNBOUNDED. */
+    int64_t rows;     /* This is n, OVER_UNBOUNDED or OVER_BY_TIME. */
+    int64_t range_us; /* This is the interval of OVER_BY_TIME. */
+    bool is_range;
     bool has_current; /* The frame ends with the current row. */
     char *name;
     char label[256]; /* Messages begin with it. */
@@ -32,6 +37,12 @@ struct over_column {
     /* frames.c writes this. */
     bool warned_of_order;
 };
+
+static inline bool over_column_adds(const struct over_column *column)
+{
+    return column->function == OVER_SUM || column->function == OVER_AVG ||
+           column->function == OVER_STDDEV;
+}
 
 /** In init. `*column` is zero at first, and must be finished also after an error. */
 leat_status over_column_read(leat_context *ctx, const char *text, struct over_column *column);

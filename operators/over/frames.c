@@ -4,17 +4,19 @@
  * row costs a few reads and writes on average, however long the frame is.
  *
  *   slot       one of a column's n entries, which are used in turn. An absent slot has no row.
- *   summary    the column's one other entry
+ *   summary    the entry with the sum of the column's rows, or with the queue of its candidates
  *   candidate  a preceding row that no later one beats, so it may yet be the min or max of a frame
  *
  * The state always describes the n preceding rows, and the current row is added to the result.
+ * A RANGE first drops the rows that are too old. peers.h lets it include later rows of its time.
  * docs/internals/stored-formats.md has the bytes.
  */
 #include "frames.h"
 
 #include "aggregate/equality.h"
+#include "aggregate/functions/deviation.h"
 #include "aggregate/functions/sorted.h"
-#include "base/stored.h"
+#include "base/joined.h"
 #include "base/try.h"
 #include "leat/keyed.h"
 #include "record/utf8.h"
@@ -80,6 +82,31 @@ static void put_decimal(unsigned char *to, decimal number)
     stored_put(to + NUMBER_BYTES, (uint64_t)number, NUMBER_BYTES);
 }
 
+/* The slots from `first` up to `end` are in use, the oldest first. */
+struct queue {
+    uint64_t first, end;
+};
+
+static struct queue load_queue(leat_context *ctx, leat_bytes name)
+{
+    leat_bytes stored = leat_map_find(ctx, MAP, name);
+    uint64_t first = take_number(&stored);
+    return (struct queue){first, take_number(&stored)};
+}
+
+static void save_queue(leat_context *ctx, leat_bytes name, struct queue queue)
+{
+    unsigned char stored[2 * NUMBER_BYTES];
+    stored_put(stored, queue.first, NUMBER_BYTES);
+    stored_put(stored + NUMBER_BYTES, queue.end, NUMBER_BYTES);
+    leat_map_put(ctx, MAP, name, stored, sizeof stored);
+}
+
+static bool is_before_range(const struct over_column *column, uint64_t time_us, uint64_t now_us)
+{
+    return now_us - time_us > (uint64_t)column->range_us;
+}
+
 /* ---- lag ---- */
 
 static leat_bytes advance_lag(leat_context *ctx, const struct over_column *column,
@@ -93,11 +120,12 @@ static leat_bytes advance_lag(leat_context *ctx, const struct over_column *colum
     return before;
 }
 
-/* ---- count, sum and avg ---- */
+/* ---- count, sum, avg and stddev ---- */
 
 struct sum {
     uint64_t count; /* NULLs do not count. */
     struct exact_sum number;
+    leat_bytes squares; /* Only stddev has their sum. */
 };
 
 static struct exact_sum take_sum(leat_bytes *stored)
@@ -114,10 +142,33 @@ static size_t put_sum(unsigned char *to, struct exact_sum sum)
     return sum.rest == 0 ? DECIMAL_BYTES : SUM_BYTES;
 }
 
+static void change_squares(leat_context *ctx, const struct over_column *column, struct sum *sum,
+                           decimal number, bool adds)
+{
+    if (column->function == OVER_STDDEV) {
+        struct total total = {.text = sum->squares};
+        deviation_change(&(struct call){ctx, NULL, &total}, deviation_square(ctx, number), adds);
+        sum->squares = total.text;
+    }
+}
+
+/* Takes the row of a slot out of the sum. */
+static leat_status subtract(leat_context *ctx, const struct over_column *column, struct sum *sum,
+                            leat_bytes slot)
+{
+    const struct exact_sum gone = take_sum(&slot);
+    sum->count--;
+    change_squares(ctx, column, sum, gone.number, false);
+    return exact_add(&column->numbers, ctx, &sum->number,
+                     (struct exact_sum){-gone.number, -gone.rest});
+}
+
+/* `more` is one row. */
 static leat_status add(leat_context *ctx, const struct over_column *column, struct sum *sum,
                        struct sum more)
 {
     sum->count += more.count;
+    change_squares(ctx, column, sum, more.number.number, true);
     return exact_add(&column->numbers, ctx, &sum->number, more.number);
 }
 
@@ -140,8 +191,15 @@ static leat_bytes write_sum(leat_context *ctx, const struct over_column *column,
     if (column->function == OVER_COUNT) {
         return (leat_bytes){text, decimal_write(sum.count, 0, text)};
     }
-    if (sum.count == 0) {
+    if (sum.count < (column->function == OVER_STDDEV ? 2U : 1U)) {
         return null_json;
+    }
+    if (column->function == OVER_STDDEV) {
+        static const struct function of_sample = {"stddev"};
+        const struct call call = {
+            ctx, &(struct column){.function = &of_sample, .numbers = column->numbers},
+            &(struct total){sum.number.number, .count = sum.count, .text = sum.squares}};
+        return (leat_bytes){text, (size_t)(deviation_write(&call, text) - text)};
     }
     struct exact_sum number = column->function == OVER_AVG
                                   ? exact_mean(&column->numbers, sum.number, sum.count)
@@ -155,10 +213,7 @@ static leat_status replace_oldest(leat_context *ctx, const struct over_column *c
 {
     leat_bytes name = slot_name(ctx, column, number), oldest = leat_map_find(ctx, MAP, name);
     if (oldest.data != NULL) {
-        preceding->count--;
-        const struct exact_sum gone = take_sum(&oldest);
-        TRY(exact_add(&column->numbers, ctx, &preceding->number,
-                      (struct exact_sum){-gone.number, -gone.rest}));
+        TRY(subtract(ctx, column, preceding, oldest));
     }
     if (current.count == 0) {
         leat_map_remove(ctx, MAP, name);
@@ -169,13 +224,43 @@ static leat_status replace_oldest(leat_context *ctx, const struct over_column *c
     return LEAT_OK;
 }
 
+/* Takes the rows before the range out of the sum, and gives the current row a slot. */
+static leat_status move_range(leat_context *ctx, const struct over_column *column, uint64_t time_us,
+                              struct sum current, struct sum *preceding)
+{
+    const leat_bytes queue_name = name_of(ctx, column, UINT32_MAX - 1);
+    struct queue queue = load_queue(ctx, queue_name);
+    for (; queue.first < queue.end; queue.first++) {
+        leat_bytes name = slot_name(ctx, column, queue.first),
+                   oldest = leat_map_find(ctx, MAP, name);
+        if (!is_before_range(column, take_number(&oldest), time_us)) {
+            break;
+        }
+        TRY(subtract(ctx, column, preceding, oldest));
+        leat_map_remove(ctx, MAP, name);
+    }
+    if (current.count > 0) {
+        unsigned char slot[NUMBER_BYTES + SUM_BYTES];
+        stored_put(slot, time_us, NUMBER_BYTES);
+        leat_map_put(ctx, MAP, slot_name(ctx, column, queue.end++), slot,
+                     NUMBER_BYTES + put_sum(slot + NUMBER_BYTES, current.number));
+    }
+    save_queue(ctx, queue_name, queue);
+    return LEAT_OK;
+}
+
 static leat_status advance_sum(leat_context *ctx, struct over_column *column, struct over_row row,
                                leat_bytes *result)
 {
     leat_bytes name = summary_name(ctx, column), stored = leat_map_find(ctx, MAP, name);
     struct sum current, preceding = {.count = take_number(&stored)};
-    preceding.number = take_sum(&stored);
+    preceding.number = column->function == OVER_STDDEV ? (struct exact_sum){take_decimal(&stored)}
+                                                       : take_sum(&stored);
+    preceding.squares = stored;
     TRY(read_sum(ctx, column, row.value, &current));
+    if (column->rows == OVER_BY_TIME) {
+        TRY(move_range(ctx, column, row.number, current, &preceding));
+    }
     struct sum frame = preceding;
     if (column->has_current) {
         TRY(add(ctx, column, &frame, current));
@@ -184,23 +269,20 @@ static leat_status advance_sum(leat_context *ctx, struct over_column *column, st
     if (column->rows == 0) {
         return LEAT_OK;
     }
-    if (column->rows != OVER_UNBOUNDED) {
+    if (column->rows != OVER_UNBOUNDED && !column->is_range) {
         TRY(replace_oldest(ctx, column, row.number, current, &preceding));
     }
     TRY(add(ctx, column, &preceding, current));
     unsigned char summary[NUMBER_BYTES + SUM_BYTES];
     stored_put(summary, preceding.count, NUMBER_BYTES);
-    leat_map_put(ctx, MAP, name, summary,
-                 NUMBER_BYTES + put_sum(summary + NUMBER_BYTES, preceding.number));
+    stored =
+        (leat_bytes){summary, NUMBER_BYTES + put_sum(summary + NUMBER_BYTES, preceding.number)};
+    stored = preceding.squares.size > 0 ? joined_bytes(ctx, stored, preceding.squares) : stored;
+    leat_map_put(ctx, MAP, name, stored.data, stored.size);
     return LEAT_OK;
 }
 
 /* ---- min and max ---- */
-
-/* The candidates lie in the slots from `first` up to `end`, oldest and best first. */
-struct candidates {
-    uint64_t first, end;
-};
 
 static bool is_number(leat_bytes json)
 {
@@ -235,8 +317,8 @@ static struct over_row read_candidate(leat_context *ctx, const struct over_colum
     return (struct over_row){number, stored.size > 0 ? stored : null_json};
 }
 
-static void add_candidate(leat_context *ctx, struct over_column *column,
-                          struct candidates *candidates, struct over_row row)
+static void add_candidate(leat_context *ctx, struct over_column *column, struct queue *candidates,
+                          struct over_row row)
 {
     while (candidates->end > candidates->first &&
            beats(ctx, column, row.value, read_candidate(ctx, column, candidates->end - 1).value)) {
@@ -261,13 +343,18 @@ static leat_status advance_extreme(leat_context *ctx, struct over_column *column
                          column->label, leat_utf8_excerpt(row.value.data, row.value.size).text,
                          column->numbers.function);
     }
-    leat_bytes name = summary_name(ctx, column), stored = leat_map_find(ctx, MAP, name);
-    struct candidates candidates = {.first = take_number(&stored)};
-    candidates.end = take_number(&stored);
+    const leat_bytes name = summary_name(ctx, column);
+    struct queue candidates = load_queue(ctx, name); /* The oldest is the best. */
+    while (
+        column->rows == OVER_BY_TIME && candidates.first < candidates.end &&
+        is_before_range(column, read_candidate(ctx, column, candidates.first).number, row.number)) {
+        leat_map_remove(ctx, MAP, slot_name(ctx, column, candidates.first++));
+    }
     struct over_row best = {.value = null_json};
     if (candidates.end > candidates.first) {
         best = read_candidate(ctx, column, candidates.first);
-        if (column->rows > 0 && row.number - best.number >= (uint64_t)column->rows) {
+        if (!column->is_range && column->rows > 0 &&
+            row.number - best.number >= (uint64_t)column->rows) {
             leat_map_remove(ctx, MAP, slot_name(ctx, column, candidates.first++));
         }
     }
@@ -280,10 +367,7 @@ static leat_status advance_extreme(leat_context *ctx, struct over_column *column
     if (!is_null(row.value)) {
         add_candidate(ctx, column, &candidates, row);
     }
-    unsigned char summary[2 * NUMBER_BYTES];
-    stored_put(summary, candidates.first, NUMBER_BYTES);
-    stored_put(summary + NUMBER_BYTES, candidates.end, NUMBER_BYTES);
-    leat_map_put(ctx, MAP, name, summary, sizeof summary);
+    save_queue(ctx, name, candidates);
     return LEAT_OK;
 }
 

@@ -6,7 +6,7 @@
 #include "columns.h"
 
 struct over_row {
-    uint64_t number;  /* The key's first row has 0. */
+    uint64_t number;  /* The key's first row has 0. For a RANGE it is the time in microseconds. */
     leat_bytes value; /* This is the JSON of the column's argument, or "null". */
 };
 

@@ -4,11 +4,14 @@
 #include "base/try.h"
 #include "frames.h"
 #include "leat/keyed.h"
+#include "peers.h"
 #include "record/extensions/fields.h"
 #include "record/extensions/parts.h"
 #include "sql_base/expressions.h"
 #include "sql_base/json_text.h"
+#include "sql_base/values/times.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
 struct over {
@@ -16,6 +19,9 @@ struct over {
     size_t count;
     struct expressions *expressions;
     int64_t ttl_ms; /* 0 = for ever */
+    bool has_range, warned_of_disorder;
+    int64_t reach_ms;  /* No frame has a row that is so old. It is INT64_MAX if one may have. */
+    size_t time_index; /* This is the expression of the parameter `time`, or 0. */
     struct json_text result;
 };
 
@@ -59,6 +65,9 @@ static leat_status read_columns(struct over *over, leat_context *ctx)
         column->place = (uint8_t)i;
         TRY(over_column_read(ctx, leat_param_item(ctx, "columns", i), column));
         exact += column->numbers.is_exact;
+        int64_t reach_ms = column->rows == OVER_BY_TIME ? column->range_us / 1000 + 2 : INT64_MAX;
+        over->reach_ms = reach_ms > over->reach_ms ? reach_ms : over->reach_ms;
+        over->has_range |= column->is_range;
         for (size_t j = 0; j < i; j++) {
             if (strcmp(over->columns[j].name, column->name) == 0) {
                 return leat_fail(ctx, LEAT_ERR_FATAL,
@@ -72,11 +81,11 @@ static leat_status read_columns(struct over *over, leat_context *ctx)
 
 static leat_status compile_columns(struct over *over, leat_context *ctx)
 {
-    struct expression list[3 * OVER_COLUMN_LIMIT];
+    struct expression list[3 * OVER_COLUMN_LIMIT + 1];
     size_t count = 0;
     for (size_t i = 0; i < over->count; i++) {
         struct over_column *column = &over->columns[i];
-        bool adds = column->function == OVER_SUM || column->function == OVER_AVG;
+        bool adds = over_column_adds(column);
         column->name_index = count;
         list[count++] = (struct expression){column->label, column->name, EXPRESSION_MEMBER};
         if (column->argument != NULL) {
@@ -90,6 +99,14 @@ static leat_status compile_columns(struct over *over, leat_context *ctx)
             list[count++] = (struct expression){column->label, column->fallback, EXPRESSION_COPY};
         }
     }
+    const char *time = leat_param_string(ctx, "time");
+    if (time[0] != 0 && !over->has_range) {
+        return leat_fail(ctx, LEAT_ERR_FATAL, "`time` applies only to a RANGE; remove it");
+    }
+    if (time[0] != 0) {
+        over->time_index = count;
+        list[count++] = (struct expression){"time", time, EXPRESSION_KEY};
+    }
     return expressions_compile(ctx, list, count, &over->expressions);
 }
 
@@ -102,7 +119,9 @@ static void declare(const struct over *over, leat_context *ctx)
         leat_declare_field(ctx, LEAT_FIELD_GIVEN, over->columns[i].name, "");
     }
     leat_declare_state(ctx, hash, signatures, (uint32_t)over->count - 1);
-    leat_declare_time(ctx, over->ttl_ms > 0 ? LEAT_TIME_EXPIRES : LEAT_TIME_UNUSED, 0);
+    if (!over->has_range) {
+        leat_declare_time(ctx, over->ttl_ms > 0 ? LEAT_TIME_EXPIRES : LEAT_TIME_UNUSED, 0);
+    }
     leat_name_state_parameters(ctx, "columns, places");
     leat_declare_passes_fields(ctx, 0);
     leat_declare_output(ctx, 0, LEAT_PORT_KEEPS_KEY, 0);
@@ -146,8 +165,14 @@ static leat_status over_timer(leat_context *ctx, void *state, const leat_timer *
 {
     const struct over *over = leat_self(ctx);
     struct history *history = state;
+    if (timer->id >= PEERS_FIRST_TIMER) {
+        return peers_release(ctx, timer);
+    }
     if (over->ttl_ms == 0) {
         history->timer_ms = 0;
+    } else if (over->has_range) { /* The RANGE was appended after the key's last record. */
+        history->timer_ms = 0;
+        leat_key_expire(ctx, expiry_of(over, history));
     } else if (expiry_of(over, history) > timer->time_ms) {
         set_timer(over, ctx, history);
     } else {
@@ -159,7 +184,7 @@ static leat_status over_timer(leat_context *ctx, void *state, const leat_timer *
 static leat_status apply_ttl(const struct over *over, leat_context *ctx, struct history *history,
                              int64_t time_ms)
 {
-    if (over->ttl_ms == 0) {
+    if (over->ttl_ms == 0 || over->has_range) {
         if (history->timer_ms != 0) { /* The node had a `ttl`, and may get one again. */
             history->timer_ms = 0;
             leat_key_cancel(ctx, 0);
@@ -177,6 +202,14 @@ static leat_status apply_ttl(const struct over *over, leat_context *ctx, struct 
         set_timer(over, ctx, history);
     }
     return LEAT_OK;
+}
+
+/* The end of the input fires all timers of a node with a RANGE, so none of them may forget a key. */
+static void set_range_expiry(const struct over *over, leat_context *ctx, int64_t time_ms)
+{
+    int64_t life_ms =
+        over->ttl_ms > 0 && over->ttl_ms < over->reach_ms ? over->ttl_ms : over->reach_ms;
+    leat_key_expire(ctx, life_ms > INT64_MAX - time_ms ? INT64_MAX : time_ms + life_ms);
 }
 
 /* ---- Records ---- */
@@ -230,6 +263,70 @@ static bool begin_result(struct over *over, leat_bytes object)
     return text[size - 1] != '{';
 }
 
+static leat_status end_result(struct over *over, leat_context *ctx, leat_bytes *value)
+{
+    json_text_add(&over->result, "}", 1);
+    *value = (leat_bytes){over->result.data, over->result.size};
+    return over->result.failed ? leat_fail(ctx, LEAT_ERR_FATAL, "out of memory") : LEAT_OK;
+}
+
+/* Adds the columns with a RANGE, or the others. */
+static leat_status add_columns(struct over *over, leat_context *ctx, bool of_range, int64_t number,
+                               bool *needs_comma)
+{
+    for (size_t i = 0; i < over->count; i++) {
+        if (over->columns[i].is_range == of_range) {
+            json_text_add(&over->result, ",", *needs_comma);
+            TRY(add_column(over, ctx, &over->columns[i], (uint64_t)number));
+            *needs_comma = true;
+        }
+    }
+    return LEAT_OK;
+}
+
+/* Gives the time of a row in a RANGE. Frames cannot move back, so it is never before that of an
+ * earlier row. */
+static leat_status read_time(struct over *over, leat_context *ctx, int64_t time_ms,
+                             int64_t *time_us)
+{
+    if (time_ms < 0 || time_ms >= INT64_MAX / 1000) {
+        return leat_fail(ctx, LEAT_ERR_RECORD,
+                         "the record has no valid timestamp; a RANGE needs one");
+    }
+    leat_bytes text = {0};
+    struct sql_value time;
+    TRY(over->time_index > 0 ? expressions_get(over->expressions, over->time_index, &text)
+                             : LEAT_OK);
+    bool is_finer = text.data != NULL && sql_time_read(text, &time, &(int){0}) && time.time_us >= 0;
+    *time_us = time_ms * 1000 + (is_finer ? time.time_us % 1000 : 0);
+    int64_t newest_us = peers_newest_us(ctx);
+    if (*time_us < newest_us && !over->warned_of_disorder) {
+        int64_t now_ms = leat_partition_time(ctx), newest_ms = newest_us / 1000;
+        over->warned_of_disorder = true;
+        leat_warn_once(ctx, "range_disorder",
+                       "a late row came after a newer one of its key, so a RANGE counts it at the "
+                       "newer time; set \"order\": \"%" PRId64 "s\" on this node",
+                       ((now_ms > newest_ms ? now_ms : newest_ms) - time_ms) / 1000 + 1);
+    }
+    *time_us = *time_us < newest_us ? newest_us : *time_us;
+    return LEAT_OK;
+}
+
+static leat_status hold_row(struct over *over, leat_context *ctx, leat_record row, bool needs_comma)
+{
+    int64_t time_us = 0;
+    TRY(read_time(over, ctx, row.timestamp_ms, &time_us));
+    json_text_add(&over->result, ",", needs_comma);
+    size_t size = over->result.size;
+    TRY(add_columns(over, ctx, true, time_us, &(bool){false}));
+    TRY(end_result(over, ctx, &row.value));
+    const leat_bytes ending = stored_after(row.value, size);
+    row.value.size = size;
+    peers_hold(ctx, &row, time_us, ending);
+    set_range_expiry(over, ctx, time_us / 1000);
+    return LEAT_OK;
+}
+
 static leat_status over_process(leat_context *ctx, void *state, const leat_record *record)
 {
     struct over *over = leat_self(ctx);
@@ -244,18 +341,13 @@ static leat_status over_process(leat_context *ctx, void *state, const leat_recor
     expressions_bind(over->expressions, ctx, record);
     TRY(expressions_field(over->expressions, 0, &unused)); /* It checks all of the JSON. */
     TRY(apply_ttl(over, ctx, history, record->timestamp_ms));
-    bool has_field = begin_result(over, record->value);
-    for (size_t i = 0; i < over->count; i++) {
-        json_text_add(&over->result, ",", has_field || i > 0);
-        TRY(add_column(over, ctx, &over->columns[i], (uint64_t)history->rows));
+    bool needs_comma = begin_result(over, record->value);
+    TRY(add_columns(over, ctx, false, history->rows++, &needs_comma));
+    if (over->has_range) {
+        return hold_row(over, ctx, *record, needs_comma);
     }
-    json_text_add(&over->result, "}", 1);
-    if (over->result.failed) {
-        return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
-    }
-    history->rows++;
     leat_record result = *record;
-    result.value = (leat_bytes){over->result.data, over->result.size};
+    TRY(end_result(over, ctx, &result.value));
     return leat_forward(ctx, 0, &result);
 }
 
@@ -274,9 +366,11 @@ static const leat_param params[] = {
      "AND CURRENT ROW) AS total\""},
     {"ttl", LEAT_PARAM_DURATION, "0ms",
      "how long a key's rows are kept after its newest one, in event time; 0ms = for ever"},
-    {"places", LEAT_PARAM_INT, "9", "digits after the point in sum and avg, 0 to 18"},
+    {"places", LEAT_PARAM_INT, "9", "digits after the point in sum, avg and stddev, 0 to 18"},
     {"exact", LEAT_PARAM_LIST, "",
      "the names of columns whose numbers are not rounded, unless places is given"},
+    {"time", LEAT_PARAM_STRING, "",
+     "the field of the timestamp, whose microseconds then count in a RANGE"},
     {0},
 };
 

@@ -8,6 +8,7 @@ import harness
 
 LAG = "lag(x) AS l"
 SUM = "sum(x) OVER (ROWS BETWEEN 2 PRECEDING AND CURRENT ROW) AS s"
+RANGE = "{} OVER (RANGE BETWEEN INTERVAL '1' SECOND PRECEDING AND CURRENT ROW) AS {}"
 
 
 class Jobs(harness.TestCase):
@@ -56,6 +57,36 @@ class Jobs(harness.TestCase):
         self.assertNotRegex(self.job.run("--close-windows"), "(?i)warn")
         self.assertEqual([json.loads(record["value"]) for record in self.job.consume("out")],
                          [{"step": 3}, {"step": 5}, {"step": 7}])
+
+    def run_rows(self, rows, *words):
+        """A row is its key, its time and its value. Returns the log, and the fields of all results so far."""
+        self.job.produce("in", [{"key": key, "value": value, "timestamp_ms": ms} for key, ms, value in rows])
+        return self.job.run(*words), [tuple(json.loads(record["value"]).values()) for record in self.job.consume("out")]
+
+    def test_a_range_has_its_lower_bound_and_its_peers_and_frees_idle_keys(self):
+        self.write([RANGE.format("sum(x)", "s"), RANGE.format("min(x)", "m")])
+        self.job.create_topics()
+        self.assertEqual(self.run_rows([("a", 1000, {"x": 1}), ("a", 2000, {"x": 2})])[1], [(1, 1, 1)])
+        log, rows = self.run_rows([("a", 2000, {"x": 4}), ("a", 2001, {"x": None}), ("b", 4000, {"x": 8})], "--close-windows")
+        self.assertEqual(rows, [(1, 1, 1), (2, 7, 1), (4, 7, 1), (None, 6, 2), (8, 8, 8)])
+        self.assertNotIn("level=warn", log)
+        self.assertEqual(self.job.call("state", "scan", "o").stdout, 'b\t{"rows":1}\n')
+        log, rows = self.run_rows([("b", 3900, {"x": 16})], "--close-windows")
+        self.assertEqual(rows[5:], [(16, 24, 8)])
+        self.assertIn("a RANGE counts it at the newer time", log)
+
+    def test_a_range_goes_by_microseconds(self):
+        self.write([RANGE.format("count(*)", "n")], {"select": "n AS rows"}, time="t")
+        self.job.create_topics()
+        rows = [("a", s * 1000, {"t": f"1970-01-01T00:00:0{s}.000{us}"}) for s, us in ((1, 1), (1, 2), (1, 2), (2, 2), (2, 3))]
+        self.assertEqual(self.run_rows(rows, "--close-windows")[1], [(1,), (3,), (3,), (3,), (2,)])
+
+    def test_a_peer_fails_alone(self):
+        self.write([RANGE.format("sum(x)", "s"), LAG], {"on_error": "skip", "select": "y::int AS y, s, l"})
+        self.job.create_topics()
+        rows = [("a", ms, {"x": x, "y": y})
+                for ms, x, y in ((1, 1, "bad"), (1, "bad", 2), (1, 2, 3), (1, 4, "bad"), *[(2, 4, 5)] * 300)]
+        self.assertEqual(self.run_rows(rows, "--close-windows")[1], [(3, 7, 1), *[(5, 1207, 4)] * 300])
 
 
 if __name__ == "__main__":

@@ -127,7 +127,7 @@ Test(over, a_failed_record_is_not_a_row)
 Test(over, refuses_other_columns)
 {
     static const char *const cases[][2] = {
-        {"[\"lead(x) AS y\"]", "expected lag, count, sum, avg, min or max at \"lead"},
+        {"[\"lead(x) AS y\"]", "expected lag, count, sum, avg, stddev, min or max at \"lead"},
         {"[\"lag(x)\"]", "expected AS and a name at its end"},
         {"[\"lag() AS y\"]", "expected an expression"},
         {"[\"lag(x, 100001) AS y\"]", "a number of rows from 0 to 100000"},

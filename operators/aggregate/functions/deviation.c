@@ -117,10 +117,15 @@ static double_limb magnitude(decimal number)
     return (double_limb)(number < 0 ? -number : number);
 }
 
+leat_bytes deviation_square(leat_context *ctx, decimal number)
+{
+    return store(ctx, square_of(magnitude(number)));
+}
+
 leat_status deviation_read(const struct call *call, const leat_json_field *field)
 {
     leat_status status = column_read_number(call, field);
-    call->total->text = store(call->ctx, square_of(magnitude(call->total->number)));
+    call->total->text = deviation_square(call->ctx, call->total->number);
     return status;
 }
 

@@ -9,6 +9,8 @@
 
 #include "aggregate/column.h"
 
+/** Returns the square of a number, as deviation_change takes it. */
+leat_bytes deviation_square(leat_context *ctx, decimal number);
 leat_status deviation_read(const struct call *call, const leat_json_field *field);
 leat_status deviation_add(const struct call *call, const struct total *later);
 void deviation_change(const struct call *call, leat_bytes squares, bool adds);
