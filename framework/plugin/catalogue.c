@@ -26,7 +26,7 @@ static bool is_part(const char *name)
 {
     return strcmp(name, "part_clause") == 0 || strcmp(name, "part_combine") == 0 ||
            strcmp(name, "part_rows") == 0 || strcmp(name, "part_upsert") == 0 ||
-           strcmp(name, "sql_job") == 0;
+           strcmp(name, "part_top_n") == 0 || strcmp(name, "sql_job") == 0;
 }
 
 /* Operator files by name: `name` is what "use" calls them. */

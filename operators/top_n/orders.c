@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "orders.h"
+
+#include "aggregate/equality.h"
+#include "aggregate/functions/sorted.h"
+#include "base/joined.h"
+#include "record/json/json.h"
+#include "record/sql_lexer.h"
+#include "sql_base/values/times.h"
+
+#include <stdlib.h>
+
+/* These begin a part. A number begins with 1, 2 or 3, and another JSON value with 5. */
+enum { NULL_FIRST = 0x00, TIME = 0x10, TEXT = 0x11, NULL_LAST = 0xff };
+
+static const uint64_t sign_bit = UINT64_C(1) << 63;
+
+/* ---- Terms ---- */
+
+/* Cuts off the last words if they are these, and if anything stands before them. `first` may be
+ * NULL. */
+static bool cut_words(char *text, const char *first, const char *last)
+{
+    struct sql_token tokens[3] = {{SQL_END, text}, {SQL_END, text}, {SQL_END, text}};
+    for (struct sql_token next;
+         (next = leat_sql_next(tokens[2].text + tokens[2].size, SQL_SQLITE)).kind != SQL_END;) {
+        memmove(tokens, tokens + 1, 2 * sizeof *tokens);
+        tokens[2] = next;
+    }
+    const struct sql_token kept = tokens[first == NULL];
+    if (kept.kind == SQL_END || *kept.text == '.' ||
+        !leat_sql_is_one_of(tokens[2].text, tokens[2].size, last) ||
+        (first != NULL && !leat_sql_is_one_of(tokens[1].text, tokens[1].size, first))) {
+        return false;
+    }
+    text[kept.text + kept.size - text] = 0;
+    return true;
+}
+
+leat_status term_read(leat_context *ctx, const char *text, struct term *term)
+{
+    char *rest = term->expression = strdup(text);
+    if (rest == NULL) {
+        return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
+    }
+    term->nulls_first = !cut_words(rest, "nulls", "last") && cut_words(rest, "nulls", "first");
+    term->descending = !cut_words(rest, NULL, "asc") && cut_words(rest, NULL, "desc");
+    term->is_binary = cut_words(rest, "collate", "binary");
+    if (cut_words(rest, "collate", "nocase rtrim")) {
+        return leat_fail(ctx, LEAT_ERR_FATAL,
+                         "order_by: \"%.200s\": the only collation is BINARY; write lower(x) or "
+                         "rtrim(x)",
+                         text);
+    }
+    return LEAT_OK;
+}
+
+uint32_t term_hash(uint32_t hash, const struct term *term)
+{
+    for (struct sql_token token = {.text = term->expression};
+         (token = leat_sql_next(token.text + token.size, SQL_SQLITE)).kind != SQL_END;) {
+        hash = stored_hash(stored_hash_bytes(hash, token.text, token.size), "");
+    }
+    const char flags[] = {(char)term->is_binary, (char)term->descending, (char)term->nulls_first};
+    return stored_hash_bytes(hash, flags, sizeof flags);
+}
+
+/* ---- Orders ---- */
+
+static leat_bytes ascending_order(leat_context *ctx, const struct term *term, leat_bytes json)
+{
+    if (*(const char *)json.data != '"') {
+        return sorted_order(ctx, json);
+    }
+    leat_bytes text = stored_after(equality_canonical(ctx, json), 1);
+    text.size--;
+    struct sql_value time;
+    if (term->is_binary || !sql_time_read(text, &time, &(int){0})) {
+        return joined_bytes(ctx, (leat_bytes){&(char){TEXT}, 1}, text);
+    }
+    unsigned char *order = leat_scratch(ctx, 1 + sizeof time.time_us);
+    order[0] = TIME;
+    stored_put(order + 1, (uint64_t)time.time_us ^ sign_bit, sizeof time.time_us);
+    return (leat_bytes){order, 1 + sizeof time.time_us};
+}
+
+leat_bytes order_of_value(leat_context *ctx, const struct term *term, leat_bytes json)
+{
+    static const unsigned char nulls[] = {NULL_LAST, NULL_FIRST};
+    if (json.data == NULL || *(const char *)json.data == 'n') {
+        return (leat_bytes){&nulls[term->nulls_first], 1};
+    }
+    struct stored_key part = stored_key_begin(ctx, ascending_order(ctx, term, json), 0);
+    for (size_t i = 0; term->descending && i < part.size; i++) {
+        part.data[i] = (unsigned char)~part.data[i];
+    }
+    return stored_key_bytes(&part);
+}
+
+static leat_bytes order_of_field(leat_context *ctx, const leat_json_field *field)
+{
+    size_t quote = field->kind == LEAT_JSON_STRING;
+    const leat_bytes json = {(const char *)field->text.data - quote, field->text.size + 2 * quote};
+    return order_of_value(ctx, &(struct term){.is_binary = true}, json);
+}
+
+leat_bytes order_of_key(leat_context *ctx, leat_bytes key)
+{
+    struct total order = {0};
+    leat_json_field name, value;
+    bool is_json = leat_json_check(key, &value, &(size_t){0}) == NULL;
+    if (is_json && (value.kind == LEAT_JSON_OBJECT || value.kind == LEAT_JSON_ARRAY)) {
+        const leat_bytes container = value.text;
+        for (size_t at = 0; leat_json_next(container, &at, &name, &value);) {
+            total_append(ctx, &order, order_of_field(ctx, &value));
+        }
+    } else if (is_json) {
+        total_append(ctx, &order, order_of_field(ctx, &value));
+    }
+    total_append(ctx, &order, (leat_bytes){"", 1}); /* None of these parts begins with 00. */
+    total_append(ctx, &order, key);
+    return order.text;
+}
+
+leat_bytes order_of_record(leat_context *ctx, const leat_record *record, uint64_t serial)
+{
+    enum { COMPARED_SIZE = 128 }; /* A hash stands for the rest of a longer value. */
+    const leat_bytes value = record->value;
+    size_t size = value.size < COMPARED_SIZE ? value.size : COMPARED_SIZE;
+    unsigned char *order = leat_scratch(ctx, 8 + size + 4 + 8);
+    stored_put(order, (uint64_t)record->timestamp_ms ^ sign_bit, 8);
+    memcpy(order + 8, value.data, size);
+    stored_put(order + 8 + size, stored_hash_bytes(STORED_HASH_START, value.data, value.size), 4);
+    stored_put(order + 8 + size + 4, serial, 8);
+    return (leat_bytes){order, 8 + size + 4 + 8};
+}
