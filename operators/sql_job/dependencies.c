@@ -213,10 +213,23 @@ static void add_call(struct selection *selection, struct dependent *dependent,
     }
     hash = stored_hash(stored_hash(hash, call->name), over.frame == NULL ? "" : over.frame);
     set_lineage(job, column, lineage_mix(hash, selection->relation.rows.hash));
-    if (over.partition.count > 0) {
+    dependent->expires &= over.has_interval || node_calls(call, "row_number");
+    if (over.partition.count > 0 && !over.has_interval &&
+        entry_find(dependent->node, "table") == NULL) {
         dependent->growth = "OVER keeps each key of PARTITION BY";
         dependent->at = call->token.at;
     }
+}
+
+/* Rows wait in the node's sorter, or for the other rows of their time. */
+static bool holds_rows(const struct selection *selection, const struct entry *node)
+{
+    bool holds = entry_find(node, "order") != NULL;
+    for (int i = 0; !holds && i < selection->relation.columns.count; i++) {
+        const struct column *column = &selection->relation.columns.items[i];
+        holds = is_over_call(column) && job_parse_over(selection->job->tree, column->node).is_range;
+    }
+    return holds;
 }
 
 static bool is_known(const struct job *job, const struct entry *node)
@@ -240,17 +253,32 @@ void dependencies_of_over(struct selection *selection)
             continue;
         }
         struct dependent *dependent = begin_node(job, node);
+        bool has_rows = step >= LAST || holds_rows(selection, node);
+        /* For `over`, add_call takes this back unless each frame has an interval. */
+        dependent->expires |= step == OVER || has_parameter(node, "window_end");
         (void)add_rows(job, "rows", relation->rows);
         for (int i = 0; i < relation->columns.count; i++) {
             struct column *column = &relation->columns.items[i];
             if (is_over_call(column) && node_calls(column->node, "row_number") == (step != OVER)) {
                 add_call(selection, dependent, column);
-            } else if (column->lineage != NULL &&
-                       (step >= LAST || entry_find(node, "order") != NULL)) {
+            } else if (column->lineage != NULL && has_rows) {
                 add_column(job, column, step >= LAST);
             }
         }
     }
+}
+
+void dependencies_of_limit(struct selection *selection, uint32_t order)
+{
+    struct job *job = selection->job;
+    struct relation *relation = &selection->relation;
+    (void)begin_node(job, find_step(selection, "limit"));
+    (void)add_rows(job, "rows", relation->rows);
+    (void)add(job, "order", order, "its ORDER BY");
+    for (int i = 0; i < selection->results.count; i++) {
+        add_column(job, &relation->columns.items[i], true);
+    }
+    relation->rows.hash = lineage_mix(relation->rows.hash, order);
 }
 
 /* ---- Joins ---- */

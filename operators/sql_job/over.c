@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Calls with OVER. LAG and frames of rows become columns of the operator `over`. */
+/* Calls with OVER. LAG and frames become columns of the operator `over`. */
 #include "narrow.h"
 #include "precision.h"
 
@@ -8,11 +8,16 @@
 
 void over_refuse(struct job *job, const struct node *call)
 {
-    refuse(
-        job->tree, call->token.at,
-        "OVER is supported only for ROW_NUMBER with a limit, LAG, and count, sum, avg, min and "
-        "max with ROWS BETWEEN n PRECEDING AND CURRENT ROW or AND 1 PRECEDING; the last two need "
-        "a stream, ORDER BY its time column, and one PARTITION BY in each SELECT");
+    if (node_calls(call, "rank dense_rank")) {
+        refuse(job->tree, call->token.at,
+               "RANK is not supported, nor is DENSE_RANK, since OVER is supported only for ranks "
+               "without ties; write ROW_NUMBER, with a further term that breaks them");
+    }
+    refuse(job->tree, call->token.at,
+           "OVER is supported only for ROW_NUMBER with a limit, LAG, and count, sum, avg, stddev, "
+           "min and max from n ROWS, a RANGE of an INTERVAL, or UNBOUNDED PRECEDING to CURRENT "
+           "ROW; the last two need a stream, ORDER BY its time column, and one PARTITION BY in "
+           "each SELECT");
 }
 
 static void collect_calls(struct tree *tree, struct node *node, struct nodes *calls)
@@ -108,7 +113,8 @@ static const char *print_frame(const struct scope *scope, const struct node *cal
     }
     const char *argument = print_result(scope, call->children[0]);
     const struct type *given = infer_type(scope, call->children[0]);
-    bool computes = node_calls(call, "sum avg"), is_number = type_is_number(given);
+    bool computes = node_calls(call, "sum avg stddev stddev_samp"),
+         is_number = type_is_number(given);
     if (computes ? !is_number && given->kind != TYPE_UNKNOWN
                  : !node_calls(call, "count") && !is_number && !type_is_time(given) &&
                        given->kind != TYPE_TEXT) {
@@ -120,7 +126,8 @@ static const char *print_frame(const struct scope *scope, const struct node *cal
                           : type_of_kind(node_calls(call, "sum") && is_number ? given->kind
                                                                               : TYPE_DECIMAL);
     }
-    return tree_format(tree, "%s((%s)) OVER (%s)", call->name, argument, frame);
+    return tree_format(tree, "%s((%s)) OVER (%s)",
+                       node_calls(call, "stddev_samp") ? "stddev" : call->name, argument, frame);
 }
 
 static const char *print_call(const struct scope *scope, const struct node *call,
@@ -128,14 +135,27 @@ static const char *print_call(const struct scope *scope, const struct node *call
 {
     int count = call->count - node_count(call, NODE_CLAUSE);
     bool is_plain = !call->distinct && node_clause(call, CLAUSE_WHERE) == NULL;
-    if (is_plain && node_calls(call, "lag") && !over->has_frame) {
+    if (is_plain && node_calls(call, "lag")) {
         return print_lag(scope, call, count, type);
     }
-    if (!is_plain || !node_calls(call, "count sum avg min max") || over->frame == NULL ||
-        (call->is_star ? !node_calls(call, "count") : count != 1)) {
+    if (!is_plain || !node_calls(call, "count sum avg stddev stddev_samp min max") ||
+        over->frame == NULL || (call->is_star ? !node_calls(call, "count") : count != 1)) {
         over_refuse(scope->job, call);
     }
     return print_frame(scope, call, over->frame, type);
+}
+
+static void set_time(struct selection *selection, struct entry *node,
+                     const struct over_clause *over)
+{
+    struct job *job = selection->job;
+    const struct scope scope = selection_scope(selection);
+    const struct column *time = scope_column(&scope, over->order.items[0].expression);
+    precision_sort_by(job, node, time);
+    if (over->is_range && precision_has_microseconds(time)) {
+        (void)entry_set_text(job->tree, entry_find(node, "params"), "time", column_sql(job, time));
+    }
+    selection->relation.is_held |= over->is_range;
 }
 
 static void add_over_node(struct selection *selection, struct nodes calls)
@@ -167,7 +187,7 @@ static void add_over_node(struct selection *selection, struct nodes calls)
         if (precision_of_call(&scope, call, node->key, &type)) {
             precision_keep_places(job, node, name);
         }
-        precision_sort_by(job, node, scope_column(&scope, over.order.items[0].expression));
+        set_time(selection, node, &over);
         struct column *column = list_add(job->tree, columns);
         *column = column_of_field(job, "value", name, type);
         column->node = call;

@@ -3,15 +3,13 @@
 #include "foreign_syntax.h"
 #include "parse_windows.h"
 
-#include <stdlib.h>
-
 enum { TABLE_LIMIT = 32, ITEM_LIMIT = 400 };
 
 static void refuse_unsupported(struct parser *parser)
 {
     static const char *const constructs[][3] = {
-        {"order", "ORDER BY", "a job has no end, so keep the first rows with ROW_NUMBER"},
-        {"limit offset fetch", "LIMIT", "keep the first rows with ROW_NUMBER"},
+        {"order", "ORDER BY", "a job has no end, so add LIMIT to keep the first rows"},
+        {"limit offset fetch", "LIMIT", "write ORDER BY before it, which says which rows stay"},
         {"union", "UNION", "write UNION ALL, and SELECT DISTINCT around it"},
         {"except", "EXCEPT", "write a LEFT JOIN, and WHERE its right key IS NULL"},
         {"intersect", "INTERSECT", "write a JOIN"},
@@ -215,6 +213,7 @@ static struct select *parse_select(struct parser *parser)
         parse_groups(parser, select);
     }
     select->having = parser_take(parser, "having") ? parse_expression(parser, LEVEL_OR) : NULL;
+    job_parse_named_windows(parser, select);
     parse_windows_name_bounds(parser->tree, select);
     return select;
 }
@@ -227,7 +226,7 @@ static struct select *parse_branch(struct parser *parser)
     const char *at = parser->previous.at;
     struct query *query = job_parse_query(parser);
     parser_expect(parser, ")");
-    if (query->withs.count == 0 && query->selects.count == 1) {
+    if (query->withs.count == 0 && query->selects.count == 1 && query->limit.count == 0) {
         return query->selects.items[0];
     }
     /* Any other query in brackets is read as SELECT * FROM (query). */
@@ -269,74 +268,8 @@ struct query *job_parse_query(struct parser *parser)
         *list_add(parser->tree, query->selects) = select;
     } while (token_is(parser_peek(parser, 1), "all") && parser_take(parser, "union") &&
              parser_take(parser, "all"));
+    job_parse_limit(parser, query);
     refuse_unsupported(parser);
     parser->depth--;
     return query;
-}
-
-/* ---- OVER ---- */
-
-static void parse_order_terms(struct parser *parser, struct over_clause *over)
-{
-    parser_expect(parser, "BY");
-    do {
-        struct order_term term = {parse_expression(parser, LEVEL_OR)};
-        term.descending = parser_take(parser, "asc desc") && token_is(parser->previous, "desc");
-        term.nulls_first =
-            parser_take(parser, "nulls") && token_is(parser_advance(parser), "first");
-        *list_add(parser->tree, over->order) = term;
-    } while (parser_take(parser, ","));
-}
-
-/* Returns the frame as the operator `over` spells it, or NULL for another one. */
-static const char *parse_frame(struct parser *parser)
-{
-    if (!parser_take(parser, "rows")) {
-        return NULL;
-    }
-    bool has_end = parser_take(parser, "between");
-    struct token start = parser_advance(parser);
-    char *end_of_number = NULL;
-    long count = strtol(start.at, &end_of_number, 10);
-    bool is_count = start.kind == TOKEN_NUMBER && end_of_number == start.at + start.size;
-    if (!is_count || !parser_take(parser, "preceding") ||
-        (has_end && !parser_take(parser, "and"))) {
-        return NULL;
-    }
-    if (count > JOB_ROW_LIMIT) {
-        refuse(parser->tree, start.at, "this frame is too long; write at most %d rows",
-               JOB_ROW_LIMIT);
-    }
-    bool has_own_row = !has_end || (parser_take(parser, "current") && parser_take(parser, "row"));
-    if (!has_own_row && !(parser_take(parser, "1") && parser_take(parser, "preceding"))) {
-        return NULL;
-    }
-    return token_is(parser->token, ")")
-               ? tree_format(parser->tree, "ROWS BETWEEN %ld PRECEDING AND %s", count,
-                             has_own_row ? "CURRENT ROW" : "1 PRECEDING")
-               : NULL;
-}
-
-/* The parser of expressions has checked the window, but keeps only its expressions. */
-struct over_clause job_parse_over(struct tree *tree, const struct node *call)
-{
-    struct over_clause over = {0};
-    struct parser parser = {tree, token_read(call->text.data, true), .subscripts = true};
-    while (parser.brackets > 0 || !token_is(parser.token, "over")) {
-        (void)parser_advance(&parser);
-    }
-    (void)parser_advance(&parser);
-    if (!parser_take(&parser, "(")) {
-        refuse(tree, parser.token.at, "WINDOW is not supported; write the window behind OVER");
-    }
-    if (parser_take(&parser, "partition")) {
-        parser_expect(&parser, "BY");
-        job_parse_expressions(&parser, &over.partition);
-    }
-    if (parser_take(&parser, "order")) {
-        parse_order_terms(&parser, &over);
-    }
-    over.has_frame = !token_is(parser.token, ")");
-    over.frame = parse_frame(&parser);
-    return over;
 }

@@ -2,6 +2,7 @@
 /* ROW_NUMBER with a limit: the first or last row of each key, or its n best rows. */
 #include "narrow.h"
 #include "precision.h"
+#include "top_n.h"
 #include "windows.h"
 
 #include <inttypes.h>
@@ -153,12 +154,6 @@ static void keep_best(const struct ranking *ranking, const struct order_term *te
     const struct type *type = infer_type(&scope, term->expression);
     if (type_is_time(type) || type->kind == TYPE_INTERVAL) {
         value = tree_format(tree, "extract(epoch FROM %s)", value);
-    } else if (!type_is_number(type)) {
-        refuse(
-            tree, term->expression->text.data,
-            "ROW_NUMBER must be ordered by one value that is a number or a time, and this is %s; "
-            "add a CAST",
-            type->name);
     }
     struct entry *node = add_node(ranking, "ranks", "aggregate");
     store_row(
@@ -206,6 +201,43 @@ static bool is_time(const struct scope *scope, const struct order_term *term)
     return column != NULL && column->meaning.is_time;
 }
 
+/* `aggregate` and `distinct` rank a stream by one number or time, and then by the time column. The
+ * node of a query is a stored format, so these queries stay with them. */
+static bool needs_top_n(const struct selection *selection, struct order_terms order)
+{
+    const struct scope scope = selection_scope(selection);
+    const struct order_term *terms = order.items;
+    (void)print_expression(&scope, terms->expression); /* It checks the expression. */
+    const struct type *type = infer_type(&scope, terms->expression);
+    return selection->relation.is_table || order.count > 2 ||
+           (order.count == 2 && (terms[1].descending || !is_time(&scope, &terms[1]))) ||
+           !(type_is_number(type) || type_is_time(type) || type->kind == TYPE_INTERVAL);
+}
+
+static struct column keep_top(const struct ranking *ranking, struct order_terms order,
+                              int64_t limit)
+{
+    struct selection *selection = ranking->selection;
+    const struct scope scope = selection_scope(selection);
+    struct top_n top = {"ranks",      ranking->call->token.at, NULL, limit,
+                        ranking->key, ranking->partition};
+    for (int i = 0; i < selection->results.count; i++) {
+        const struct result *result = &selection->results.items[i];
+        top.rank_name = result->expression == ranking->call ? result->name : top.rank_name;
+    }
+    for (const struct order_term *term = order.items; term < order.items + order.count; term++) {
+        const char *sql = print_expression(&scope, term->expression);
+        top_n_add_term(ranking->job, &top, term, sql, infer_type(&scope, term->expression));
+    }
+    top.window_end = ranking->bound == NULL ? NULL : windows_end_sql(ranking->job, ranking->bound);
+    struct column rank = top_n_add_node(selection, &top);
+    if (ranking->bound != NULL) {
+        windows_close_bounds(ranking->job, selection->relation.columns, &ranking->bound->meaning);
+    }
+    rank.node = ranking->call;
+    return rank;
+}
+
 void ranks_compile(struct selection *selection, const struct node *call)
 {
     struct job *job = selection->job;
@@ -213,16 +245,9 @@ void ranks_compile(struct selection *selection, const struct node *call)
     const struct scope scope = selection_scope(selection);
     const struct over_clause over = job_parse_over(job->tree, call);
     const struct order_term *terms = over.order.items;
-    if (relation->is_table) {
+    if (over.order.count == 0) {
         refuse(job->tree, call->token.at,
-               "ROW_NUMBER over a table is not supported; rank the results of a window, or the "
-               "stream that the table is made of");
-    }
-    if (over.order.count != 1 &&
-        (over.order.count != 2 || terms[1].descending || !is_time(&scope, &terms[1]))) {
-        refuse(job->tree, call->token.at,
-               "ROW_NUMBER must be ordered by one value, which only the ascending time column may "
-               "follow; compute one number from them");
+               "ROW_NUMBER needs an order; write ORDER BY behind OVER, with up to four terms");
     }
     struct ranking ranking = {selection, job, call};
     if (is_time(&scope, &terms[over.order.count - 1])) {
@@ -232,7 +257,9 @@ void ranks_compile(struct selection *selection, const struct node *call)
     read_partition(&ranking, over.partition);
     struct column rank = {
         "", .type = type_of_kind(TYPE_INTEGER), "", "1", "", .is_hidden = true, .node = call};
-    if (limit > 1 || ranking.bound != NULL || !is_time(&scope, terms)) {
+    if (needs_top_n(selection, over.order)) {
+        rank = keep_top(&ranking, over.order, limit);
+    } else if (limit > 1 || ranking.bound != NULL || !is_time(&scope, terms)) {
         keep_best(&ranking, terms, limit);
         rank.path = "value.rank";
         rank.meaning.is_rank = relation->is_table;

@@ -32,6 +32,8 @@ struct meaning {
     /* It was a time column before a join, and lies up to `lag_ms` before the record's timestamp. */
     bool lags;
     int64_t lag_ms;
+    /* It is this part of the key of the table that was ranked, which has so many parts. */
+    int ranked_key_part, ranked_key_size;
 };
 
 struct column {
@@ -83,7 +85,8 @@ struct relation {
     bool is_held;              /* They keep records back until later input comes. */
     LIST(struct key_part) key; /* It is empty if no columns name the rows of a table. */
     bool has_normalised_key;   /* The compiler made the key, so it is in the form of key_sql. */
-    int64_t rank_limit; /* The table has the keys PARTITION#RANK up to this rank, or it is 0. */
+    /* The table is a ranking up to this rank, or it is 0. An empty `key` is PARTITION#RANK. */
+    int64_t rank_limit;
     const struct updating_node *updater; /* The nearest such node upstream of a table, or NULL. */
     /* The records come from a source or an operator, so they may have more than these columns. */
     bool has_other_fields;

@@ -113,6 +113,20 @@ static void add_star(struct selection *selection, const struct select_item *item
     }
 }
 
+static void rename_results(struct selection *selection, struct names given)
+{
+    if (given.count > 0 && given.count != selection->results.count) {
+        refuse(
+            selection->job->tree, selection->select->at,
+            "this SELECT has %d columns, but needs %d; give it as many as the first SELECT or the "
+            "list of names has",
+            selection->results.count, given.count);
+    }
+    for (int i = 0; i < given.count; i++) {
+        selection->results.items[i].name = given.items[i];
+    }
+}
+
 /* A result may get its name from outside, so it may have none here. */
 static void list_results(struct selection *selection, struct names given)
 {
@@ -130,16 +144,7 @@ static void list_results(struct selection *selection, struct names given)
         }
         *list_add(job->tree, selection->results) = (struct result){name, item->at, expression};
     }
-    if (given.count > 0 && given.count != selection->results.count) {
-        refuse(
-            job->tree, selection->select->at,
-            "this SELECT has %d columns, but needs %d; give it as many as the first SELECT or the "
-            "list of names has",
-            selection->results.count, given.count);
-    }
-    for (int i = 0; i < given.count; i++) {
-        selection->results.items[i].name = given.items[i];
-    }
+    rename_results(selection, given);
 }
 
 /* This comes after the expressions are checked, since their errors say more. */
@@ -357,12 +362,26 @@ static struct relation compile_union(struct job *job, const struct query *query,
     return all;
 }
 
+static struct relation compile_limited(struct job *job, const struct query *query,
+                                       struct surroundings *surroundings)
+{
+    struct selection selection = {job, query->selects.items[0], surroundings};
+    limits_compile(&selection, query);
+    rename_results(&selection, surroundings->column_names);
+    project(&selection, surroundings->name != NULL ? surroundings->name
+                                                   : selection_name_helper(&selection, "select"));
+    return selection.relation;
+}
+
 struct relation select_compile_query(struct job *job, const struct query *query,
                                      struct surroundings *surroundings)
 {
     if (++surroundings->depth > DEPTH_LIMIT) {
         refuse(job->tree, query->selects.items[0]->at,
                "the SQL is nested too deeply; make a view of this query");
+    }
+    if (query->limit.count > 0) {
+        return compile_limited(job, query, surroundings);
     }
     for (int i = 0; i < query->withs.count; i++) {
         const struct with_query *with = &query->withs.items[i];

@@ -103,12 +103,19 @@ void ranks_compile(struct selection *selection, const struct node *call);
 int64_t ranks_find_limit(struct job *job, const struct surroundings *surroundings,
                          const char *column);
 
+/* limits.c */
+
+/** Sets the relation and the results to those of a query with LIMIT. */
+void limits_compile(struct selection *selection, const struct query *query);
+
 /* dependencies.c */
 
 /** These two do nothing if their step has added no node. `input` is the relation before it. */
 void dependencies_of_groups(struct selection *selection, const struct relation *input);
 void dependencies_of_over(struct selection *selection);
 void dependencies_of_distinct(struct selection *selection, const struct entry *node);
+/** `order` is the lineage of the terms and the limit. */
+void dependencies_of_limit(struct selection *selection, uint32_t order);
 /** After all statements: gives the host the dependencies, and a note on each state without a
  *  bound. */
 void dependencies_report(struct job *job);

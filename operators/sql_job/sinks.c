@@ -41,6 +41,50 @@ static bool deletes_rows(struct job *job, const struct entry *sink)
            (tombstones == NULL || is_one_of(job, tombstones, "auto"));
 }
 
+/* Returns the columns that show the whole key of the table that the view ranks, or none. */
+static struct names find_identity(struct job *job, const struct relation *view)
+{
+    struct names names = {0};
+    for (int part = 1; names.count == part - 1; part++) {
+        for (int i = 0; names.count < part && i < view->columns.count; i++) {
+            const struct column *column = &view->columns.items[i];
+            if (column->meaning.ranked_key_part == part) {
+                *list_add(job->tree, names) = column->name;
+            }
+            if (names.count == part && column->meaning.ranked_key_size == part) {
+                return names;
+            }
+        }
+    }
+    return (struct names){0};
+}
+
+/* The rows of a table move both up and down, and from one partition to another. Those of a stream
+ * only move down, and their changes keep their order unless a join or a new key follows. */
+static void follow_top_n(struct job *job, struct entry *node, const struct relation *view)
+{
+    struct tree *tree = job->tree;
+    const struct names identity = find_identity(job, view);
+    if (identity.count == 0 && view->rank_limit == 1) {
+        return;
+    }
+    const struct entry *updater = view->updater->node;
+    struct entry *params = entry_member(tree, node, "params");
+    (void)entry_set_text(tree, node, "by",
+                         identity.count > 0 ? "substr(record.key, 1, 1)"
+                                            : "rtrim(record.key, '}0123456789')");
+    table_key_declare_same(job, node);
+    entry_set_literal(tree, params, "ranks", tree_format(tree, "%" PRId64, view->rank_limit));
+    for (int i = 0; i < identity.count; i++) {
+        (void)entry_set_text(tree, entry_list(tree, params, "identity"), NULL, identity.items[i]);
+    }
+    if (identity.count == 0 && (!is_one_of(job, entry_find(updater, "use"), "top_n") ||
+                                entry_find(updater, "table") != NULL ||
+                                strcmp(entry_find(node, "from")->text, view->from) != 0)) {
+        entry_set_literal(tree, params, "unordered", "true");
+    }
+}
+
 /* A tombstone has only its key. So a node remembers the rows, if their columns do not show that. */
 static void remember_rows(struct job *job, struct entry *sink, const struct relation *view)
 {
@@ -49,11 +93,15 @@ static void remember_rows(struct job *job, struct entry *sink, const struct rela
     struct entry *node = job_add_stateful(job, name, LEAT_UPSERT_PLUGIN, sink->at);
     (void)entry_set_text(tree, node, "from", entry_find(sink, "from")->text);
     (void)entry_set_text(tree, sink, "from", name);
-    (void)entry_set_text(tree, node, "by",
-                         view->rank_limit == 0 ? "key" : "rtrim(record.key, '#0123456789')");
+    (void)entry_set_text(tree, node, "by", "key");
     if (view->rank_limit == 0) {
         return;
     }
+    if (view->key.count > 0) {
+        follow_top_n(job, node, view);
+        return;
+    }
+    (void)entry_set_text(tree, node, "by", "rtrim(record.key, '#0123456789')");
     table_key_declare_same(job, node);
     struct entry *params = entry_member(tree, node, "params");
     entry_set_literal(tree, params, "ranks", tree_format(tree, "%" PRId64, view->rank_limit));
@@ -89,7 +137,8 @@ void sinks_fit(struct job *job)
         write_times_as_utc(job, entry_find(sink, "format"));
         write_times_as_utc(job, entry_find(sink, "key_format"));
         const struct definition *view = find_view(job, sink);
-        if (view != NULL && view->relation.is_table && !table_key_is_selected(&view->relation) &&
+        if (view != NULL && view->relation.is_table &&
+            (view->relation.rank_limit > 0 || !table_key_is_selected(&view->relation)) &&
             deletes_rows(job, sink)) {
             job->view = view->statement->name;
             remember_rows(job, sink, &view->relation);

@@ -76,14 +76,30 @@ struct with_query {
     struct query *query;
 };
 
-struct query {
-    LIST(struct with_query) withs;
-    LIST(struct select *) selects; /* UNION ALL stands between them. */
-};
-
 struct order_term {
     struct node *expression;
     bool descending, nulls_first;
+};
+
+struct order_terms {
+    struct order_term *items;
+    int count;
+};
+
+/** The operator `top_n` ranks so many rows at most. */
+enum { JOB_TOP_LIMIT = 1000 };
+
+/** ORDER BY with LIMIT. The count is 0 if a query has none. */
+struct limit_clause {
+    const char *at;
+    struct order_terms order;
+    int count;
+};
+
+struct query {
+    LIST(struct with_query) withs;
+    LIST(struct select *) selects; /* UNION ALL stands between them. */
+    struct limit_clause limit;
 };
 
 /** The operator `over` looks back so many rows at most. */
@@ -92,9 +108,10 @@ enum { JOB_ROW_LIMIT = 100000 };
 /** What stands behind OVER. */
 struct over_clause {
     struct nodes partition;
-    LIST(struct order_term) order;
+    struct order_terms order;
     bool has_frame;
-    const char *frame; /* It is NULL unless the operator `over` takes this frame. */
+    bool is_range, has_interval; /* The frame is a RANGE, as the default is, and is bounded. */
+    const char *frame;           /* It is NULL unless the operator `over` takes this frame. */
 };
 
 struct declared_column {
@@ -140,6 +157,12 @@ const char *job_parse_name(struct parser *parser);
 /** Reads names with commas between them, and their brackets. */
 struct names job_parse_names(struct parser *parser);
 void job_parse_expressions(struct parser *parser, struct nodes *list);
+/** Reads what follows ORDER. */
+struct order_terms job_parse_order(struct parser *parser);
+/** Reads ORDER BY with LIMIT, if both come next. */
+void job_parse_limit(struct parser *parser, struct query *query);
+/** Reads any WINDOW clause. A call or a window that names a window gets it as its `definition`. */
+void job_parse_named_windows(struct parser *parser, struct select *select);
 /** Reads the window of a call that has `is_window`. */
 struct over_clause job_parse_over(struct tree *tree, const struct node *call);
 /** Reads a constant INTERVAL that may have months, or returns false for another node. */

@@ -152,7 +152,8 @@ static void join_by_key(struct join *join, const int *partners)
         struct key_field field =
             table_key_part(job, &join->right, partners[i] - 1, join->left.key.items[i].name);
         *list_add(job->tree, fields) = field;
-        if (join->right.has_normalised_key || join->right.key.count > 1) {
+        if (join->right.has_normalised_key || join->right.key.count > 1 ||
+            join->right.rank_limit > 0) {
             relation_add_filter(job, &join->right,
                                 tree_format(job->tree, "%s IS NOT NULL", field.sql));
         }

@@ -55,6 +55,11 @@ VIEWS = {
     "zoned": ("SELECT window_start AT TIME ZONE 'Europe/Berlin' AS local, max(strptime('1.5.2024', '%d.%m.%Y')) AS day "
               "FROM TUMBLE(instants, back, INTERVAL '1' HOUR) GROUP BY window_start",
               [("2024-05-01T11:00:00", "2024-05-01T00:00:00")]),
+    "dearest": ("SELECT item FROM sales ORDER BY price DESC, item LIMIT 1", [("jam",)]),
+    "last_city": ("SELECT * FROM (SELECT name, ROW_NUMBER() OVER (ORDER BY city DESC NULLS FIRST) AS n FROM shops) WHERE n = 2",
+                  [("7", 2)]),
+    "so_far": ("SELECT sum(qty) OVER w AS a, stddev(qty) OVER (w RANGE INTERVAL '15' MINUTE PRECEDING) AS b FROM sales "
+               "WINDOW w AS (ORDER BY sold)", [(7, None), (9, 3.535533906), (10, 0.707106781), (14, None)]),
     "was_paid": ("SELECT LAG(qty > 1) OVER (ORDER BY sold) AS b FROM sales", [(None,), (True,), (True,), (False,)]),
     "items": ("SELECT item, tag, n FROM sales, UNNEST(tags) WITH ORDINALITY AS t (tag, n)",
               [("tea", "hot", 1), ("tea", "green", 2)]),
@@ -183,7 +188,7 @@ class Queries(harness.TestCase):
     def test_the_nodes_with_state_keep_their_names_keys_and_columns(self):
         nodes = json.loads(self.job.call("compile").stdout)["operators"]
         forms = {name: {"by": node["by"], **{key: value for key, value in node.get("params", {}).items()
-                                             if key in ("columns", "key")}}
+                                             if key in ("columns", "key", "order_by", "rank", "rank_in_key", "window_end")}}
                  for name, node in nodes.items() if node["use"] != "sql"}
         if os.environ.get("BLESS"):
             FORMS.write_text(json.dumps(forms, indent=1) + "\n")

@@ -26,6 +26,9 @@ static bool gives_updates(const struct entry *node)
         return strcmp(text_of(params, "window", "none"), "none") == 0 ||
                strcmp(text_of(params, "emit", ""), "update") == 0;
     }
+    if (strcmp(use, "top_n") == 0) {
+        return entry_find(params, "window_end") == NULL;
+    }
     return strcmp(use, "join_tables") == 0 ||
            (strcmp(use, "sql") == 0 && strcmp(text_of(node, "table", ""), "true") == 0);
 }

@@ -7,6 +7,7 @@ import re
 import dialect
 import duckdb
 import queries
+import rankings
 import sources
 import upserts
 import windows
@@ -31,6 +32,7 @@ class Job:
         self.relations = list(self.sources)
         weights = queries.CONSTRUCTS | (queries.WITH_CONNECTOR if has_connector else {}) | (queries.WITH_FINE if is_fine else {})
         weights |= windows.CONSTRUCTS if seed % 5 > 2 or constructs else {}
+        weights |= rankings.CONSTRUCTS if seed % 5 in (1, 4) or constructs else {}
         weights = {draw: weight for draw, weight in weights.items() if not constructs or draw.__name__ in constructs}
         wanted = self.chance.randint(2, 5)
         for draw in self.chance.choices(list(weights), list(weights.values()), k=100):

@@ -1,0 +1,74 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Top-N and LIMIT over a changing table, from the source to the table of an `upsert` sink. SQLite computes the same queries."""
+import contextlib
+import json
+import random
+import sqlite3
+import unittest
+
+import harness
+
+RANKED = "SELECT {} FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY k ORDER BY x DESC, id) AS n FROM s) WHERE {}"
+SOURCE = "CREATE SOURCE s (id INT, k TEXT, x INT, PRIMARY KEY (id));"
+# Each table has its query and its columns.
+TABLES = {
+    "by_rank": (RANKED.format("k, n AS place, x", "n <= 3"), "k, place, x, PRIMARY KEY (k, place)"),
+    "by_row": (RANKED.format("id, k, n", "n <= 3"), "id PRIMARY KEY, k, n"),
+    "by_other": (RANKED.format("k, -id AS other", "n <= 3 AND x > 2"), "k, other, PRIMARY KEY (k, other)"),
+    "behind": (f"SELECT id, b.x - s.x AS gap FROM s JOIN ({RANKED.format('k, x', 'n = 1')}) b USING (k)", "id PRIMARY KEY, gap"),
+    "totals": ("SELECT k, sum(x) AS total FROM s GROUP BY k ORDER BY -total, count(*), 1 LIMIT 2", "k PRIMARY KEY, total"),
+    "named": ("SELECT * FROM (SELECT k, ROW_NUMBER() OVER w AS n FROM s GROUP BY k WINDOW w AS (ORDER BY max(x), k)) WHERE n < 3",
+              "k, n PRIMARY KEY"),
+}
+
+
+class Rankings(harness.TestCase):
+    def setUp(self):
+        self.job = self.enterContext(harness.Job(file="job.sql"))
+
+    def test_each_table_follows_its_view(self):
+        database = self.enterContext(contextlib.closing(sqlite3.connect(self.job.folder / "o.db", isolation_level=None)))
+        self.job.write_file("job.sql", SOURCE + "".join(
+            f"""CREATE VIEW {name} AS {query}; CREATE SINK to_{name} FROM {name}
+                WITH (use = 'sqlite', params.file = 'o.db', params.upsert = '{name}');""" for name, (query, _) in TABLES.items()))
+        self.job.create_topics("s", partitions=2)
+        for table in ("temp.s (id PRIMARY KEY, k, x)", *(f"{name} ({columns})" for name, (_, columns) in TABLES.items())):
+            database.execute(f"CREATE TABLE {table}")
+        dice = random.Random(1)
+        for _ in range(2):
+            rows = [{"id": dice.randrange(14), "k": dice.choice([*"abcd", None]), "x": dice.randrange(9)} for _ in range(40)]
+            database.executemany("REPLACE INTO s VALUES (:id, :k, :x)", rows)
+            database.execute("DELETE FROM s WHERE k IS NULL")
+            self.job.produce("s", [{"key": str(row["id"]), "value": row["k"] and row} for row in rows])
+            self.assertNotIn("level=warn", self.job.run())
+            for name, (query, _) in TABLES.items():
+                self.assertCountEqual(database.execute(f"SELECT * FROM {name}"), database.execute(query), name)
+
+    def test_the_key_has_the_partition_and_the_rank_and_an_edit_is_told(self):
+        text = f"""{SOURCE} CREATE VIEW doubled AS SELECT id, x * 2 AS y FROM s;
+            CREATE VIEW best AS {RANKED.format('id', 'n <= 2')}; CREATE SINK out FROM best;
+            CREATE VIEW least (id) AS SELECT -id FROM doubled ORDER BY y LIMIT 1; CREATE SINK other FROM least;"""
+        self.job.write_file("job.sql", text)
+        self.assertNotRegex(self.job.check("--strict"), "warning|forever")
+        self.job.create_topics()
+        self.job.produce("s", [{"key": "7", "value": value} for value in ({"id": 7, "k": "a", "x": 1}, None)])
+        self.job.run()
+        for topic, key, value in ("out", '{"k":"a","n":1}', '{"id":7}'), ("other", '{"rank":1}', '{"id":-7}'):
+            self.assertEqual([(one["key"], one["value"]) for one in self.job.consume(topic)], [(key, value), (key, None)])
+        self.job.produce("s", [{"key": "8", "value": {"id": 8, "k": "a", "x": 1}}])
+        self.job.run()
+        self.job.write_file("job.sql", text.replace("x * 2", "x * -2"))
+        changes = json.loads(self.job.call("check", "--online", "--json").stdout)["changes"]
+        self.assertEqual({change["node"]: change["verdict"] for change in changes if change["verdict"] != "kept"},
+                         {"least_limit": "stale"})
+
+    def test_only_a_frame_without_an_interval_has_a_note_on_its_state(self):
+        for frame, grows in ("", True), ("ROWS UNBOUNDED PRECEDING", True), ("RANGE INTERVAL '1' HOUR PRECEDING", False):
+            self.job.write_file("job.sql", f"""CREATE SOURCE s (k TEXT, t TIMESTAMP, WATERMARK FOR t AS t);
+                CREATE VIEW v AS SELECT count(*) OVER (PARTITION BY k ORDER BY t {frame}) AS n FROM s; CREATE SINK out FROM v;""")
+            self.assertEqual("SET operators.v_over.params.ttl" in self.job.check("--strict"), grows, frame)
+
+
+if __name__ == "__main__":
+    unittest.main()
