@@ -8,6 +8,7 @@ import shutil
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any, NamedTuple
 
+import job_scaling
 import payments
 from comparison import Figures, Rows, Runs, delete_topics, in_turn, median, print_ratio, same_rows
 from measure import ROOT, Failure, Process, command, output_lines
@@ -127,15 +128,16 @@ class Comparison:
 
 def measure(bench: Any, place: str) -> None:
     options = bench.options
-    names = options.only or list(JOBS)
-    if not set(names) <= set(JOBS):
-        raise Failure(f"--only takes the jobs {', '.join(JOBS)}")
+    known = [*JOBS, *job_scaling.JOBS]
+    names = options.only or known
+    if not set(names) <= set(known):
+        raise Failure(f"--only takes the jobs {', '.join(known)}")
     comparison = Comparison(bench, place)
     print(f"jobs on {place}: {options.records} payments in {PARTITIONS} partitions; median of {options.repetitions}\n{'':21}" +
           "".join(f"{title:>12}" for title in ("k records/s", "CPU s/M", "broker s/M", "both s/M", "peak MiB", "rows")),
           flush=True)
     results = bench.results[f"jobs {place}"] = {}
     for name in names:
-        results[name] = comparison.compare(name)
+        results[name] = comparison.compare(name) if name in JOBS else job_scaling.compare(bench, comparison.broker, name)
     for ratio in RATIOS:
         print_ratio(results, *ratio)
