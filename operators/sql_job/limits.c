@@ -4,6 +4,7 @@
  * that the results do not give becomes a further column, which is dropped after the ranking.
  */
 #include "lineage.h"
+#include "parse_windows.h"
 #include "top_n.h"
 
 #include <string.h>
@@ -32,7 +33,7 @@ static bool reads_results(struct job *job, const struct select *select, const st
         }
         return found && node->token.kind == TOKEN_NAME;
     }
-    bool reads = !infer_is_aggregate(job, node);
+    bool reads = !infer_is_aggregate(job, node) && !parse_windows_is_bound(node);
     for (int i = 0; reads && i < node->count; i++) {
         reads = reads_results(job, select, node->children[i]);
     }
@@ -156,6 +157,7 @@ void limits_compile(struct selection *selection, const struct query *query)
         const char *name = provide_term(job, query, first, query->limit.order.items[i].expression);
         *list_add(job->tree, term_names) = name;
     }
+    parse_windows_name_bounds(job->tree, first);
     struct surroundings inner = {outer->prefix, .withs = outer->withs, .depth = outer->depth};
     selection->relation = select_compile_query(job, &whole, &inner);
     const struct columns columns = selection->relation.columns;

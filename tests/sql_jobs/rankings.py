@@ -2,6 +2,7 @@
 """Draws top-N by several terms, ORDER BY with LIMIT, and OVER with RANGE, as queries.py draws its constructs."""
 import expressions
 import queries
+import windows
 from expressions import of_types
 from relations import INEXACT, INT, KEYS, NUMBERS, TEXT, Column, Relation, either, interval, quoted
 
@@ -30,6 +31,16 @@ def top_n(query):
     limit = query.chance.choice(("= 1", "= 1", "= 2", "<= 2", "<= 3", "<= 10", "BETWEEN 2 AND 4"))
     return queries.numbered(query, item, columns, keys, ordered(query, (column.sql for column in order)), limit,
                             queries.plain(items), is_table=not bounds, keyed=source.is_table and limit == "= 1")
+
+
+def window_top_n(query):
+    shape = windows.draw_shape(query)
+    source, item, columns, bounds = windows.read(query, shape)
+    order = query.some(comparable(columns), 2, 4)
+    keys = query.some([column for column in comparable(columns) if column not in order], 0, 1)
+    items = keys + order if query.has_ties(source, keys + order) else columns
+    return queries.numbered(query, item, columns + bounds, windows.telling(query, shape, bounds) + keys,
+                            ordered(query, (column.sql for column in order)), "<= 2", items + query.some(bounds, 0, 3))
 
 
 def limited(query):
@@ -91,4 +102,4 @@ def ranges(query):
 
 
 # These count for two seeds in five.
-CONSTRUCTS = {top_n: 7, limited: 3, largest_groups: 2, upserted_top_n: 2, ranges: 7}
+CONSTRUCTS = {top_n: 7, window_top_n: 2, limited: 3, largest_groups: 2, upserted_top_n: 2, ranges: 7}
