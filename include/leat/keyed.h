@@ -314,7 +314,8 @@ static inline void leat_map_put(leat_context *ctx, uint32_t map, leat_bytes name
     LEAT_KEYED(ctx)->map_put(ctx, map, name, from, size);
 }
 /** Puts an entry that is removed at this event time, by the rules of leat_key_expire. A later call
- *  replaces value and time, and leat_map_put removes the time. Since ABI 0.6. */
+ *  replaces value and time, and leat_map_put removes the time, except in `upgrade`.
+ *  Since ABI 0.6. */
 static inline void leat_map_put_until(leat_context *ctx, uint32_t map, leat_bytes name,
                                       const void *from, size_t size, int64_t time_ms)
 {

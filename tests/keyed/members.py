@@ -163,6 +163,26 @@ class Upgrade(Case):
                          [("e", 30, "unknown"), ("t", 30, "new timer"), ("t", 30, "known"),
                           ("T", 49, "old timer"), ("T", 49, "new timer"), ("M", 69, "old timer")])
 
+    def test_a_rewritten_entry_keeps_its_expiry(self):
+        self.job.write(plugins.topology())
+        plugins.build(self.job, source("int n;", 'leat_map_put_until(ctx, 0, record->value, "old", 3, 50)'))
+        self.job.create_topics()
+        names = ["cancelled", "kept", "moved", "processed", "removed"]
+        self.job.produce("in", [{"key": "a", "value": name, "timestamp_ms": 1} for name in names])
+        self.job.run()
+        upgrade = """for (leat_entry e = {0}; leat_map_next(ctx, 0, &e);) leat_map_put(ctx, 0, e.name, "new", 3);
+            leat_map_put_until(ctx, 0, leat_text("cancelled"), "new", 3, INT64_MAX);
+            leat_map_put_until(ctx, 0, leat_text("moved"), "new", 3, 51);
+            leat_map_remove(ctx, 0, leat_text("removed")); leat_map_put(ctx, 0, leat_text("removed"), "new", 3)"""
+        body = """for (leat_entry e = {0}; leat_map_next(ctx, 0, &e);) leat_emit(ctx, 0, leat_name_join(ctx, e.name, e.value));
+            leat_map_put(ctx, 0, leat_text("processed"), "new", 3)"""
+        plugins.build(self.job, source("int n;", body, upgrade=upgrade, state_format=1))
+        expired = {49: [], 50: ["kept"], 51: ["kept", "moved"]}
+        self.job.produce("in", [{"key": "a", "value": "", "timestamp_ms": time} for time in expired])
+        self.job.run()
+        self.assertEqual([(r["timestamp_ms"], r["value"]) for r in self.job.consume("out")],
+                         [(time, f"{name}\0new") for time in expired for name in names if name not in expired[time]])
+
     def test_a_declared_signature_must_still_match(self):
         init = "static leat_status init(leat_context *c, void **self) { leat_declare_state(c, %d, 0, 0); return LEAT_OK; }"
         self.start("a", "int n;", "s->n += 1", before=init % 1, init="init")

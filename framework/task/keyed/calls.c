@@ -252,8 +252,9 @@ static struct bytes checked_value(struct key_state *key, const void *from, size_
     return (struct bytes){"", 0};
 }
 
-static void put_entry(leat_context *context, uint32_t map, leat_entry entry, int64_t time_ms,
-                      const char *call)
+/* Stores the value, and leaves the entry's expiry as it is. Returns NULL if nothing was stored. */
+static struct key_state *put_entry(leat_context *context, uint32_t map, leat_entry entry,
+                                   const char *call)
 {
     struct key_state *key = key_with(context, WRITES, map, call);
     if (key != NULL && entry.name.data == NULL) {
@@ -266,21 +267,31 @@ static void put_entry(leat_context *context, uint32_t map, leat_entry entry, int
     } else if (key != NULL) {
         items_put(key, FIRST_MAP + map, entry.name,
                   checked_value(key, entry.value.data, entry.value.size, call));
-        expiry_set_entry(key, map, entry.name, time_ms);
+        return key;
     }
+    return NULL;
 }
 
+/* In `upgrade`, the entry keeps its expiry, since the plugin cannot read it to set it again. */
 static void host_map_put(leat_context *context, uint32_t map, leat_bytes name, const void *from,
                          size_t size)
 {
-    put_entry(context, map, (leat_entry){name, {from, size}}, INT64_MAX, "leat_map_put");
+    const leat_entry entry = {name, {from, size}};
+    struct key_state *key = put_entry(context, map, entry, "leat_map_put");
+    if (key != NULL && !context->instance->keyed->upgrading) {
+        expiry_set_entry(key, map, name, INT64_MAX);
+    }
 }
 
 static void host_map_put_until(leat_context *context, uint32_t map, leat_bytes name,
                                const void *from, size_t size, int64_t time_ms)
 {
     timer_warn_if_early(context->instance, TIMER_EXPIRY, time_ms);
-    put_entry(context, map, (leat_entry){name, {from, size}}, time_ms, "leat_map_put_until");
+    const leat_entry entry = {name, {from, size}};
+    struct key_state *key = put_entry(context, map, entry, "leat_map_put_until");
+    if (key != NULL) {
+        expiry_set_entry(key, map, name, time_ms);
+    }
 }
 
 static void host_map_remove(leat_context *context, uint32_t map, leat_bytes name)
