@@ -68,6 +68,7 @@ Test(kafka_properties, what_has_a_key_of_its_own_names_it)
     refuses("max.poll.interval.ms", "\"callback_timeout\"");
     refuses("queued.max.messages.kbytes", "\"broker.prefetch\"");
     refuses("auto.offset.reset", "\"sources.NAME.start\"");
+    refuses("partitioner", "\"sinks.NAME.partitioner\"");
 }
 
 Test(kafka_properties, what_loads_or_runs_code_or_trusts_anybody_is_refused)
