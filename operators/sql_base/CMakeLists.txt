@@ -13,7 +13,7 @@ add_library(operators_sql STATIC
     functions/regexp_perl.c functions/sqlite_dates.c
     functions/table.c functions/texts.c functions/time_formats.c functions/time_pattern.c functions/times.c
     functions/user.c functions/zones.c
-    syntax/parse_constants.c
+    aggregate_table.c syntax/parse_constants.c
     syntax/parse_call.c syntax/parse_expression.c syntax/parse_query.c syntax/parser.c syntax/tokens.c syntax/tree.c
     values/arena.c values/context.c values/convert.c values/decimals.c values/intervals.c values/sqlite_values.c
     values/carried.c values/long_decimals.c values/times.c)

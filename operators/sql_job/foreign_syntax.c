@@ -124,6 +124,24 @@ void foreign_syntax_refuse_lambda(struct tree *tree, const struct node *call)
     }
 }
 
+const char *foreign_syntax_aggregate_fix(const struct node *call)
+{
+    static const char *const fixes[][2] = {
+        {"total", "write coalesce(sum(x), 0)"},
+        {"json_arrayagg", "write list(x)"},
+        {"json_group_object json_objectagg", "write list(STRUCT(name := k, item := x))"},
+        {"collect histogram mode", "add its argument to GROUP BY, and write count(*)"},
+        {"bit_and bit_or bit_xor", "write bool_and, bool_or or count_if for each bit"},
+        {"corr covar_pop covar_samp", "compute it from avg(x * y), avg and stddev_pop"},
+        {"percentile_disc", "write percentile(x, 0.95), which interpolates"}};
+    for (size_t i = 0; i < sizeof fixes / sizeof *fixes; i++) {
+        if (node_calls(call, fixes[i][0])) {
+            return fixes[i][1];
+        }
+    }
+    return NULL;
+}
+
 /* ---- Hints ---- */
 
 static void warn_of_hint(struct job *job, const char *at)

@@ -17,5 +17,7 @@ void foreign_syntax_warn_of_hints(struct job *job);
 /** Returns the next token. The lexer takes a square bracket for a quote, which could hide
  *  others. */
 struct token job_next_token(struct token token);
+/** Returns what to write for an aggregate function that only other engines have, or else NULL. */
+const char *foreign_syntax_aggregate_fix(const struct node *call);
 
 #endif

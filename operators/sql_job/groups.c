@@ -3,8 +3,8 @@
  * GROUP BY and aggregates, with or without a window. The columns of the node are called a1, a2 and
  * so on in the order of their calls, so that an alias is no part of the state.
  */
+#include "aggregate_calls.h"
 #include "narrow.h"
-#include "nested.h"
 #include "precision.h"
 #include "table_keys.h"
 #include "windows.h"
@@ -110,146 +110,6 @@ static void add_group(struct grouping *grouping, const struct node *group)
 
 /* ---- Aggregates ---- */
 
-static bool has_event_time(const struct relation *relation)
-{
-    bool found = relation->disorder_ms > 0;
-    for (int i = 0; i < relation->columns.count; i++) {
-        found |= relation->columns.items[i].meaning.is_time;
-    }
-    return found && !relation->is_table;
-}
-
-/* Returns the function of `aggregate` for a call, and sets the type of its result. */
-static const char *choose_function(const struct grouping *grouping, const struct node *call,
-                                   const struct type **type)
-{
-    const struct type *argument = *type;
-    const char *at = call->count > 0 ? call->children[0]->text.data : call->token.at;
-    bool is_number = type_is_number(argument);
-    if (node_calls(call, "min max")) {
-        if (argument->kind <= TYPE_NULL || argument->kind >= TYPE_INTERVAL) {
-            refuse(grouping->job->tree, at,
-                   "%s does not take %s; add a CAST to a number, a text or a time, or write "
-                   "EXTRACT(EPOCH FROM x) for an interval",
-                   call->name, argument->name);
-        }
-        bool by_bytes = argument->kind == TYPE_TEXT || argument->kind == TYPE_CLOCK;
-        return tree_format(grouping->job->tree, "%s%s", call->name, by_bytes ? "_text" : "");
-    }
-    if (node_calls(call, "sum avg stddev median percentile")) {
-        if (!is_number && argument->kind > TYPE_NULL && argument->kind != TYPE_BOOLEAN) {
-            refuse(grouping->job->tree, at, "%s does not take %s; add a CAST", call->name,
-                   argument->name);
-        }
-        bool sums = node_calls(call, "sum");
-        *type = type_of_kind(sums && is_number                        ? argument->kind
-                             : sums && argument->kind == TYPE_BOOLEAN ? TYPE_INTEGER
-                                                                      : TYPE_DECIMAL);
-    } else if (node_calls(call, "list set")) {
-        struct type *list = tree_allocate(grouping->job->tree, sizeof *list);
-        *list = (struct type){TYPE_JSON, "JSON", "", argument};
-        *type = list;
-    } else if (node_calls(call, "count")) {
-        *type = type_of_kind(TYPE_INTEGER);
-    } else if (has_event_time(&grouping->selection->relation)) {
-        /* The node's own earliest and latest go by arrival, and these two by timestamp. */
-        return node_calls(call, "earliest") ? "first" : "last";
-    }
-    return call->name;
-}
-
-/* These are the limits of `aggregate`, whose own messages would speak of its parameters. */
-static void check_window(const struct grouping *grouping, const struct node *call)
-{
-    if (node_calls(call, "median percentile") && grouping->bound == NULL) {
-        refuse(grouping->job->tree, call->token.at,
-               "the aggregate function %s is not supported without a window; write FROM TUMBLE(t, "
-               "c, size) and GROUP BY window_start",
-               call->name);
-    }
-    if (node_calls(call, "earliest latest") && grouping->selection->relation.is_table) {
-        refuse(grouping->job->tree, call->token.at,
-               "the aggregate function %s is not supported over a table, whose rows have no order; "
-               "write min or max",
-               call->name);
-    }
-}
-
-static bool is_fraction(const struct node *node)
-{
-    const char *digits = node->token.at + strspn(node->token.at, "0");
-    bool is_one = *digits == '1' &&
-                  digits + 1 + strspn(digits + 1, ".0") == node->token.at + node->token.size;
-    return node->type == NODE_LITERAL && node->token.kind == TOKEN_NUMBER && !node->negated &&
-           (is_one || *digits < '0' || *digits > '9');
-}
-
-static void check_call(const struct grouping *grouping, const struct node *call, int count)
-{
-    struct tree *tree = grouping->job->tree;
-    if (!node_calls(call,
-                    "count sum avg stddev min max median percentile list set earliest latest")) {
-        refuse(
-            tree, call->token.at,
-            "the aggregate function %s is not supported; use count, sum, avg, stddev, min, max, "
-            "median, percentile, list, set, earliest or latest, or CREATE OPERATOR with aggregate",
-            call->name);
-    }
-    if (node_clause(call, CLAUSE_ORDER) != NULL ||
-        (call->distinct && !node_calls(call, "count sum avg"))) {
-        refuse(tree, call->token.at,
-               "the aggregate function %s is not supported with DISTINCT or ORDER BY; leave it out",
-               call->name);
-    }
-    check_window(grouping, call);
-    if (node_calls(call, "percentile") && count == 2 && !is_fraction(call->children[1])) {
-        refuse(tree, call->children[1]->text.data,
-               "this is no fraction; write a number from 0 to 1, such as 0.95");
-    }
-    bool counts_rows = node_calls(call, "count") && count == 0 && !call->distinct;
-    if (!counts_rows && count != (node_calls(call, "percentile") ? 2 : 1)) {
-        refuse(tree, call->token.at, "wrong number of arguments to function %s(); write %s(x%s)",
-               call->name, call->name, node_calls(call, "percentile") ? ", 0.95" : "");
-    }
-}
-
-/* The second pair of brackets makes the argument an expression, and never the name of a field. */
-static const char *print_call(const struct grouping *grouping, const struct node *call,
-                              const struct type **type)
-{
-    struct tree *tree = grouping->job->tree;
-    const struct scope *input = &grouping->input;
-    int count = call->count - node_count(call, NODE_CLAUSE);
-    check_call(grouping, call, count);
-    const char *argument = count == 0 ? NULL : print_result(input, call->children[0]);
-    *type = count == 0 ? type_of_kind(TYPE_NULL) : infer_type(input, call->children[0]);
-    if (argument != NULL && node_calls(call, "count list set earliest latest")) {
-        argument = exact_sql(grouping->job, argument, *type);
-    }
-    if (argument != NULL && (call->distinct || node_calls(call, "set"))) {
-        argument = nested_key_sql(grouping->job, argument, *type, call->children[0]->text.data);
-    }
-    bool needs_number =
-        (*type)->kind == TYPE_BOOLEAN && !node_calls(call, "count list set earliest latest");
-    struct text sql = {0};
-    text_format(tree, &sql, "%s(%s", choose_function(grouping, call, type),
-                call->distinct ? "DISTINCT " : "");
-    if (argument == NULL) {
-        text_format(tree, &sql, "*");
-    } else {
-        text_format(tree, &sql, needs_number ? "((%s)::bigint)" : "(%s)", argument);
-    }
-    if (count > 1) {
-        text_format(tree, &sql, ", %s", print_expression(input, call->children[1]));
-    }
-    text_format(tree, &sql, ")");
-    const struct node *filter = node_clause(call, CLAUSE_WHERE);
-    if (filter != NULL) {
-        text_format(tree, &sql, " FILTER (WHERE %s)", print_expression(input, filter->children[0]));
-    }
-    return text_string(&sql);
-}
-
 static void add_aggregates(struct grouping *grouping, const struct node *node)
 {
     enum { CALL_LIMIT = 1000 };
@@ -267,28 +127,25 @@ static void add_aggregates(struct grouping *grouping, const struct node *node)
         refuse(job->tree, node->token.at, "this is one aggregate too many; a SELECT takes %d",
                CALL_LIMIT);
     }
-    const struct type *type = NULL;
-    const char *sql = print_call(grouping, node, &type);
+    const struct aggregate_call call =
+        aggregate_call_compile(grouping->selection, node, grouping->bound != NULL);
     int index = 0;
-    while (index < grouping->calls.count && strcmp(grouping->calls.items[index], sql) != 0) {
+    while (index < grouping->calls.count && strcmp(grouping->calls.items[index], call.sql) != 0) {
         index++;
     }
     const char *name = tree_format(job->tree, "a%d", index + 1);
-    const char *node_name =
-        tree_format(job->tree, "%s_groups", grouping->selection->surroundings->prefix);
-    if (precision_of_call(&grouping->input, node, node_name, &type) &&
-        index == grouping->calls.count) {
+    if (call.is_exact && index == grouping->calls.count) {
         *list_add(job->tree, grouping->exact) = name;
     }
-    if (node_calls(node, "earliest latest")) {
+    if (call.goes_by_time) {
         grouping->time = precision_find_time(&grouping->selection->relation);
     }
     if (index == grouping->calls.count) {
-        *list_add(job->tree, grouping->calls) = sql;
+        *list_add(job->tree, grouping->calls) = call.sql;
     }
-    grouping->needs_records |= node->distinct || node_calls(node, "median percentile list set");
+    grouping->needs_records |= call.needs_records;
     struct column *column = list_add(job->tree, grouping->columns);
-    *column = column_of_field(job, "value", name, type);
+    *column = column_of_field(job, "value", name, call.type);
     column->node = node;
 }
 

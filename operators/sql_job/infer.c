@@ -2,6 +2,8 @@
 /* Infers the types of expressions. Where it cannot tell, the type is unknown, and nothing is
  * cast. */
 #include "dialect.h"
+#include "foreign_syntax.h"
+#include "sql_base/aggregate_table.h"
 #include "sql_base/functions/table.h"
 #include "sql_base/functions/user.h"
 
@@ -16,15 +18,9 @@ bool infer_is_aggregate(const struct job *job, const struct node *node)
     if (node_calls(node, "min max")) {
         return node->count - node_count(node, NODE_CLAUSE) == 1;
     }
-    return node_calls(node,
-                      "count sum avg stddev median percentile list set earliest latest total "
-                      "group_concat string_agg listagg array_agg json_agg json_group_array "
-                      "json_group_object json_objectagg json_arrayagg collect collect_list "
-                      "collect_set count_distinct approx_count_distinct count_if bool_and bool_or "
-                      "every bit_and bit_or bit_xor variance var_samp var_pop stddev_samp "
-                      "stddev_pop corr covar_pop covar_samp mode first last first_value last_value "
-                      "any_value min_by max_by arg_min arg_max top topk histogram percentile_cont "
-                      "percentile_disc quantile_cont latest_by_offset earliest_by_offset");
+    const struct aggregate_function *function = aggregate_table_find(node->name);
+    return function != NULL ? function->result != AGGREGATE_GIVES_ROWS
+                            : foreign_syntax_aggregate_fix(node) != NULL;
 }
 
 /* The type of the children from `first` on, in steps. */

@@ -199,10 +199,6 @@ static struct select *parse_select(struct parser *parser)
     do {
         parse_item(parser, select);
     } while (parser_take(parser, ","));
-    if (token_is(parser->token, "within")) {
-        refuse(parser->tree, parser->token.at,
-               "WITHIN is not supported; write percentile(x, 0.95) or median(x)");
-    }
     if (token_is(parser->token, "except")) {
         refuse_unsupported(parser);
     }

@@ -90,13 +90,14 @@ static bool sets_places(const struct job *job, const char *node_name)
 bool precision_of_call(const struct scope *scope, const struct node *call, const char *node_name,
                        const struct type **result)
 {
-    if (!node_calls(call, "min max sum avg stddev median percentile")) {
+    if (!node_calls(call,
+                    "min max top sum avg stddev stddev_pop variance var_pop median percentile")) {
         return false;
     }
     const struct type *argument = precision_type(scope, call->children[0]);
     int places = places_of_type(argument);
-    if (node_calls(call, "min max")) {
-        *result = argument;
+    if (node_calls(call, "min max top")) {
+        *result = node_calls(call, "top") ? *result : argument;
         return argument->kind == TYPE_DOUBLE ||
                (argument->kind == TYPE_DECIMAL && places != TYPE_INEXACT_PLACES);
     }

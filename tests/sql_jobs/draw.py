@@ -4,6 +4,7 @@ import itertools
 import random
 import re
 
+import aggregates
 import dialect
 import duckdb
 import queries
@@ -41,6 +42,8 @@ class Job:
         self.is_standard = seed % 4 == 3
         if self.is_standard:
             self.add(self.draw_standard_view, "standard_dialect")
+        if "further_aggregates" in constructs if constructs else seed % 5 in (1, 2):
+            self.add(aggregates.further_aggregates, "further_aggregates")
         self.database.close()
         self.views = self.relations[len(self.sources):]
         read = {relation.name for view in self.views for relation in view.inputs}

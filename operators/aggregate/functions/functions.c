@@ -9,9 +9,9 @@
 #include "ordered.h"
 #include "percentile.h"
 #include "record/extensions/parts.h"
-#include "record/sql_lexer.h"
 #include "record/utf8.h"
 #include "sorted.h"
+#include "sql_base/aggregate_table.h"
 #include "sums.h"
 #include "top.h"
 #include "truths.h"
@@ -220,45 +220,20 @@ const struct function *functions_find(const char *name)
     return NULL;
 }
 
-/* ---- Other names, of PostgreSQL, DuckDB, SQLite, Flink and ksqlDB ---- */
-
-static const struct alias {
-    const char *names, *function;
-    unsigned options;
-} aliases[] = {
-    {"count_distinct approx_count_distinct", "count(DISTINCT)"},
-    {"mean", "avg"},
-    {"min(distinct)", "min"},
-    {"max(distinct)", "max"},
-    {"stddev_samp stddev_sample", "stddev"},
-    {"var_samp", "variance"},
-    {"every", "bool_and"},
-    {"percentile_cont quantile_cont", "percentile"},
-    {"any_value", "first"},
-    {"earliest_by_offset first_value", "earliest"},
-    {"latest_by_offset last_value", "latest"},
-    {"collect_list", "list"},
-    {"array_agg json_agg jsonb_agg json_group_array", "list", SPELLING_KEEPS_NULL},
-    {"string_agg group_concat listagg", "list", SPELLING_JOINS},
-    {"collect_set list(distinct) set(distinct)", "set"},
-    {"arg_min", "min_by"},
-    {"arg_max", "max_by"},
-    {"topk", "top"},
-};
-
 struct spelling functions_read_name(const char *name)
 {
-    for (size_t i = 0; i < sizeof aliases / sizeof *aliases; i++) {
-        if (leat_sql_is_one_of(name, strlen(name), aliases[i].names)) {
-            return (struct spelling){functions_find(aliases[i].function), aliases[i].options, true};
-        }
+    const struct aggregate_function *named = aggregate_table_find(name);
+    if (named == NULL) {
+        return (struct spelling){0};
     }
-    return (struct spelling){functions_find(name)};
+    unsigned options = ((named->traits & AGGREGATE_KEEPS_NULL) != 0 ? SPELLING_KEEPS_NULL : 0) |
+                       (named->result == AGGREGATE_GIVES_TEXT ? SPELLING_JOINS : 0);
+    return (struct spelling){functions_find(named->implementation), options,
+                             strcasecmp(name, named->implementation) != 0};
 }
 
 const struct function *functions_with(const struct function *function, const char *keyword)
 {
-    char name[64];
-    (void)snprintf(name, sizeof name, "%s(%s)", function->name, keyword);
-    return functions_read_name(name).function;
+    const char *variant = aggregate_table_variant(function->name, keyword);
+    return variant == NULL ? NULL : functions_find(variant);
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Functions: the table of aggregate functions. A new one is a row there, and a file beside it. */
+/* The implementations of the aggregate functions. A new one has a row in functions.c, a file beside
+ * that, and its names and types in sql_base/aggregate_table.c. */
 #ifndef LEAT_AGGREGATE_FUNCTIONS_H
 #define LEAT_AGGREGATE_FUNCTIONS_H
 

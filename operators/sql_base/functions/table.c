@@ -4,6 +4,7 @@
 #include "groups.h"
 #include "record/json/similar.h"
 #include "record/sql_lexer.h"
+#include "sql_base/aggregate_table.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -65,6 +66,9 @@ char sql_function_argument(const struct sql_function *function, int index)
     return 'x';
 }
 
+static const char aggregate_advice[] =
+    "SQL sees one record at a time; the columns of the operator aggregate combine records";
+
 static const struct {
     const char *names, *advice;
 } foreign_functions[] = {
@@ -80,10 +84,7 @@ static const struct {
     {"random rand randomblob uuid gen_random_uuid",
      "a record must give the same result when it is processed again; use hash(key) for a sample, "
      "or md5 of some fields for an identifier"},
-    {"median percentile percentile_cont quantile quantile_cont stddev stddev_pop stddev_samp "
-     "variance var_pop var_samp count_distinct approx_count_distinct first last arg_min arg_max "
-     "min_by max_by latest_by_offset earliest_by_offset topk bool_and bool_or count_if histogram",
-     "SQL sees one record at a time; the columns of the operator aggregate combine records"},
+    {"quantile histogram", aggregate_advice},
     {"list collect_list collect_set listagg",
      "array_agg and string_agg collect the rows of a subquery, and the columns of the "
      "operator aggregate combine records"},
@@ -144,6 +145,10 @@ void sql_function_suggest(const struct leat_user_functions *user, const char *na
             (void)snprintf(text, size, "%s", foreign_functions[i].advice);
             return;
         }
+    }
+    if (aggregate_table_find(name) != NULL) {
+        (void)snprintf(text, size, "%s", aggregate_advice);
+        return;
     }
     text[0] = 0;
     suggest_similar(user, name, text, size);

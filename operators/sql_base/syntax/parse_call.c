@@ -201,6 +201,19 @@ static void parse_arguments(struct parser *parser, struct node *call)
     parse_order(parser, call);
 }
 
+/* In a job, WITHIN GROUP is another place for the ORDER BY of an aggregate. */
+static void parse_within_group(struct parser *parser, struct node *call)
+{
+    if (parser->tree->form == TREE_JOB && node_clause(call, CLAUSE_ORDER) == NULL &&
+        token_is(parser_peek(parser, 1), "group") && token_is(parser_peek(parser, 2), "(") &&
+        parser_take(parser, "within")) {
+        parser_expect(parser, "GROUP");
+        parser_expect(parser, "(");
+        parse_order(parser, call);
+        parser_expect(parser, ")");
+    }
+}
+
 /* FILTER and OVER are also names. */
 static void parse_filter_and_window(struct parser *parser, struct node *call)
 {
@@ -277,6 +290,7 @@ struct node *parse_call(struct parser *parser)
     }
     parser_expect(parser, ")");
     if (call->type == NODE_CALL) {
+        parse_within_group(parser, call);
         parse_filter_and_window(parser, call);
     }
     return parser_end(parser, call);
