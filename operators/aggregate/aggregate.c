@@ -302,7 +302,7 @@ static const leat_store_spec stores[] = {
     {"entries", "counted values, long lists, and the results that failed `having`", 1},
     {"touched", EXPIRY_TOUCHED, 0},
     {"settings", EXPIRY_SETTINGS, 0},
-    {PANE_STORE, "in tumbling and hopping windows: a time and the record key -> its columns", 0},
+    {PANE_STORE, "in windows with steps: a time and the record key -> its columns", 0},
     {0},
 };
 

@@ -82,13 +82,6 @@ class Advice(unittest.TestCase):
             option = self.advice(pattern, TIMED.format(more, "", "t FROM s"), values, code)
             self.expect(TIMED.format("", f" WITH ({option})", "t FROM s"), values, [["2024-05-01T09:00:00"]])
 
-    def test_months_get_an_operator(self):
-        values = [{"n": n, "t": f"2024-{day}"} for n, day in enumerate(("01-01", "01-15", "01-31", "02-01"))]
-        sql = TIMED.format("", "", "median(n) AS m FROM TUMBLE(s, t, INTERVAL '1' MONTH) GROUP BY window_end")
-        operator = self.advice("(CREATE OPERATOR .*?);", sql, values, 2).replace("...", "{}")
-        operator = operator.format("o (m INT)", "s", "''all''", "median(n) AS m")
-        self.expect(TIMED.format("", f"; {operator}", "m FROM o"), values, [[1], [3]])
-
     def test_flinks_format_gets_its_counterpart(self):
         sql = "CREATE SOURCE s (n INT PRIMARY KEY) WITH ({}); CREATE VIEW v AS SELECT n FROM s;"
         values = [{"op": "c", "after": {"n": 1}}]

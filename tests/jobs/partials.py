@@ -37,6 +37,7 @@ JOBS = {
     "tumbling": ("one", {**TUMBLING, "columns": ALL, "list_limit": 5}),
     "days": ("one", {"window": "tumbling", "size": "1d", "time_zone": "Europe/Berlin", "columns": ALL, "places": 2}),
     "hopping": ("one", {**HOPPING, "offset": "1h", "columns": MERGEABLE}),
+    "cumulating": ("one", {**HOPPING, "window": "cumulating", "offset": "5h", "columns": MERGEABLE}),
     "session": ("one", {**SESSION, "columns": MERGEABLE, "window_key": True}),
     "sums": ("one", {**TUMBLING, "columns": FEW}),
     "ranks": ("one", {**TUMBLING, "columns": ["rank(qty, 2, id) AS most", "count(*) AS n"], "list_limit": 3}),

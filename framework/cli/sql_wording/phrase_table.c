@@ -77,6 +77,7 @@ const struct phrase phrase_table[] = {
     {OF_ANY, "expected it beside \"timestamp\", *",
      "the source has no time to apply this to; declare a TIMESTAMP column, and write the option in "
      "WITH"},
+    {OF_GENERATED, "has the \"time_zone\"", "has the time_zone"},
     {OF_GENERATED, "set \"time_zone\": \"%\" in its \"params\"*",
      "give the window the last argument time_zone => '$1', or time_zone => 'UTC' if UTC is meant"},
     {OF_GENERATED, "set \"offset\": \"%\" in its \"params\"*, or \"time_zone\": \"UTC\"",
