@@ -67,8 +67,9 @@ static void print_counters(struct page *page)
                                   "Late records that another node took from the output late."},
         [METER_LATE_DROPPED] = {"leat_late_dropped_records_total",
                                 "Late records that no node took."},
-        [METER_LATE_PARTIAL] = {"leat_late_partial_records_total",
-                                "Records that were late for some of their hopping or cumulating windows."},
+        [METER_LATE_PARTIAL] =
+            {"leat_late_partial_records_total",
+             "Records that were late for some of their hopping or cumulating windows."},
         [METER_FILTERED] = {"leat_filtered_records_total",
                             "Records that a condition, a join or distinct has dropped."},
         [METER_UNREAD] = {"leat_unread_records_total",

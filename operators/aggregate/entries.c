@@ -163,13 +163,12 @@ leat_status entries_merge(const struct entries *entries, struct total *totals,
 }
 
 leat_status entries_move(const struct entries *entries, struct total *totals, int64_t from,
-                         int64_t to)
+                         int64_t to, int64_t *room)
 {
     for (size_t i = 0; i < entries->columns->count; i++) {
         if (entries->columns->column[i].in_entries) {
             totals[i].time = to;
-            TRY(drain(entries, entry_key(entries, from, i, empty), &(int64_t){INT64_MAX}, i,
-                      &totals[i]));
+            TRY(drain(entries, entry_key(entries, from, i, empty), room, i, &totals[i]));
         }
     }
     return LEAT_OK;

@@ -35,9 +35,9 @@ leat_status entries_count(const struct entries *entries, struct total *totals, s
 leat_status entries_merge(const struct entries *entries, struct total *totals,
                           const struct total *other);
 /** Moves the values of the pane with the time `from` to the pane `to`, whose totals these are. Call
- *  it before the totals of the two panes are added. */
+ *  it before the totals of the two panes are added. It stops when `*room` (steps.h) is used up. */
 leat_status entries_move(const struct entries *entries, struct total *totals, int64_t from,
-                         int64_t to);
+                         int64_t to, int64_t *room);
 
 /* Below, NULL in place of the times of panes stands for the time that each total has. */
 

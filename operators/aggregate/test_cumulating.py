@@ -39,7 +39,8 @@ class Cumulating(harness.TestCase):
         return [json.loads(record["value"]) for record in self.job.consume("out")]
 
     def expect_no_state(self):
-        self.assertRegex(self.job.call("export", "saved").stdout, r"\b0 entries")
+        for store in "panes", "entries":
+            self.assertEqual(self.job.call("state", "scan", f"so_far/{store}", "--json").stdout, "")
 
     def test_counted_values_and_long_lists_merge_into_one_total(self):
         self.start()
@@ -55,6 +56,13 @@ class Cumulating(harness.TestCase):
         self.job.run("--close-windows")
         self.assertEqual(self.results(), [row(100, 120, first), row(100, 130, first + second), last, *quiet])
         self.assertEqual([record["timestamp_ms"] for record in self.job.consume("late")], [99])
+        self.expect_no_state()
+
+    def test_many_counted_values_move_in_several_steps(self):
+        self.start(columns=["count(DISTINCT printf('%08000d', x)) AS kinds", "median(x) AS middle", "first(x) AS x"])
+        self.send([(110, x) for x in range(1, 600)] + [(120, x) for x in range(301, 900)], "--close-windows")
+        self.assertEqual([list(found.values()) for found in self.results()],
+                         [[100, 120, 599, 300, 1], [100, 130, 899, 450, 1], [100, 140, 899, 450, 1]])
         self.expect_no_state()
 
     def test_the_records_of_a_failed_result_count_in_the_next_one(self):

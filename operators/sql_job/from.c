@@ -92,9 +92,14 @@ static struct relation read_relation(struct selection *selection, const struct t
     struct job *job = selection->job;
     if (table->query != NULL) {
         struct surroundings surroundings = surroundings_of(selection, table);
-        if (table->alias != NULL && table->window.kind == WINDOW_NONE) {
+        if (table->alias != NULL &&
+            (table->window.kind == WINDOW_NONE || selection->select->tables.count > 1)) {
             surroundings.prefix = tree_format(job->tree, "%s_%s", surroundings.prefix,
                                               text_in_lower_case(job->tree, table->alias));
+        } else if (table->window.kind != WINDOW_NONE &&
+                   table->query->selects.items[0]->groups.count > 0) {
+            /* The input of a window takes no alias, but its groups need a name of their own. */
+            surroundings.prefix = tree_format(job->tree, "%s_input", surroundings.prefix);
         }
         surroundings.column_names = table->column_names;
         surroundings.is_only_projected = only_projects(selection->job, selection->select);
@@ -127,11 +132,12 @@ static struct relation read_table(struct selection *selection, const struct tabl
     }
     const struct select *select = selection->select;
     if (select->tables.count > 1 || (calls_of_select(selection->job, select) & CALLS_OVER) != 0 ||
+        (table->window.kind != WINDOW_NONE && select->group_window.kind != WINDOW_NONE) ||
         (relation.is_table && !only_projects(selection->job, select))) {
         narrow_keep_timestamp(selection, &relation);
     }
     if (table->window.kind != WINDOW_NONE) {
-        window_rows_add_bounds(selection->job, &relation, &table->window, table);
+        window_rows_add_bounds(selection, &relation, &table->window, table);
         if (select->tables.count > 1 || select->group_window.kind != WINDOW_NONE) {
             window_rows_assign(selection, &relation, &table->window);
         } else {
@@ -268,6 +274,6 @@ void from_compile(struct selection *selection)
     }
     if (selection->select->group_window.kind != WINDOW_NONE) {
         selection->window = &selection->select->group_window;
-        window_rows_add_bounds(selection->job, &selection->relation, selection->window, NULL);
+        window_rows_add_bounds(selection, &selection->relation, selection->window, NULL);
     }
 }

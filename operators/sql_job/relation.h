@@ -27,8 +27,9 @@ struct meaning {
     enum bound bound; /* It is this bound of a window, and the next two are set. */
     const struct window_call *window;
     enum window_stage stage;
-    int key_part; /* It is this part of the table's key, from 1 on; or 0. */
-    bool is_rank; /* It is the rank that ends the table's key. */
+    bool is_session_time; /* It is `window_time` of a session, one gap after the timestamp. */
+    int key_part;         /* It is this part of the table's key, from 1 on; or 0. */
+    bool is_rank;         /* It is the rank that ends the table's key. */
     /* It was a time column before a join, and lies up to `lag_ms` before the record's timestamp. */
     bool lags;
     int64_t lag_ms;

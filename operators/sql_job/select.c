@@ -310,6 +310,7 @@ static void add_branch(struct job *job, struct relation *all, const struct relat
             (meaning.lags || meaning.is_time) && (other->meaning.lags || other->meaning.is_time);
         meaning.lag_ms = larger(meaning.lag_ms, other->meaning.lag_ms);
         meaning.is_time &= other->meaning.is_time;
+        meaning.is_session_time = false;
         if (meaning.bound != other->meaning.bound ||
             !windows_have_same(&meaning, &other->meaning)) {
             meaning.bound = BOUND_NONE;

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """What the random jobs do not show of windows: clock changes, spellings, advice, edits and the size of a repartition."""
+import base64
 import json
 import re
 import unittest
@@ -41,6 +42,9 @@ VIEWS = {
                    [("26", 1), ("27", 3), ("31", 1)]),
     "twice": (f"SELECT count(*) AS n FROM (SELECT TUMBLE_ROWTIME(t, {DAY}) AS window_end FROM s GROUP BY TUMBLE(t, {DAY})) d "
               "GROUP BY TUMBLE(window_end, INTERVAL '1' YEAR)", [(3,)]),
+    "session_days": (f"SELECT window_start, count(*) AS n FROM TUMBLE((SELECT SESSION_ROWTIME(t, INTERVAL '3' HOUR) AS t FROM s "
+                     f"GROUP BY SESSION(t, INTERVAL '3' HOUR), k), t, {DAY}) GROUP BY 1",
+                     [("10-27T00:00", 2), ("10-28T00:00", 1), ("11-01T00:00", 1)]),
     "after_ranks": (f"SELECT sum(x) AS n FROM ({BEST.format(LOCAL).replace('x FROM', 'x, window_time FROM')}) "
                     f"GROUP BY TUMBLE(window_time, INTERVAL '1' MONTH, {BERLIN})", [(3,), (4,)]),
 }
@@ -54,9 +58,9 @@ class Windows(harness.TestCase):
         self.job.write_file("job.sql", SOURCE.format(options) + "".join(
             f"CREATE VIEW {name} AS {query}; CREATE SINK out_{name} FROM {name};\n" for name, query in views.items()))
 
-    def tried(self):
+    def tried(self, text=ROWS):
         """Returns the rows of each view, with times that lack their year and seconds."""
-        done = self.job.call("try", f"--input=s={self.job.write_file('s.csv', ROWS)}", "--output", "json")
+        done = self.job.call("try", f"--input=s={self.job.write_file('s.csv', text)}", "--output", "json")
         self.assertNotIn("level=warn", done.stderr)
         rows = {}
         for line in harness.objects(re.sub(r'"2024-([-\dT:]+):00"', r'"\1"', done.stdout)):
@@ -91,15 +95,20 @@ class Windows(harness.TestCase):
                          {"v_groups": "kept", "j_join_b": "stale", "r_ranks": "refused"})
 
     def test_a_ranking_sends_only_its_candidates_through_the_repartition(self):
+        """The first row fails in the ranking and stops the run, so that the repartition keeps its records."""
         self.write(v=BEST.format(f"HOP(s, t, {DAY}, INTERVAL '3' DAY)"))
         self.job.create_topics()
         self.job.produce("s", [{"key": None, "value": {"k": "whole row", "x": x, "t": "2024-05-01T09:00:00"}}
-                               for x in (500, *range(300), 501)])
-        self.job.run("--close-windows")
-        self.assertEqual([record["value"] for record in self.job.consume("out_v")], ['{"x":501}'] * 3)
-        stored = b"".join(file.read_bytes() for file in self.job.folder.rglob("*")
-                          if file.is_file() and "repartition" in str(file))
-        self.assertEqual(stored.count(b"whole row"), 2)
+                               for x in ("bad", 500, *range(300), 501)])
+        self.job.run("--set", "commit.interval=4s", code=1)
+        sent = self.job.consume("job-v_ranks_by-repartition")[1:]
+        self.assertEqual(sum(base64.b64decode(record["value_base64"]).count(b"whole row") for record in sent), 2)
+
+    def test_microseconds_decide_the_first_and_last_row_of_a_window(self):
+        query = BEST.format(f"TUMBLE(s, t, {DAY})")
+        self.write(a=query.replace("x DESC", "t"), z=query.replace("x DESC", "t DESC"))
+        rows = "k,x,t\n" + "".join(f"a,{x},2024-05-01T09:00:00.12345{us}\n" for x, us in enumerate((2, 1, 4, 3)))
+        self.assertEqual(self.tried(rows), {"a": [(1,)], "z": [(2,)]})
 
 
 if __name__ == "__main__":

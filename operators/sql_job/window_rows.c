@@ -10,9 +10,28 @@
 
 enum { BOUND_COUNT = 3 };
 
-static const struct column *find_time(struct job *job, const struct relation *relation,
+/* Makes a time column of a `window_time` that lies after the timestamps of its records. */
+static void move_to_window_time(struct selection *selection, struct relation *relation,
+                                const struct column *time)
+{
+    struct job *job = selection->job;
+    (void)relation_select(
+        job, relation, selection_name_helper(selection, "moved"),
+        tree_format(job->tree, "record.value, %s AS timestamp", column_sql(job, time)), "",
+        selection->select->at);
+    relation->disorder_ms =
+        larger(relation->disorder_ms, relation->delay_ms) +
+        (time->meaning.is_session_time ? 0 : windows_longest_ms(time->meaning.window));
+    for (int i = 0; i < relation->columns.count; i++) {
+        relation->columns.items[i].meaning =
+            (struct meaning){.is_time = &relation->columns.items[i] == time};
+    }
+}
+
+static const struct column *find_time(struct selection *selection, struct relation *relation,
                                       const struct window_call *window)
 {
+    struct job *job = selection->job;
     const struct scope scope = {job, relation->columns};
     const leat_bytes text = window->time->text;
     if (relation->is_table) {
@@ -21,24 +40,26 @@ static const struct column *find_time(struct job *job, const struct relation *re
                "table is made of");
     }
     const struct column *column = scope_column(&scope, window->time);
+    if (column != NULL && !column->meaning.is_time &&
+        (column->meaning.is_session_time || column->meaning.bound == BOUND_TIME)) {
+        move_to_window_time(selection, relation, column);
+    }
     if (column == NULL || !column->meaning.is_time) {
-        bool is_open = column != NULL && column->meaning.stage == STAGE_ASSIGNED;
-        refuse(
-            job->tree, text.data, "\"%.*s\" is not a time column%s", (int)text.size,
-            (const char *)text.data,
-            is_open
-                ? " before its window is grouped or ranked; take the time column of the rows"
-                : "; declare it with WATERMARK FOR, and select it unchanged, or take window_time");
+        refuse(job->tree, text.data,
+               "\"%.*s\" is not a time column; declare it with WATERMARK FOR, and select it "
+               "unchanged, or take window_time",
+               (int)text.size, (const char *)text.data);
     }
     return column;
 }
 
 /* The bounds in FROM hide those of an earlier window. Those in GROUP BY have no names. */
-void window_rows_add_bounds(struct job *job, struct relation *relation,
+void window_rows_add_bounds(struct selection *selection, struct relation *relation,
                             const struct window_call *window, const struct table *table)
 {
     static const char *const names[] = {"", "window_start", "window_end", "window_time"};
-    const struct column *time = find_time(job, relation, window);
+    struct job *job = selection->job;
+    const struct column *time = find_time(selection, relation, window);
     uint32_t hash = windows_hash(lineage_read(time->lineage), window);
     struct columns columns = {0};
     for (int i = 0; i < relation->columns.count; i++) {

@@ -85,7 +85,7 @@ struct meaning windows_meaning_at(struct meaning bound, enum window_stage stage)
     const struct window_call *window = bound.window;
     if (window->kind == WINDOW_SESSION ||
         (bound.bound == BOUND_START && windows_overlap(window) && !has_fixed_length(window))) {
-        return (struct meaning){0};
+        return (struct meaning){.is_session_time = bound.bound == BOUND_TIME};
     }
     bound.is_time = bound.bound == BOUND_TIME && stage == STAGE_CLOSED;
     bound.stage = stage;

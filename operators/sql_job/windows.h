@@ -45,7 +45,7 @@ void windows_close_bounds(struct job *job, struct columns columns, const struct 
 /* window_rows.c */
 
 /** Adds the pending bounds as the last columns. `table` is NULL for a window in GROUP BY. */
-void window_rows_add_bounds(struct job *job, struct relation *relation,
+void window_rows_add_bounds(struct selection *selection, struct relation *relation,
                             const struct window_call *window, const struct table *table);
 /** Adds the node that gives each row once for each of its windows, with those bounds. */
 void window_rows_assign(struct selection *selection, struct relation *relation,

@@ -120,6 +120,24 @@ def window_rows(query):
     return query.select(query.shown(columns), columns, f"FROM {item}{query.where(columns)}")
 
 
+def window_over_rows(query):
+    """A further window goes by `window_time` of rows or of sessions."""
+    if query.maybe(0.5):
+        rows = f"SELECT window_time AS ended FROM {read(query, fixed_shape(query, query.chance.choice(('TUMBLE', 'HOP'))))[1]}"
+    else:
+        query.needs_milliseconds()
+        source, gap = queries.window_input(query), interval(query.chance.choice((3, 10, 20)))
+        time = quoted(source.with_role("time").name)
+        rows = either(f"SELECT SESSION_ROWTIME({time}, {gap}) AS ended FROM {source.name} GROUP BY SESSION({time}, {gap})",
+                      f"SELECT {time} + {gap} - INTERVAL 1 MILLISECOND AS ended FROM {source.name} "
+                      f"QUALIFY lead({time}, 1, 'infinity') OVER (ORDER BY {time}) > {time} + {gap}")
+    size = interval(query.chance.choice((10, 60)))
+    bucket = f"time_bucket({size}, ended)"
+    start = Column(None, TIMESTAMP, either(f"TUMBLE_START(ended, {size})", bucket), "start")
+    return query.select([without_role(start), Column(None, INT, "count(*)")], [],
+                        f"FROM ({rows}) AS {query.job.new_name('t')} GROUP BY {either(f'TUMBLE(ended, {size})', bucket)}")
+
+
 def window_ranks(query):
     shape = draw_shape(query)
     source, item, columns, bounds = read(query, shape)
@@ -149,4 +167,4 @@ def window_rows_join(query):
 
 
 # These count for two of five seeds.
-CONSTRUCTS = {window_groups: 6, window_in_groups: 2, window_rows: 2, window_ranks: 5, window_rows_join: 4}
+CONSTRUCTS = {window_groups: 6, window_in_groups: 2, window_rows: 2, window_over_rows: 1, window_ranks: 5, window_rows_join: 4}

@@ -195,10 +195,10 @@ static void append_counts(struct buffer *text, struct late_counts counts)
                       counts.dropped == 1 ? " was" : "s were");
     }
     if (counts.partial > 0) {
-        buffer_format(text, "%s%" PRId64 " record%s late for some of %s hopping windows",
-                      counts.dropped > 0 ? ", and " : "", counts.partial,
-                      counts.partial == 1 ? " was" : "s were",
-                      counts.partial == 1 ? "its" : "their");
+        buffer_format(
+            text, "%s%" PRId64 " record%s late for some of %s hopping or cumulating windows",
+            counts.dropped > 0 ? ", and " : "", counts.partial,
+            counts.partial == 1 ? " was" : "s were", counts.partial == 1 ? "its" : "their");
     }
 }
 

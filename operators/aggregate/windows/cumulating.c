@@ -21,7 +21,8 @@ leat_status cumulating_find_open_pane(const struct windows *windows, leat_contex
 }
 
 leat_status cumulating_merge(const struct windows *windows, leat_context *ctx, leat_bytes key,
-                             const struct pane *panes, size_t count, struct pane *total)
+                             const struct pane *panes, size_t count, struct pane *total,
+                             bool *unfinished)
 {
     if (count == 1 && panes->time == total->time) {
         *total = *panes;
@@ -29,9 +30,14 @@ leat_status cumulating_merge(const struct windows *windows, leat_context *ctx, l
     }
     const struct entries entries = windows_entries(windows, ctx, key);
     struct total *totals = totals_none(ctx, &windows->columns);
+    int64_t room = STEP_SIZE / 2; /* A move takes two writes. */
     for (const struct pane *pane = panes; pane < panes + count; pane++) {
         if (pane->time != total->time) {
-            TRY(entries_move(&entries, totals, pane->time, total->time));
+            TRY(entries_move(&entries, totals, pane->time, total->time, &room));
+            *unfinished = room <= 0;
+            if (*unfinished) {
+                break;
+            }
             TRY(leat_remove(windows->panes, pane_key(ctx, pane->time, key)));
         }
         TRY(windows_add(windows, ctx, pane->value, totals));

@@ -16,8 +16,10 @@
  *  if there is none. */
 leat_status cumulating_find_open_pane(const struct windows *windows, leat_context *ctx,
                                       int64_t *start, bool *late);
-/** Replaces these panes of a key by `*total`, whose time the caller has set. */
+/** Replaces these panes of a key by `*total`, whose time the caller has set. With many counted
+ *  values it does only a part, and sets `*unfinished`. The stored panes still add up then. */
 leat_status cumulating_merge(const struct windows *windows, leat_context *ctx, leat_bytes key,
-                             const struct pane *panes, size_t count, struct pane *total);
+                             const struct pane *panes, size_t count, struct pane *total,
+                             bool *unfinished);
 
 #endif

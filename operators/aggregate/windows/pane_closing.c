@@ -245,8 +245,10 @@ static leat_status remove_panes(const struct windows *windows, leat_context *ctx
     return status;
 }
 
-/* Closes the window for the current key. Without `reports`, no record can make this fail. */
-static leat_status close_key(const struct windows *windows, leat_context *ctx, bool reports)
+/* Closes the window for the current key. Without `reports`, no record can make this fail. If it
+ * sets `*unfinished`, the key needs another step. */
+static leat_status close_key(const struct windows *windows, leat_context *ctx, bool reports,
+                             bool *unfinished)
 {
     const struct pane_merge *merge = &windows->closing->merge;
     int64_t end = windows->closing->end, start = pane_window_start(windows, end);
@@ -266,7 +268,10 @@ static leat_status close_key(const struct windows *windows, leat_context *ctx, b
     if (status == LEAT_OK && reports && !is_last) {
         struct pane total = {pane_time(start)};
         TRY(cumulating_merge(windows, ctx, merge->key, merge->panes + first, merge->count - first,
-                             &total));
+                             &total, unfinished));
+        if (*unfinished) {
+            return LEAT_OK;
+        }
         status = add_up(windows, ctx, &total, 1, totals);
     } else if (status == LEAT_OK && reports) {
         status = add_up(windows, ctx, merge->panes + first, merge->count - first, totals);
@@ -357,8 +362,9 @@ static leat_status step(const struct windows *windows, leat_context *ctx, const 
         merge->key.data != NULL && closing->end == end && pane_compare(merge->key, key) == 0;
     leat_status status = stands ? LEAT_OK : open_merge(windows, ctx, end, key);
     if (status == LEAT_OK && merge->key.data != NULL && pane_compare(merge->key, key) == 0) {
-        status = close_key(windows, ctx, timer->id == PANE_TIMER_STEP);
-        status = status == LEAT_OK ? pane_merge_next(merge, ctx) : status;
+        bool unfinished = false;
+        TRY(close_key(windows, ctx, timer->id == PANE_TIMER_STEP, &unfinished));
+        status = unfinished ? open_merge(windows, ctx, end, key) : pane_merge_next(merge, ctx);
     }
     return status == LEAT_OK ? go_on(windows, ctx, timer->time_ms) : status;
 }
