@@ -58,6 +58,35 @@ class Sinks(harness.TestCase):
         self.run_and_compare(["best", "by_rank"], RUNS[0], ", params.tombstones = 'skip'")
         self.run_and_compare(["best", "by_rank"], RUNS[1])
 
+    def table_after(self, source, query, *runs):
+        """Each run has pairs of key and value."""
+        self.job.write_file("job.sql", f"""CREATE SOURCE s {source}; CREATE VIEW v AS {query};
+                            CREATE SINK o FROM v WITH (use = 'sqlite', params.file = 'o.db', params.upsert = 't');""")
+        self.database.execute("CREATE TABLE t (k PRIMARY KEY, x)")
+        self.job.create_topics("s", partitions=1)
+        for records in runs:
+            self.job.produce("s", [{"key": key, "value": value} for key, value in records])
+            self.job.run()
+        return sorted(self.database.execute("SELECT * FROM t"))
+
+    def test_a_row_stays_if_another_key_has_taken_its_primary_key(self):
+        first = [(str(x), {"k": k, "x": x}) for x, k in ((1, "a"), (2, "b"), (3, "c"), (1, "b"), (4, "c"))]
+        self.assertEqual(self.table_after("(id INT PRIMARY KEY, k TEXT, x INT)", "SELECT k, x FROM s", first,
+                                          [("2", {"k": "a", "x": 2}), ("3", None)]), [("a", 2), ("b", 1), ("c", 4)])
+
+    def test_a_row_stays_if_a_worse_one_with_its_primary_key_leaves_a_ranking(self):
+        query = "SELECT k, x FROM (SELECT *, ROW_NUMBER() OVER (ORDER BY x DESC) AS n FROM s) WHERE n <= 2"
+        records = [(k, {"k": k, "x": x}) for k, x in (("a", 9), ("a", 5), ("b", 7))]
+        self.assertEqual(self.table_after("(k TEXT, x INT)", query, records[:2], records[2:]), [("a", 9), ("b", 7)])
+
+    def test_the_node_of_the_sink_passes_a_strict_check(self):
+        for key, query in (("PRIMARY KEY", "SELECT x FROM s"),
+                           ("", f"{TABLES['by_item'][0]}; SET operators.v_ranks.order = 'time'")):
+            self.job.write_file("job.sql", f"""CREATE SOURCE s (k TEXT {key}, x INT, t TIMESTAMP, WATERMARK FOR t AS t);
+                CREATE VIEW v AS {query};
+                CREATE SINK o FROM v WITH (use = 'sqlite', params.file = 'o.db', params.upsert = 't');""")
+            self.assertTrue(json.loads(self.job.call("check", "--strict", "--json").stdout)["repeatable"])
+
     def test_the_view_of_a_sink_may_be_renamed(self):
         self.run_and_compare(["best"], RUNS[0])
         self.job.write_file("job.sql", (self.job.folder / "job.sql").read_text().replace(" best", " other"))

@@ -135,7 +135,15 @@ static leat_status list_row(const struct upsert *upsert, leat_context *ctx, leat
                           (leat_bytes){is_present ? "" : NULL, 0});
 }
 
-/* The row that the sink has just deleted may have reached its new rank before. */
+static bool is_last_rank(const struct upsert *upsert, leat_bytes suffix)
+{
+    int64_t rank = 0;
+    return upsert->ranks > 1 && suffix.size > 1 && *(const char *)suffix.data == '#' &&
+           leat_json_integer(stored_after(suffix, 1), 0, &rank, NULL) && rank == upsert->ranks;
+}
+
+/* The row that the sink has just deleted may have reached its new rank before. And a row that
+ * leaves the last rank may have shared its primary key with a better one. */
 static leat_status repeat_other_ranks(const struct upsert *upsert, leat_context *ctx,
                                       const leat_record *record, leat_bytes suffix, leat_bytes old)
 {
@@ -195,7 +203,8 @@ static leat_status upsert_process(void *self, leat_context *ctx, const leat_reco
     out.headers = headers;
     out.header_count = count;
     TRY(leat_forward(ctx, 0, &out));
-    return (upsert->is_unordered || upsert->identity_count > 0) && old.data != NULL
+    return (upsert->is_unordered || upsert->identity_count > 0 || is_last_rank(upsert, suffix)) &&
+                   old.data != NULL
                ? repeat_other_ranks(upsert, ctx, record, suffix, old)
                : LEAT_OK;
 }

@@ -8,8 +8,10 @@
 
 #include "base/bounds.h"
 #include "base/bytes.h"
+#include "record/extensions/replaced_rows.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 static const struct flow nothing = {.unstable_by = GRAPH_NONE,
                                     .arrival_by = GRAPH_NONE,
@@ -311,12 +313,18 @@ static void find_kind(const struct planning *planning, uint32_t index, uint32_t 
     flow->at_close = (flags & LEAT_PORT_AT_CLOSE) != 0 || (flow->at_close && !stores);
 }
 
+/* Such a node only annotates the rows of a sink, so it is not the maker of their table. */
+static bool serves_sink(const struct planning *planning, uint32_t index)
+{
+    return strcmp(planning_given(planning, index)->use, LEAT_UPSERT_PLUGIN) == 0;
+}
+
 static struct flow operator_output(const struct planning *planning, uint32_t index, uint32_t output)
 {
     const struct graph_node *node = &planning->graph->nodes[index];
     uint32_t flags = flow_output_flags(planning, index, output);
     struct flow flow = planning->nodes[index].sorted;
-    if (graph_is_part(planning->graph, index)) {
+    if (graph_is_part(planning->graph, index) || serves_sink(planning, index)) {
         flow.rekeyed |= (flags & LEAT_PORT_KEEPS_KEY) == 0;
         if (node->waiting.sorter) {
             make_ordered(&flow);

@@ -100,6 +100,13 @@ static leat_status mark_generated(struct upsert_table *table, struct session *se
     return status;
 }
 
+/* The server describes a TEXT column as a BLOB. */
+static bool is_verbatim(enum enum_field_types type)
+{
+    return type == MYSQL_TYPE_VAR_STRING || type == MYSQL_TYPE_BLOB || type == MYSQL_TYPE_SHORT ||
+           type == MYSQL_TYPE_LONG || type == MYSQL_TYPE_LONGLONG;
+}
+
 static leat_status describe_table(struct records *records, struct session *session,
                                   leat_context *ctx)
 {
@@ -118,6 +125,7 @@ static leat_status describe_table(struct records *records, struct session *sessi
             (struct upsert_column){.name = memcpy(leat_scratch(ctx, size), columns[i].name, size),
                                    .key = (columns[i].flags & PRI_KEY_FLAG) != 0,
                                    .binary = place.column == COLUMN_BINARY,
+                                   .verbatim = is_verbatim(columns[i].type),
                                    .json = place.column == COLUMN_JSON};
         if (table->columns[i].key) {
             values_describe_key(ctx, &columns[i], &table->columns[i]);

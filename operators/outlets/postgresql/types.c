@@ -155,6 +155,8 @@ leat_status types_read_table(struct session *session, leat_context *ctx, struct 
         table->columns[i].binary = !type->array && type->base == TYPE_BYTEA;
         table->columns[i].json = !type->array && is_json(type->base);
         table->columns[i].varbit = !type->array && type->base == TYPE_VARBIT;
+        table->columns[i].verbatim =
+            type->oid == TYPE_TEXT || type->oid == TYPE_VARCHAR || type_is_integer(type->oid);
     }
     return upsert_check(table, ctx);
 }

@@ -298,14 +298,17 @@ static void check_replaced_rows(const struct database *database)
     /* Each record has a value, the row that it replaces, and what its key tells. */
     static const char *const records[][3] = {{"{\"id\":5}", "{\"id\":1}", ""},
                                              {"{\"id\":2}", "{\"id\":2}", ""},
-                                             {NULL, "{\"id\":3}", ""},
+                                             {NULL, "{\"id\":3,\"n\":30,\"s\":\"c\"}", ""},
+                                             {NULL, "{\"id\":2,\"n\":21,\"s\":\"c\"}", ""},
+                                             {NULL, "{\"id\":2,\"n\":20,\"s\":\"b\"}", ""},
                                              {NULL, "", "{\"id\":4}"},
                                              {NULL, "", "{\"id\":2,\"place\":1}"}};
     enum { COUNT = sizeof records / sizeof *records };
     leat_header headers[COUNT][2];
     struct trial trial = {.usual = database->usual};
-    (void)database->ask("CREATE TABLE podium (id int PRIMARY KEY, n int DEFAULT 0)");
-    (void)database->ask("INSERT INTO podium VALUES (1, 10), (2, 20), (3, 30), (4, 40)");
+    (void)database->ask(
+        "CREATE TABLE podium (id int PRIMARY KEY, n int DEFAULT 0, s varchar(9) DEFAULT 'c')");
+    (void)database->ask("INSERT INTO podium (id, n) VALUES (1, 10), (2, 20), (3, 30), (4, 40)");
     cr_assert_eq(trial_open(&trial, PARAMS("upsert", "podium")), STATUS_OK);
     for (size_t i = 0; i < COUNT; i++) {
         headers[i][0] = (leat_header){LEAT_REPLACES_HEADER, {records[i][1], strlen(records[i][1])}};

@@ -414,6 +414,12 @@ static leat_bytes primary_key_of_unknown(struct upsert_table *table, leat_contex
     return given > keys ? (leat_bytes){0} : primary_key_of(table, ctx, (leat_bytes){0}, columns);
 }
 
+static bool is_same_key(leat_bytes one, leat_bytes other)
+{
+    return one.data != NULL && one.size == other.size &&
+           memcmp(one.data, other.data, one.size) == 0;
+}
+
 size_t upsert_list_steps(struct upsert_table *table, leat_context *ctx, const leat_record *record,
                          leat_record steps[UPSERT_STEP_LIMIT])
 {
@@ -431,14 +437,42 @@ size_t upsert_list_steps(struct upsert_table *table, leat_context *ctx, const le
         return has_row;
     }
     leat_bytes written = has_row ? primary_key_of(table, ctx, record->value, record->key) : deleted;
-    if (has_row &&
-        (written.data == NULL ||
-         (written.size == deleted.size && memcmp(written.data, deleted.data, deleted.size) == 0))) {
+    if (has_row && (written.data == NULL || is_same_key(written, deleted))) {
         return 1;
     }
+    /* Another key may have taken the primary key meanwhile, unless the record's key gives it. */
+    bool is_own = is_same_key(primary_key_of(table, ctx, (leat_bytes){0}, record->key), deleted);
+    leat_header *expected = leat_scratch(ctx, sizeof *expected);
+    *expected = (leat_header){LEAT_REPLACES_HEADER, {old.data, is_own ? 0 : old.size}};
+    steps[0].headers = expected;
+    steps[0].header_count = 1;
     steps[0].key = deleted;
     steps[0].value = (leat_bytes){0};
     return has_row ? 2 : 1;
+}
+
+/* Adds the values by which a deletion tells the replaced row from that of another key. */
+static void bind_replaced(struct upsert_table *table, leat_context *ctx, leat_bytes old,
+                          struct upsert_row *row)
+{
+    if (!is_object(old)) {
+        return;
+    }
+    leat_json_field *fields = leat_scratch(ctx, table->count * sizeof *fields);
+    match_fields(table, ctx, old, false, fields);
+    for (size_t i = 0; i < table->count; i++) {
+        const struct upsert_column *column = &table->columns[i];
+        const leat_json_field *field = &fields[i];
+        bool is_exact = field->kind == LEAT_JSON_STRING ||
+                        (field->kind == LEAT_JSON_NUMBER &&
+                         (table->dialect == SQL_SQLITE ||
+                          memchr(field->text.data, '.', field->text.size) == NULL));
+        if (is_exact && column->verbatim && !column->key && !column->generated && !column->binary &&
+            !column->json) {
+            row->columns[row->count] = i;
+            row->values[row->count++] = query_field_value(ctx, field);
+        }
+    }
 }
 
 /* ---- Rows ---- */
@@ -510,6 +544,9 @@ leat_status upsert_bind(struct upsert_table *table, leat_context *ctx, const lea
             row->values[row->count++] = query_field_value(ctx, &fields[i]);
         }
     }
+    if (row->deleted) {
+        bind_replaced(table, ctx, changes_header(record, LEAT_REPLACES_HEADER), row);
+    }
     if (table->dialect == SQL_POSTGRESQL) {
         bind_identities(table, ctx, fields, row);
     }
@@ -570,9 +607,12 @@ static void put_each(struct writing *w, size_t first, size_t end, const char *pa
 static void put_where(struct writing *w)
 {
     size_t first = w->row->count - w->row->keys;
+    put(w, " WHERE ");
+    /* A column that was added after the row is NULL. */
+    put_each(w, 0, w->row->deleted ? first : 0, "(@ IS NULL OR @ = ?) AND ", "");
     for (size_t i = first; i < w->row->count; i++) {
         const char *cast = w->table->columns[w->row->columns[i]].cast;
-        put(w, i == first ? " WHERE " : " AND ");
+        put(w, i == first ? "" : " AND ");
         put_each(w, i, i + 1, cast == NULL ? "@ = ?" : "@ = CAST(? AS ", "");
         put(w, cast == NULL ? "" : cast);
         put(w, cast == NULL ? "" : ")");

@@ -22,6 +22,7 @@ struct upsert_column {
     bool binary;      /* Its field is base64. */
     bool json;
     bool varbit;
+    bool verbatim; /* A string or an integer that was written to it equals what it stores. */
 };
 
 enum { UPSERT_WARNINGS = 100 };
@@ -48,7 +49,7 @@ struct upsert_row {
     size_t *columns;
     struct query_value *values; /* QUERY_BYTES for binary columns, ready JSON for JSON columns */
     size_t count, identities, keys;
-    bool deleted;
+    bool deleted; /* The stored row stays if it differs in one of the values before the key. */
     const char *lacking; /* NULL, or why the row must exist: it keeps a value that is left out. */
 };
 

@@ -46,6 +46,7 @@ int table_describe(struct table *target, sqlite3 *connection, leat_context *ctx)
             (struct upsert_column){.name = text_of(ctx, asking, INFO_NAME),
                                    .key = sqlite3_column_int(asking, INFO_KEY) > 0,
                                    .generated = sqlite3_column_int(asking, INFO_HIDDEN) > 0,
+                                   .verbatim = true,
                                    .binary = strcasestr(type, "BLOB") != NULL};
         read_collation(connection, table->name, &table->columns[table->count - 1]);
     }
