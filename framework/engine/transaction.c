@@ -104,6 +104,8 @@ struct transaction {
     int32_t *partitions; /* likewise: the partition count */
     struct routes *routes;
     struct packer *packer;
+    /* Offsets have had the entries of task_shape_write_details, and the broker has refused them. */
+    bool has_details, omits_details;
 
     /* The open transaction. */
     enum state state;
@@ -753,8 +755,8 @@ static int64_t marker_offset(const struct transaction *transaction, const struct
 
 /* ---- Step 4 to step 6: offsets and the decision ---- */
 
-static enum status describe_offset(const struct input *input, struct broker_offset *offset,
-                                   struct error *error)
+static enum status describe_offset(struct transaction *transaction, const struct input *input,
+                                   struct broker_offset *offset, struct error *error)
 {
     const struct assigned_task *assigned = input->assigned;
     ensure(input->next >= 0);
@@ -770,8 +772,20 @@ static enum status describe_offset(const struct input *input, struct broker_offs
                            : (int64_t)checkpoint_sequence(assigned->checkpoint) + 1;
     TRY(watermark_publish(input, sequence, offset->metadata, error));
     TRY(task_shape_write(input->assigned, offset->metadata, error));
+    transaction->has_details |=
+        !transaction->omits_details && task_shape_write_details(input->assigned, offset->metadata);
     partitioners_note(&assigned->task->program->graph->topics[input->index], offset->metadata);
     return STATUS_OK;
+}
+
+/* A broker's limit that is enough for the other entries must not stop the job. */
+static enum status retry_without_details(struct transaction *transaction, struct error *error)
+{
+    transaction->omits_details = true;
+    error->code = ERROR_OTHER;
+    error->status = STATUS_REOPEN;
+    return error_prefix(error, "the job goes on without recording its queries and the builds of "
+                               "its plugins, so check --online cannot compare an edit with them");
 }
 
 /* TxnOffsetCommit carries the member id and generation of the assignment that the worker accepted.
@@ -789,7 +803,7 @@ static enum status send_offsets(struct transaction *transaction, struct error *e
         offsets = assigned->in_transaction ? inputs_list(assigned, offsets, &count) : offsets;
         for (size_t i = first; i < count; i++) {
             const struct input *input = &assigned->inputs[i - first];
-            TRY(describe_offset(input, &offsets[i], error));
+            TRY(describe_offset(transaction, input, &offsets[i], error));
             if (input->log != NULL) {
                 log_note_write(&input->log->note, &offsets[i]);
             }
@@ -805,7 +819,10 @@ static enum status send_offsets(struct transaction *transaction, struct error *e
         }
         env_sleep(env, 5);
     } while (env_stop(env) < 2);
-    return status;
+    return status != STATUS_OK && error->code == ERROR_LIMIT && transaction->has_details &&
+                   !transaction->omits_details
+               ? retry_without_details(transaction, error)
+               : status;
 }
 
 /* The coordinator checks the generation at TxnOffsetCommit, but not at EndTxn. And a worker that

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""A Kafka with a low offset.metadata.max.bytes stops the run, and the message names that setting."""
+"""A Kafka with a low offset.metadata.max.bytes stops a run that needs more, and the message names that setting."""
 import contextlib
+import json
 import sqlite3
 import sys
 import unittest
@@ -34,6 +35,20 @@ class OffsetMetadata(harness.TestCase):
                 log = self.job.run(code=1)
                 self.assertRegex(log, "(?m)^topology: .*raise offset.metadata.max.bytes")
                 self.assertNotIn("recovering", log)
+
+    def test_a_job_in_sql_goes_on_without_recording_its_queries(self):
+        kafka = Kafka(["offset.metadata.max.bytes=300"])
+        self.addCleanup(kafka.close)
+        job = self.enterContext(harness.Job(file="job.sql"))
+        job.write_file("job.sql", f"""SET broker.kind = 'kafka';
+            SET broker.properties."bootstrap.servers" = '127.0.0.1:{kafka.port}';
+            CREATE SOURCE s (x INT); CREATE VIEW v AS SELECT {", ".join(f"sum(x + {i}) AS c{i}" for i in range(30))} FROM s;
+            CREATE SINK out FROM v;""")
+        job.create_topics()
+        for _ in range(2):
+            job.produce("s", [{"key": "k", "value": {"x": 1}}])
+            self.assertRegex(job.run(), "level=warn.*without recording.*offset.metadata.max.bytes")
+        self.assertEqual([json.loads(record["value"])["c0"] for record in job.consume("out")], [1, 2])
 
 
 if __name__ == "__main__":

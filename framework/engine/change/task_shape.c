@@ -316,6 +316,18 @@ enum status task_shape_write(struct assigned_task *assigned, char metadata[BROKE
         TRY(write_entries(assigned, metadata, &fits, error));
         *whole = fits ? '1' : '0';
     }
+    if ((own->has_claimed_entry || own->env->states_claimed || own->env->options.state_lost) &&
+        assigned->inputs[0].source != NULL) {
+        (void)metadata_add(metadata, METADATA_CLAIMED, 0, 1);
+    }
+    return STATUS_OK;
+}
+
+bool task_shape_write_details(struct assigned_task *assigned, char metadata[BROKER_METADATA_SIZE])
+{
+    const struct task_shape *own = assigned->shape;
+    const struct task *task = assigned->task;
+    size_t size = strlen(metadata);
     for (size_t i = 0; i < task->instance_count; i++) {
         keyed_build_write(&task->instances[i], metadata);
     }
@@ -323,9 +335,5 @@ enum status task_shape_write(struct assigned_task *assigned, char metadata[BROKE
         set_dependencies(assigned, "");
     }
     dependencies_write(own->dependencies, metadata);
-    if ((own->has_claimed_entry || own->env->states_claimed || own->env->options.state_lost) &&
-        assigned->inputs[0].source != NULL) {
-        (void)metadata_add(metadata, METADATA_CLAIMED, 0, 1);
-    }
-    return STATUS_OK;
+    return metadata[size] != 0;
 }

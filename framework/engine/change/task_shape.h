@@ -34,6 +34,8 @@ struct job_shape task_shape_get(const struct assigned_task *assigned);
 /** Appends the entries to the metadata of an offset that is being committed, as far as they fit. */
 enum status task_shape_write(struct assigned_task *assigned, char metadata[BROKER_METADATA_SIZE],
                              struct error *error);
+/** Appends the entries that only refine the verdicts on an edit. Returns whether there are any. */
+bool task_shape_write_details(struct assigned_task *assigned, char metadata[BROKER_METADATA_SIZE]);
 /** Stores the layouts of the task's keyed operators (task/keyed/layouts.h), as a part of its
  *  claim. */
 enum status task_shape_store_layouts(struct assigned_task *assigned, struct error *error);
