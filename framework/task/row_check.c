@@ -18,6 +18,7 @@ struct row_check {
     const struct config_source *source; /* It is NULL for an operator. */
     struct row_key *key;                /* It is NULL for a stream. */
     struct row_times *times;            /* It is NULL if no time is converted. */
+    struct row_field watched; /* It has a name while the time column is checked for microseconds. */
     struct row_edits edits;
     struct leat_picks own_picks; /* They scan a value that the task's nodes do not share. */
     leat_record changed;
@@ -35,6 +36,11 @@ __attribute__((cold)) static struct row_check *create(const struct program *prog
         check->times = check->row->times.count > 0 ? row_times_create(check->source) : NULL;
         check->has_cells = format_has(check->source->formats.value.options.type, TAKES_COLUMNS);
         check->fails_shapes = config->on_error != CONFIG_ON_ERROR_FAIL;
+        const char *time = check->source->timestamp;
+        if (check->row->whole_ms && time != NULL) {
+            size_t quote = time[0] == '"' && time[1] != 0;
+            check->watched.name = (leat_bytes){time + quote, strlen(time) - 2 * quote};
+        }
     } else {
         check->row = &config->operators[node->config_index].row;
     }
@@ -45,7 +51,8 @@ __attribute__((cold)) static struct row_check *create(const struct program *prog
     if (check->row->key.count > 0) {
         check->key = row_key_create(&check->row->key, program->warnings, node->name);
     }
-    check->reads_fields = check->key != NULL || check->times != NULL || check->has_cells;
+    check->reads_fields =
+        check->key != NULL || check->times != NULL || check->has_cells || check->row->whole_ms;
     return check;
 }
 
@@ -124,6 +131,19 @@ static void keep_texts(struct row_check *check, leat_bytes value)
     }
 }
 
+static void watch_time(const struct task *task, struct row_check *check,
+                       const leat_json_field *time)
+{
+    if (row_times_has_microseconds(check->source, time)) {
+        check->watched.name = (leat_bytes){0};
+        warnings_once(task->program->warnings, check->source->name, "whole_ms",
+                      "the time %s has microseconds, but SESSION and AS OF go by whole "
+                      "milliseconds; declare %s with the precision 3 if that is enough",
+                      leat_utf8_excerpt(time->text.data, time->text.size).text,
+                      check->source->timestamp);
+    }
+}
+
 /* A value that is not JSON stays as it is. It fails in the first node that reads a column. */
 static const leat_record *check_fields(struct task *task, struct row_check *check,
                                        const leat_record *record, leat_bytes value)
@@ -135,6 +155,9 @@ static const leat_record *check_fields(struct task *task, struct row_check *chec
     }
     if (check->key != NULL) {
         row_key_check(check->key, record->key, picks, value, &check->edits);
+    }
+    if (check->source != NULL && check->watched.name.data != NULL) {
+        watch_time(task, check, row_field_find(&check->watched, picks, value));
     }
     if (check->times != NULL) {
         row_times_convert(check->times, picks, value, &check->edits);

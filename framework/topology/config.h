@@ -152,6 +152,7 @@ enum column_kind {
     COLUMN_BOOLEAN,
     COLUMN_DATE,
     COLUMN_TIMESTAMP,
+    COLUMN_LOCAL, /* The zone of the source does not apply to this timestamp. */
     COLUMN_INSTANT
 };
 
@@ -172,6 +173,7 @@ struct config_row {
     struct config_columns key, times;
     const char **except;
     size_t except_count;
+    bool whole_ms;
 };
 
 enum { CONFIG_IDLE_LIMIT_MS = 3600000 };

@@ -31,43 +31,44 @@ static bool is_field(const struct column *column)
 
 /* ---- Times ---- */
 
-/* Lists the times in a value of this type. Returns whether one of them is a TIMESTAMP. */
-static bool add_times(struct job *job, struct entry *node, const char *path,
-                      const struct type *type)
+const struct entry *declared_rows_zone(const struct entry *node)
+{
+    const struct entry *zone = entry_find(node, "timestamp_zone");
+    return zone != NULL && zone->kind == ENTRY_TEXT && strcmp(zone->text, "UTC") != 0 ? zone : NULL;
+}
+
+/* Lists the times in a value of this type. */
+static void add_times(struct job *job, struct entry *node, const char *path,
+                      const struct type *type, bool stays_local)
 {
     struct tree *tree = job->tree;
-    bool has_timestamp = type->kind == TYPE_TIMESTAMP;
     if (type_is_time(type)) {
-        add_item(job, node, "times", tree_format(tree, "%s %s", path, kind_of(type)));
+        add_item(
+            job, node, "times",
+            tree_format(tree, "%s %s", path,
+                        stays_local && type->kind == TYPE_TIMESTAMP ? "local" : kind_of(type)));
     }
     if (type->element != NULL) {
-        has_timestamp |= add_times(job, node, tree_format(tree, "%s.*", path), type->element);
+        add_times(job, node, tree_format(tree, "%s.*", path), type->element, stays_local);
     }
     for (int i = 0; i < type->fields.count; i++) {
         const struct row_field *field = &type->fields.items[i];
-        has_timestamp |=
-            add_times(job, node, tree_format(tree, "%s.%s", path, field->name), field->type);
+
+        add_times(job, node, tree_format(tree, "%s.%s", path, field->name), field->type,
+                  stays_local);
     }
-    return has_timestamp;
 }
 
 /* A column of the key keeps its value, since joins and sinks read it from the record's key. */
-static void write_times(struct job *job, struct entry *node, struct columns columns)
+static void write_times(struct job *job, struct entry *node, struct columns columns,
+                        bool keeps_local)
 {
-    const struct entry *zone = entry_find(node, "timestamp_zone");
-    bool is_local = zone != NULL && zone->kind == ENTRY_TEXT && strcmp(zone->text, "UTC") != 0;
-    bool has_timestamp = false;
+    const struct entry *zone = declared_rows_zone(node);
+    bool is_local = zone != NULL;
     for (int i = 0; i < columns.count; i++) {
         const struct column *column = &columns.items[i];
         bool is_date = column->type->kind == TYPE_DATE;
         bool is_key = column->meaning.key_part != 0 && type_is_time(column->type) && !is_date;
-        if (is_local && is_key) {
-            job_warn(
-                job, zone->at,
-                "timestamp_zone does not apply to the PRIMARY KEY, so there %s stays a local "
-                "time, while other times are in UTC; compare it with convert_tz(x, 'UTC', '%s')",
-                column->name, zone->text);
-        }
         if (is_local && is_date && column->meaning.is_time) {
             job_note(job, zone->at,
                      "%s keeps its day, but windows and joins go by the time in UTC at which that "
@@ -75,14 +76,9 @@ static void write_times(struct job *job, struct entry *node, struct columns colu
                      column->name, zone->text);
         }
         if (is_field(column) && (!is_local || !is_key || column->meaning.is_time)) {
-            has_timestamp |= add_times(job, node, column->name, column->type);
+            add_times(job, node, column->name, column->type,
+                      keeps_local && !column->meaning.is_time);
         }
-    }
-    if (is_local && has_timestamp) {
-        job_note(job, zone->at,
-                 "with timestamp_zone, queries get each TIMESTAMP of %s in UTC, also for HOUR and "
-                 "for a comparison with a literal; convert_tz(x, 'UTC', '%s') gives the local time",
-                 node->key, zone->text);
     }
 }
 
@@ -108,12 +104,11 @@ void declared_rows_write(struct job *job, struct entry *node, const struct relat
     if (entry_find(node, "timestamp_unit") != NULL ||
         entry_find(node, "timestamp_format") != NULL ||
         entry_find(node, "timestamp_zone") != NULL) {
-        write_times(job, node, columns);
+        write_times(job, node, columns, false);
     }
 }
 
-/* Returns NULL for a view. */
-static struct entry *node_of(const struct job *job, const struct definition *definition)
+struct entry *declared_rows_node(const struct job *job, const struct definition *definition)
 {
     enum statement_kind kind = definition->statement->kind;
     return kind == STATEMENT_VIEW
@@ -123,9 +118,18 @@ static struct entry *node_of(const struct job *job, const struct definition *def
                      definition->statement->name);
 }
 
+void declared_rows_keep_local(struct job *job, const struct definition *source)
+{
+    struct entry *node = declared_rows_node(job, source), *row = entry_find(node, "row");
+    if (row != NULL && entry_find(node, "timestamp") != NULL) {
+        entry_remove(row, "times");
+        write_times(job, node, source->relation.columns, true);
+    }
+}
+
 void declared_rows_except(struct job *job, const struct definition *input, const char *reader)
 {
-    struct entry *node = node_of(job, input);
+    struct entry *node = declared_rows_node(job, input);
     if (entry_find(node, "row") != NULL) {
         add_item(job, node, "except", reader);
     }
@@ -133,7 +137,7 @@ void declared_rows_except(struct job *job, const struct definition *input, const
 
 bool declared_rows_convert_times(const struct job *job, const struct definition *input)
 {
-    return entry_find(entry_find(node_of(job, input), "row"), "times") != NULL;
+    return entry_find(entry_find(declared_rows_node(job, input), "row"), "times") != NULL;
 }
 
 void declared_rows_note_sink(struct job *job, const struct definition *input, const char *at)

@@ -13,5 +13,11 @@ void declared_rows_except(struct job *job, const struct definition *input, const
 void declared_rows_note_sink(struct job *job, const struct definition *input, const char *at);
 /** Returns whether the times of a source are converted. */
 bool declared_rows_convert_times(const struct job *job, const struct definition *input);
+/** Returns the node of a source or an operator, and NULL for a view. */
+struct entry *declared_rows_node(const struct job *job, const struct definition *definition);
+/** Returns the node's timestamp_zone, or NULL for UTC. */
+const struct entry *declared_rows_zone(const struct entry *node);
+/** Leaves each TIMESTAMP beside the source's time column in local time. */
+void declared_rows_keep_local(struct job *job, const struct definition *source);
 
 #endif

@@ -54,16 +54,21 @@ static struct dependent *begin_node(struct job *job, const struct entry *node)
     return dependent;
 }
 
-static struct dependency *add(struct job *job, const char *label, uint32_t hash,
-                              const char *subject)
+static struct dependency *add_to(struct job *job, struct dependent *dependent, const char *label,
+                                 uint32_t hash, const char *subject)
 {
-    struct dependent *dependent = &job->dependents.items[job->dependents.count - 1];
     struct dependency *dependency = list_add(job->tree, dependent->dependencies);
     uint32_t node =
         stored_hash(STORED_HASH_START, text_in_lower_case(job->tree, dependent->node->key));
     dependency->shown = (struct leat_sql_dependency){stored_hash(node, label), hash % HASH_LIMIT,
                                                      subject, .lasts = true};
     return dependency;
+}
+
+static struct dependency *add(struct job *job, const char *label, uint32_t hash,
+                              const char *subject)
+{
+    return add_to(job, &job->dependents.items[job->dependents.count - 1], label, hash, subject);
 }
 
 /* `input` is "rows", "left rows" or "right rows". */
@@ -150,6 +155,10 @@ void dependencies_of_groups(struct selection *selection, const struct relation *
         add(job, column->path, hash, describe(selection, column->node))->shown.may_be_appended =
             !input->is_table;
         set_lineage(job, column, hash);
+        column->lineage->zoned = zones_follow(&scope, column->node);
+        if (is_group) {
+            zones_note_key(job, column->lineage->zoned);
+        }
         groups += is_group ? hash : 0;
         if (!input->is_table && dependent->growth == NULL &&
             (is_group ? column->type->kind != TYPE_BOOLEAN : column->node->distinct)) {
@@ -170,6 +179,7 @@ void dependencies_of_distinct(struct selection *selection, const struct entry *n
     (void)add_rows(job, "rows", relation->rows);
     for (int i = 0; i < relation->columns.count; i++) {
         add_column(job, &relation->columns.items[i], true);
+        zones_note_key(job, relation->columns.items[i].lineage->zoned);
         relation->rows.hash =
             lineage_mix(relation->rows.hash, lineage_read(relation->columns.items[i].lineage));
     }
@@ -190,6 +200,7 @@ static uint32_t read_over(const struct scope *scope, const struct node *call,
         call->children[0]->type == NODE_CLAUSE ? 0 : read_expression(scope, call->children[0]);
     for (int i = 0; i < over.partition.count; i++) {
         hash = lineage_mix(hash, read_expression(scope, over.partition.items[i]));
+        zones_note_key(scope->job, zones_follow(scope, over.partition.items[i]));
     }
     for (int i = 0; i < over.order.count; i++) {
         const struct order_term *term = &over.order.items[i];
@@ -213,6 +224,9 @@ static void add_call(struct selection *selection, struct dependent *dependent,
     }
     hash = stored_hash(stored_hash(hash, call->name), over.frame == NULL ? "" : over.frame);
     set_lineage(job, column, lineage_mix(hash, selection->relation.rows.hash));
+    if (call->children[0]->type != NODE_CLAUSE) {
+        column->lineage->zoned = zones_follow(&scope, call->children[0]);
+    }
     dependent->expires &= over.has_interval || node_calls(call, "row_number");
     if (over.partition.count > 0 && !over.has_interval &&
         entry_find(dependent->node, "table") == NULL) {
@@ -316,6 +330,12 @@ static uint32_t add_key(const struct join *join, bool is_stored)
                                  lineage_read(equality->right_column->lineage))
                    : lineage_mix(read_expression(&(struct scope){job, join->left.columns}, left),
                                  read_expression(&(struct scope){job, join->right.columns}, right));
+        zones_note_key(
+            job, left == NULL
+                     ? zones_unite(equality->left_column->lineage->zoned,
+                                   equality->right_column->lineage->zoned)
+                     : zones_unite(zones_follow(&(struct scope){job, join->left.columns}, left),
+                                   zones_follow(&(struct scope){job, join->right.columns}, right)));
         text_format(job->tree, &subject, "%s%s", i == 0 ? "its key (" : " AND ",
                     left == NULL ? equality->left_column->name
                                  : tree_format(job->tree, "%s = %s", sql_quote(left->text).text,
@@ -508,6 +528,16 @@ static void report_node(struct job *job, const struct dependent *dependent)
     }
 }
 
+/* An edit of any view may change the zone in which all nodes get these times. */
+static void add_zone(struct job *job, struct dependent *dependent, struct other_times others)
+{
+    static const struct lineage unread;
+    struct dependency *zone = add_to(job, dependent, "zone", others.are_local,
+                                     "the zone of the times beside the time column (local or UTC)");
+    zone->shown.may_be_appended = true;
+    zone->column = others.are_read ? NULL : &unread;
+}
+
 void dependencies_report(struct job *job)
 {
     for (int i = 0; i < job->definitions.count; i++) {
@@ -518,7 +548,11 @@ void dependencies_report(struct job *job)
             add_operator(job, definition);
         }
     }
+    struct other_times others = zones_choose(job);
     for (int i = 0; i < job->dependents.count; i++) {
+        if (job->zones != NULL) {
+            add_zone(job, &job->dependents.items[i], others);
+        }
         report_node(job, &job->dependents.items[i]);
     }
 }

@@ -2,6 +2,7 @@
 #include "lineage.h"
 
 #include "base/stored.h"
+#include "declared_rows.h"
 #include "dialect.h"
 #include "record/sql_lexer.h"
 
@@ -32,6 +33,7 @@ static uint32_t add_column(struct job *job, struct lineage *result, const struct
         return stored_hash(STORED_HASH_START, column->name);
     }
     *list_add(job->tree, result->inputs) = column->lineage;
+    result->zoned = zones_unite(result->zoned, column->lineage->zoned);
     return column->lineage->hash;
 }
 
@@ -98,6 +100,7 @@ struct lineage *lineage_of_expression(const struct scope *scope, const struct no
 {
     struct lineage *lineage = tree_allocate(scope->job->tree, sizeof *lineage);
     lineage->hash = add_node(scope, lineage, node);
+    lineage->zoned = zones_follow(scope, node);
     return lineage;
 }
 
@@ -221,7 +224,11 @@ void lineage_declare(struct job *job, struct definition *definition)
         column->lineage->hash =
             add_type(name, column->type) +
             (type_is_time(column->type) || column->meaning.is_time ? time_form : 0);
+        if (column->meaning.is_time && statement->kind == STATEMENT_SOURCE) {
+            column->lineage->source = declared_rows_node(job, definition);
+        }
     }
+    zones_declare(job, definition);
 }
 
 /* ---- Steps without state ---- */
@@ -253,6 +260,7 @@ void lineage_unnest(const struct scope *scope, struct relation *relation, const 
         column->lineage = tree_allocate(scope->job->tree, sizeof *column->lineage);
         column->lineage->hash =
             add_type(lineage_mix(hash, (uint64_t)(i - scope->columns.count)), column->type);
+        column->lineage->zoned = zones_follow(scope, array);
     }
 }
 

@@ -10,12 +10,15 @@
 #ifndef LEAT_SQL_JOB_LINEAGE_H
 #define LEAT_SQL_JOB_LINEAGE_H
 
-#include "scope.h"
+#include "zones.h"
 
 struct lineage {
     uint32_t hash;
     bool is_read; /* A condition, a node with state or an output needs the value. */
     LIST(struct lineage *) inputs;
+    struct zoned zoned;
+    struct entry *source; /* The value is the time column of this source, or this is NULL. */
+    bool is_truncated;    /* precision.c has found a node that ignores its microseconds. */
 };
 
 /** Continues a hash with a number. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "precision.h"
 
+#include "lineage.h"
 #include "messages.h"
 
 #include <stdlib.h>
@@ -173,6 +174,21 @@ void precision_aggregate_by(struct job *job, struct entry *node, const struct co
     }
 }
 
+/* Lets the sources of a time column warn if it has microseconds. */
+static void watch_sources(struct job *job, struct lineage *time)
+{
+    if (time == NULL || time->is_truncated) {
+        return;
+    }
+    time->is_truncated = true;
+    if (entry_find(time->source, "timestamp") != NULL) {
+        entry_set_literal(job->tree, entry_find(time->source, "row"), "whole_ms", "true");
+    }
+    for (int i = 0; i < time->inputs.count; i++) {
+        watch_sources(job, time->inputs.items[i]);
+    }
+}
+
 void precision_warn_of_milliseconds(struct job *job, const struct relation *relation,
                                     const char *construct, const char *at)
 {
@@ -182,5 +198,7 @@ void precision_warn_of_milliseconds(struct job *job, const struct relation *rela
                  "%s goes by whole milliseconds, and ignores the microseconds of \"%s\"; declare "
                  "it with the precision 3 if that is enough",
                  construct, time->name);
+    } else if (time != NULL && time->type == type_of_kind(time->type->kind)) {
+        watch_sources(job, time->lineage);
     }
 }

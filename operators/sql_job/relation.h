@@ -122,6 +122,7 @@ struct job {
     LIST(struct dependent) dependents; /* These belong to dependencies.c. */
     const struct leat_user_functions *functions;
     struct dry_run *dry_run; /* It is NULL until an expression needs it. */
+    struct zones *zones;     /* Private to zones.c. It is NULL if no source has a zone. */
     uint8_t *spelled_sizes;  /* Private to spellings.c. */
     struct leat_sql_job *host;
     bool has_dead_letters;

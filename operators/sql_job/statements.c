@@ -6,6 +6,7 @@
 #include "record/sql_lexer.h"
 #include "select.h"
 #include "table_keys.h"
+#include "zones.h"
 
 #include <string.h>
 #include <strings.h>
@@ -327,6 +328,9 @@ static const char *add_key(struct job *job, const struct job_statement *statemen
     }
     const char *key = print_result(&scope, statement->partition);
     const struct type *type = infer_type(&scope, statement->partition);
+    if (job_find(job, table, at)->statement->kind == STATEMENT_VIEW) {
+        zones_note_key(job, zones_follow(&scope, statement->partition));
+    }
     (void)relation_select(
         job, &relation, job_free_name(job, tree_format(job->tree, "%s__key", statement->name)),
         tree_format(job->tree, "(%s)%s AS key, record.value", exact_sql(job, key, type),

@@ -101,7 +101,9 @@ static void look_up(struct join *join, const struct equality *const *parts)
     }
     if (has_history) {
         sort_updates(job, join->right.updater);
-        precision_warn_of_milliseconds(job, &join->right, "AS OF", as_of->text.data);
+        /* The versions of a computed table have no column, so the stream's time stands for them. */
+        const struct relation *timed = join->right.updater != NULL ? &join->left : &join->right;
+        precision_warn_of_milliseconds(job, timed, "AS OF", as_of->text.data);
     }
     /* The plan lets records wait for a table that is sorted upstream, also while its source is
      * idle. `wait` would end once another source has moved the stream on. */

@@ -40,6 +40,14 @@ class Advice(unittest.TestCase):
         self.assertEqual(self.tried(sql, values), rows)
         self.assertNotIn("level=warn", self.log)
 
+    def test_a_key_that_loses_digits(self):
+        sql = "CREATE SOURCE s (x DECIMAL); CREATE VIEW v AS SELECT count(*) AS n FROM s GROUP BY {};"
+        values = [{"x": "1.0000000000000001"}, {"x": "1.0000000000000002"}]
+        self.job.write_file("job.sql", sql.format("x") + SINK)
+        log = self.job.call("try", self.job.write_file("s.jsonl", harness.json_lines(values))).stderr
+        fix = re.search(r"write (x::.*\)), .* A change of the key needs a reset", log)[1]
+        self.expect(sql.format(fix), values, [[1], [1]])
+
     def test_a_value_that_does_not_fit_its_column(self):
         values = [{"n": "NA", "t": "2024-05-01"}, {"n": 2, "t": "2024-05-02"}]
         for query, rows in [("§ AS x FROM s", [[None], [2]]), ("TRY_CAST(§ AS INT) AS x FROM s", [[None], [2]]),

@@ -135,13 +135,22 @@ class Times(Case):
 
     def test_nested_times_are_converted_and_the_note_gives_the_local_time(self):
         sql = """CREATE SOURCE s (d DATE, "a.b" ROW<t TIMESTAMPTZ, l ARRAY<TIMESTAMP>>, x TIMESTAMP, WATERMARK FOR d AS d)
-                 WITH (timestamp_zone = 'Asia/Tokyo'); CREATE VIEW v AS SELECT {} FROM s;""" + SINK
+                 WITH (timestamp_zone = 'Asia/Tokyo'); SET dialect = 'standard'; CREATE VIEW v AS SELECT {} FROM s;""" + SINK
         records = [(None, {"d": "2026-03-01", "a.b": {"t": "2026-03-01 10:00", "l": [None, "2026-03-01"]},
                            "x": "2026-03-01 05:00"})]
         self.assertEqual(self.tried(sql.format('d, "a.b"'), records),
                          [["2026-03-01", {"t": "2026-03-01T01:00:00Z", "l": [None, "2026-02-28T15:00:00"]}]])
         local = re.search(r"convert_tz\(.*?\)", self.log)[0]
         self.assertEqual(self.tried(sql.format(f"HOUR({local}) AS h"), records), [[5]])
+
+    def test_a_session_and_a_version_warn_only_if_a_time_has_microseconds(self):
+        sql = "CREATE SOURCE s (k INT, t {}, WATERMARK FOR t AS t); CREATE VIEW v AS SELECT count(*) AS n FROM {};" + SINK
+        for rows in ("SESSION(s, t, INTERVAL '1' HOUR) GROUP BY window_end",
+                     "s JOIN (SELECT k, t AS u FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY k ORDER BY t DESC) AS r FROM s) "
+                     "WHERE r = 1) FOR SYSTEM_TIME AS OF s.t AS l USING (k)"):
+            for type_, part, warns in ("TIMESTAMP", "0009", True), ("TIMESTAMP", "009", False), ("TIMESTAMP(3)", "0009", False):
+                self.tried(sql.format(type_, rows), f"k,t\n1,2024-05-01 09:00:00.{part}\n")
+                self.assertEqual("go by whole milliseconds" in self.warnings, warns, rows)
 
 
 class Files(Case):

@@ -111,6 +111,31 @@ class Stale(harness.TestCase):
         entries = set(re.findall(r" l[0-9a-f]{8}=\d+", (self.job.folder / "saved" / "manifest.json").read_text()))
         self.assertEqual((len(entries), zlib.crc32("".join(sorted(entries)).encode())), (83, 403905819))
 
+    def test_a_note_says_when_the_last_run_has_recorded_no_query(self):
+        self.start("held")
+        self.assertNotIn("not recorded", self.job.check("--online", "--strict"))
+        self.job.write_file("job.json", self.job.execute("compile", "job.sql").stdout)
+        self.put("loans", *LOANS)
+        self.put("members", *MEMBERS)
+        self.job.file = "job.json"
+        self.job.run()
+        self.job.file = "job.sql"
+        self.assertIn("note: the last run has not recorded its queries", self.job.check("--online", "--strict"))
+        self.job.run()
+        self.edit(("l.reader", "l.owner"))
+        self.assertRegex(self.told()["held_join_m"], "^stale its key")
+
+    def test_an_edit_that_changes_the_zone_of_a_stored_time_is_stale(self):
+        self.start("fees")
+        self.text = self.text.replace("t AS t)", "t AS t, u TIMESTAMP) WITH (timestamp_zone = '+01:00')")
+        self.text += "CREATE VIEW v AS SELECT max(u) AS m FROM scans; CREATE SINK of_v FROM v;"
+        self.edit()
+        self.job.create_topics("of_v")
+        self.put("scans", SCAN | {"u": SCAN["t"]})
+        self.job.run()
+        self.edit(("CREATE VIEW v", "SET dialect = 'standard'; CREATE VIEW v"))
+        self.assertRegex(self.told()["v_groups"], "^stale the zone")
+
     def test_state_stays_stale_until_the_fix_is_followed(self):
         self.start("held")
         self.edit(("l.reader", "l.owner"))

@@ -7,6 +7,7 @@ import re
 import aggregates
 import dialect
 import duckdb
+import producers
 import queries
 import rankings
 import sources
@@ -44,6 +45,7 @@ class Job:
             self.add(self.draw_standard_view, "standard_dialect")
         if "further_aggregates" in constructs if constructs else seed % 5 in (1, 2):
             self.add(aggregates.further_aggregates, "further_aggregates")
+        self.is_standard |= any(map(producers.may_stay_local, self.sources))
         self.database.close()
         self.views = self.relations[len(self.sources):]
         read = {relation.name for view in self.views for relation in view.inputs}

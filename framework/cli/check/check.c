@@ -135,7 +135,15 @@ static bool print_good(const struct command_line *line, const struct program *pr
                        outlets == 1 ? "" : "s");
     }
     json_t *notes = describe_notes(program);
-    size_t online_count = json_array_size(warnings);
+    size_t online_count = json_array_size(warnings) + compatibility->lacks_queries;
+    if (compatibility->lacks_queries) {
+        (void)json_array_append_new(
+            notes,
+            json_string(
+                "the last run has not recorded its queries, so the verdicts cannot tell whether an "
+                "edit of FROM, ON, WHERE or a column leaves stored rows that answer the old query; "
+                "if you have edited the file, first run its old version once with this release"));
+    }
     if (!command_json(line)) {
         print_lines("topology: warning: ", warnings);
         print_lines("note: ", notes);
@@ -145,7 +153,7 @@ static bool print_good(const struct command_line *line, const struct program *pr
     size_t advice = json_array_size(sql_notes);
     json_decref(sql_notes);
     warnings_each(program->warnings, count_advice, &advice);
-    size_t messages = json_array_size(warnings) - online_count + json_array_size(notes) - advice;
+    size_t messages = json_array_size(warnings) + json_array_size(notes) - online_count - advice;
     bool repeatable = messages == count_repeatable(program->plan);
     bool passes = messages == count_passing(program->plan);
     if (!command_json(line)) {

@@ -12,6 +12,7 @@ const struct phrase phrase_table[] = {
     {OF_ANY, "set \"on_error\" to \"skip\"*", "write SET on_error = 'skip'"},
     {OF_GENERATED, ": select: ", ": "},
     {OF_GENERATED, ": by: ", ": "},
+    {OF_GENERATED, "A change of by needs", "A change of the key needs"},
     {OF_GENERATED, ": where: ", ": "},
     {OF_GENERATED, ": having: ", ": "},
     {OF_GENERATED, ": columns: \"*\": ", ": "},

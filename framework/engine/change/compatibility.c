@@ -589,6 +589,17 @@ static enum staleness compare_query(const struct check *check, const struct sql_
                                 texts.size / sizeof(const char *), has_state, text);
 }
 
+static bool is_query_recorded(const struct check *check, const struct sql_dependent *node)
+{
+    FOR_EACH_COMMITTED (committed, check) {
+        if (committed->metadata.known && !is_outdated(check, committed) &&
+            dependencies_are_recorded(node, committed->offset->metadata)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void check_stored_rows(const struct check *check, const struct sql_dependent *dependent,
                               uint32_t index)
 {
@@ -597,6 +608,7 @@ static void check_stored_rows(const struct check *check, const struct sql_depend
     AUTO(buffer_finish) struct buffer text = {0};
     bool has_state = change->verdict >= VERDICT_KEPT;
     enum staleness staleness = compare_query(check, dependent, has_state, &text);
+    check->compatibility->lacks_queries |= has_state && !is_query_recorded(check, dependent);
     if (has_state && has_read_input(check, index, true)) {
         raise_verdict(change, VERDICT_STALE,
                       "it has missed the records that were read while the file lacked it; to "
@@ -642,7 +654,7 @@ static void check_written_rows(const struct check *check, const struct sql_depen
         }
     }
     AUTO(buffer_finish) struct buffer text = {0};
-    if (compare_query(check, view, true, &text) != STALE_NOT) {
+    if (compare_query(check, view, true, &text) > STALE_APPENDED) {
         compatibility->warnings = (char **)memory_resize((void *)compatibility->warnings,
                                                          (compatibility->warning_count + 1) *
                                                              sizeof *compatibility->warnings);

@@ -28,8 +28,9 @@ struct compatibility {
     size_t change_count;
     char **warnings; /* These are on the rows that views have written with another query. */
     size_t warning_count;
-    bool made;               /* The check has run to its end. */
-    bool same_shape;         /* The shape is unchanged, so the process may join running members. */
+    bool lacks_queries; /* Some state of a job in SQL has no record of the query that made it. */
+    bool made;          /* The check has run to its end. */
+    bool same_shape;    /* The shape is unchanged, so the process may join running members. */
     bool uses_continue_from; /* Without that option a node would be refused. */
     bool state_lost;         /* The broker has lost a state of which this instance has a store. */
     int64_t version; /* This is committed with the shape, and rises when the shape changes. */

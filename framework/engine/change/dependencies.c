@@ -35,6 +35,12 @@ static bool has_entry(const char *metadata, const struct leat_sql_dependency *it
     return metadata_find(metadata, METADATA_DEPENDENCY, item->id, -1) >= 0;
 }
 
+bool dependencies_are_recorded(const struct sql_dependent *node, const char *metadata)
+{
+    const struct leat_sql_dependency summary = summary_of(node);
+    return has_entry(metadata, &summary);
+}
+
 static enum staleness compare_item(const struct leat_sql_dependency *item, const char *metadata)
 {
     int64_t number = metadata_find(metadata, METADATA_DEPENDENCY, item->id, -1),

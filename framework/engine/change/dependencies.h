@@ -29,6 +29,9 @@ enum staleness {
 enum staleness dependencies_compare(const struct sql_dependent *node, const char *const *metadata,
                                     size_t count, bool has_state, struct buffer *text);
 
+/** Returns whether the metadata have anything to compare the node with. */
+bool dependencies_are_recorded(const struct sql_dependent *node, const char *metadata);
+
 /** Returns the entries that a task commits, which the caller frees. `committed` is the metadata
  *  that describes its state, or "". The entries mark what is stale in that state. */
 char *dependencies_make_entries(const struct graph *graph, const struct graph_sub_topology *sub,

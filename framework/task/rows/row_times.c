@@ -69,8 +69,8 @@ static bool instant_of(const struct config_source *source, const struct time_pat
                        struct date *date, int64_t *us)
 {
     int64_t ms = 0;
-    if (path->kind == COLUMN_DATE ||
-        (source->zone == NULL && !date->has_offset && date->abbreviation.size == 0)) {
+    if (path->kind == COLUMN_DATE || ((source->zone == NULL || path->kind == COLUMN_LOCAL) &&
+                                      !date->has_offset && date->abbreviation.size == 0)) {
         date->has_offset = true;
         date->offset_s = 0;
     }
@@ -114,11 +114,24 @@ static bool read_time(const struct config_source *source, const struct time_path
     if (text_peek(&all, 4) != '-' && read_number(source, path, text, us)) {
         return true;
     }
+    if (path->kind == COLUMN_LOCAL) { /* A cast reads it, and a ROW in a key keeps its bytes. */
+        return false;
+    }
     bool is_read = leat_date_read_standard(all, &date);
     for (size_t i = 0; !is_read && i < sizeof loose_formats / sizeof *loose_formats; i++) {
         is_read = leat_date_read_format(all, loose_formats[i], &date);
     }
     return is_read && instant_of(source, path, &date, us);
+}
+
+bool row_times_has_microseconds(const struct config_source *source, const leat_json_field *time)
+{
+    const struct time_path path = {.kind = COLUMN_TIMESTAMP, .is_time_column = true};
+    int64_t us = 0;
+    return (time->kind == LEAT_JSON_STRING || time->kind == LEAT_JSON_NUMBER) &&
+           time->text.size > 0 &&
+           (source->row.times.count > 0 || memchr(time->text.data, '.', time->text.size) != NULL) &&
+           read_time(source, &path, time->text, &us) && us % 1000 != 0;
 }
 
 /* ---- Writing ---- */

@@ -19,5 +19,7 @@ void row_times_destroy(struct row_times *times);
 /** `value` is a JSON object, and `picks` are the same in each call. */
 void row_times_convert(struct row_times *times, struct leat_picks *picks, leat_bytes value,
                        struct row_edits *edits);
+/** Returns whether the field of the source's time column lies between two milliseconds. */
+bool row_times_has_microseconds(const struct config_source *source, const leat_json_field *time);
 
 #endif

@@ -303,8 +303,15 @@ static const struct config_key row_keys[] = {
     {.name = "times",
      .type = KEY_STRINGS,
      COUNTED(struct config_row, times.texts, times.count),
-     .summary = "of a source: the times that are read as its `timestamp` is, each as a path with a "
-                "blank and its kind; the step `*` means all items"},
+     .summary =
+         "of a source: the times that are read as its `timestamp` is, each as a path with a "
+         "blank and its kind; the step `*` means all items, and the kind `local` ignores the zone"},
+    {.name = "whole_ms",
+     .type = KEY_BOOLEAN,
+     .default_text = "false",
+     MEMBER(struct config_row, whole_ms),
+     .summary =
+         "of a source: warn if its `timestamp` has microseconds, which a node downstream ignores"},
     {.name = "except",
      .type = KEY_STRINGS,
      COUNTED(struct config_row, except, except_count),
