@@ -26,7 +26,7 @@ enum {
     INPUT_FLAGS = LEAT_PORT_TABLE | LEAT_PORT_NEEDS_ORDER | LEAT_PORT_ADDS_UP | LEAT_PORT_ANY_KEY,
     OUTPUT_FLAGS = LEAT_PORT_TABLE | LEAT_PORT_KEEPS_KEY | LEAT_PORT_AT_CLOSE,
     NODE_FLAGS = LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE | LEAT_NODE_PURE | NODE_READS_POSITION |
-                 NODE_SENDS_REQUESTS
+                 NODE_SENDS_REQUESTS | NODE_IGNORES_TIES
 };
 
 /* Returns where a declaration is recorded, or NULL outside the dry run. It fails the task outside
@@ -111,7 +111,9 @@ void declare_flags(leat_context *context, uint32_t flags)
 {
     struct instance *instance = context->instance;
     struct declared *declared = declared_of(context, "leat_declare_flags");
-    (void)instance_may_call(instance, "leat_declare_flags", "no declaration");
+    if (flags != NODE_IGNORES_TIES) { /* A shipped keyed operator declares this one. */
+        (void)instance_may_call(instance, "leat_declare_flags", "no declaration");
+    }
     if ((flags & ~(uint32_t)NODE_FLAGS) != 0) {
         (void)task_fail(instance->task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
                         "leat_declare_flags needs LEAT_NODE_ flags; found %u", flags);

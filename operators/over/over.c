@@ -6,6 +6,7 @@
 #include "leat/keyed.h"
 #include "peers.h"
 #include "record/extensions/fields.h"
+#include "record/extensions/notes.h"
 #include "record/extensions/parts.h"
 #include "sql_base/expressions.h"
 #include "sql_base/json_text.h"
@@ -114,9 +115,14 @@ static leat_status compile_columns(struct over *over, leat_context *ctx)
 static void declare(const struct over *over, leat_context *ctx)
 {
     uint32_t signatures[OVER_COLUMN_LIMIT], hash = STORED_HASH_START;
+    bool has_only_ranges = true;
     for (size_t i = 0; i < over->count; i++) {
+        has_only_ranges &= over->columns[i].is_range;
         signatures[i] = hash = over_column_hash(hash, &over->columns[i]);
         leat_declare_field(ctx, LEAT_FIELD_GIVEN, over->columns[i].name, "");
+    }
+    if (has_only_ranges) {
+        leat_declare_flags(ctx, NODE_IGNORES_TIES);
     }
     leat_declare_state(ctx, hash, signatures, (uint32_t)over->count - 1);
     if (!over->has_range) {

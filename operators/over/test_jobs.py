@@ -75,6 +75,13 @@ class Jobs(harness.TestCase):
         self.assertEqual(rows[5:], [(16, 24, 8)])
         self.assertIn("a RANGE counts it at the newer time", log)
 
+    def test_peers_in_different_partitions_give_no_warning(self):
+        self.write([RANGE.format("sum(x)", "s")], {"by": "key"})
+        self.job.create_topics(partitions=2)
+        self.job.produce("in", [{"key": "a", "value": {"x": x}, "timestamp_ms": 1000, "partition": x - 1} for x in (1, 2)])
+        self.assertNotIn("level=warn", self.job.run("--close-windows"))
+        self.assertCountEqual([record["value"] for record in self.job.consume("out")], ['{"x":1,"s":3}', '{"x":2,"s":3}'])
+
     def test_a_range_goes_by_microseconds(self):
         self.write([RANGE.format("count(*)", "n")], {"select": "n AS rows"}, time="t")
         self.job.create_topics()

@@ -91,8 +91,8 @@ static bool sets_places(const struct job *job, const char *node_name)
 bool precision_of_call(const struct scope *scope, const struct node *call, const char *node_name,
                        const struct type **result)
 {
-    if (!node_calls(call,
-                    "min max top sum avg stddev stddev_pop variance var_pop median percentile")) {
+    if (!node_calls(call, "min max top sum avg stddev stddev_samp stddev_pop variance var_pop "
+                          "median percentile")) {
         return false;
     }
     const struct type *argument = precision_type(scope, call->children[0]);

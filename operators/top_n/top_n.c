@@ -4,6 +4,7 @@
 #include "base/try.h"
 #include "groups.h"
 #include "record/extensions/flags.h"
+#include "record/extensions/notes.h"
 #include "record/extensions/parts.h"
 #include "record/extensions/timer_roles.h"
 
@@ -11,7 +12,7 @@
 
 enum { OUT, LATE };
 /* A timer's key is the prefix of its group. A failure downstream drops the timer that reports a
- * window, so another one removes it. */
+ * window, and then another one removes it. */
 enum { TIMER_REPORT, TIMER_REMOVE, TIMER_EXPIRE };
 
 struct top_n {
@@ -155,7 +156,11 @@ static leat_status top_n_timer(void *self, leat_context *ctx, const leat_timer *
     if (timer->time_ms < close_ms) { /* The node has got a longer `grace`. */
         return leat_timer_set(ctx, LEAT_STREAM_TIME, timer->id, close_ms, timer->key);
     }
-    return timer->id == TIMER_REPORT ? group_show(&group, end_ms - 1) : group_remove(&group);
+    if (timer->id == TIMER_REPORT) {
+        TRY(group_show(&group, end_ms - 1));
+        TRY(leat_timer_cancel(ctx, LEAT_STREAM_TIME, TIMER_REMOVE, timer->time_ms, timer->key));
+    }
+    return group_remove(&group);
 }
 
 /* ---- State from outside ---- */
@@ -212,7 +217,7 @@ static void declare_ports(const struct ranking *ranking, leat_context *ctx)
                      (ranking->ttl_ms > 0 ? LEAT_PORT_NEEDS_ORDER : 0);
     uint32_t no_rows = ranking->has_windows || ranking->ttl_ms > 0 ? LEAT_PARTS_NO_ROWS : 0;
     leat_declare_parts(ctx, ranking->is_table ? LEAT_PARTS_ROWS : no_rows, 0);
-    leat_declare_timer_roles(ctx, (struct leat_timer_roles){.first_expiry_id = TIMER_EXPIRE});
+    leat_declare_timer_roles(ctx, (struct leat_timer_roles){.first_expiry_id = TIMER_REMOVE});
     if (ranking->has_windows) {
         leat_declare_time(ctx, LEAT_TIME_RELEASES, 0);
         leat_declare_input(ctx, 0, input, ranking->grace_ms);
@@ -243,7 +248,8 @@ static leat_status top_n_init(leat_context *ctx, void **self)
     }
     leat_status status = ranking_init(&top->ranking, ctx);
     declare_ports(&top->ranking, ctx);
-    leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE);
+    leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE |
+                                (top->ranking.ttl_ms > 0 ? NODE_IGNORES_TIES : 0));
     status = status == LEAT_OK ? leat_store_open(ctx, "ranks", &top->store) : status;
     if (status != LEAT_OK) {
         top_n_close(top);

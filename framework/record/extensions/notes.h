@@ -13,6 +13,9 @@ enum { NODE_READS_POSITION = 1 << 29 }; /* task/store_format.c uses the next bit
 /** Another such flag. The node sends requests to a service, of which `topology try` warns. */
 enum { NODE_SENDS_REQUESTS = 1 << 28 };
 
+/** Another such flag. The node needs its records in order, but not those of one timestamp. */
+enum { NODE_IGNORES_TIES = 1 << 27 };
+
 /** The id of a warning begins with this if the job may be right, and `check --strict` of a release
  *  passed it. */
 #define WARNING_PASSES_STRICT "advice:"

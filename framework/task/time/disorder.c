@@ -15,6 +15,7 @@
 #include "base/hash.h"
 #include "base/try.h"
 #include "leat/json.h"
+#include "record/extensions/notes.h"
 #include "record/utf8.h"
 #include "task/table_cause.h"
 
@@ -67,7 +68,9 @@ struct disorder *disorder_create(const struct graph *graph, uint32_t node,
     disorder->warnings = warnings;
     disorder->passed_ms = passed_ms;
     /* The order of equal times does not matter to timers. */
-    disorder->warned_equal = graph->nodes[node].waiting.only_for_timers;
+    disorder->warned_equal =
+        graph->nodes[node].waiting.only_for_timers ||
+        ((graph->nodes[node].flags & NODE_IGNORES_TIES) != 0 && !feeds_ordered_node(graph, node));
     disorder->id_field = feeds_ordered_node(graph, node) ? NULL : id_field;
     return disorder;
 }
