@@ -2,7 +2,6 @@
 /* The items of FROM: names, subqueries, windows and UNNEST. */
 #include "lineage.h"
 #include "narrow.h"
-#include "windows.h"
 
 #include <string.h>
 #include <strings.h>

@@ -77,6 +77,17 @@ struct key_field selection_key_field(struct selection *selection, const struct n
 /** Sets the relation to that of FROM. */
 void from_compile(struct selection *selection);
 
+/* window_rows.c */
+
+/** Adds the pending bounds as the last columns. `table` is NULL for a window in GROUP BY. */
+void window_rows_add_bounds(struct selection *selection, struct relation *relation,
+                            const struct window_call *window, const struct table *table);
+/** Adds the node that gives each row once for each of its windows, with those bounds. */
+void window_rows_assign(struct selection *selection, struct relation *relation,
+                        const struct window_call *window);
+/** Before WHERE: does so for the window of the selection, unless a later node computes it. */
+void window_rows_prepare(struct selection *selection);
+
 /* joins.c */
 
 /** Joins the relation with the next table, whose rows `right` has. */

@@ -87,7 +87,7 @@ void window_rows_add_bounds(struct selection *selection, struct relation *relati
 
 /* ---- Bounds that an `sql` node computes ---- */
 
-/* Returns the table with each `distance` from the start of a row's period to the end of a window. */
+/* Returns a table of each `distance` from the start of a row's period to the end of a window. */
 static const char *list_distances(struct tree *tree, const struct window_call *window)
 {
     struct text list = {0};

@@ -8,9 +8,8 @@
 #ifndef LEAT_SQL_JOB_WINDOWS_H
 #define LEAT_SQL_JOB_WINDOWS_H
 
-#include "select.h"
-
-/* windows.c */
+#include "keys.h"
+#include "relation.h"
 
 /** Returns how far the starts are apart, or 0 for months. */
 int64_t windows_period_ms(const struct window_call *window);
@@ -41,16 +40,5 @@ void windows_set(struct job *job, struct relation *relation, struct entry *node,
                  const struct column *bound, struct key_fields key);
 /** After a node that gives whole rows when their window closes, this updates their bounds. */
 void windows_close_bounds(struct job *job, struct columns columns, const struct meaning *bound);
-
-/* window_rows.c */
-
-/** Adds the pending bounds as the last columns. `table` is NULL for a window in GROUP BY. */
-void window_rows_add_bounds(struct selection *selection, struct relation *relation,
-                            const struct window_call *window, const struct table *table);
-/** Adds the node that gives each row once for each of its windows, with those bounds. */
-void window_rows_assign(struct selection *selection, struct relation *relation,
-                        const struct window_call *window);
-/** Before WHERE: does so for the window of the selection, unless a later node computes it. */
-void window_rows_prepare(struct selection *selection);
 
 #endif

@@ -3,22 +3,6 @@
 
 #include "base/try.h"
 #include "long_lists.h"
-#include "pane_closing.h"
-#include "pane_times.h"
-
-/* A merged pane must not begin again, since the total may still have long lists under its time. */
-leat_status cumulating_find_open_pane(const struct windows *windows, leat_context *ctx,
-                                      int64_t *start, bool *late)
-{
-    int64_t closed = INT64_MIN, end = pane_last_end(windows, *start);
-    TRY(closing_find_last(windows, ctx, &closed));
-    if (pane_due_time(windows, *start + windows->advance) <= leat_stream_time(ctx)) {
-        *start = pane_start(windows, leat_stream_time(ctx) - windows->grace);
-    }
-    *start = *start > closed ? *start : closed;
-    *late = *start >= end;
-    return LEAT_OK;
-}
 
 leat_status cumulating_merge(const struct windows *windows, leat_context *ctx, leat_bytes key,
                              const struct pane *panes, size_t count, struct pane *total,

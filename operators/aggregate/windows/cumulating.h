@@ -12,10 +12,6 @@
 #include "pane_merge.h"
 #include "windows.h"
 
-/** If the pane at `*start` has closed, sets that to the first open pane of its period. Sets `*late`
- *  if there is none. */
-leat_status cumulating_find_open_pane(const struct windows *windows, leat_context *ctx,
-                                      int64_t *start, bool *late);
 /** Replaces these panes of a key by `*total`, whose time the caller has set. With many counted
  *  values it does only a part, and sets `*unfinished`. The stored panes still add up then. */
 leat_status cumulating_merge(const struct windows *windows, leat_context *ctx, leat_bytes key,

@@ -5,7 +5,6 @@
 #include "aggregate/equality.h"
 #include "aggregate/functions/ranks.h"
 #include "base/try.h"
-#include "cumulating.h"
 #include "pane_closing.h"
 #include "pane_merge.h"
 
@@ -176,6 +175,21 @@ static leat_status add_to_pane(const struct windows *windows, leat_context *ctx,
                : status;
 }
 
+/* In cumulating windows, a record whose pane has closed goes to the first open one of its period. A
+ * merged pane must not begin again, since the total may still have long lists under its time. */
+static leat_status find_open_pane(const struct windows *windows, leat_context *ctx, int64_t *start,
+                                  bool *late)
+{
+    int64_t closed = INT64_MIN, end = pane_last_end(windows, *start);
+    TRY(closing_find_last(windows, ctx, &closed));
+    if (pane_due_time(windows, *start + windows->advance) <= leat_stream_time(ctx)) {
+        *start = pane_start(windows, leat_stream_time(ctx) - windows->grace);
+    }
+    *start = *start > closed ? *start : closed;
+    *late = *start >= end;
+    return LEAT_OK;
+}
+
 leat_status pane_process(const struct windows *windows, leat_context *ctx,
                          struct arrivals *arrivals)
 {
@@ -192,7 +206,7 @@ leat_status pane_process(const struct windows *windows, leat_context *ctx,
     }
     bool late = false; /* `grace` may have been raised too late. */
     if (windows->kind == WINDOW_CUMULATING) {
-        TRY(cumulating_find_open_pane(windows, ctx, &start, &late));
+        TRY(find_open_pane(windows, ctx, &start, &late));
     }
     closing_forget(windows->closing);
     return late ? windows_late(windows, ctx, arrivals, windows->grace)

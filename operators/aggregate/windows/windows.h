@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Windows: columns over the records of a key, in windows of time or without any. Tumbling, hopping
- * and cumulating ones are made of panes (pane_times.h), the others are sessions (sessions.c). Here is what
- * both share, also with sliding windows (sliding.h) and tables (tables.h).
+ * and cumulating ones are made of panes (pane_times.h), the others are sessions (sessions.c). Here
+ * is what both share, also with sliding windows (sliding.h) and tables (tables.h).
  *
  * Invariants
  *  - Each stored value has the hash of the parameters that wrote it. These differ at most by
