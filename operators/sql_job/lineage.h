@@ -12,15 +12,6 @@
 
 #include "zones.h"
 
-struct lineage {
-    uint32_t hash;
-    bool is_read; /* A condition, a node with state or an output needs the value. */
-    LIST(struct lineage *) inputs;
-    struct zoned zoned;
-    struct entry *source; /* The value is the time column of this source, or this is NULL. */
-    bool is_truncated;    /* precision.c has found a node that ignores its microseconds. */
-};
-
 /** Continues a hash with a number. */
 uint32_t lineage_mix(uint32_t hash, uint64_t number);
 /** Returns a new lineage with the column's hash, which is read independently of the column. */

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "precision.h"
 
-#include "lineage.h"
 #include "messages.h"
 
 #include <stdlib.h>

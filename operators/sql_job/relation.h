@@ -37,6 +37,23 @@ struct meaning {
     int ranked_key_part, ranked_key_size;
 };
 
+/** The times that a value is computed from (zones.h). It is all zero if none has a zone. */
+struct zoned {
+    const char *zone;
+    bool has_utc, has_other;
+    bool is_converted; /* The user has chosen its zone, as with convert_tz. */
+};
+
+/** What a value is computed from (lineage.h). */
+struct lineage {
+    uint32_t hash;
+    bool is_read; /* A condition, a node with state or an output needs the value. */
+    LIST(struct lineage *) inputs;
+    struct zoned zoned;
+    struct entry *source; /* The value is the time column of this source, or this is NULL. */
+    bool is_truncated;    /* precision.c has found a node that ignores its microseconds. */
+};
+
 struct column {
     const char *name, *table;
     const struct type *type;

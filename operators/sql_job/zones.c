@@ -2,7 +2,6 @@
 #include "zones.h"
 
 #include "declared_rows.h"
-#include "lineage.h"
 #include "messages.h"
 
 #include <string.h>

@@ -12,13 +12,6 @@
 
 #include "scope.h"
 
-/** The times that a value is computed from. It is all zero if none has a zone. */
-struct zoned {
-    const char *zone;
-    bool has_utc, has_other;
-    bool is_converted; /* The user has chosen its zone, as with convert_tz. */
-};
-
 struct other_times {
     bool are_read, are_local;
 };
