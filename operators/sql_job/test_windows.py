@@ -81,6 +81,12 @@ class Windows(harness.TestCase):
                 self.write(zone.format(name), v=query.format(f"{size}, {advice}"))
                 self.assertEqual(self.tried(), {"v": [(f"10-26T{start}",)]})
 
+    def test_a_local_time_is_converted_where_it_meets_a_bound(self):
+        self.write(" WITH (timestamp_zone = 'Asia/Tokyo')",
+                   v="SELECT x FROM TUMBLE(s, t, INTERVAL '1' HOUR) WHERE k < window_end")
+        self.job.write_file("job.sql", (self.job.folder / "job.sql").read_text().replace("k TEXT", "k TIMESTAMP"))
+        self.assertEqual(self.tried("k,x,t\n2024-05-01T09:30:00,1,2024-05-01T09:00:00\n"), {"v": [(1,)]})
+
     def test_an_edit_of_the_window_has_its_verdict(self):
         plain, moved = f"TUMBLE(s, t, {DAY})", f"TUMBLE(s, t, {DAY}, INTERVAL '1' HOUR)"
         joined = "SELECT a.x FROM {0} a JOIN {0} b USING (window_end)"
