@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "task/row_check.h"
 
+#include "base/try.h"
 #include "record/utf8.h"
 #include "task/rows/row_key.h"
 #include "task/rows/row_times.h"
@@ -14,6 +15,7 @@ struct row_check {
     bool has_cells;    /* The values are made of the cells of a line. */
     bool fails_shapes; /* A value of another shape goes to the error policy. */
     bool warned_of_shape, warned_of_tombstone;
+    const struct graph_node *node;
     const struct config_row *row;
     const struct config_source *source; /* It is NULL for an operator. */
     struct row_key *key;                /* It is NULL for a stream. */
@@ -22,6 +24,10 @@ struct row_check {
     struct row_edits edits;
     struct leat_picks own_picks; /* They scan a value that the task's nodes do not share. */
     leat_record changed;
+    struct required_field {
+        struct row_field field;
+        bool has_warned;
+    } required[]; /* There is one for each column of `not_null`. */
 };
 
 __attribute__((cold)) static struct row_check *create(const struct program *program,
@@ -29,20 +35,27 @@ __attribute__((cold)) static struct row_check *create(const struct program *prog
 {
     const struct config *config = program->config;
     const struct graph_node *node = output->rows_of;
-    struct row_check *check = memory_allocate(sizeof *check);
+    const struct config_row *row = node->kind == GRAPH_SOURCE
+                                       ? &config->sources[node->config_index].row
+                                       : &config->operators[node->config_index].row;
+    struct row_check *check =
+        memory_allocate(sizeof *check + row->not_null.count * sizeof *check->required);
+    check->row = row;
+    check->node = node;
+    for (size_t i = 0; i < row->not_null.count; i++) {
+        const char *name = row->not_null.items[i].name;
+        check->required[i].field.name = (leat_bytes){name, strlen(name)};
+    }
     if (node->kind == GRAPH_SOURCE) {
         check->source = &config->sources[node->config_index];
-        check->row = &check->source->row;
         check->times = check->row->times.count > 0 ? row_times_create(check->source) : NULL;
         check->has_cells = format_has(check->source->formats.value.options.type, TAKES_COLUMNS);
         check->fails_shapes = config->on_error != CONFIG_ON_ERROR_FAIL;
         const char *time = check->source->timestamp;
-        if (check->row->whole_ms && time != NULL) {
+        if (check->row->whole_ms && time != NULL && row->time == NULL) {
             size_t quote = time[0] == '"' && time[1] != 0;
             check->watched.name = (leat_bytes){time + quote, strlen(time) - 2 * quote};
         }
-    } else {
-        check->row = &config->operators[node->config_index].row;
     }
     /* A failure would also take the record from the readers that want it unchecked. */
     for (uint32_t i = 0; i < output->edge_count; i++) {
@@ -51,8 +64,8 @@ __attribute__((cold)) static struct row_check *create(const struct program *prog
     if (check->row->key.count > 0) {
         check->key = row_key_create(&check->row->key, program->warnings, node->name);
     }
-    check->reads_fields =
-        check->key != NULL || check->times != NULL || check->has_cells || check->row->whole_ms;
+    check->reads_fields = check->key != NULL || check->times != NULL || check->has_cells ||
+                          check->row->whole_ms || row->not_null.count > 0;
     return check;
 }
 
@@ -144,6 +157,36 @@ static void watch_time(const struct task *task, struct row_check *check,
     }
 }
 
+/* Returns false if the record has failed. A change event may lack a large, unchanged column. */
+static bool check_not_null(struct task *task, struct row_check *check, struct leat_picks *picks,
+                           leat_bytes value)
+{
+    bool may_lack = check->source != NULL && check->source->formats.value.options.unwrap;
+    for (size_t i = 0; i < check->row->not_null.count; i++) {
+        struct required_field *required = &check->required[i];
+        const char *name = check->row->not_null.items[i].name;
+        leat_json_kind kind = row_field_find(&required->field, picks, value)->kind;
+        if (required->has_warned ||
+            (kind != LEAT_JSON_NULL && (kind != LEAT_JSON_ABSENT || may_lack))) {
+            continue;
+        }
+        const struct leat_excerpt excerpt = leat_utf8_excerpt(value.data, value.size);
+        if (check->fails_shapes) {
+            (void)task_fail(task, check->node->owner, STATUS_BAD_RECORD, ERROR_OTHER,
+                            "the column %s is declared NOT NULL, but has no value in %s", name,
+                            excerpt.text);
+            return false;
+        }
+        AUTO_FREE char *id = memory_format("not_null:%zu", i);
+        required->has_warned = true;
+        warnings_once(task->program->warnings, check->node->name, id,
+                      "the column %s is declared NOT NULL, but has no value in %s, so queries get "
+                      "NULL; remove NOT NULL, and drop such rows with WHERE %s IS NOT NULL",
+                      name, excerpt.text, name);
+    }
+    return true;
+}
+
 /* A value that is not JSON stays as it is. It fails in the first node that reads a column. */
 static const leat_record *check_fields(struct task *task, struct row_check *check,
                                        const leat_record *record, leat_bytes value)
@@ -153,11 +196,19 @@ static const leat_record *check_fields(struct task *task, struct row_check *chec
     if (!leat_picks_scan(picks, value)) {
         return record;
     }
+    if (!check_not_null(task, check, picks, value)) {
+        return NULL;
+    }
     if (check->key != NULL) {
         row_key_check(check->key, record->key, picks, value, &check->edits);
     }
     if (check->source != NULL && check->watched.name.data != NULL) {
-        watch_time(task, check, row_field_find(&check->watched, picks, value));
+        leat_json_field time = *row_field_find(&check->watched, picks, value);
+        if (time.kind == LEAT_JSON_ABSENT) { /* The time lies within a ROW. */
+            time = (leat_json_field){.name = check->source->timestamp, .path = true};
+            (void)leat_json_find(value, &time, 1, &(size_t){0});
+        }
+        watch_time(task, check, &time);
     }
     if (check->times != NULL) {
         row_times_convert(check->times, picks, value, &check->edits);

@@ -42,7 +42,7 @@ bool source_fields_find_time(struct task *task, uint32_t node, leat_bytes value,
                              leat_json_field *field)
 {
     *field = (leat_json_field){.name = source_of(task, node)->timestamp, .path = true};
-    if (field->name == NULL || value.data == NULL) {
+    if (field->name == NULL || value.data == NULL || source_of(task, node)->computed_time != NULL) {
         return false;
     }
     task->shared.picks.scanned = NULL;

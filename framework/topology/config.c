@@ -85,8 +85,8 @@ static enum status parse(struct config_reader *reader, const char *text, size_t 
     const char *json = NULL;
     enum status status =
         config_is_sql(reader->file)
-            ? config_read_sql(reader, (struct bytes){(const uint8_t *)text, size}, &json,
-                              &config->sql, error)
+            ? config_read_sql(reader, (struct bytes){(const uint8_t *)text, size},
+                              mode != TRY_MODE_NONE, &json, &config->sql, error)
             : config_read_json(reader, text, size, reader->file, reader->root, error);
     if (status == STATUS_NOT_FOUND) {
         return status;
@@ -273,8 +273,8 @@ enum status config_compile(const char *file, const struct config_overrides *over
     struct sql_facts *facts = NULL;
     enum status status = read_file(file, &text, error);
     if (status == STATUS_OK) {
-        status = config_read_sql(&reader, (struct bytes){text.data, text.size}, &compiled, &facts,
-                                 error);
+        status = config_read_sql(&reader, (struct bytes){text.data, text.size}, false, &compiled,
+                                 &facts, error);
     }
     status = status == STATUS_OK ? config_apply(&reader, overrides, error) : status;
     bool is_changed = overrides->broker != NULL || overrides->set_count > 0;

@@ -170,7 +170,8 @@ struct config_columns {
 /** The key `row` of a source or an operator, which task/row_check.h applies. */
 struct config_row {
     struct config_columns columns; /* There are none if the node has no `row`. */
-    struct config_columns key, times;
+    struct config_columns key, times, not_null;
+    const char *time; /* This SQL computes the `timestamp` of a source. It may be NULL. */
     const char **except;
     size_t except_count;
     bool whole_ms;
@@ -192,6 +193,7 @@ struct config_source {
     int32_t timestamp_unit; /* a leat_time_unit; 0 = not given */
     const char *timestamp_zone, *timestamp_format; /* NULL = not given */
     struct leat_zone *zone;                        /* the rules of timestamp_zone */
+    struct leat_sql_time *computed_time;           /* It evaluates `row.time`. */
     const char **fields; /* The values keep only these, unless there are none. */
     size_t field_count;
     int64_t max_ahead_ms; /* 0 = no limit */

@@ -2,6 +2,7 @@
 #include "topology/source_time.h"
 
 #include "base/hash.h"
+#include "record/extensions/sql_time.h"
 #include "record/json/json.h"
 #include "record/json/similar.h"
 #include "record/utf8.h"
@@ -161,6 +162,28 @@ static enum status read_field(const struct config_source *source, struct source_
     return check_ahead(source, reading.now_ms, *ms, number, error);
 }
 
+static enum status compute(const struct config_source *source, struct source_reading reading,
+                           const leat_record *record, int64_t *ms, struct error *error)
+{
+    struct leat_sql_time_error wrong;
+    int64_t us = 0;
+    bool has_time = source->computed_time->compute(source->computed_time, record, &us, &wrong);
+    ensure(has_time || !wrong.is_fatal); /* The framework, too, ends when memory is short. */
+    if (source->row.whole_ms && us % 1000 != 0 && reading.warnings != NULL) {
+        warnings_once(reading.warnings, source->name, "whole_ms",
+                      "the time column %s has microseconds, but SESSION and AS OF go by whole "
+                      "milliseconds; CAST it to the precision 3 if that is enough",
+                      source->timestamp);
+    }
+    if (has_time && us >= 0) {
+        *ms = us / 1000;
+        return check_ahead(source, reading.now_ms, *ms, false, error);
+    }
+    return error_set(error, STATUS_BAD_RECORD, ERROR_OTHER,
+                     "timestamp \"%.100s\": expected a time of its expression, but %s",
+                     source->timestamp, has_time ? "that is before 1970" : wrong.text);
+}
+
 bool source_time_used(const struct config_source *source)
 {
     return source->timestamp != NULL || source->max_ahead_ms > 0;
@@ -174,7 +197,9 @@ enum status source_time(const struct config_source *source, struct source_readin
         return check_ahead(source, reading.now_ms, record->timestamp_ms, false, error);
     }
     int64_t ms = 0;
-    enum status status = read_field(source, reading, record->value, &ms, error);
+    enum status status = source->computed_time != NULL
+                             ? compute(source, reading, record, &ms, error)
+                             : read_field(source, reading, record->value, &ms, error);
     if (status == STATUS_OK) {
         record->timestamp_ms = ms;
     }

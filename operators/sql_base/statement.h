@@ -87,6 +87,10 @@ leat_status statement_prepare_scalar(struct statement *statement, struct databas
  *  without a place. It has the size of a tree's error. The database is from database_open_dry. */
 bool statement_check_scalar(struct database *database, const struct leat_user_functions *functions,
                             const char *text, char *error);
+/** Prepares an expression outside any node, for a database from database_open_dry. After false,
+ *  the statement's tree has the error, or is NULL if memory is short. */
+bool statement_prepare_dry(struct statement *statement, struct database *database,
+                           const struct leat_user_functions *functions, const char *text);
 /** Tells the plan which fields the rows of a SELECT or of result columns have, if that is known. */
 void statement_declare_fields(const struct statement *statement, leat_context *ctx);
 /** Tells the plan of a column `timestamp` among fields, as statement_declare_fields does too. The

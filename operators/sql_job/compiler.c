@@ -6,6 +6,7 @@
  */
 #include "dialect.h"
 #include "dry_run.h"
+#include "final_select.h"
 #include "foreign_syntax.h"
 #include "lineage.h"
 #include "record/sql_lexer.h"
@@ -179,6 +180,10 @@ static void create_one(struct tree *tree, void *argument)
 {
     struct compiler *compiler = argument;
     (void)tree;
+    if (compiler->current->statement->final != NULL) {
+        final_select_compile(&compiler->job, compiler->current);
+        return;
+    }
     statements_create(&compiler->job, compiler->current);
     enum statement_kind kind = compiler->current->statement->kind;
     if (kind == STATEMENT_SOURCE || kind == STATEMENT_OPERATOR) {

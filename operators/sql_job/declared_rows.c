@@ -26,7 +26,7 @@ static void add_item(struct job *job, struct entry *node, const char *list, cons
 
 static bool is_field(const struct column *column)
 {
-    return !column_is_timestamp(column);
+    return !column_is_timestamp(column) && column->derivation == NULL;
 }
 
 /* ---- Times ---- */
@@ -84,6 +84,22 @@ static void write_times(struct job *job, struct entry *node, struct columns colu
 
 /* ---- Nodes ---- */
 
+/* A column of the key may come from the record's key, and has a check of its own. */
+static void write_not_null(struct job *job, struct entry *node, const struct column *column)
+{
+    const struct declared_column *declared = column->declaration;
+    if (declared->is_not_null && is_field(column) && column->meaning.key_part == 0) {
+        add_item(job, node, "not_null", column->name);
+    }
+    if (declared->inner_not_null_at != NULL ||
+        (declared->is_not_null && column->derivation != NULL)) {
+        job_note(job,
+                 declared->inner_not_null_at != NULL ? declared->inner_not_null_at : declared->at,
+                 "NOT NULL is checked only for whole columns of the value, so queries may get NULL "
+                 "here; drop such rows with WHERE");
+    }
+}
+
 void declared_rows_write(struct job *job, struct entry *node, const struct relation *relation)
 {
     const struct columns columns = relation->columns;
@@ -93,6 +109,7 @@ void declared_rows_write(struct job *job, struct entry *node, const struct relat
                      tree_format(job->tree, "%s %s", columns.items[i].name,
                                  kind_of(columns.items[i].type)));
         }
+        write_not_null(job, node, &columns.items[i]);
     }
     for (int part = 1; part <= relation->key.count; part++) {
         for (int i = 0; i < columns.count; i++) {

@@ -424,7 +424,7 @@ static const struct rule *find_rule(const struct scope *scope, const struct node
 }
 
 /* The parser has made date('now') of CURRENT_DATE, and likewise of the other two keywords. */
-static bool reads_now(const struct scope *scope, const struct node *node)
+bool dialect_reads_now(const struct scope *scope, const struct node *node)
 {
     if (!node_calls(node, "now date time datetime julianday unixepoch strftime") ||
         calls_plugin(scope, node)) {
@@ -435,6 +435,12 @@ static bool reads_now(const struct scope *scope, const struct node *node)
     return text != NULL && strcasecmp(text, "now") == 0;
 }
 
+bool dialect_is_dayofweek(const struct scope *scope, const struct node *node)
+{
+    return node_calls(node, "dayofweek") && node->count == 1 && !node->is_window &&
+           !calls_plugin(scope, node);
+}
+
 bool dialect_rewrites(const struct scope *scope, const struct node *node)
 {
     return scope->job->is_standard && find_rule(scope, node, UNLIKELY) != NULL;
@@ -443,10 +449,17 @@ bool dialect_rewrites(const struct scope *scope, const struct node *node)
 const char *dialect_print(const struct scope *scope, const struct node *node)
 {
     struct job *job = scope->job;
+    if (dialect_is_dayofweek(scope, node)) {
+        job_warn(job, node->text.data,
+                 "DAYOFWEEK gives 1 for Sunday as in Flink, and not 0 as in DuckDB; write "
+                 "EXTRACT(DOW FROM time) + 1 if that is meant");
+        return tree_format(job->tree, "(extract(dow from %s) + 1)", sql_of(scope, node, 0));
+    }
     if (job->has_dialect && !job->is_standard) {
         return NULL;
     }
-    if (reads_now(scope, node)) { /* No dialect reads the clock, since a replay must agree. */
+    if (dialect_reads_now(scope,
+                          node)) { /* No dialect reads the clock, since a replay must agree. */
         job_warn(job, node->text.data,
                  "%s%s is the time of the row itself and not of the clock, so no row is older than "
                  "it; write a constant time, "

@@ -20,5 +20,9 @@ bool dialect_rewrites(const struct scope *scope, const struct node *node);
 const char *dialect_print(const struct scope *scope, const struct node *node);
 /** Returns the type of a call if the dialect decides it, or else NULL. */
 const struct type *dialect_type(const struct scope *scope, const struct node *call);
+/** Whether it calls Flink's DAYOFWEEK, which only a job has, and which dialect_print rewrites. */
+bool dialect_is_dayofweek(const struct scope *scope, const struct node *node);
+/** Whether it is a call that reads the present time. */
+bool dialect_reads_now(const struct scope *scope, const struct node *node);
 
 #endif

@@ -23,8 +23,6 @@ static const struct construct {
     {{"positional", "join"}, "POSITIONAL JOIN", "join by a key, with ON"},
     {{"cross outer", "apply"}, "APPLY", "write CROSS JOIN UNNEST, or a JOIN with ON"},
     {{"lateral", "view"}, "LATERAL VIEW", "write CROSS JOIN UNNEST"},
-    {{"not", "similar", "to"}, "SIMILAR TO", "write NOT regexp_full_match(text, pattern)"},
-    {{"similar", "to"}, "SIMILAR TO", "write regexp_full_match(text, pattern)"},
     {{"rlike"}, "RLIKE", "write regexp_like(text, pattern)"},
     {{"distinct", "on"}, "DISTINCT ON", "keep one row of each key with ROW_NUMBER"},
     {{"grouping", "sets"}, "GROUPING SETS", GROUPS_FIX},

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The items of FROM: names, subqueries, windows and UNNEST. */
+#include "declared_columns.h"
 #include "lineage.h"
 #include "narrow.h"
 
@@ -113,7 +114,8 @@ static struct relation read_relation(struct selection *selection, const struct t
             return read_with(selection, table, scope);
         }
     }
-    struct relation relation = job_find(job, table->name, table->name_at)->relation;
+    struct relation relation =
+        declared_columns_derive(job, job_find(job, table->name, table->name_at));
     relation.late_node = NULL;
     return relation;
 }

@@ -147,6 +147,21 @@ static bool extracts_whole_number(const struct node *call)
                      "epoch second seconds s millisecond milliseconds ms");
 }
 
+/* A type adds casts to the SQL by which state is checked. So these calls have one only where no
+ * release has left it unknown. Returns NULL elsewhere. */
+static const struct type *type_of_conversion(const struct scope *scope, const struct node *call)
+{
+    if (!node_calls(call, "to_timestamp parse_timestamp try_strptime") ||
+        (!scope->is_declaration && !node_calls(call->children[0], "from_unixtime")) ||
+        sql_user_find(scope->job->functions, "from_unixtime", -1) != NULL) {
+        return NULL;
+    }
+    const struct type *from = infer_type(scope, call->children[0]);
+    bool is_instant =
+        call->count == 1 ? type_is_number(from) || from->kind == TYPE_INSTANT : call->count > 2;
+    return type_of_kind(is_instant ? TYPE_INSTANT : TYPE_TIMESTAMP);
+}
+
 static const struct type *type_of_call(const struct scope *scope, const struct node *call)
 {
     const leat_function *user = sql_user_find(scope->job->functions, call->name, call->count);
@@ -195,6 +210,7 @@ static const struct type *type_of_call(const struct scope *scope, const struct n
         return type_of_time_call(scope, call);
     }
     const struct type *type = dialect_type(scope, call);
+    type = type != NULL ? type : type_of_conversion(scope, call);
     return type != NULL ? type : type_of_kinds(function->result);
 }
 
@@ -219,7 +235,8 @@ const struct type *infer_type(const struct scope *scope, const struct node *node
     case NODE_CAST:
         return type_of_cast(node->cast);
     case NODE_CALL:
-        return type_of_call(scope, node);
+        return dialect_is_dayofweek(scope, node) ? type_of_kind(TYPE_INTEGER)
+                                                 : type_of_call(scope, node);
     case NODE_ARITHMETIC:
         return type_of_arithmetic(scope, node);
     case NODE_CASE:

@@ -317,9 +317,10 @@ static void read_where(struct join *join)
 /* header(), now() and date('now') read the record, which is another one after the join. */
 static bool reads_only_columns(const struct node *node)
 {
-    bool only = node->type != NODE_CALL ||
-                (node->count > 0 &&
-                 !node_calls(node, "header date time datetime julianday strftime unixepoch"));
+    bool only =
+        node->type != NODE_CALL ||
+        (node->count > 0 &&
+         !node_calls(node, "header headers date time datetime julianday strftime unixepoch"));
     for (int i = 0; only && i < node->count; i++) {
         only = reads_only_columns(node->children[i]);
     }
@@ -495,7 +496,9 @@ static void keep_meanings(struct join *join)
                 larger(column->side == SIDE_LEFT ? widest.most_ms : -widest.least_ms, 0);
             bool lags =
                 (column->meaning.is_time || column->meaning.lags) && lag_ms < JOIN_FOREVER_MS;
-            column->meaning = (struct meaning){.lags = lags, .lag_ms = lags ? lag_ms : 0};
+            column->meaning = (struct meaning){.lags = lags,
+                                               .lag_ms = lags ? lag_ms : 0,
+                                               .is_proctime = column->meaning.is_proctime};
         }
     }
 }
@@ -631,8 +634,28 @@ static void check_kinds(const struct join *join)
     }
 }
 
+/* AS OF a column that is declared AS PROCTIME() means that call. */
+static const struct table *with_proctime(const struct selection *selection,
+                                         const struct table *table)
+{
+    struct job *job = selection->job;
+    const struct column *column =
+        table->as_of != NULL && table->as_of->type == NODE_NAME
+            ? names_find(job, selection->relation.columns, table->as_of).column
+            : NULL;
+    if (column == NULL || !column->meaning.is_proctime) {
+        return table;
+    }
+    struct table *copy = tree_allocate(job->tree, sizeof *copy);
+    *copy = *table;
+    copy->as_of = tree_node(job->tree, NODE_CALL, table->as_of->text);
+    copy->as_of->name = "proctime";
+    return copy;
+}
+
 void joins_compile(struct selection *selection, const struct table *table, struct relation right)
 {
+    table = with_proctime(selection, table);
     struct join join = {selection,
                         selection->job,
                         table,

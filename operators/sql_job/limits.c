@@ -146,6 +146,21 @@ static void add_ranking(struct selection *selection, const struct limit_clause *
     dependencies_of_limit(selection, hash);
 }
 
+static void select_terms(struct selection *selection, const struct limit_clause *limit,
+                         struct names term_names)
+{
+    struct tree *tree = selection->job->tree;
+    const struct selection written = *selection;
+    for (int i = 0; i < term_names.count; i++) {
+        const struct node *node = limit->order.items[i].expression;
+        const struct column *column = find_column(&written, term_names.items[i], node);
+        *list_add(tree, selection->results) =
+            (struct result){tree_format(tree, "leat_order_%d", i + 1), node->text.data,
+                            column == NULL ? node : NULL,
+                            column == NULL ? 0 : (int)(column - written.relation.columns.items)};
+    }
+}
+
 void limits_compile(struct selection *selection, const struct query *query)
 {
     struct job *job = selection->job;
@@ -166,5 +181,5 @@ void limits_compile(struct selection *selection, const struct query *query)
         *list_add(job->tree, selection->results) =
             (struct result){columns.items[i].name, first->at, NULL, i};
     }
-    add_ranking(selection, &query->limit, term_names);
+    (query->limit.is_final ? select_terms : add_ranking)(selection, &query->limit, term_names);
 }

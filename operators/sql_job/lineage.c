@@ -219,7 +219,9 @@ void lineage_declare(struct job *job, struct definition *definition)
     for (int i = 0; i < relation->columns.count; i++) {
         struct column *column = &relation->columns.items[i];
         uint32_t name =
-            stored_hash(STORED_HASH_START, column_is_timestamp(column) ? "" : column->name);
+            stored_hash(STORED_HASH_START, column_is_timestamp(column)  ? ""
+                                           : column->derivation != NULL ? column->derivation
+                                                                        : column->name);
         column->lineage = tree_allocate(job->tree, sizeof *column->lineage);
         column->lineage->hash =
             add_type(name, column->type) +
@@ -229,6 +231,15 @@ void lineage_declare(struct job *job, struct definition *definition)
         }
     }
     zones_declare(job, definition);
+    const struct scope scope = {job, relation->columns, .is_declaration = true};
+    for (int i = 0; i < relation->columns.count; i++) {
+        struct column *column = &relation->columns.items[i];
+        if (column->derivation != NULL && column->declaration->expression != NULL) {
+            struct entry *source = column->lineage->source;
+            column->lineage = lineage_of_expression(&scope, column->declaration->expression);
+            column->lineage->source = source;
+        }
+    }
 }
 
 /* ---- Steps without state ---- */

@@ -92,6 +92,22 @@ static struct reference find_bound(struct columns columns, enum bound bound)
     return (struct reference){0};
 }
 
+/* A time column within a ROW is a hidden column of its own, which has its path as its name. */
+static struct reference with_time_column(struct job *job, struct columns columns,
+                                         struct reference field)
+{
+    for (int i = 0; field.steps[0] != 0 && i < columns.count; i++) {
+        const struct column *column = &columns.items[i];
+        if (column->is_hidden && column->derivation != NULL &&
+            column->table == field.column->table &&
+            strcmp(column->name, tree_format(job->tree, "%s%s", field.column->name, field.steps)) ==
+                0) {
+            return (struct reference){column, "", field.name, column->type};
+        }
+    }
+    return field;
+}
+
 struct reference names_find(struct job *job, struct columns columns, const struct node *name)
 {
     enum { STEP_LIMIT = 32 };
@@ -120,7 +136,7 @@ struct reference names_find(struct job *job, struct columns columns, const struc
         }
         add_step(job, &reference, step);
     }
-    return reference;
+    return with_time_column(job, columns, reference);
 }
 
 struct reference names_require(struct job *job, struct columns columns, const struct node *name)
@@ -143,6 +159,9 @@ struct reference names_require(struct job *job, struct columns columns, const st
             fix = tree_format(job->tree, "the most similar name is %s%s%s",
                               has_table ? column->table : "", has_table ? "." : "", column->name);
         }
+    }
+    if (strcasecmp(last, "$rowtime") == 0) {
+        fix = "declare it as TIMESTAMP_LTZ METADATA FROM 'timestamp', with a WATERMARK";
     }
     refuse(job->tree, name->token.at, "no column \"%s\"%s; %s", last,
            name->token.kind == TOKEN_NAME

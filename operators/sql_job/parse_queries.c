@@ -5,7 +5,7 @@
 
 enum { TABLE_LIMIT = 32, ITEM_LIMIT = 400 };
 
-static void refuse_unsupported(struct parser *parser)
+void job_refuse_clause(struct parser *parser)
 {
     static const char *const constructs[][3] = {
         {"order", "ORDER BY", "a job has no end, so add LIMIT to keep the first rows"},
@@ -88,7 +88,7 @@ static void parse_table(struct parser *parser, struct table *table)
 {
     table->at = parser->token.at;
     if (token_is(parser->token, "lateral")) {
-        refuse_unsupported(parser);
+        job_refuse_clause(parser);
     }
     if (parser_take(parser, "table")) {
         parser_expect(parser, "(");
@@ -134,7 +134,7 @@ static void parse_from(struct parser *parser, struct select *select)
         if (needs_condition && parser_take(parser, "using")) {
             table.using = job_parse_names(parser);
         } else if (needs_condition) {
-            refuse_unsupported(parser);
+            job_refuse_clause(parser);
             parser_expect(parser, "ON");
             table.on = parse_expression(parser, LEVEL_OR);
         }
@@ -200,7 +200,11 @@ static struct select *parse_select(struct parser *parser)
         parse_item(parser, select);
     } while (parser_take(parser, ","));
     if (token_is(parser->token, "except")) {
-        refuse_unsupported(parser);
+        job_refuse_clause(parser);
+    }
+    if (parser->token.kind == TOKEN_END || token_is(parser->token, "; ) union")) {
+        refuse(parser->tree, select->at,
+               "SELECT without FROM is not supported; select from a source or view");
     }
     parser_expect(parser, "FROM");
     parse_from(parser, select);
@@ -252,7 +256,7 @@ static void parse_with(struct parser *parser, struct query *query)
     } while (parser_take(parser, ","));
 }
 
-struct query *job_parse_query(struct parser *parser)
+struct query *job_parse_unordered_query(struct parser *parser)
 {
     struct query *query = tree_allocate(parser->tree, sizeof *query);
     parser_descend(parser);
@@ -264,8 +268,14 @@ struct query *job_parse_query(struct parser *parser)
         *list_add(parser->tree, query->selects) = select;
     } while (token_is(parser_peek(parser, 1), "all") && parser_take(parser, "union") &&
              parser_take(parser, "all"));
-    job_parse_limit(parser, query);
-    refuse_unsupported(parser);
     parser->depth--;
+    return query;
+}
+
+struct query *job_parse_query(struct parser *parser)
+{
+    struct query *query = job_parse_unordered_query(parser);
+    job_parse_limit(parser, query);
+    job_refuse_clause(parser);
     return query;
 }

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The grammar of SET and CREATE. */
+#include "create_table.h"
+#include "final_select.h"
 #include "record/json/json.h"
 #include "sql_base/values/times.h"
 #include "syntax.h"
@@ -141,6 +143,18 @@ static void parse_options(struct parser *parser, struct job_statement *statement
 
 /* ---- Columns ---- */
 
+static bool is_same_name(struct tree *tree, const struct node *one, const struct node *other)
+{
+    const char *rests[2] = {0};
+    struct step steps[2];
+    bool is_same = one->type == NODE_NAME && other->type == NODE_NAME;
+    while (is_same && token_step(one->token, &rests[0], &steps[0])) {
+        is_same = token_step(other->token, &rests[1], &steps[1]) &&
+                  strcasecmp(tree_name(tree, steps[0]), tree_name(tree, steps[1])) == 0;
+    }
+    return is_same && !token_step(other->token, &rests[1], &steps[1]);
+}
+
 static void parse_watermark(struct parser *parser, struct job_statement *statement)
 {
     if (statement->time != NULL) {
@@ -154,11 +168,7 @@ static void parse_watermark(struct parser *parser, struct job_statement *stateme
         job_read_interval(parser->tree, watermark->children[1], &statement->disorder_ms)) {
         column = watermark->children[0];
     }
-    const struct node *time = statement->time;
-    if (time->type != NODE_NAME || column->type != NODE_NAME || time->token.kind != TOKEN_NAME ||
-        column->token.kind != TOKEN_NAME || statement->disorder_ms < 0 ||
-        strcasecmp(tree_name(parser->tree, token_first_step(time->token)),
-                   tree_name(parser->tree, token_first_step(column->token))) != 0) {
+    if (statement->disorder_ms < 0 || !is_same_name(parser->tree, statement->time, column)) {
         refuse(parser->tree, watermark->text.data,
                "this is no watermark; write WATERMARK FOR c AS c - INTERVAL '5' SECOND, with one "
                "column c");
@@ -181,26 +191,44 @@ static void parse_primary_key(struct parser *parser, struct job_statement *state
         job_parse_expressions(parser, &statement->key);
         parser_expect(parser, ")");
     }
-    if (parser_take(parser, "not")) {
+    if (!token_is(parser_peek(parser, 1), "null") && parser_take(parser, "not")) {
         parser_expect(parser, "ENFORCED");
     }
 }
 
-/* Returns whether the column has METADATA FROM 'timestamp'. */
-static bool parse_metadata(struct parser *parser, const struct type *type)
+static const char *parse_text(struct parser *parser)
 {
-    const char *at = parser->token.at;
-    if (!parser_take(parser, "metadata")) {
-        return false;
+    if (parser->token.kind != TOKEN_STRING) {
+        parser_refuse(parser, "expected a text in single quotes");
     }
-    if (!parser_take(parser, "from") || parser->token.kind != TOKEN_STRING ||
-        !step_is(token_first_step(parser_advance(parser)), "timestamp") ||
-        (type->kind != TYPE_INTEGER && !type_is_time(type))) {
-        refuse(parser->tree, at,
-               "this METADATA is not supported; write TIMESTAMP METADATA FROM 'timestamp', or read "
-               "the key and the headers with CREATE OPERATOR");
+    return tree_name(parser->tree, token_first_step(parser_advance(parser)));
+}
+
+/* Reads one clause after the type of a column. Returns false if there is none. */
+static bool parse_attribute(struct parser *parser, struct declared_column *column)
+{
+    if (column->type != NULL && column->metadata == NULL && parser_take(parser, "metadata")) {
+        column->metadata_at = parser->previous.at;
+        column->metadata = parser_take(parser, "from") ? parse_text(parser) : column->name;
+        (void)parser_take(parser, "virtual");
+    } else if (parser_take(parser, "not")) {
+        parser_expect(parser, "NULL");
+        column->is_not_null = true;
+    } else if (parser_take(parser, "comment")) {
+        (void)parse_text(parser);
+    } else {
+        return parser_take(parser, "null");
     }
     return true;
+}
+
+/* The name of a constraint has no meaning here. */
+static bool take_primary(struct parser *parser)
+{
+    if (token_is(parser_peek(parser, 2), "primary") && parser_take(parser, "constraint")) {
+        (void)job_parse_name(parser);
+    }
+    return parser_take(parser, "primary");
 }
 
 static void parse_column(struct parser *parser, struct job_statement *statement)
@@ -208,28 +236,29 @@ static void parse_column(struct parser *parser, struct job_statement *statement)
     struct node *name = parser_begin(parser, NODE_NAME);
     struct declared_column column = {job_parse_name(parser), name->token.at};
     (void)parser_end(parser, name);
-    if (token_is(parser->token, "as")) {
-        refuse(parser->tree, parser->token.at,
-               "a computed column is not supported; compute it in a view. For a time column, "
-               "declare the field itself as TIMESTAMP, and say how it is written: WITH "
-               "(timestamp_unit = 's') or WITH (timestamp_format = '%%d.%%m.%%Y')");
-    }
     if (statement->columns.count == COLUMN_LIMIT) {
         refuse(parser->tree, column.at,
                "this is one column too many; declare at most %d, and leave out those that no "
                "query reads",
                COLUMN_LIMIT);
     }
-    column.type = type_parse(parser);
-    column.is_timestamp = parse_metadata(parser, column.type);
+    struct type_remarks remarks = {0};
+    if (parser_take(parser, "as")) {
+        column.expression = parse_expression(parser, LEVEL_OR);
+    } else {
+        column.type = type_parse(parser, &remarks);
+    }
+    do {
+        if (take_primary(parser)) {
+            parse_primary_key(parser, statement, name);
+        }
+    } while (parse_attribute(parser, &column));
+    if (remarks.bytes_at != NULL && column.metadata == NULL) {
+        refuse(parser->tree, remarks.bytes_at,
+               "a column of JSON cannot be a BLOB; declare it as TEXT, and decode it in a query");
+    }
+    column.inner_not_null_at = remarks.not_null_at;
     *list_add(parser->tree, statement->columns) = column;
-    if (token_is(parser->token, "not")) {
-        refuse(parser->tree, parser->token.at,
-               "NOT NULL is not supported, since nothing would enforce it; leave it out");
-    }
-    if (parser_take(parser, "primary")) {
-        parse_primary_key(parser, statement, name);
-    }
 }
 
 static void parse_columns(struct parser *parser, struct job_statement *statement)
@@ -240,7 +269,7 @@ static void parse_columns(struct parser *parser, struct job_statement *statement
     do {
         if (token_is(parser_peek(parser, 1), "for") && parser_take(parser, "watermark")) {
             parse_watermark(parser, statement);
-        } else if (parser_take(parser, "primary")) {
+        } else if (take_primary(parser)) {
             parse_primary_key(parser, statement, NULL);
         } else {
             parse_column(parser, statement);
@@ -268,6 +297,10 @@ static void parse_create(struct parser *parser, struct job_statement *statement)
 {
     static const char *const words[] = {"", "source", "view", "operator", "sink"};
     bool creates = parser_take(parser, "create");
+    (void)parser_take(parser, "temporary");
+    if (creates && token_is(parser->token, "table stream")) {
+        create_table_refuse(parser, statement);
+    }
     for (enum statement_kind kind = STATEMENT_SOURCE; creates && kind <= STATEMENT_SINK; kind++) {
         statement->kind = token_is(parser->token, words[kind]) ? kind : statement->kind;
     }
@@ -287,10 +320,15 @@ static void parse_create(struct parser *parser, struct job_statement *statement)
         statement->query = job_parse_query(parser);
         return;
     }
+    struct parser at_columns = *parser;
     if (statement->kind == STATEMENT_SINK) {
         parse_sink(parser, statement);
     } else {
         parse_columns(parser, statement);
+    }
+    if (statement->kind == STATEMENT_SOURCE && token_is(parser->token, "with") &&
+        parser_peek(parser, 2).kind == TOKEN_STRING) {
+        create_table_refuse_options(&at_columns, statement, parser_peek(parser, 2).at);
     }
     parse_options(parser, statement);
 }
@@ -300,11 +338,13 @@ void job_parse_statement(struct parser *parser, struct job_statement *statement)
     statement->at = parser->token.at;
     if (parser_take(parser, "set")) {
         parse_option(parser, statement);
+    } else if (token_is(parser->token, "select with (")) {
+        final_select_parse(parser, statement);
     } else {
         parse_create(parser, statement);
     }
     if (parser->token.kind != TOKEN_END && !token_is(parser->token, ";")) {
-        parser_refuse(parser, token_is(parser->token, "create set")
+        parser_refuse(parser, token_is(parser->token, "create set select")
                                   ? "end the statement before it with a semicolon"
                                   : NULL);
     }

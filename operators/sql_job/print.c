@@ -92,7 +92,7 @@ static void check_node(const struct printer *printer, const struct node *node)
     if (node->type == NODE_CAST && node->cast->target == CAST_UNKNOWN) {
         refuse(printer->tree, at, "this cast has an unknown type; the types are " CAST_TYPES);
     }
-    if (node->type == NODE_CALL) {
+    if (node->type == NODE_CALL && !dialect_is_dayofweek(printer->scope, node)) {
         check_function(printer, node);
     }
 }

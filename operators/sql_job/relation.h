@@ -33,6 +33,7 @@ struct meaning {
     /* It was a time column before a join, and lies up to `lag_ms` before the record's timestamp. */
     bool lags;
     int64_t lag_ms;
+    bool is_proctime; /* It is declared AS PROCTIME(), so AS OF it finds the current row. */
     /* It is this part of the key of the table that was ranked, which has so many parts. */
     int ranked_key_part, ranked_key_size;
 };
@@ -66,6 +67,8 @@ struct column {
     const struct node *node; /* It is the result of this group, aggregate or call with OVER. */
     const char *grouped_sql; /* It is the result of the group or bound with this SQL. */
     struct lineage *lineage; /* See lineage.h. */
+    const struct declared_column *declaration; /* The columns of a source or operator have it. */
+    const char *derivation; /* This SQL gives one of them that is not a field of the records. */
 };
 
 /** A part of the key of a table. */
@@ -117,6 +120,7 @@ struct relation {
 struct definition {
     const struct job_statement *statement;
     bool is_compiled, has_failed;
+    bool is_derived; /* Its relation has passed the node of declared_columns_derive. */
     struct relation relation;
     const char *output; /* Sinks and operators read this node. It is NULL until one does. */
 };

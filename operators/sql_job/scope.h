@@ -10,7 +10,8 @@ struct scope {
     struct columns columns;
     /* After GROUP BY these are the columns before it, in which names are looked up. */
     const struct columns *ungrouped;
-    bool is_stateless; /* No state is checked by the SQL, so that may differ between releases. */
+    bool is_stateless;   /* No state is checked by the SQL, so that may differ between releases. */
+    bool is_declaration; /* The expression is a computed column. */
 };
 
 static inline struct scope scope_stateless(struct scope scope)

@@ -309,6 +309,7 @@ static void add_branch(struct job *job, struct relation *all, const struct relat
         meaning.lags =
             (meaning.lags || meaning.is_time) && (other->meaning.lags || other->meaning.is_time);
         meaning.lag_ms = larger(meaning.lag_ms, other->meaning.lag_ms);
+        meaning.is_proctime &= other->meaning.is_proctime;
         meaning.is_time &= other->meaning.is_time;
         meaning.is_session_time = false;
         if (meaning.bound != other->meaning.bound ||
@@ -381,7 +382,7 @@ struct relation select_compile_query(struct job *job, const struct query *query,
         refuse(job->tree, query->selects.items[0]->at,
                "the SQL is nested too deeply; make a view of this query");
     }
-    if (query->limit.count > 0) {
+    if (query->limit.count > 0 || query->limit.is_final) {
         return compile_limited(job, query, surroundings);
     }
     for (int i = 0; i < query->withs.count; i++) {

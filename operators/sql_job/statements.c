@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "statements.h"
 
+#include "declared_columns.h"
 #include "declared_rows.h"
 #include "messages.h"
 #include "record/sql_lexer.h"
@@ -159,93 +160,14 @@ void statements_set(struct job *job, const struct option *option)
 
 /* ---- Sources and operators ---- */
 
-static struct column *find_declared(struct job *job, struct columns columns,
-                                    const struct node *name)
-{
-    const struct scope scope = {job, columns};
-    const struct column *column = name->type == NODE_NAME ? scope_column(&scope, name) : NULL;
-    if (column == NULL) {
-        refuse(job->tree, name->text.data, "this is no column; write the name of a declared one");
-    }
-    return &columns.items[column - columns.items];
-}
-
-static struct column declare_column(struct job *job, const struct job_statement *statement,
-                                    const struct declared_column *declared)
-{
-    struct column column = column_of_field(job, "value", declared->name, declared->type);
-    if (!declared->is_timestamp) {
-        return column;
-    }
-    column.path = TIMESTAMP_PATH;
-    if (type_is_time(column.type)) {
-        column.before = "epoch_ms(";
-        column.after = tree_format(job->tree, ")%s", column.type->cast);
-    }
-    if (statement->time != NULL &&
-        strcasecmp(tree_name(job->tree, token_first_step(statement->time->token)), column.name) !=
-            0) {
-        refuse(job->tree, declared->at,
-               "the WATERMARK of another column replaces the record's timestamp; write WATERMARK "
-               "FOR this column, or leave one of the two out");
-    }
-    return column;
-}
-
-static struct relation declare_columns(struct job *job, const struct job_statement *statement)
-{
-    struct relation relation = {statement->name, .is_table = statement->key.count > 0,
-                                .disorder_ms = statement->disorder_ms};
-    for (int i = 0; i < statement->columns.count; i++) {
-        const struct declared_column *column = &statement->columns.items[i];
-        for (int j = 0; j < i; j++) {
-            if (strcasecmp(statement->columns.items[j].name, column->name) == 0) {
-                refuse(job->tree, column->at, "two columns have the name \"%s\"; keep one",
-                       column->name);
-            }
-        }
-        *list_add(job->tree, relation.columns) = declare_column(job, statement, column);
-    }
-    for (int i = 0; i < statement->key.count; i++) {
-        struct column *column = find_declared(job, relation.columns, statement->key.items[i]);
-        if (column->meaning.key_part == 0) {
-            *list_add(job->tree, relation.key) = (struct key_part){column->name, column->type};
-            column->meaning.key_part = relation.key.count;
-        }
-    }
-    if (statement->time != NULL) {
-        struct column *column = find_declared(job, relation.columns, statement->time);
-        if (!type_is_time(column->type) && column->type->kind != TYPE_INTEGER) {
-            refuse(job->tree, statement->time->text.data,
-                   "\"%s\" is %s, so it is not a time column; declare it as TIMESTAMP",
-                   column->name, column->type->name);
-        }
-        column->meaning.is_time = true;
-    }
-    relation.has_other_fields = true;
-    relation.declared = relation.columns;
-    return relation;
-}
-
 static struct relation create_source(struct job *job, const struct job_statement *statement)
 {
-    struct relation relation = declare_columns(job, statement);
+    struct relation relation = declared_columns_compile(job, statement);
     struct entry *node = job_add_entry(job, "sources", statement->name, statement->at);
     put_options(job, node, statement, "timestamp row");
     default_to_own_topic(job, node);
     declared_rows_write(job, node, &relation);
-    if (statement->time == NULL) {
-        return relation;
-    }
-    struct column *time = find_declared(job, relation.columns, statement->time);
-    if (column_is_timestamp(time)) {
-        return relation;
-    }
-    const char *step = path_step(job, time->name) + 1;
-    entry_set_text(job->tree, node, "timestamp", step)->at = statement->time->text.data;
-    if (entry_find(node, "timestamp_zone") == NULL) {
-        (void)entry_set_text(job->tree, node, "timestamp_zone", "UTC");
-    }
+    declared_columns_set_time(job, statement, &relation, node);
     return relation;
 }
 
@@ -287,9 +209,10 @@ static void resolve_inputs(struct job *job, struct entry *from, const char *read
     }
 }
 
-static struct relation create_operator(struct job *job, const struct job_statement *statement)
+static struct relation create_operator(struct job *job, struct definition *definition)
 {
-    struct relation relation = declare_columns(job, statement);
+    const struct job_statement *statement = definition->statement;
+    struct relation relation = declared_columns_compile(job, statement);
     struct entry *node = job_add_entry(job, "operators", statement->name, statement->at);
     put_options(job, node, statement, "row");
     declared_rows_write(job, node, &relation);
@@ -299,11 +222,12 @@ static struct relation create_operator(struct job *job, const struct job_stateme
             "an operator needs its plugin and its input; write WITH (use = 'NAME', from = 'VIEW')");
     }
     resolve_inputs(job, entry_find(node, "from"), statement->name);
-    const struct column *column =
-        statement->time == NULL ? NULL : find_declared(job, relation.columns, statement->time);
+    const struct column *column = declared_columns_find_time(&relation);
     /* The operator may have given its results other timestamps. */
     if (column != NULL && !column_is_timestamp(column)) {
         const char *time = column_sql(job, column);
+        definition->relation = relation;
+        relation = declared_columns_derive(job, definition);
         relation.time_node = relation_select(
             job, &relation, job_free_name(job, tree_format(job->tree, "%s__time", statement->name)),
             tree_format(job->tree, "record.value, %s AS timestamp", time), "", statement->at);
@@ -347,8 +271,8 @@ static bool convert_time_column(struct job *job, const struct job_statement *sin
     if (input->statement->time == NULL || !declared_rows_convert_times(job, input)) {
         return false;
     }
-    const struct column *time = find_declared(job, records->columns, input->statement->time);
-    if (!type_is_time(time->type) || column_is_timestamp(time)) {
+    const struct column *time = declared_columns_find_time(&input->relation);
+    if (!type_is_time(time->type) || column_is_timestamp(time) || time->derivation != NULL) {
         return false;
     }
     const char *sql = tree_format(job->tree, "epoch_ms(record.timestamp)%s", time->type->cast);
@@ -370,7 +294,7 @@ static void create_sink(struct job *job, const struct job_statement *statement)
     }
     const struct definition *read = job_find(job, name, from.at);
     if (statement->partition != NULL) {
-        struct relation records = read->relation;
+        struct relation records = declared_columns_of_records(job, read);
         bool has_time_node = convert_time_column(job, statement, read, &records);
         input = add_key(job, statement, records, name);
         declared_rows_except(job, read, has_time_node ? records.from : input);
@@ -399,7 +323,7 @@ void statements_create(struct job *job, struct definition *definition)
     if (statement->kind == STATEMENT_SOURCE) {
         definition->relation = create_source(job, statement);
     } else if (statement->kind == STATEMENT_OPERATOR) {
-        definition->relation = create_operator(job, statement);
+        definition->relation = create_operator(job, definition);
     } else if (statement->kind == STATEMENT_SINK) {
         create_sink(job, statement);
     } else {

@@ -94,6 +94,7 @@ struct limit_clause {
     const char *at;
     struct order_terms order;
     int count;
+    bool is_final; /* `topology try` sorts the rows, so each term only becomes a further column. */
 };
 
 struct query {
@@ -116,8 +117,11 @@ struct over_clause {
 
 struct declared_column {
     const char *name, *at;
-    const struct type *type;
-    bool is_timestamp; /* It is that of the record, and no field. */
+    const struct type *type;            /* It is NULL for a computed column, */
+    struct node *expression;            /* which has this. */
+    const char *metadata, *metadata_at; /* This is what METADATA reads, or NULL. */
+    bool is_not_null;
+    const char *inner_not_null_at; /* A field or item of its type is declared NOT NULL here. */
 };
 
 /** PATH = VALUE, after SET or in WITH. */
@@ -145,13 +149,18 @@ struct job_statement {
     struct nodes key;
     struct names column_names; /* A view may have these. */
     struct query *query;
-    struct token from; /* A sink has this, and may have the next. */
+    struct final_select *final; /* The view is a SELECT without CREATE VIEW, or this is NULL. */
+    struct token from;          /* A sink has this, and may have the next. */
     struct node *partition;
 };
 
 /** Fills the statement as far as it gets, and stops at its semicolon or at the end. */
 void job_parse_statement(struct parser *parser, struct job_statement *statement);
 struct query *job_parse_query(struct parser *parser);
+/** The same, but it stops before ORDER BY and LIMIT. */
+struct query *job_parse_unordered_query(struct parser *parser);
+/** Refuses the present token if it begins a clause that only other engines have. */
+void job_refuse_clause(struct parser *parser);
 /** Reads a name, and returns it without its quotes. */
 const char *job_parse_name(struct parser *parser);
 /** Reads names with commas between them, and their brackets. */

@@ -83,12 +83,27 @@ class Advice(unittest.TestCase):
                                    TIMED.format("", "", query), values)
             self.expect(TIMED.format(f" - {interval}", "", query), values, rows)
 
-    def test_seconds_and_computed_times_get_the_unit(self):
+    def test_seconds_get_the_unit(self):
         values = [{"t": 1714554000}]
-        for pattern, more, code in [('write (\\S+ = \\S+) in the WITH of source "s"', "", 1),
-                                    (r"WITH \((.*?)\)", ", u AS f(t)", 2)]:
-            option = self.advice(pattern, TIMED.format(more, "", "t FROM s"), values, code)
-            self.expect(TIMED.format("", f" WITH ({option})", "t FROM s"), values, [["2024-05-01T09:00:00"]])
+        option = self.advice(r'write (\S+ = \S+) in the WITH of source "s"', TIMED.format("", "", "t FROM s"), values, 1)
+        self.expect(TIMED.format("", f" WITH ({option})", "t FROM s"), values, [["2024-05-01T09:00:00"]])
+
+    def test_a_computed_column_that_fails_gets_another_function(self):
+        values = [{"x": 1714554000000}]
+        for watermark in "", ", WATERMARK FOR t AS t":
+            sql = f"CREATE SOURCE s (x BIGINT, t AS {{}}{watermark}); CREATE VIEW v AS SELECT t FROM s;"
+            call = self.advice("write (.*) for milliseconds", sql.format("TO_TIMESTAMP(FROM_UNIXTIME(x))"), values, 1)
+            self.expect(sql.format(call), values, [["2024-05-01T09:00:00Z"]])
+
+    def test_a_table_of_flink_gets_its_source(self):
+        view, values = "; CREATE VIEW v AS SELECT m FROM s;", [{"op": "c", "after": {"n": 1}}]
+        table = """CREATE TEMPORARY TABLE IF NOT EXISTS s (
+                       n INT NOT NULL, -- the id
+                       m AS n < 2, PRIMARY KEY (n) NOT ENFORCED
+                   ) WITH ('connector' = 'kafka', 'topic' = 'shop.s', 'value.format' = 'debezium-json')"""
+        source = self.advice("write (CREATE SOURCE .*?);", table + view, values, 2)
+        self.assertIn("topic = 'shop.s'", source)
+        self.expect(source + view, values, [[True]])
 
     def test_flinks_format_gets_its_counterpart(self):
         sql = "CREATE SOURCE s (n INT PRIMARY KEY) WITH ({}); CREATE VIEW v AS SELECT n FROM s;"

@@ -88,44 +88,58 @@ static void expect_closing(struct parser *parser, const char *bracket)
     parser_expect(parser, bracket);
 }
 
-static void parse_fields(struct parser *parser, struct type *row)
+/* Reads the type of a field or an item. Flink lets a description follow it. */
+static const struct type *parse_inner(struct parser *parser, struct type_remarks *remarks)
+{
+    const struct type *type = type_parse(parser, remarks);
+    if (token_is(parser_peek(parser, 1), "null") && parser_take(parser, "not")) {
+        remarks->not_null_at = parser->previous.at;
+    }
+    (void)parser_take(parser, "null");
+    if (parser->token.kind == TOKEN_STRING) {
+        (void)parser_advance(parser);
+    }
+    return type;
+}
+
+static void parse_fields(struct parser *parser, struct type_remarks *remarks, struct type *row)
 {
     do {
         const char *name = tree_name(parser->tree, token_first_step(parser_name(parser)));
-        const struct type *type = type_parse(parser);
+        const struct type *type = parse_inner(parser, remarks);
         *list_add(parser->tree, row->fields) = (struct row_field){name, type};
     } while (parser_take(parser, ","));
 }
 
-static const struct type *parse_container(struct parser *parser)
+static const struct type *parse_container(struct parser *parser, struct type_remarks *remarks)
 {
     struct type *type = tree_allocate(parser->tree, sizeof *type);
     *type = (struct type){TYPE_JSON, "JSON", "::json"};
     struct token word = parser_advance(parser);
     const char *closing = token_is(parser_advance(parser), "<") ? ">" : ")";
     if (token_is(word, "row struct")) {
-        parse_fields(parser, type);
+        parse_fields(parser, remarks, type);
     } else {
-        type->element = type_parse(parser);
+        type->element = parse_inner(parser, remarks);
     }
     if (token_is(word, "map")) {
         type->is_map = true;
         parser_expect(parser, ",");
-        type->element = type_parse(parser);
+        type->element = parse_inner(parser, remarks);
     }
     expect_closing(parser, closing);
     return type;
 }
 
-static const struct type *parse_scalar(struct parser *parser)
+static const struct type *parse_scalar(struct parser *parser, struct type_remarks *remarks)
 {
     struct node *node = parser_begin(parser, NODE_CAST);
     node->site.lenient = false;
     parse_type(parser, node, false);
     const struct sql_cast *cast = node->cast;
     if (cast->target == CAST_BLOB) {
-        refuse(parser->tree, node->token.at,
-               "a column of JSON cannot be a BLOB; declare it as TEXT, and decode it in a query");
+        remarks->bytes_at = node->token.at;
+        return type_of_kind(TYPE_TEXT);
     }
     if (cast->target != CAST_UUID && cast->precision < 0) {
         return type_of_cast(cast);
@@ -143,12 +157,18 @@ static const struct type *parse_scalar(struct parser *parser)
     return type;
 }
 
-const struct type *type_parse(struct parser *parser)
+const struct type *type_parse(struct parser *parser, struct type_remarks *remarks)
 {
     parser_descend(parser);
     bool is_container =
         token_is(parser->token, "array map row struct") && token_is(parser_peek(parser, 1), "< (");
-    const struct type *type = is_container ? parse_container(parser) : parse_scalar(parser);
+    const struct type *type =
+        is_container ? parse_container(parser, remarks) : parse_scalar(parser, remarks);
+    if (parser_take(parser, "array")) {
+        struct type *array = tree_allocate(parser->tree, sizeof *array);
+        *array = (struct type){TYPE_JSON, "JSON", "::json", type};
+        type = array;
+    }
     parser->depth--;
     return type;
 }

@@ -51,8 +51,15 @@ const struct type *type_of_cast(const struct sql_cast *cast);
 const struct type *type_of_kinds(unsigned kinds);
 /** The type that holds the values of both, or NULL. */
 const struct type *type_common(const struct type *one, const struct type *other);
+
+/** The places of what a declaration says and its type does not keep. Each may be NULL. */
+struct type_remarks {
+    const char *bytes_at; /* The type has TEXT in place of these bytes. */
+    const char *not_null_at;
+};
+
 /** Reads the type of a declared column. */
-const struct type *type_parse(struct parser *parser);
+const struct type *type_parse(struct parser *parser, struct type_remarks *remarks);
 
 static inline bool type_is_number(const struct type *type)
 {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "zones.h"
 
+#include "declared_columns.h"
 #include "declared_rows.h"
 #include "messages.h"
 
@@ -38,14 +39,22 @@ static bool has_timestamp(const struct type *type)
     return found;
 }
 
-/* Release 0.5.0 refused a zone without a time column. */
+/* Release 0.5.0 took a zone only with a time column that is a field of the value. */
+static bool may_stay_local(const struct job *job, const struct definition *source)
+{
+    const struct column *time = declared_columns_find_time(&source->relation);
+    return entry_find(declared_rows_node(job, source), "timestamp") != NULL &&
+           (time == NULL || time->derivation == NULL);
+}
+
 void zones_declare(struct job *job, const struct definition *source)
 {
     const struct entry *node = declared_rows_node(job, source), *zone = declared_rows_zone(node);
     for (int i = 0; zone != NULL && i < source->relation.columns.count; i++) {
         const struct column *column = &source->relation.columns.items[i];
-        bool is_other = !column->meaning.is_time && entry_find(node, "timestamp") != NULL;
-        if (has_timestamp(column->type) && !column_is_timestamp(column)) {
+        bool is_other = !column->meaning.is_time && may_stay_local(job, source);
+        if (has_timestamp(column->type) && !column_is_timestamp(column) &&
+            column->derivation == NULL) {
             column->lineage->zoned = (struct zoned){zone->text, !is_other, is_other};
         }
     }
@@ -67,7 +76,7 @@ static bool reads_calendar(const struct node *node)
            (node_calls(node, "date_trunc datetrunc") && node->count == 2) ||
            node_calls(node, "date_part datepart year quarter month week weekofyear day dayofmonth "
                             "dayofyear isodow isoyear hour last_day to_date date time strftime "
-                            "date_format to_char dayname monthname #ceil_time");
+                            "dayofweek date_format to_char dayname monthname #ceil_time");
 }
 
 static bool reads_row(const struct node *node)
@@ -208,7 +217,7 @@ static bool settle_source(struct job *job, const struct definition *source, bool
                 column->name, zone);
         }
     }
-    if (zone != NULL && keeps_local) {
+    if (zone != NULL && keeps_local && may_stay_local(job, source)) {
         declared_rows_keep_local(job, source);
     }
     if (other != NULL && keeps_local) {

@@ -5,6 +5,7 @@ import random
 import re
 
 import aggregates
+import declarations
 import dialect
 import duckdb
 import producers
@@ -81,5 +82,6 @@ class Job:
         return "".join(line + "\n" for line in (
             *[dialect.SETTING] * self.is_standard,
             *map(sources.declaration, self.sources),
-            *(f"CREATE VIEW {view.name} AS {for_leat(view.query)};" for view in self.views),
+            *(f"CREATE VIEW {view.name} AS {declarations.without_raw_fields(for_leat(view.query), self.sources)};"
+              for view in self.views),
             *(f"CREATE SINK out_{view.name} FROM {view.name}{upserts.options(view)};" for view in self.sinks)))

@@ -61,6 +61,7 @@ class Relation:
     inputs: tuple = ()
     options: tuple = ()  # A source has these in WITH,
     flaws: tuple = ()  # and these keys of producers.WARNINGS.
+    derived: dict = dataclasses.field(default_factory=dict)  # These texts declare columns, in place of their types.
     records: list = dataclasses.field(default_factory=list)
     disorder: int = 0  # in seconds
     is_early: bool = False  # All records of this table come before those of the streams.

@@ -9,6 +9,7 @@ import itertools
 import json
 
 import connector
+import declarations
 import fine
 import producers
 from relations import BOOLEAN, DECIMAL, DOUBLE, INT, INTS, NAMES, TEXT, TEXTS, TIMESTAMP, Column, Relation, interval, quoted
@@ -92,11 +93,12 @@ def draw_source(chance, name, values, is_table, has_connector, is_fine):
     elif is_table:
         source.records = as_changes(chance, source)
     producers.vary(source)
+    declarations.vary(source)
     return source
 
 
 def declaration(source):
-    items = [f"{quoted(column.name)} {column.type}" for column in source.columns]
+    items = [f"{quoted(column.name)} {source.derived.get(column.name, column.type)}" for column in source.columns]
     if source.key:
         items.append(f"PRIMARY KEY ({', '.join(map(quoted, source.key))})")
     if time := source.with_role("time"):

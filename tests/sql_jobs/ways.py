@@ -17,7 +17,7 @@ from sources import SPAN_SECONDS, START_MS
 
 def lines_of(records):
     return [{"key": record.get("sent_key", record["key"]), "value": harness.text_of(value),
-             "timestamp_ms": record["timestamp_ms"]}
+             "timestamp_ms": record["timestamp_ms"], "headers": record.get("headers", [])}
             for record in records for value in (record["value"], *record.get("others", ()))]
 
 

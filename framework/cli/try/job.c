@@ -108,13 +108,23 @@ void try_job_show(struct try_job *job, const char *const *names, size_t count)
 {
     const struct config *config = job->config;
     job->own_sink_count = config->sink_count;
+    const char *selected = config->sql == NULL ? NULL : config->sql->final_select.node;
+    if (selected != NULL && count == 0) {
+        names = &selected;
+        count = 1;
+    }
     for (size_t i = 0; i < count; i++) {
         show_named(job, names[i]);
+    }
+    for (size_t i = 0; selected != NULL && i < job->shown_count; i++) {
+        if (strcmp(job->shown[i].name, selected) == 0) {
+            job->shown[i].select = &config->sql->final_select;
+        }
     }
     for (size_t i = 0; count == 0 && i < job->own_sink_count; i++) {
         add_shown(job, config->sinks[i].name, i);
     }
-    if (job->own_sink_count > 0) {
+    if (job->own_sink_count > 0 && selected == NULL) {
         return;
     }
     for (size_t i = 0; i < config->source_count; i++) {

@@ -12,7 +12,8 @@
 /** A sink whose records are printed, and what the output calls it. */
 struct shown {
     const char *name;
-    size_t sink; /* Its index in the config. */
+    size_t sink;                                /* Its index in the config. */
+    const struct leat_sql_final_select *select; /* It is NULL for any other output. */
 };
 
 struct try_job {

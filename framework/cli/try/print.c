@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "cli/topics/csv_output.h"
+#include "cli/try/final_select.h"
 #include "cli/try/table.h"
 #include "record/json/json.h"
 
@@ -97,7 +98,8 @@ enum status print_results(const struct try_job *job, const struct results *resul
                                   .table = format == PRINT_TABLE ? table_create() : NULL,
                                   .csv = format == PRINT_CSV ? csv_output_create(node, CSV_OF_NODE)
                                                              : NULL};
-        status = results_each(results, &job->shown[i], updates, print_record, &printer, error);
+        status = (job->shown[i].select != NULL ? final_select_each : results_each)(
+            results, &job->shown[i], updates, print_record, &printer, error);
         if (printer.table != NULL) {
             table_print(printer.table, node, &printer.text);
             buffer_append_text(&printer.text, i + 1 < job->shown_count ? "\n" : "");

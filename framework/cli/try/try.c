@@ -13,6 +13,7 @@
 #include "engine/runtime.h"
 #include "metrics/node_report.h"
 #include "task/crash.h"
+#include "topology/sql_facts.h"
 
 #include <stdio.h>
 #include <unistd.h>
@@ -146,6 +147,11 @@ static int choose_output(struct try_run *run)
         buffer_append(&names, (const void *)&name, sizeof name);
     }
     try_job_show(&run->job, (const char *const *)(void *)names.data, count);
+    const struct sql_facts *sql = run->job.config->sql;
+    if (sql != NULL && sql->final_select.node != NULL && command_option(line, "save") != NULL) {
+        return command_usage(line, "--save does not take a final SELECT, since topology test does "
+                                   "not; make a view and a sink of it");
+    }
     if (run->format != PRINT_CSV || run->job.shown_count < 2) {
         return EXIT_DONE;
     }

@@ -28,6 +28,23 @@ struct leat_sql_dependency {
     bool may_be_appended; /* State from before it was there is not stale. */
 };
 
+/** A term of the ORDER BY of a final SELECT. */
+struct leat_sql_order_term {
+    int column; /* This is the index of a field in the result. */
+    bool descending, nulls_first, is_time;
+};
+
+enum { LEAT_SQL_ORDER_LIMIT = 32 };
+
+/** How `topology try` prints the rows of the SELECT that ends the file. */
+struct leat_sql_final_select {
+    const char *node;
+    int shown_count; /* The later fields of a result only serve its order. */
+    int term_count;
+    struct leat_sql_order_term terms[LEAT_SQL_ORDER_LIMIT];
+    int64_t offset, limit;
+};
+
 /** The host implements these calls. All texts last only for the call. An `offset` counts the bytes
  *  of the user's text before a place. */
 struct leat_sql_job {
@@ -57,6 +74,8 @@ struct leat_sql_job {
     /** Takes a note or a warning on the statement of that name. The host drops repeated ones. */
     void (*tell)(struct leat_sql_job *job, size_t offset, bool is_warning, const char *statement,
                  const char *text);
+    /** Takes the SELECT that ends the file. If this is NULL, the compiler refuses one. */
+    void (*show)(struct leat_sql_job *job, const struct leat_sql_final_select *select);
 };
 
 typedef void leat_sql_job_compile(struct leat_sql_job *job);

@@ -38,28 +38,36 @@ static enum status read_kinds(const struct config_reader *reader, const struct c
     return STATUS_OK;
 }
 
-static enum status read_row(const struct config_reader *reader, const struct config_node *node,
-                            struct config_row *row, struct error *error)
+static enum status read_names(const struct config_reader *reader, const struct config_node *list,
+                              const struct config_row *row, struct config_columns *named,
+                              struct error *error)
 {
-    if (row->columns.count == 0) {
-        return config_node_error(reader, node, error, "expected \"columns\", found none");
-    }
-    TRY(read_kinds(reader, config_node_child(node, "columns"), COLUMN_OTHER, &row->columns, error));
-    TRY(read_kinds(reader, config_node_child(node, "times"), COLUMN_DATE, &row->times, error));
-    row->key.items = config_take(reader->arena, row->key.count * sizeof *row->key.items);
-    for (size_t i = 0; i < row->key.count; i++) {
-        const char *name = row->key.texts[i] == NULL ? "" : row->key.texts[i];
+    named->items = config_take(reader->arena, named->count * sizeof *named->items);
+    for (size_t i = 0; i < named->count; i++) {
+        const char *name = named->texts[i] == NULL ? "" : named->texts[i];
         for (size_t c = 0; c < row->columns.count; c++) {
             if (strcmp(row->columns.items[c].name, name) == 0) {
-                row->key.items[i] = row->columns.items[c];
+                named->items[i] = row->columns.items[c];
             }
         }
-        if (row->key.items[i].name == NULL) {
-            return config_node_error(reader, config_node_child(node, "primary_key"), error,
+        if (named->items[i].name == NULL) {
+            return config_node_error(reader, list, error,
                                      "expected names of \"columns\", found \"%.100s\"", name);
         }
     }
     return STATUS_OK;
+}
+
+static enum status read_row(const struct config_reader *reader, const struct config_node *node,
+                            struct config_row *row, struct error *error)
+{
+    if (row->columns.count == 0 && row->time == NULL) {
+        return config_node_error(reader, node, error, "expected \"columns\", found none");
+    }
+    TRY(read_kinds(reader, config_node_child(node, "columns"), COLUMN_OTHER, &row->columns, error));
+    TRY(read_kinds(reader, config_node_child(node, "times"), COLUMN_DATE, &row->times, error));
+    TRY(read_names(reader, config_node_child(node, "primary_key"), row, &row->key, error));
+    return read_names(reader, config_node_child(node, "not_null"), row, &row->not_null, error);
 }
 
 static enum status read_section(const struct config_reader *reader, struct config *config,
@@ -76,10 +84,11 @@ static enum status read_section(const struct config_reader *reader, struct confi
         struct config_row *row =
             of_sources ? &config->sources[node->index].row : &config->operators[node->index].row;
         enum status status =
-            of_sources || row->times.count == 0
+            of_sources || (row->times.count == 0 && row->time == NULL)
                 ? read_row(reader, given, row, error)
                 : config_node_error(reader, given, error,
-                                    "expected \"times\" on a source, found it on an operator");
+                                    "expected \"%s\" on a source, found it on an operator",
+                                    row->time == NULL ? "times" : "time");
         if (status != STATUS_OK) {
             *row = (struct config_row){0};
         }

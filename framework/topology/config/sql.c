@@ -149,6 +149,14 @@ static void add_dependencies(struct leat_sql_job *job, const char *node,
     compilation->facts->dependents = dependent;
 }
 
+static void show(struct leat_sql_job *job, const struct leat_sql_final_select *select)
+{
+    const struct compilation *compilation = (struct compilation *)job;
+    compilation->facts->final_select = *select;
+    compilation->facts->final_select.node =
+        config_copy(compilation->reader->arena, select->node, strlen(select->node));
+}
+
 static void add_line(struct leat_sql_job *job, size_t offset, const char *view, const char *line)
 {
     struct compilation *compilation = (struct compilation *)job;
@@ -283,8 +291,8 @@ static enum status compile(struct compilation *compilation, size_t size, struct 
     return STATUS_OK;
 }
 
-enum status config_read_sql(const struct config_reader *reader, struct bytes sql, const char **json,
-                            struct sql_facts **facts, struct error *error)
+enum status config_read_sql(const struct config_reader *reader, struct bytes sql, bool is_try,
+                            const char **json, struct sql_facts **facts, struct error *error)
 {
     static const char byte_order_mark[] = "\xef\xbb\xbf";
     if (sql.size > LEAT_SQL_JOB_SIZE_LIMIT) {
@@ -302,7 +310,8 @@ enum status config_read_sql(const struct config_reader *reader, struct bytes sql
     struct compilation compilation = {
         {text + skipped, config_copy(reader->arena, name, strlen(name) - strlen(ending)),
          add_directory, load_functions, .refuse = refuse, .add_line = add_line, .expand = expand,
-         .add_dependencies = add_dependencies, .spell = spell, .tell = tell},
+         .add_dependencies = add_dependencies, .spell = spell, .tell = tell,
+         .show = is_try ? show : NULL},
         reader,
         .facts = *facts,
         .positions = list_positions(text + skipped, sql.size - skipped)};

@@ -155,21 +155,31 @@ leat_status statement_prepare_scalar(struct statement *statement, struct databas
                    tree_create(label, text, is_condition ? TREE_CONDITION : TREE_EXPRESSION, true));
 }
 
+bool statement_prepare_dry(struct statement *statement, struct database *database,
+                           const struct leat_user_functions *functions, const char *text)
+{
+    struct tree *tree = database->fields != NULL && database->dry_run
+                            ? tree_create("", text, TREE_EXPRESSION, true)
+                            : NULL;
+    *statement = (struct statement){.tree = tree, .database = database};
+    if (tree == NULL) {
+        return false;
+    }
+    tree->functions = functions;
+    tree->is_generated = true;
+    return tree_try(tree, run_passes, statement);
+}
+
 /* The fields of earlier expressions are forgotten, since they would count towards the limit. */
 bool statement_check_scalar(struct database *database, const struct leat_user_functions *functions,
                             const char *text, char *error)
 {
-    struct tree *tree = tree_create("", text, TREE_EXPRESSION, true);
-    struct statement statement = {.tree = tree, .database = database};
+    struct statement statement;
     record_fields_destroy(database->fields);
     database->fields = record_fields_create(NULL);
-    bool may_try = tree != NULL && database->fields != NULL && database->dry_run;
-    if (may_try) {
-        tree->functions = functions;
-        tree->is_generated = true;
-    }
-    bool passes = may_try && tree_try(tree, run_passes, &statement);
-    (void)snprintf(error, sizeof tree->error, "%s", may_try ? tree->error : "out of memory");
+    bool passes = statement_prepare_dry(&statement, database, functions, text);
+    (void)snprintf(error, sizeof statement.tree->error, "%s",
+                   statement.tree != NULL ? statement.tree->error : "out of memory");
     statement_finish(&statement);
     database_free_values(database);
     return passes;

@@ -317,7 +317,7 @@ static void read_star(struct statement *statement, const struct node *star)
 static void read_call(struct statement *statement, const struct node *node)
 {
     struct tree *tree = statement->tree;
-    if (statement->database->state_alone && node_calls(node, "header")) {
+    if (statement->database->state_alone && node_calls(node, "header headers")) {
         tree_refuse(tree, node->token.at, "not authorized to use function: header",
                     "only key and state can be read here");
     }

@@ -5,6 +5,7 @@
 #include "canonical.h"
 #include "compare.h"
 #include "groups.h"
+#include "maps.h"
 #include "record/json/path.h"
 #include "results.h"
 #include "sql_base/values/carried.h"
@@ -400,6 +401,11 @@ const struct sql_function sql_json_functions[] = {
     {"string_to_array", "tt", KINDS_JSON, 0, call_string_to_array,
      "string_to_array(text, separator)", "Splits a text. An empty text has no parts.",
      "string_to_array('', ',')", "[]"},
+    {"str_to_map", "t?tt", KINDS_JSON, 0, sql_call_str_to_map,
+     "str_to_map(text[, between, within])",
+     "Makes an object of up to 1,000 pairs. The separators are regular expressions, by default `,` "
+     "and `=`.",
+     "str_to_map('a=1,b')", "{\"a\":\"1\",\"b\":null}"},
     {"array_join array_to_string", "a?tt", KINDS_TEXT, 0, call_array_join,
      "array_join(array[, separator[, null_text]])",
      "Joins the items, by default with commas. It skips null unless that has a text.",

@@ -2,6 +2,7 @@
 /* The functions for headers, hashes, encodings, masks and distances, and the rest of SQLite's. */
 #include "cache.h"
 #include "groups.h"
+#include "maps.h"
 #include "record/base64.h"
 #include "record/partitioner.h"
 #include "record/sql_lexer.h"
@@ -298,6 +299,9 @@ const struct sql_function sql_other_functions[] = {
     {"header", "x", KINDS_TEXT | KINDS_BYTES, FUNCTION_LENIENT | FUNCTION_READS_RECORD, call_header,
      "header(name)", "Gives the record's last header of that name, or NULL.", "header('absent')",
      "null"},
+    {"headers", "", KINDS_JSON, FUNCTION_READS_RECORD, sql_call_headers, "headers()",
+     "Gives all headers as an object. One that is not text is null there, with a warning.",
+     "headers() ->> 'absent'", "null"},
     {"hash", "x", KINDS_INTEGER, FUNCTION_LENIENT, call_hash, "hash(x)",
      "Gives murmur2 without its sign, by which Kafka finds the partition of a key.",
      "hash('21') % 4", "0"},

@@ -4,6 +4,7 @@
 #include "groups.h"
 #include "regexp.h"
 #include "results.h"
+#include "similar_to.h"
 #include "texts.h"
 
 #include <string.h>
@@ -539,6 +540,11 @@ const struct sql_function sql_pattern_functions[] = {
      "regexp_like(text, pattern[, flags])",
      "Searches for a regular expression. It is also written `~`, or `~*` to ignore case.",
      "regexp_like('Error 7', '^error', 'i')", "true", check_pattern},
+    {"#similar", "tt?t", KINDS_BOOLEAN, 0, sql_call_similar_to,
+     "text SIMILAR TO pattern [ESCAPE character]",
+     "Matches all of the text, with `%`, `_` and the operators of regular expressions. As in "
+     "Flink, a dot matches any character, and a backslash itself.",
+     "'404 Not Found' SIMILAR TO '4[0-9]{2} %'", "true", sql_call_similar_to},
     {"regexp_full_match", "tt?t", KINDS_BOOLEAN, 0, call_regexp_full_match,
      "regexp_full_match(text, pattern[, flags])", "Tests whether all of the text matches.",
      "regexp_full_match('12ms', '\\d+')", "false", check_pattern},

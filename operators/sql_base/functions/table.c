@@ -72,9 +72,6 @@ static const char aggregate_advice[] =
 static const struct {
     const char *names, *advice;
 } foreign_functions[] = {
-    {"from_unixtime unix_timestamp",
-     "it means seconds in Flink and ms in ksqlDB; write to_timestamp(seconds) or epoch_ms(ms) for "
-     "a time, and epoch(time) or epoch_ms(time) for a number"},
     {"dayofweek weekday", "engines number the days differently; write EXTRACT(DOW FROM time), "
                           "where Sunday is 0, or isodow(time), where Monday is 1"},
     {"unnest explode flatten json_array_elements jsonb_array_elements json_array_elements_text "
@@ -92,6 +89,8 @@ static const struct {
      "windows are a parameter of the operator aggregate, which gives window_start and window_end"},
     {"getdate sysdate today localtimestamp clock_timestamp proctime",
      "now() gives the record's timestamp"},
+    {"current_watermark",
+     "late records leave a window through its output late, which a sink can read as NAME.late"},
     {"locate charindex position", "write strpos(text, part) or position(part IN text)"},
     {"split_index", "write split_part(text, separator, n), which counts from 1"},
     {"element_at list_extract array_extract", "write array[index], which counts from 0"},

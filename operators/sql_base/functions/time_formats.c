@@ -196,6 +196,50 @@ static bool call_to_date(struct sql_call *call)
     return read_by_either(call, READ_DATE);
 }
 
+/* Calls `compute` with this first argument, and with Flink's pattern unless the call has one. */
+static bool with_usual_pattern(struct sql_call *call, struct sql_value first,
+                               bool (*compute)(struct sql_call *))
+{
+    static const char usual[] = "yyyy-MM-dd HH:mm:ss";
+    struct sql_value arguments[] = {first, call->count > 1 ? call->arguments[1]
+                                                           : sql_text(usual, strlen(usual))};
+    struct sql_call inner = *call;
+    inner.given = inner.arguments = arguments;
+    inner.count = 2;
+    return compute(&inner);
+}
+
+/* The function of ksqlDB takes milliseconds. From 1978 on, those are too large as seconds. */
+static bool call_from_unixtime(struct sql_call *call)
+{
+    struct sql_value time = {KIND_NULL};
+    if (sql_is(call->arguments, KINDS_NUMBER | KINDS_BOOLEAN)) {
+        const double limit = 1e12, seconds = sql_double(call->arguments);
+        if (!(seconds > -limit && seconds < limit) ||
+            !sql_time_in_range((__int128)seconds * SQL_SECOND_US)) {
+            return sql_call_mismatch(
+                call, call->arguments,
+                "is too large for seconds; write to_timestamp_ltz(x, 3) for milliseconds");
+        }
+        time = (struct sql_value){KIND_INSTANT, .time_us = (int64_t)seconds * SQL_SECOND_US};
+    }
+    return with_usual_pattern(call, time, call_date_format);
+}
+
+/* The function of Flink takes a text. That of ksqlDB takes a time, and gives milliseconds. */
+static bool call_unix_timestamp(struct sql_call *call)
+{
+    if (call->arguments[0].kind != KIND_TEXT && call->arguments[0].kind != KIND_NULL) {
+        return sql_call_mismatch(call, call->arguments,
+                                 "is not a text; write epoch(time) for seconds, or epoch_ms(time)");
+    }
+    bool is_iso = call->count == 1 && call->arguments[0].kind == KIND_TEXT &&
+                  sql_time_read(call->arguments[0].text, call->result, &(int){0});
+    return (is_iso || with_usual_pattern(call, call->arguments[0], call_parse_timestamp)) &&
+           (call->result->kind == KIND_NULL ||
+            sql_return(call, sql_integer(calendar_divide(call->result->time_us, SQL_SECOND_US))));
+}
+
 const struct sql_function sql_time_format_functions[] = {
     {"date_format format_timestamp format_date timestamptostring", "dt?t", KINDS_TEXT, 0,
      call_date_format, "date_format(time, pattern[, zone])", "Writes a time by a pattern of Java.",
@@ -232,5 +276,11 @@ const struct sql_function sql_time_format_functions[] = {
     {"to_date parse_date", "tt", KINDS_DATE, 0, call_to_date, "to_date(text, pattern)",
      "Reads a date by a pattern of PostgreSQL or Java.", "to_date('05/01/2024', 'MM/DD/YYYY')",
      "\"2024-05-01\"", call_to_date},
+    {"from_unixtime", "n?t", KINDS_TEXT, 0, call_from_unixtime, "from_unixtime(seconds[, pattern])",
+     "Writes whole epoch seconds in UTC, by a pattern of Java.", "from_unixtime(1714550400)",
+     "\"2024-05-01 08:00:00\"", call_from_unixtime},
+    {"unix_timestamp", "x?t", KINDS_INTEGER, 0, call_unix_timestamp,
+     "unix_timestamp(text[, pattern])", "Reads such a text, and gives epoch seconds.",
+     "unix_timestamp('2024-05-01 08:00:00')", "1714550400", call_unix_timestamp},
     {0},
 };

@@ -403,8 +403,11 @@ static void parse_pattern(struct parser *parser, struct node *node)
 {
     struct token symbol = parser->previous;
     node->negated |= *symbol.at == '!';
+    if (token_is(symbol, "similar")) {
+        parser_expect(parser, "TO");
+    }
     add_operand(parser, node, LEVEL_ORDER);
-    if (token_is(symbol, "like ilike") && parser_take(parser, "escape")) {
+    if (token_is(symbol, "like ilike similar") && parser_take(parser, "escape")) {
         add_operand(parser, node, LEVEL_ORDER);
     } else if (token_is(symbol, "regexp")) {
         swap_operands(node);
@@ -491,6 +494,7 @@ static const struct infix {
     {"in", LEVEL_EQUAL, NODE_IN, 0, parse_in},
     {"like", LEVEL_EQUAL, NODE_CALL, 0, parse_pattern, "#like"},
     {"ilike", LEVEL_EQUAL, NODE_CALL, 0, parse_pattern, "#ilike"},
+    {"similar", LEVEL_EQUAL, NODE_CALL, 0, parse_pattern, "#similar"},
     {"glob", LEVEL_EQUAL, NODE_CALL, 0, parse_pattern, "#glob"},
     {"regexp", LEVEL_EQUAL, NODE_CALL, 0, parse_pattern, "regexp"},
     {"~ ~* !~ !~*", LEVEL_EQUAL, NODE_CALL, 0, parse_pattern, "regexp_like"},
@@ -508,11 +512,13 @@ static const struct infix *find_infix(const struct parser *parser)
         return parser->subscripts && adjoins ? &infixes[0] : NULL;
     }
     bool is_alias = (token_is(token, "at") && !token_is(next, "time")) ||
+                    (token_is(token, "similar") && !token_is(next, "to")) ||
                     (token_is(token, "ilike") && token_is(next, ", ) from"));
     if (is_alias || token_is(token, "null , )")) {
         return NULL;
     }
-    if (token_is(token, "not") && token_is(next, "null between in like ilike glob regexp match")) {
+    if (token_is(token, "not") &&
+        token_is(next, "null between in like ilike similar glob regexp match")) {
         token = next;
     }
     for (size_t i = 0; i < sizeof infixes / sizeof *infixes; i++) {

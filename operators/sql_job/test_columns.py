@@ -1,0 +1,142 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""The column lists of Flink, and the SELECT that ends a file in `topology try`."""
+import json
+import unittest
+
+import harness
+
+NINE = 1714554000
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.job = self.enterContext(harness.Job(file="job.sql"))
+
+    def tried(self, sql, values, *words, code=0):
+        self.job.write_file("job.sql", sql)
+        lines = values if isinstance(values, str) else harness.json_lines(values)
+        done = self.job.call("try", self.job.write_file("s.jsonl", lines), *words, code=code)
+        self.log, self.results = done.stderr, harness.objects(done.stdout)
+        return [list(result["value"].values()) for result in self.results]
+
+    def create(self, sql):
+        self.job.write_file("job.sql", sql + " CREATE SINK out FROM v;")
+        self.job.create_topics("--set", "retention.ms=-1", partitions=2)
+
+    def written(self, *words):
+        self.log = self.job.run(*words)
+        return [list(json.loads(record["value"]).values()) for record in self.job.consume("out")]
+
+
+class Columns(Case):
+    def test_metadata(self):
+        self.create("""CREATE SOURCE s (n INT COMMENT 'any', k STRING METADATA FROM 'key', id INT METADATA FROM 'key.id',
+                           r ROW<id INT> METADATA FROM 'key', `partition` INT NOT NULL METADATA VIRTUAL, `offset` BIGINT METADATA,
+                           topic STRING METADATA, headers MAP<STRING, BYTES> METADATA, h INT METADATA FROM 'header.a',
+                           total AS r.id + h + n, a AS CAST(headers['a'] AS STRING));
+                       CREATE TEMPORARY VIEW v AS SELECT * FROM s; CREATE SINK keyed FROM s PARTITION BY total;""")
+        headers = [{"name": "a", "value": "1"}, {"name": "b", "value": None}, {"name": "a", "value": "20"}]
+        self.job.produce("s", [{"key": '{"id":7}', "value": '{"n":1,"id":9}', "partition": 1, "headers": headers},
+                               {"key": None, "value": '{"n":2}', "partition": 1}])
+        self.assertCountEqual(self.written(), [[1, '{"id":7}', 7, {"id": 7}, 1, 0, "s", {"a": "20", "b": None}, 20, 28, "20"],
+                                               [2, None, None, None, 1, 1, "s", {}, None, None, None]])
+        self.assertNotIn("level=warn", self.log)
+        self.assertEqual({record["key"]: record["value"] for record in self.job.consume("keyed")},
+                         {"28": '{"n":1,"id":9}', None: '{"n":2}'})
+
+    def test_a_computed_time_closes_windows_whatever_the_brokers_time(self):
+        self.create("""CREATE SOURCE s (t AS TO_TIMESTAMP(FROM_UNIXTIME(e)), e BIGINT, WATERMARK FOR t AS t); SET workers = 2;
+                       SET on_error = 'skip'; CREATE VIEW v AS
+                       SELECT window_end, count(*) AS n FROM TUMBLE(s, t, INTERVAL '1' MINUTE) GROUP BY window_end;""")
+        self.job.produce("s", [{"value": {"e": seconds}, "partition": partition, "timestamp_ms": 1000 + partition}
+                               for partition in (0, 1) for seconds in (NINE, None, -1, NINE + 59, NINE + 60, NINE + 120)])
+        self.assertEqual(self.written(), [["2024-05-01T09:01:00", 4], ["2024-05-01T09:02:00", 2]])
+        self.assertIn("it is NULL; give it a default with coalesce", self.log)
+
+    def test_a_time_within_a_row(self):
+        source = """CREATE SOURCE s (n INT, m ROW<at TIMESTAMP(3) NOT NULL>, WATERMARK FOR m.at AS M.`at`)
+                    WITH (timestamp_zone = '+02:00');"""
+        values = [{"n": n, "m": {"at": f"2024-05-01 1{n}:00:00"}} for n in (2, 1)]
+        nine, ten = "2024-05-01T09:00:00", "2024-05-01T10:00:00"
+        for query, rows in [
+                ("window_start, sum(n) FROM TABLE(TUMBLE(TABLE s, DESCRIPTOR(m.at), INTERVAL '1' HOUR)) GROUP BY 1",
+                 [[nine, 1], [ten, 2]]),
+                ("*, LAG(n) OVER (ORDER BY s.m.at) FROM s", [[1, {"at": nine}, None], [2, {"at": ten}, 1]]),
+                ("max(m.at), latest(n) FROM s", [[ten, 2]]),
+                ("a.m.at, b.n FROM s a JOIN s b ON a.n + 1 = b.n AND b.m.at BETWEEN a.m.at AND a.m.at + INTERVAL '1' HOUR",
+                 [[nine, 2]])]:
+            with self.subTest(query):
+                self.assertEqual(self.tried(f"{source} SELECT {query}", values), rows)
+                self.assertNotIn("level=warn", self.log)
+
+    def test_a_session_warns_of_the_microseconds_of_a_computed_time(self):
+        sql = """CREATE SOURCE s (m ROW<at TIMESTAMP>, t AS {}, WATERMARK FOR t AS t);
+                 SELECT count(*) FROM SESSION(s, t, INTERVAL '1' HOUR) GROUP BY window_end"""
+        for time, warns in ("m.at", True), ("coalesce(m.at, m.at)", True), ("CAST(m.at AS TIMESTAMP(3))", False):
+            self.assertEqual(self.tried(sql.format(time), [{"m": {"at": "2024-05-01 09:00:00.000001"}}]), [[1]])
+            self.assertEqual("has microseconds" in self.log, warns)
+
+    def test_an_operator_has_computed_columns(self):
+        sql = """CREATE SOURCE s (e INT); CREATE OPERATOR o (e INT, t AS TO_TIMESTAMP_LTZ(e, 0), WATERMARK FOR t AS t)
+                 WITH (use = 'sql', from = 's', params.select = 'SELECT * FROM record');
+                 SELECT LAG(t) OVER (ORDER BY t) FROM o"""
+        self.assertEqual(self.tried(sql, [{"e": NINE}, {"e": NINE + 1}]), [[None], ["2024-05-01T09:00:00Z"]])
+
+    def test_as_of_a_proctime_column_finds_the_current_row(self):
+        self.create("""CREATE SOURCE s (id INT, p AS PROCTIME());
+                       CREATE SOURCE u (id INT METADATA FROM 'key', w TEXT, CONSTRAINT c PRIMARY KEY (id) NOT ENFORCED);
+                       CREATE VIEW v AS SELECT u.id, w, p FROM s JOIN u FOR SYSTEM_TIME AS OF s.p ON s.id = u.id;""")
+        self.job.produce("u", [{"key": "7", "value": {"w": "later"}, "timestamp_ms": NINE * 1000 + 5000}])
+        self.job.run()
+        self.job.produce("s", [{"value": {"id": 7}, "timestamp_ms": NINE * 1000}])
+        self.assertEqual(self.written(), [[7, "later", "2024-05-01T09:00:00Z"]])
+
+    def test_not_null_is_checked(self):
+        sql = "CREATE SOURCE s (n INT NOT NULL, m INT NULL); SELECT n FROM s"
+        self.assertEqual(self.tried(sql, [{"n": 1}]), [[1]])
+        self.assertNotIn("NOT NULL", self.log)
+        for policy, rows in ("", [[1], [None], [None]]), ("SET on_error = 'skip';", [[1]]):
+            self.assertEqual(self.tried(policy + sql, [{"n": 1}, {"n": None}, {}]), rows)
+            self.assertIn("the column n is declared NOT NULL", self.log)
+
+    def test_an_edit_of_a_computed_column_makes_its_readers_stale(self):
+        sql = "CREATE SOURCE s (n INT, {}); CREATE VIEW v AS SELECT sum(m) AS total FROM s;"
+        self.create(sql.format("m AS n * 2"))
+        self.job.produce("s", [{"value": {"n": 2}}])
+        self.assertEqual(self.written(), [[4]])
+        for columns, verdict in ("m AS (N*2), other AS n + 1", "kept"), ("m AS n * 3", "stale"), ("m INT", "stale"):
+            self.job.write_file("job.sql", sql.format(columns) + " CREATE SINK out FROM v;")
+            self.assertRegex(self.job.call("check", "--online").stdout, f"v_groups +{verdict}")
+
+    def test_dayofweek_counts_as_in_flink_and_says_so(self):
+        self.assertEqual(self.tried("CREATE SOURCE s (d DATE); SELECT DAYOFWEEK(d) FROM s", [{"d": "2024-05-05"}]), [[1]])
+        self.assertIn("DAYOFWEEK gives 1 for Sunday", self.log)
+
+
+class FinalSelect(Case):
+    def test_each_type_has_its_order(self):
+        for type_, texts in [("DOUBLE", "-1e30 -10 -1.25 -1.2 -0.01 0 1e-30 0.05 0.3 0.30000000000000004 2 10 10.5 1e30"),
+                             ("DECIMAL(30,2)", "12345678901234567890.01 12345678901234567890.02"), ("BOOLEAN", "false true"),
+                             ("TEXT", r'"" "\n" "10" "9" "Z" "a" "ab" "ö"'),
+                             ("TIMESTAMPTZ", '"2024-05-01T10:00:00+02:00" "2024-05-01T09:00:00Z" "2024-05-01T09:00:00.5Z"')]:
+            lines = [f'{{"i":{i},"x":{text}}}\n' for i, text in enumerate([*texts.split(), "null"])]
+            rows, sql = [[i] for i in range(len(lines))], f"CREATE SOURCE s (i INT, x {type_}); SELECT i FROM s ORDER BY x"
+            self.assertEqual(self.tried(sql, "".join(reversed(lines))), rows)
+            self.assertEqual(self.tried(sql + " DESC NULLS FIRST", "".join(lines)), rows[::-1])
+
+    def test_only_its_final_rows_are_printed(self):
+        sql = "CREATE SOURCE s (k TEXT, n INT); CREATE SINK result FROM s; SELECT "
+        values = [{"k": k, "n": n} for k, n in zip("abcab", (1, 5, 4, 9, -1), strict=True)]
+        for query, rows in [("k, sum(n) AS t FROM s GROUP BY k ORDER BY -t, 1 DESC LIMIT 2;", [["a", 10], ["c", 4]]),
+                            ("k FROM s GROUP BY k ORDER BY min(n) OFFSET 1 ROW FETCH NEXT ROW ONLY", [["a"]]),
+                            ("DISTINCT k FROM s ORDER BY k DESC", [["c"], ["b"], ["a"]]),
+                            ("n, n + 1 FROM s LIMIT 1", [[1, 2]])]:
+            self.assertEqual(self.tried(sql + query, values), rows)
+        self.assertEqual(list(self.results[0]["value"]), ["n", "EXPR$1"])
+        for command in "run", "compile":
+            self.assertIn("only topology try", self.job.call(command, code=2).stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()
