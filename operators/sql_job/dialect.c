@@ -479,7 +479,10 @@ const struct type *dialect_type(const struct scope *scope, const struct node *ca
 {
     bool is_standard = scope->job->is_standard;
     if (node_calls(call, "item_at") || (is_standard && find_index(scope, call) != NONE)) {
-        return infer_type(scope, call->children[0])->element;
+        const struct node *array = call->children[0];
+        return node_calls(array, "split") && !calls_plugin(scope, array)
+                   ? type_of_kind(TYPE_TEXT)
+                   : infer_type(scope, array)->element;
     }
     return is_standard && find_second(scope, call) != NONE ? type_of_kind(TYPE_INTEGER) : NULL;
 }
