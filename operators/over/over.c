@@ -210,7 +210,7 @@ static leat_status apply_ttl(const struct over *over, leat_context *ctx, struct 
     return LEAT_OK;
 }
 
-/* The end of the input fires all timers of a node with a RANGE, so none of them may forget a key. */
+/* The end of the input fires all timers of a node with a RANGE, so none may forget a key. */
 static void set_range_expiry(const struct over *over, leat_context *ctx, int64_t time_ms)
 {
     int64_t life_ms =

@@ -98,8 +98,9 @@ static struct query copy_query(struct tree *tree, const struct query *query, boo
         }
         *list_add(tree, first->items) = item;
     }
-    for (int i = 0; i < query->selects.count; i++) {
-        *list_add(tree, copy.selects) = i == 0 ? first : query->selects.items[i];
+    *list_add(tree, copy.selects) = first;
+    for (int i = 1; i < query->selects.count; i++) {
+        *list_add(tree, copy.selects) = query->selects.items[i];
     }
     return copy;
 }

@@ -84,4 +84,5 @@ class Job:
             *map(sources.declaration, self.sources),
             *(f"CREATE VIEW {view.name} AS {declarations.without_raw_fields(for_leat(view.query), self.sources)};"
               for view in self.views),
+            *rankings.settings(self.views),
             *(f"CREATE SINK out_{view.name} FROM {view.name}{upserts.options(view)};" for view in self.sinks)))

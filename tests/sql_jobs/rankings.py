@@ -101,5 +101,11 @@ def ranges(query):
                         f"FROM {item}{query.where(columns)}{' WINDOW ' * bool(named)}{', '.join(named)}")
 
 
+def settings(views):
+    """Each second LIMIT follows the advice of `check`, and sorts its changes."""
+    return [f"SET operators.{view.name}_limit.order = 'time';" for view in views
+            if view.construct in ("limited", "largest_groups") and int(view.name[1:]) % 2 == 0]
+
+
 # These count for two seeds in five.
 CONSTRUCTS = {top_n: 7, window_top_n: 2, limited: 3, largest_groups: 2, upserted_top_n: 2, ranges: 7}
