@@ -4,14 +4,17 @@
 #include "aggregate/equality.h"
 #include "aggregate/functions/sorted.h"
 #include "base/joined.h"
+#include "base/scratch.h"
 #include "record/json/json.h"
 #include "record/sql_lexer.h"
 #include "sql_base/values/times.h"
 
 #include <stdlib.h>
 
-/* These begin a part. A number begins with 1, 2 or 3, and another JSON value with 5. */
-enum { NULL_FIRST = 0x00, TIME = 0x10, TEXT = 0x11, NULL_LAST = 0xff };
+/* These begin a part. The first byte of a number lies as far from ZERO as its magnitude says. */
+enum { NULL_FIRST = 0x00, ZERO = 0x40, OTHER = 0x80, TIME, TEXT, NULL_LAST = 0xff };
+/* Each magnitude between these two has a first byte of its own. */
+enum { SMALL = -16, LARGE = 40 };
 
 static const uint64_t sign_bit = UINT64_C(1) << 63;
 
@@ -67,21 +70,61 @@ uint32_t term_hash(uint32_t hash, const struct term *term)
 
 /* ---- Orders ---- */
 
-static leat_bytes ascending_order(leat_context *ctx, const struct term *term, leat_bytes json)
+static struct stored_key escaped_part(leat_context *ctx, int first, leat_bytes rest)
 {
-    if (*(const char *)json.data != '"') {
-        return sorted_order(ctx, json);
+    const unsigned char byte = (unsigned char)first;
+    return stored_key_begin(ctx, joined_bytes(ctx, (leat_bytes){&byte, 1}, rest), 0);
+}
+
+/* A large table costs less with short orders. So each further byte has twice the value of two
+ * digits, plus 1 unless it is the last. The magnitude is the number of digits before the point. */
+static struct stored_key number_part(leat_context *ctx, leat_bytes json)
+{
+    const leat_bytes canonical = equality_canonical(ctx, json);
+    const char *digits = scratch_copy(ctx, canonical.data, canonical.size).data;
+    int sign = *digits == '-' ? -1 : 1;
+    digits += sign < 0;
+    int64_t count = (int64_t)strcspn(digits, "e");
+    struct stored_key part = {leat_scratch(ctx, (size_t)count / 2 + 2), 1};
+    part.data[0] = ZERO;
+    if (digits[count] == 0) {
+        return part;
+    }
+    int64_t exponent = strtoll(digits + count + 1, NULL, 10);
+    int magnitude = exponent <= SMALL - count   ? SMALL
+                    : exponent >= LARGE - count ? LARGE
+                                                : (int)(exponent + count);
+    part.data[0] = (unsigned char)(ZERO + sign * (magnitude - SMALL + 1));
+    if (magnitude == SMALL || magnitude == LARGE) {
+        return escaped_part(ctx, part.data[0], sorted_order(ctx, json));
+    }
+    for (int64_t i = 0; i < count; i += 2) {
+        int pair = (digits[i] - '0') * 10 + (i + 1 < count ? digits[i + 1] - '0' : 0);
+        int byte = 2 * pair + (i + 2 < count);
+        part.data[part.size++] = (unsigned char)(sign < 0 ? ~byte : byte);
+    }
+    return part;
+}
+
+static struct stored_key ascending_part(leat_context *ctx, const struct term *term, leat_bytes json)
+{
+    char first = *(const char *)json.data;
+    if (first == '-' || (first >= '0' && first <= '9')) {
+        return number_part(ctx, json);
+    }
+    if (first != '"') {
+        return escaped_part(ctx, OTHER, json);
     }
     leat_bytes text = stored_after(equality_canonical(ctx, json), 1);
     text.size--;
     struct sql_value time;
     if (term->is_binary || !sql_time_read(text, &time, &(int){0})) {
-        return joined_bytes(ctx, (leat_bytes){&(char){TEXT}, 1}, text);
+        return escaped_part(ctx, TEXT, text);
     }
-    unsigned char *order = leat_scratch(ctx, 1 + sizeof time.time_us);
-    order[0] = TIME;
-    stored_put(order + 1, (uint64_t)time.time_us ^ sign_bit, sizeof time.time_us);
-    return (leat_bytes){order, 1 + sizeof time.time_us};
+    struct stored_key part = {leat_scratch(ctx, 1 + sizeof time.time_us), 1 + sizeof time.time_us};
+    part.data[0] = TIME;
+    stored_put(part.data + 1, (uint64_t)time.time_us ^ sign_bit, sizeof time.time_us);
+    return part;
 }
 
 leat_bytes order_of_value(leat_context *ctx, const struct term *term, leat_bytes json)
@@ -90,7 +133,7 @@ leat_bytes order_of_value(leat_context *ctx, const struct term *term, leat_bytes
     if (json.data == NULL || *(const char *)json.data == 'n') {
         return (leat_bytes){&nulls[term->nulls_first], 1};
     }
-    struct stored_key part = stored_key_begin(ctx, ascending_order(ctx, term, json), 0);
+    struct stored_key part = ascending_part(ctx, term, json);
     for (size_t i = 0; term->descending && i < part.size; i++) {
         part.data[i] = (unsigned char)~part.data[i];
     }

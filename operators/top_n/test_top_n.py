@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """top_n in jobs of JSON: each result of a change, the order of values, state, failures and parameters."""
+import decimal
 import json
 import random
 import unittest
@@ -48,6 +49,17 @@ class TopN(harness.TestCase):
             done = self.job.call("try", "--input=in=in.jsonl", "--format", "json", "--output", "json")
             self.assertEqual({line["value"]["rank"]: line["value"]["i"] for line in harness.objects(done.stdout)},
                              dict(enumerate(expected, 1)), term)
+
+    def test_numbers_of_any_sign_length_and_magnitude_go_by_value(self):
+        dice = random.Random(1)
+        values = [f"{dice.choice(('', '-'))}{dice.choice((0, 1, 10, 11, 99, 101, 1001, 10001, 999))}"
+                  f"e{dice.choice((-18, -2, 38)) + dice.randint(-2, 2)}" for _ in range(200)]
+        self.write({"by": "'all'"}, order_by=["x", "i DESC"], limit=200, window_end="1000")
+        self.job.create_topics()
+        self.job.produce("in", [{"key": None, "value": f'{{"i":{i},"x":{x}}}', "timestamp_ms": 1} for i, x in enumerate(values)])
+        self.job.run("--close-windows")
+        self.assertEqual([json.loads(record["value"])["i"] for record in self.job.consume("out")],
+                         sorted(range(200), key=lambda i: (decimal.Decimal(values[i]), -i)))
 
     def test_a_stream_keeps_equal_rows_until_its_ttl(self):
         self.write(ttl="10s")
