@@ -160,11 +160,25 @@ static void check_key(struct instance *instance, const leat_record *row, int64_t
     late_warn_row(task->program->late, task->program->warnings, instance->node, &late);
 }
 
+/* Returns the time of the running row's partition, if the task reads its source and the row is out
+   of order there. Otherwise it is 0. Unlike `row_ms`, that time outlasts a restart. */
+static int64_t time_of_later_row(const struct task *task, const leat_record *row)
+{
+    const struct work *work = task->work;
+    uint32_t topic = task->sub->inputs[node_times_input(task->times)];
+    bool from_source =
+        work->origin != NULL && task->program->graph->topics[topic].role == TOPIC_SOURCE;
+    return from_source && work->record_time.ms > row->timestamp_ms ? work->record_time.ms : 0;
+}
+
 void late_rows_check(struct instance *instance, const leat_record *row)
 {
     struct late_rows *rows =
         instance->late_rows != NULL ? instance->late_rows : open_rows(instance);
     uint32_t hash = hash_of(row->key);
+    if (rows->row_ms == 0) {
+        rows->row_ms = time_of_later_row(instance->task, row);
+    }
     struct known_key *keys = rows->sets[hash % SETS].keys, none = {0};
     struct known_key *known = keys[0].hash == hash   ? &keys[0]
                               : keys[1].hash == hash ? &keys[1]
