@@ -302,10 +302,13 @@ class Moving(Case):
     def join(self, table):
         """Each shop has the price 1 from second 1 on. Returns the function that writes the file for other topics."""
         def write(sales, prices):
-            self.write({"use": "join_table", "from": {"left": "sales", "right": table}, "select": "right.n AS n",
-                        "by": {"left": "shop", **({"right": "key"} if table == "prices" else {})}},
-                       sources={"sales": {"topic": self.topic(sales)}, "prices": {"topic": self.topic(prices)}},
-                       repartitions={} if table == "prices" else {table: {"from": "prices", "partition": "all"}})
+            join = {"from": {"left": "sales", "right": table}, "by": {"left": "shop", "right": "key"}}
+            repartitions = {}
+            if table != "prices":  # Without `idle`, a row could be taken while an earlier sale is still on its way.
+                join = {"from": {"left": "tills", "right": table}, "params": {"key": "shop"}}
+                repartitions = {"tills": {"from": "sales", "idle": "3s"}, table: {"from": "prices", "partition": "all"}}
+            self.write({"use": "join_table", "select": "left.shop AS key, right.n AS n", **join}, repartitions=repartitions,
+                       sources={"sales": {"topic": self.topic(sales)}, "prices": {"topic": self.topic(prices)}})
             self.job.create_topics(partitions=2)
 
         write("sales", "prices")
