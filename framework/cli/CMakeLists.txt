@@ -7,6 +7,11 @@ leat_room(input
         input/stream.c json_text.c topics/record_format.c text.c
     LINK leat_codec leat_json leat_base Jansson::Jansson ZLIB::ZLIB)
 
+# The messages of a job in SQL. Unit tests of the commands link them too.
+leat_room(sql_wording
+    SOURCES sql_wording/job_names.c sql_wording/phrase_table.c sql_wording/phrases.c sql_wording/quotations.c sql_wording/sql_wording.c
+    LINK leat_topology leat_json leat_base)
+
 # `topology`: main, and the commands in folders by subject.
 add_executable(topology
     command_config.c command_help.c command_line.c commands.c main.c new.c progress_bar.c stop.c topic_lists.c
@@ -17,14 +22,13 @@ add_executable(topology
         resume/rotated_name.c resume/succession.c
     run/outlets.c run/run.c
     spool/external_sort.c spool/spool.c spool/spooled_record.c
-    sql_wording/job_names.c sql_wording/phrase_table.c sql_wording/phrases.c sql_wording/quotations.c sql_wording/sql_wording.c
     stores/state.c stores/state_save.c stores/state_tasks.c
     test/case_run.c test/case_steps.c test/static_watch.c test/test.c
     topics/consume.c topics/csv_output.c topics/declared_input.c topics/input_options.c topics/produce.c topics/produce_input.c
         topics/produce_target.c topics/time_sort.c topics/topic_format.c topics/topics.c
     try/arguments.c try/final_select.c try/job.c try/last.c try/origins.c try/print.c try/results.c try/sample.c try/sample_topics.c
         try/save.c try/table.c try/try.c try/workspace.c)
-target_link_libraries(topology PRIVATE leat_flags leat_admin leat_input leat_registry leat_testing leat_json leat_serve leat_outlet leat_engine leat_plugin leat_broker leat_state
+target_link_libraries(topology PRIVATE leat_flags leat_admin leat_input leat_sql_wording leat_registry leat_testing leat_json leat_serve leat_outlet leat_engine leat_plugin leat_broker leat_state
     leat_topology leat_base Jansson::Jansson)
 set_source_files_properties(new.c PROPERTIES COMPILE_DEFINITIONS LEAT_DATADIR="${CMAKE_INSTALL_DATADIR}")
 if(LEAT_RUNTIME) # See cmake/CondaToolchain.cmake.
