@@ -184,11 +184,12 @@ static const char *print_value(const struct call *call, const struct node *node,
     return tree_format(call->tree, needs_number ? "((%s)::bigint)" : "(%s)", sql);
 }
 
-/* A text gets a prefix, since the node would order one that looks like a time as that time. */
+/* A text gets a prefix, since the node would order one that looks like a time as that time.
+ * A value of an unknown type is left to the node, which orders it by what it holds. */
 static const char *print_term(const struct call *call, const struct node *node)
 {
-    const char *sql = print_checked(call, node, 'o');
     const struct type *type = infer_type(&call->scope, node);
+    const char *sql = print_checked(call, node, type->kind == TYPE_UNKNOWN ? 'x' : 'o');
     return tree_format(call->tree, type->kind == TYPE_TEXT ? "('#' || (%s))" : "(%s)",
                        exact_sql(call->scope.job, sql, type));
 }

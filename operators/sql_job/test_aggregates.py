@@ -37,6 +37,7 @@ class Aggregates(unittest.TestCase):
         expected = {"max_by(id, w)": 1, "min_by(id, d)": 2, "max_by(d, t)": 0.3, "min_by(d, t)": 0.30000000000000004,
                     "max_by(t, id) + INTERVAL '1' DAY": "2024-05-02T09:00:00.000001", "count_if(id > 0) / 2": 1,
                     "bool_and(n > 1)": False, "max_by(n > 1, id)": True, "var_pop(n)": 2, "variance(n) / 2": 1.5,
+                    "max_by(id, to_timestamp(t::text))": 2,
                     "array_agg(w ORDER BY n DESC, d NULLS FIRST)": [None, "2024-05-01", "10"],
                     "string_agg(DISTINCT n, ', ''x' ORDER BY n DESC)": "4, 'x1",
                     "listagg(w) WITHIN GROUP (ORDER BY w)": "10,2024-05-01"}
