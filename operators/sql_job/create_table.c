@@ -13,6 +13,7 @@ struct translation {
     struct tree *tree;
     struct text columns, fields; /* The second has the names of the value's columns, in quotes. */
     struct text options, remarks;
+    bool is_database;
 };
 
 static bool is_one_of(const char *text, const char *words)
@@ -119,6 +120,12 @@ static void read_option(struct translation *to, struct token key, const char *va
     } else if (is_one_of(name, "format value.format value_format key.format key_format")) {
         add_format(to, is_one_of(name, "key.format key_format") ? "key_format" : "format", value,
                    key.kind == TOKEN_STRING);
+    } else if (is_one_of(name, "debezium-json.schema-include value.debezium-json.schema-include") &&
+               is_one_of(value, "true")) {
+        add_option(to, "format.type", "'connect_json'");
+        add_option(to, "key_format", "'connect_json'");
+    } else if (is_one_of(name, "connector")) {
+        to->is_database = is_one_of(value, "jdbc");
     } else if (is_one_of(name, "scan.startup.mode") && is_one_of(value, "latest-offset")) {
         add_option(to, "start", "'latest'");
     } else if (is_one_of(name, "value.fields-include") && is_one_of(value, "except_key")) {
@@ -158,6 +165,10 @@ static const char *translate(const struct parser *parser, const char *name)
     }
     const char *with = to.options.size == 0 ? "" : tree_format(tree, " WITH (%s)", to.options.data);
     if (is_inserted_into(tree, name)) {
+        if (to.is_database) {
+            with = " WITH (use = 'postgresql', params.upsert = 'TABLE', params.connection = ...), "
+                   "or with 'mysql', or with 'sqlite' and params.file";
+        }
         return tree_format(tree,
                            "CREATE VIEW v AS the query of its INSERT, and CREATE SINK %s FROM v%s",
                            name, with);

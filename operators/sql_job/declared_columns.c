@@ -2,6 +2,7 @@
 #include "declared_columns.h"
 
 #include "dialect.h"
+#include "foreign_syntax.h"
 #include "messages.h"
 #include "precision.h"
 #include "record/sql_lexer.h"
@@ -131,6 +132,24 @@ static bool is_clock(const struct job *job, const struct node *node)
            token_is(node->token, "current_timestamp localtimestamp");
 }
 
+/* Returns whether the file selects a star, or has the column's name elsewhere than after AS OF. */
+static bool may_be_read(struct tree *tree, const struct declared_column *declared)
+{
+    for (struct token token = token_read(tree->begin, true); token.kind != TOKEN_END;
+         token = job_next_token(token)) {
+        const struct token next = job_next_token(token);
+        bool is_name = (next.kind == TOKEN_NAME || next.kind == TOKEN_PATH) &&
+                       next.at != declared->at && !token_is(token, "of") &&
+                       !token_is(job_next_token(next), "(");
+        if ((is_name && !token_last_step(next).is_index &&
+             strcasecmp(tree_name(tree, token_last_step(next)), declared->name) == 0) ||
+            (token_is(next, "*") && token_is(token, "select distinct all , ."))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* No column reads the clock, since a replay must give the same rows. */
 static void declare_clock(struct job *job, const struct job_statement *statement,
                           struct column *column)
@@ -143,6 +162,9 @@ static void declare_clock(struct job *job, const struct job_statement *statement
     column->meaning.is_time =
         column->meaning.is_proctime && statement->time == NULL && statement->key.count == 0;
     if (has_other_time(job, statement, column)) {
+        if (column->meaning.is_proctime && !may_be_read(job->tree, column->declaration)) {
+            return;
+        }
         (column->meaning.is_proctime ? job_note : job_warn)(
             job, call->text.data,
             "%s has the time of the WATERMARK's column, and not that of the clock; use it only in "

@@ -333,11 +333,32 @@ static void parse_create(struct parser *parser, struct job_statement *statement)
     parse_options(parser, statement);
 }
 
+static void refuse_quoted_setting(struct parser *parser)
+{
+    if (parser->token.kind != TOKEN_STRING) {
+        return;
+    }
+    const char *at = parser->token.at;
+    if (strcmp(parse_text(parser), "table.local-time-zone") == 0) {
+        refuse(parser->tree, at,
+               "a job has no time zone; write WITH (timestamp_zone = 'ZONE') for a source with "
+               "local times, and time_zone => 'ZONE' in a window of local days");
+    }
+    refuse(parser->tree, at,
+           "SET takes a key of Leat without single quotes, as in SET workers = 2; leave out a "
+           "setting of Flink or ksqlDB");
+}
+
 void job_parse_statement(struct parser *parser, struct job_statement *statement)
 {
     statement->at = parser->token.at;
     if (parser_take(parser, "set")) {
+        refuse_quoted_setting(parser);
         parse_option(parser, statement);
+    } else if (token_is(parser->token, "insert")) {
+        refuse(parser->tree, statement->at,
+               "INSERT INTO is not supported; write CREATE VIEW v AS its query, and CREATE SINK "
+               "name FROM v");
     } else if (token_is(parser->token, "select with (")) {
         final_select_parse(parser, statement);
     } else {

@@ -92,6 +92,14 @@ class Columns(Case):
         self.job.produce("s", [{"value": {"id": 7}, "timestamp_ms": NINE * 1000}])
         self.assertEqual(self.written(), [[7, "later", "2024-05-01T09:00:00Z"]])
 
+    def test_a_proctime_column_has_a_note_only_if_its_value_is_read(self):
+        sources = """CREATE SOURCE s (id INT, t TIMESTAMP, p AS PROCTIME(), WATERMARK FOR t AS t);
+                     CREATE SOURCE u (id INT PRIMARY KEY);"""
+        for columns, is_read in ("count(*) * 2 AS n", False), ("`P`", True), ("s.p", True), ("*", True), ("s.*", True):
+            self.job.write_file("job.sql", f"""{sources} CREATE VIEW v AS SELECT {columns}
+                                FROM s JOIN u FOR SYSTEM_TIME AS OF s.p USING (id); CREATE SINK out FROM v;""")
+            self.assertEqual("use it only in AS OF" in self.job.check(), is_read, columns)
+
     def test_not_null_is_checked(self):
         sql = "CREATE SOURCE s (n INT NOT NULL, m INT NULL); SELECT n FROM s"
         self.assertEqual(self.tried(sql, [{"n": 1}]), [[1]])

@@ -123,7 +123,11 @@ QUERIES = [
     ("SELECT to_char(sold, 'YYYY') AS y FROM sales WHERE sold > §DATE '2024-13-01'", "2024-13-01"),
 ]
 STATEMENTS = [
-    ("§INSERT INTO sales VALUES (1)", "expected SET, or CREATE"),
+    ("§DROP VIEW v", "expected SET, or CREATE"),
+    ("§INSERT INTO t SELECT * FROM sales", "write CREATE VIEW v AS its query"),
+    ("SET §'table.local-time-zone' = 'CET'", "timestamp_zone"),
+    ("SET §'parallelism.default' = '2'", "leave out a setting of Flink"),
+    ("§CREATE TABLE t (a INT) WITH ('connector' = 'jdbc'); INSERT INTO t SELECT 1", "params.upsert"),
     ("§CREATE TABLE t (a INT)", "write CREATE SOURCE t (a INT);"),
     ("§CREATE TABLE t WITH (a = 1) AS SELECT 1", "write CREATE VIEW t AS"),
     ("§SELECT * FROM sales", "only topology try takes a bare SELECT"),

@@ -115,6 +115,20 @@ class Keys(Case):
         self.assertIn("add PRIMARY KEY", self.job.check("--strict"))
         self.assertEqual((self.tried(sql.format("PRIMARY KEY"), events), self.warnings), ([[2]], ""))
 
+    def test_the_advice_reads_change_events_with_schemas(self):
+        row = {"type": "struct", "fields": [{"field": "id", "type": "int32"}]}
+        event = {"type": "struct", "fields": [{"field": "op", "type": "string"}, {"field": "after", **row}]}
+        events = [(json.dumps({"schema": row, "payload": {"id": 7}}),
+                   {"schema": event, "payload": {"op": "c", "after": {"id": 7}}})]
+        sql = f"CREATE SOURCE s (id INT PRIMARY KEY) WITH ({{}}); {ALL}"
+        self.job.write_file("job.sql", sql.format("'format' = 'debezium-json', 'debezium-json.schema-include' = 'true'"))
+        options = re.search(r"WITH \((.*?)\)", self.job.check(code=2))[1]
+        self.assertEqual((self.tried(sql.format(options), events), self.warnings), ([[7]], ""))
+        options = "format = 'connect_json', format.unwrap = 'debezium'"
+        self.tried(sql.format(options), events)
+        options += ", " + re.search("key_format = '.*?'", self.warnings)[0]
+        self.assertEqual((self.tried(sql.format(options), events), self.warnings), ([[7]], ""))
+
 
 class Times(Case):
     def test_all_times_of_a_source_are_read_alike(self):

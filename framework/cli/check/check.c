@@ -335,6 +335,10 @@ static int run_check(const struct command_line *line)
         }
         bool clean = print_good(line, program, warnings, unchecked, &compatibility) && clean_online;
         code = !clean && command_flag(line, "strict") ? EXIT_USAGE : EXIT_DONE;
+        if (code == EXIT_USAGE && !command_json(line)) {
+            (void)fflush(stdout);
+            (void)fputs("topology: --strict fails, because of a message above\n", stderr);
+        }
     }
     compatibility_finish(&compatibility);
     json_decref(unchecked);
