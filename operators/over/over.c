@@ -15,6 +15,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+enum { LATE = 1 };
+
 struct over {
     struct over_column *columns;
     size_t count;
@@ -131,6 +133,8 @@ static void declare(const struct over *over, leat_context *ctx)
     leat_name_state_parameters(ctx, "columns, places");
     leat_declare_passes_fields(ctx, 0);
     leat_declare_output(ctx, 0, LEAT_PORT_KEEPS_KEY, 0);
+    leat_declare_passes_fields(ctx, LATE);
+    leat_declare_output(ctx, LATE, LEAT_PORT_KEEPS_KEY, 0);
 }
 
 static leat_status over_init(leat_context *ctx, void **self)
@@ -290,8 +294,7 @@ static leat_status add_columns(struct over *over, leat_context *ctx, bool of_ran
     return LEAT_OK;
 }
 
-/* Gives the time of a row in a RANGE. Frames cannot move back, so it is never before that of an
- * earlier row. */
+/* Gives the time of a row in a RANGE. */
 static leat_status read_time(struct over *over, leat_context *ctx, int64_t time_ms,
                              int64_t *time_us)
 {
@@ -305,23 +308,27 @@ static leat_status read_time(struct over *over, leat_context *ctx, int64_t time_
                              : LEAT_OK);
     bool is_finer = text.data != NULL && sql_time_read(text, &time, &(int){0}) && time.time_us >= 0;
     *time_us = time_ms * 1000 + (is_finer ? time.time_us % 1000 : 0);
-    int64_t newest_us = peers_newest_us(ctx);
-    if (*time_us < newest_us && !over->warned_of_disorder) {
-        int64_t now_ms = leat_partition_time(ctx), newest_ms = newest_us / 1000;
-        over->warned_of_disorder = true;
-        leat_warn_once(ctx, "range_disorder",
-                       "a late row came after a newer one of its key, so a RANGE counts it at the "
-                       "newer time; set \"order\": \"%" PRId64 "s\" on this node",
-                       ((now_ms > newest_ms ? now_ms : newest_ms) - time_ms) / 1000 + 1);
-    }
-    *time_us = *time_us < newest_us ? newest_us : *time_us;
     return LEAT_OK;
 }
 
-static leat_status hold_row(struct over *over, leat_context *ctx, leat_record row, bool needs_comma)
+/* Frames cannot move back, and at a newer time the row would count in frames that lack it. */
+static leat_status send_late(struct over *over, leat_context *ctx, const leat_record *row)
 {
-    int64_t time_us = 0;
-    TRY(read_time(over, ctx, row.timestamp_ms, &time_us));
+    if (!over->warned_of_disorder) {
+        int64_t now_ms = leat_partition_time(ctx), newest_ms = peers_newest_us(ctx) / 1000;
+        over->warned_of_disorder = true;
+        leat_warn_once(ctx, "range_disorder",
+                       "a late row came after a newer one of its key, so a RANGE leaves it out; "
+                       "set \"order\": \"%" PRId64 "s\" on this node",
+                       ((now_ms > newest_ms ? now_ms : newest_ms) - row->timestamp_ms) / 1000 + 1);
+    }
+    leat_count(ctx, "late", 1);
+    return leat_forward(ctx, LATE, row);
+}
+
+static leat_status hold_row(struct over *over, leat_context *ctx, leat_record row, int64_t time_us,
+                            bool needs_comma)
+{
     json_text_add(&over->result, ",", needs_comma);
     size_t size = over->result.size;
     TRY(add_columns(over, ctx, true, time_us, &(bool){false}));
@@ -346,11 +353,16 @@ static leat_status over_process(leat_context *ctx, void *state, const leat_recor
     const leat_json_field *unused = NULL;
     expressions_bind(over->expressions, ctx, record);
     TRY(expressions_field(over->expressions, 0, &unused)); /* It checks all of the JSON. */
+    int64_t time_us = 0;
+    TRY(over->has_range ? read_time(over, ctx, record->timestamp_ms, &time_us) : LEAT_OK);
+    if (over->has_range && time_us < peers_newest_us(ctx)) {
+        return send_late(over, ctx, record);
+    }
     TRY(apply_ttl(over, ctx, history, record->timestamp_ms));
     bool needs_comma = begin_result(over, record->value);
     TRY(add_columns(over, ctx, false, history->rows++, &needs_comma));
     if (over->has_range) {
-        return hold_row(over, ctx, *record, needs_comma);
+        return hold_row(over, ctx, *record, time_us, needs_comma);
     }
     leat_record result = *record;
     TRY(end_result(over, ctx, &result.value));
@@ -380,7 +392,14 @@ static const leat_param params[] = {
     {0},
 };
 
+static const leat_port outputs[] = {
+    {"out", "the records with their further fields"},
+    {"late", "with a RANGE, records that came after a newer one of their key, unchanged"},
+    {0},
+};
+
 LEAT_KEYED_OPERATOR(.name = "over", .version = "0.1.0",
                     .summary = "adds columns from the earlier rows of the key, such as lag(x)",
-                    .params = params, .state_size = sizeof(struct history), .process = over_process,
-                    .timer = over_timer, .init = over_init, .close = over_close, .show = over_show);
+                    .params = params, .outputs = outputs, .state_size = sizeof(struct history),
+                    .process = over_process, .timer = over_timer, .init = over_init,
+                    .close = over_close, .show = over_show);

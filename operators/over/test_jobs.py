@@ -72,8 +72,8 @@ class Jobs(harness.TestCase):
         self.assertNotIn("level=warn", log)
         self.assertEqual(self.job.call("state", "scan", "o").stdout, 'b\t{"rows":1}\n')
         log, rows = self.run_rows([("b", 3900, {"x": 16})], "--close-windows")
-        self.assertEqual(rows[5:], [(16, 24, 8)])
-        self.assertIn("a RANGE counts it at the newer time", log)
+        self.assertEqual(rows[5:], [])
+        self.assertIn("a RANGE leaves it out", log)
 
     def test_peers_in_different_partitions_give_no_warning(self):
         self.write([RANGE.format("sum(x)", "s")], {"by": "key"})
