@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * ORDER BY with LIMIT. The query is compiled without them, and then its results are ranked. A term
- * that the results do not give becomes a further column, which is dropped after the ranking.
+ * or a part of it that the results do not give becomes a further column, which is dropped after the
+ * ranking.
  */
 #include "lineage.h"
 #include "parse_windows.h"
@@ -63,6 +64,25 @@ static const char *find_repeated(struct tree *tree, const struct select *select,
     return NULL;
 }
 
+/* Whether the expression, outside its aggregates, reads a name that AS gives. */
+static bool reads_alias(struct job *job, const struct select *select, const struct node *node)
+{
+    bool reads = false;
+    if (node->type == NODE_NAME && node->token.kind == TOKEN_NAME) {
+        const char *name = tree_name(job->tree, token_first_step(node->token));
+        for (int i = 0; i < select->items.count; i++) {
+            const struct select_item *item = &select->items.items[i];
+            reads |= item->expression != NULL && item->alias != NULL &&
+                     strcasecmp(item->alias, name) == 0;
+        }
+    } else if (!infer_is_aggregate(job, node) && !parse_windows_is_bound(node)) {
+        for (int i = 0; !reads && i < node->count; i++) {
+            reads = reads_alias(job, select, node->children[i]);
+        }
+    }
+    return reads;
+}
+
 /* Returns the name of the column that gives a term, or NULL if it is computed from the results. */
 static const char *provide_term(struct job *job, const struct query *query, struct select *select,
                                 struct node *term)
@@ -76,6 +96,13 @@ static const char *provide_term(struct job *job, const struct query *query, stru
     }
     if (query->selects.count > 1 || select->distinct_at != NULL) {
         return find_repeated(job->tree, select, term); /* A further column would change the rows. */
+    }
+    /* A list and the tests of a CASE are no single values, so their operands are taken. */
+    if (term->type == NODE_MATCH || term->type == NODE_ROW || reads_alias(job, select, term)) {
+        for (int i = 0; i < term->count; i++) {
+            (void)provide_term(job, query, select, term->children[i]);
+        }
+        return NULL;
     }
     int added = select->items.count - query->selects.items[0]->items.count;
     const char *name = tree_format(job->tree, "leat_order_%d", added + 1);
@@ -181,6 +208,10 @@ void limits_compile(struct selection *selection, const struct query *query)
     for (int i = 0; i < columns.count - added; i++) {
         *list_add(job->tree, selection->results) =
             (struct result){columns.items[i].name, first->at, NULL, i};
+    }
+    for (int i = 1; i <= added; i++) {
+        columns.items[columns.count - i].node =
+            first->items.items[first->items.count - i].expression;
     }
     (query->limit.is_final ? select_terms : add_ranking)(selection, &query->limit, term_names);
 }

@@ -210,6 +210,12 @@ const struct column *scope_column(const struct scope *scope, const struct node *
         }
     }
     if (scope->ungrouped == NULL) {
+        /* The last columns may give parts of an ORDER BY (limits.c). */
+        for (int i = scope->columns.count - 1; i >= 0 && columns[i].node != NULL; i--) {
+            if (columns[i].node == node) {
+                return &columns[i];
+            }
+        }
         if (node->type != NODE_NAME || names_is_boolean(node)) {
             return NULL;
         }

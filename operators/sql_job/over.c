@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Calls with OVER. LAG and frames become columns of the operator `over`. */
+#include "base/periods.h"
 #include "narrow.h"
 #include "precision.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -130,19 +132,42 @@ static const char *print_frame(const struct scope *scope, const struct node *cal
                        node_calls(call, "stddev_samp") ? "stddev" : call->name, argument, frame);
 }
 
+/* Returns the column of the first term of ORDER BY, or NULL. */
+static const struct column *find_order(const struct scope *scope, const struct over_clause *over)
+{
+    return over->order.count == 0 ? NULL : scope_column(scope, over->order.items[0].expression);
+}
+
+/* The timestamp of a DATE is the start of its day in the source's zone. Such a day may have 25
+ * hours, so the frame reaches to the noon before its first day. */
+static const char *choose_frame(const struct scope *scope, const struct over_clause *over)
+{
+    const struct column *time = find_order(scope, over);
+    if (!over->has_interval || time == NULL || time->type->kind != TYPE_DATE) {
+        return over->frame;
+    }
+    return tree_format(scope->job->tree,
+                       "RANGE BETWEEN INTERVAL '%" PRId64 "' HOUR PRECEDING AND CURRENT ROW",
+                       over->interval_ms / PERIODS_DAY_MS * 24 + 12);
+}
+
 static const char *print_call(const struct scope *scope, const struct node *call,
                               const struct over_clause *over, const struct type **type)
 {
     int count = call->count - node_count(call, NODE_CLAUSE);
-    bool is_plain = !call->distinct && node_clause(call, CLAUSE_WHERE) == NULL;
-    if (is_plain && node_calls(call, "lag")) {
+    if (call->distinct || node_clause(call, CLAUSE_WHERE) != NULL) {
+        refuse(scope->job->tree, call->token.at, "OVER is supported only for calls without %s",
+               call->distinct ? "DISTINCT; write a HOP or CUMULATE window with GROUP BY"
+                              : "FILTER; write CASE WHEN condition THEN x END as the argument");
+    }
+    if (node_calls(call, "lag")) {
         return print_lag(scope, call, count, type);
     }
-    if (!is_plain || !node_calls(call, "count sum avg stddev stddev_samp min max") ||
-        over->frame == NULL || (call->is_star ? !node_calls(call, "count") : count != 1)) {
+    if (!node_calls(call, "count sum avg stddev stddev_samp min max") || over->frame == NULL ||
+        (call->is_star ? !node_calls(call, "count") : count != 1)) {
         over_refuse(scope->job, call);
     }
-    return print_frame(scope, call, over->frame, type);
+    return print_frame(scope, call, choose_frame(scope, over), type);
 }
 
 static void set_time(struct selection *selection, struct entry *node,
@@ -150,12 +175,16 @@ static void set_time(struct selection *selection, struct entry *node,
 {
     struct job *job = selection->job;
     const struct scope scope = selection_scope(selection);
-    const struct column *time = scope_column(&scope, over->order.items[0].expression);
+    const struct column *time = find_order(&scope, over);
     precision_sort_by(job, node, time);
     if (over->is_range && precision_has_microseconds(time)) {
         (void)entry_set_text(job->tree, entry_find(node, "params"), "time", column_sql(job, time));
     }
     selection->relation.is_held |= over->is_range;
+    /* After a window or a join of this view, the late records are those of that node. */
+    if (over->is_range && selection->relation.late_node == NULL) {
+        selection->relation.late_node = node->key;
+    }
 }
 
 static void add_over_node(struct selection *selection, struct nodes calls)
@@ -163,6 +192,8 @@ static void add_over_node(struct selection *selection, struct nodes calls)
     struct job *job = selection->job;
     struct relation *relation = &selection->relation;
     const struct scope scope = selection_scope(selection);
+    const struct over_clause first = job_parse_over(job->tree, calls.items[0]);
+    window_rows_move_time(selection, relation, find_order(&scope, &first));
     struct columns columns = columns_copy(job, relation->columns);
     narrow_to_declared(selection, relation);
     struct entry *node = selection_add_node(selection, "over", "over");

@@ -190,6 +190,7 @@ static const char *parse_frame_start(struct parser *parser, struct over_clause *
         return NULL;
     }
     over->has_interval = true;
+    over->interval_ms = ms;
     return tree_format(parser->tree, "INTERVAL '%" PRId64 "' MILLISECOND", ms);
 }
 

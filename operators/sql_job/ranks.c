@@ -70,7 +70,7 @@ int64_t ranks_find_limit(struct job *job, const struct surroundings *surrounding
     return least;
 }
 
-static int64_t read_limit(const struct ranking *ranking)
+static int64_t read_limit(const struct ranking *ranking, bool is_top_n)
 {
     const struct selection *selection = ranking->selection;
     int64_t limit = 0;
@@ -80,12 +80,12 @@ static int64_t read_limit(const struct ranking *ranking)
             limit = ranks_find_limit(ranking->job, selection->surroundings, result->name);
         }
     }
-    if (limit == 0 || limit > RANK_LIMIT) {
+    if (limit == 0 || (limit > RANK_LIMIT && !is_top_n)) {
         refuse(
             ranking->job->tree, ranking->call->token.at,
             "ROW_NUMBER needs a limit of at most %d; write SELECT * FROM (SELECT *, ROW_NUMBER() "
             "OVER (...) AS n FROM ...) WHERE n <= 10",
-            RANK_LIMIT);
+            is_top_n ? (int)JOB_TOP_LIMIT : (int)RANK_LIMIT);
     }
     selection->surroundings->rank_limit = limit;
     return limit;
@@ -143,6 +143,21 @@ static void keep_last(const struct ranking *ranking)
     }
 }
 
+static void set_windows(const struct ranking *ranking, struct entry *node)
+{
+    struct relation *relation = &ranking->selection->relation;
+    windows_set(ranking->job, relation, node, ranking->bound, ranking->key);
+    windows_close_bounds(ranking->job, relation->columns, &ranking->bound->meaning);
+}
+
+/* Among equal times the order of arrival decides, as it does without a window. */
+static void keep_one_of_window(const struct ranking *ranking, const struct order_term *term)
+{
+    struct entry *node = add_node(ranking, "ranks", "aggregate");
+    store_row(ranking, node, term->descending ? "last((record.value))" : "first((record.value))");
+    set_windows(ranking, node);
+}
+
 /* The node ranks the largest number first, and leaves out NULL. So NULL becomes an extreme
  * number. */
 static void keep_best(const struct ranking *ranking, const struct order_term *term, int64_t limit)
@@ -169,8 +184,7 @@ static void keep_best(const struct ranking *ranking, const struct order_term *te
                           tree_format(tree, "%" PRId64, limit));
     }
     if (ranking->bound != NULL) {
-        windows_set(ranking->job, relation, node, ranking->bound, ranking->key);
-        windows_close_bounds(ranking->job, relation->columns, &ranking->bound->meaning);
+        set_windows(ranking, node);
     }
     relation->disorder_ms = 0;
 }
@@ -253,12 +267,16 @@ void ranks_compile(struct selection *selection, const struct node *call)
     if (is_time(&scope, &terms[over.order.count - 1])) {
         ranking.time = scope_column(&scope, terms[over.order.count - 1].expression);
     }
-    int64_t limit = read_limit(&ranking);
+    bool is_top_n = needs_top_n(selection, over.order);
+    int64_t limit = read_limit(&ranking, is_top_n);
     read_partition(&ranking, over.partition);
     struct column rank = {
         "", .type = type_of_kind(TYPE_INTEGER), "", "1", "", .is_hidden = true, .node = call};
-    if (needs_top_n(selection, over.order)) {
+    if (is_top_n) {
         rank = keep_top(&ranking, over.order, limit);
+    } else if (limit == 1 && is_time(&scope, terms) && ranking.bound != NULL &&
+               ranking.bound->meaning.stage != STAGE_CLOSED) {
+        keep_one_of_window(&ranking, terms);
     } else if (limit > 1 || ranking.bound != NULL || !is_time(&scope, terms)) {
         keep_best(&ranking, terms, limit);
         rank.path = "value.rank";

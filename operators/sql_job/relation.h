@@ -64,7 +64,7 @@ struct column {
     bool is_hidden;          /* A star leaves it out, and only `table.name` finds it. */
     enum side side;          /* This is the input of the last join that it is from. */
     bool is_time_of_side;    /* It was the time column of that input. */
-    const struct node *node; /* It is the result of this group, aggregate or call with OVER. */
+    const struct node *node; /* It is the result of this group, call or part of ORDER BY. */
     const char *grouped_sql; /* It is the result of the group or bound with this SQL. */
     struct lineage *lineage; /* See lineage.h. */
     const struct declared_column *declaration; /* The columns of a source or operator have it. */
@@ -75,6 +75,8 @@ struct column {
 struct key_part {
     const char *name;
     const struct type *type;
+    /* If `top_n` keeps one row, this field with the rank 1 follows until the key is normalised. */
+    const char *rank_name;
 };
 
 struct columns {

@@ -79,6 +79,10 @@ void from_compile(struct selection *selection);
 
 /* window_rows.c */
 
+/** Makes `time` the time column, if it is a `window_time` that lies after the timestamps of its
+ *  records. It may be NULL. */
+void window_rows_move_time(struct selection *selection, struct relation *relation,
+                           const struct column *time);
 /** Adds the pending bounds as the last columns. `table` is NULL for a window in GROUP BY. */
 void window_rows_add_bounds(struct selection *selection, struct relation *relation,
                             const struct window_call *window, const struct table *table);

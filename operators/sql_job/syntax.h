@@ -112,7 +112,8 @@ struct over_clause {
     struct order_terms order;
     bool has_frame;
     bool is_range, has_interval; /* The frame is a RANGE, as the default is, and is bounded. */
-    const char *frame;           /* It is NULL unless the operator `over` takes this frame. */
+    int64_t interval_ms;
+    const char *frame; /* It is NULL unless the operator `over` takes this frame. */
 };
 
 struct declared_column {

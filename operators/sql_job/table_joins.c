@@ -24,6 +24,12 @@ static const struct equality **match_key(struct join *join)
             *list_add(job->tree, others) = equality;
         }
     }
+    if (found < count && join->right.rank_limit > 0) {
+        refuse(job->tree, join->table->join_at,
+               "a join with a table must name the whole key of that table, which for a ranking is "
+               "its partition and rank; make the ranking the left input, or GROUP BY the compared "
+               "columns after it");
+    }
     if (count == 0 || found < count) {
         refuse(job->tree, join->table->join_at,
                "a join with a table must name the whole key of that table; compare each column of "

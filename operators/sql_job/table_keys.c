@@ -73,11 +73,33 @@ bool table_key_is_selected(const struct relation *view)
     return has_all;
 }
 
+/* Makes a rank that is always 1 an ordinary part of the key, in a copy of the relation. */
+static void include_rank(struct job *job, struct relation *view)
+{
+    const struct relation before = *view;
+    int count = before.key.count;
+    if (count == 0 || before.has_normalised_key || before.key.items[count - 1].rank_name == NULL) {
+        return;
+    }
+    view->key = (struct relation){0}.key;
+    for (int i = 0; i < count; i++) {
+        *list_add(job->tree, view->key) = before.key.items[i];
+    }
+    *list_add(job->tree, view->key) =
+        (struct key_part){before.key.items[count - 1].rank_name, type_of_kind(TYPE_INTEGER)};
+    view->columns = columns_copy(job, before.columns);
+    for (int i = 0; i < view->columns.count; i++) {
+        struct meaning *meaning = &view->columns.items[i].meaning;
+        meaning->key_part = meaning->is_rank ? count + 1 : meaning->key_part;
+    }
+}
+
 /* Later views keep the old names, since their state has the keys of their input. */
 const char *table_key_rename(struct job *job, struct relation view, const char *at)
 {
     struct key_fields fields = {0};
     bool is_renamed = false;
+    include_rank(job, &view);
     for (int i = 0; i < view.key.count; i++) {
         const char *name = find_selected(&view, i);
         is_renamed |= name != NULL && strcmp(name, view.key.items[i].name) != 0;

@@ -45,6 +45,11 @@ VIEWS = {
     "session_days": (f"SELECT window_start, count(*) AS n FROM TUMBLE((SELECT SESSION_ROWTIME(t, INTERVAL '3' HOUR) AS t FROM s "
                      f"GROUP BY SESSION(t, INTERVAL '3' HOUR), k), t, {DAY}) GROUP BY 1",
                      [("10-27T00:00", 2), ("10-28T00:00", 1), ("11-01T00:00", 1)]),
+    "precision": ("SELECT window_end FROM TUMBLE(s, t, INTERVAL '120' MINUTE(3)) WHERE x = 2", [("10-27T02:00",)]),
+    "days_so_far": (f"SELECT x, sum(x) OVER (ORDER BY window_time) AS n FROM TUMBLE(s, t, {DAY})",
+                    [(1, 1), (2, 6), (3, 6), (4, 10)]),
+    "sessions_so_far": (f"SELECT sum(sum(x)) OVER (ORDER BY window_time) AS n FROM SESSION(s, t, {DAY}) GROUP BY window_time",
+                        [(6,), (10,)]),
     "after_ranks": (f"SELECT sum(x) AS n FROM ({BEST.format(LOCAL).replace('x FROM', 'x, window_time FROM')}) "
                     f"GROUP BY TUMBLE(window_time, INTERVAL '1' MONTH, {BERLIN})", [(3,), (4,)]),
 }
@@ -115,6 +120,12 @@ class Windows(harness.TestCase):
         self.write(a=query.replace("x DESC", "t"), z=query.replace("x DESC", "t DESC"))
         rows = "k,x,t\n" + "".join(f"a,{x},2024-05-01T09:00:00.12345{us}\n" for x, us in enumerate((2, 1, 4, 3)))
         self.assertEqual(self.tried(rows), {"a": [(1,)], "z": [(2,)]})
+
+    def test_arrival_decides_among_equal_times_in_a_window(self):
+        query = BEST.format(f"HOP(s, t, {DAY}, INTERVAL '2' DAY)")
+        self.write(a=query.replace("x DESC", "t"), z=query.replace("x DESC", "t DESC"))
+        rows = "k,x,t\n" + "".join(f"a,{x},2024-05-01T09:00:00\n" for x in (2, 1, 4, 3))
+        self.assertEqual(self.tried(rows), {"a": [(2,), (2,)], "z": [(3,), (3,)]})
 
 
 if __name__ == "__main__":

@@ -69,6 +69,7 @@ static int set_key(struct selection *selection, const struct top_n *top, struct 
     /* A node that stores these rows then repartitions them first, so its state can be split. */
     relation->has_normalised_key = false;
     if (top->limit == 1 && top->key.count > 0) {
+        relation->key.items[top->key.count - 1].rank_name = name;
         return 0;
     }
     *list_add(tree, relation->key) = (struct key_part){name, type_of_kind(TYPE_INTEGER)};
@@ -128,6 +129,7 @@ struct column top_n_add_node(struct selection *selection, const struct top_n *to
         set_windows(job, relation, node, top->window_end);
     } else {
         rank.meaning.key_part = set_key(selection, top, entry_find(node, "params"));
+        rank.meaning.is_rank = rank.meaning.key_part == 0;
         relation_set_updater(job, relation,
                              relation->is_table
                                  ? (struct updating_node){node, 0, {relation->updater}}

@@ -10,11 +10,14 @@
 
 enum { BOUND_COUNT = 3 };
 
-/* Makes a time column of a `window_time` that lies after the timestamps of its records. */
-static void move_to_window_time(struct selection *selection, struct relation *relation,
-                                const struct column *time)
+void window_rows_move_time(struct selection *selection, struct relation *relation,
+                           const struct column *time)
 {
     struct job *job = selection->job;
+    if (time == NULL || time->meaning.is_time ||
+        !(time->meaning.is_session_time || time->meaning.bound == BOUND_TIME)) {
+        return;
+    }
     (void)relation_select(
         job, relation, selection_name_helper(selection, "moved"),
         tree_format(job->tree, "record.value, %s AS timestamp", column_sql(job, time)), "",
@@ -40,10 +43,7 @@ static const struct column *find_time(struct selection *selection, struct relati
                "table is made of");
     }
     const struct column *column = scope_column(&scope, window->time);
-    if (column != NULL && !column->meaning.is_time &&
-        (column->meaning.is_session_time || column->meaning.bound == BOUND_TIME)) {
-        move_to_window_time(selection, relation, column);
-    }
+    window_rows_move_time(selection, relation, column);
     if (column == NULL || !column->meaning.is_time) {
         refuse(job->tree, text.data,
                "\"%.*s\" is not a time column; declare it with WATERMARK FOR, and select it "

@@ -104,6 +104,16 @@ static bool is_at_interval(const struct parser *parser)
 
 static struct node *parse_operand(struct parser *parser);
 
+/* Flink needs a precision for a count of three digits, as in DAY(3). It has no effect here. */
+static void skip_precision(struct parser *parser)
+{
+    if (token_is(parser->token, "(") && parser_peek(parser, 1).kind == TOKEN_NUMBER) {
+        parser_expect(parser, "(");
+        (void)parser_advance(parser);
+        parser_expect(parser, ")");
+    }
+}
+
 static struct node *parse_interval(struct parser *parser)
 {
     struct node *call = begin_call(parser, "#interval");
@@ -111,6 +121,7 @@ static struct node *parse_interval(struct parser *parser)
     if (is_unit(parser->token)) {
         const char *unit = tree_name(parser->tree, token_first_step(parser_advance(parser)));
         tree_add(parser->tree, call, parser_text(parser, unit));
+        skip_precision(parser);
         if (token_is(parser->token, "to") && is_unit(parser_peek(parser, 1)) &&
             call->children[0]->token.kind == TOKEN_STRING &&
             strpbrk(tree_name(parser->tree, token_first_step(call->children[0]->token)), ":- ") !=
