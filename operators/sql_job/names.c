@@ -16,8 +16,8 @@ static const struct column *find_column(struct job *job, struct columns columns,
                                         const char *name, const char *at)
 {
     const struct column *found = NULL;
-    for (const struct column *column = columns.items; column < columns.items + columns.count;
-         column++) {
+    for (size_t i = 0; i < columns.count; i++) {
+        const struct column *column = &columns.items[i];
         bool in_table = table == NULL
                             ? !column->is_hidden
                             : column->table != NULL && strcasecmp(column->table, table) == 0;
@@ -150,8 +150,8 @@ struct reference names_require(struct job *job, struct columns columns, const st
     const char *fix = name->token.kind == TOKEN_NAME && *name->token.at == '"'
                           ? "a text has single quotes"
                           : "declare it in its source, or select it in its view";
-    for (const struct column *column = columns.items; column < columns.items + columns.count;
-         column++) {
+    for (size_t index = 0; index < columns.count; index++) {
+        const struct column *column = &columns.items[index];
         size_t distance = leat_similar_distance(last, column->name);
         if (distance < least) {
             bool has_table = name->token.kind == TOKEN_PATH && column->table != NULL;

@@ -28,7 +28,7 @@ static void close_outlet(void *self)
 {
     struct outlet *outlet = self;
     content_finish(&outlet->content);
-    layout_finish(&outlet->layout);
+    layout_close(&outlet->layout);
     bucket_finish(&outlet->bucket);
     free(outlet);
 }
@@ -89,7 +89,7 @@ static leat_status open_outlet(leat_context *ctx, void **self)
         leat_warn_of_lost_topic(ctx, "the field \"topic\" of each line");
     }
     status = status == LEAT_OK ? choose_destination(outlet, ctx, self == NULL) : status;
-    status = status == LEAT_OK ? layout_init(&outlet->layout, ctx) : status;
+    status = status == LEAT_OK ? layout_open(&outlet->layout, ctx) : status;
     if (status == LEAT_OK && self != NULL && outlet->folder != NULL) {
         status = folder_create(outlet->folder, ctx);
     } else if (status == LEAT_OK && self != NULL && leat_outlet_is_probing(ctx)) {

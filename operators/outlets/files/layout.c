@@ -159,7 +159,7 @@ static leat_status check_path(const struct layout *layout, leat_context *ctx)
                                      fault);
 }
 
-leat_status layout_init(struct layout *layout, leat_context *ctx)
+leat_status layout_open(struct layout *layout, leat_context *ctx)
 {
     const char *text = leat_param_string(ctx, "path");
     if (layout->schema->count > 0) {
@@ -174,7 +174,7 @@ leat_status layout_init(struct layout *layout, leat_context *ctx)
     return status == LEAT_OK && *text != 0 ? check_path(layout, ctx) : status;
 }
 
-void layout_finish(struct layout *layout)
+void layout_close(struct layout *layout)
 {
     row_reader_destroy(layout->reader);
     template_free(layout->path);

@@ -6,7 +6,7 @@
 #include "http_base/template.h"
 #include "outlets/files/parquet/row.h"
 
-/** The plugin sets the first four fields, and leaves the rest zero for layout_init. */
+/** The plugin sets the first four fields, and leaves the rest zero for layout_open. */
 struct layout {
     const struct schema *schema; /* It has no columns for JSON Lines. */
     bool values; /* The lines are values, so each must be JSON, and tombstones are skipped. */
@@ -26,9 +26,9 @@ struct file {
     size_t count;
 };
 
-/** Reads the parameter `path`. Call layout_finish in any case. */
-leat_status layout_init(struct layout *layout, leat_context *ctx);
-void layout_finish(struct layout *layout);
+/** Reads the parameter `path`. Call layout_close in any case. */
+leat_status layout_open(struct layout *layout, leat_context *ctx);
+void layout_close(struct layout *layout);
 
 /** Rejects each failed record, and gives the files of the others, in byte order of their names and
  * in scratch memory. */

@@ -13,7 +13,8 @@ Test(merge, a_record_waits_until_the_table_is_proven_idle_after_it_was_written)
     struct program program = {.graph = &graph};
     struct task task = {.program = &program, .sub = &sub};
     struct assigned_task assigned = {.task = &task, .input_count = 2};
-    struct input inputs[] = {{.assigned = &assigned}, {.assigned = &assigned, .index = 1}};
+    struct input inputs[] = {{.assigned = &assigned, .read_end = INT64_MAX},
+                             {.assigned = &assigned, .read_end = INT64_MAX, .index = 1}};
     struct input *stream = &inputs[0];
     struct input *table = &inputs[1];
     assigned.inputs = inputs;
