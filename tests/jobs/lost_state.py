@@ -68,6 +68,16 @@ class Lost(InternalTopics):
         self.assert_stops("empty")
 
 
+class Exports(InternalTopics):
+    def test_one_lost_state_of_two_is_not_exported_as_empty(self):
+        self.begin(operators={"again": TOTALS}, sinks={name: {"topic": self.topic(name), "from": node}
+                                                       for name, node in (("out", "totals"), ("more", "again"))})
+        self.lose_topics()
+        self.make_topics()
+        for words in ((), ("--live",)):
+            self.assertIn('the state of "totals_by" is lost', self.job.call("export", "tuesday", *words, code=1).stderr)
+
+
 class Imports(InternalTopics):
     def test_topics_that_the_broker_would_refuse_are_found_first(self):
         self.begin()

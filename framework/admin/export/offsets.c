@@ -3,6 +3,7 @@
 
 #include "broker/log_check.h"
 #include "engine/change/shape.h"
+#include "engine/recovery/lost_state.h"
 #include "policy/start.h"
 
 #include <stdlib.h>
@@ -151,6 +152,32 @@ static enum status check_begun(const struct export *export, struct error *error)
     return refused == NULL ? STATUS_OK : refuse_new_job(export, refused, error);
 }
 
+/* An export of a lost state would pass for a backup, and its import would hide the loss. */
+static enum status check_lost_state(const struct export *export, struct error *error)
+{
+    const struct manifest *manifest = &export->manifest;
+    const struct graph *graph = export->admin.program->graph;
+    AUTO_FREE struct topic_facts *topics = memory_allocate(graph->topic_count * sizeof *topics);
+    AUTO_FREE struct broker_group_offset *offsets = NULL;
+    size_t count = 0;
+    for (size_t i = 0; i < manifest->input_count && manifest->inputs[i].sink == NULL; i++) {
+        const struct exported_input *input = &manifest->inputs[i];
+        offsets =
+            memory_resize(offsets, (count + (size_t)input->partition_count) * sizeof *offsets);
+        for (int32_t p = 0; p < input->partition_count; p++) {
+            if (input->offsets[p].offset != BROKER_NO_OFFSET) {
+                offsets[count++] = (struct broker_group_offset){
+                    input->topic, p, input->offsets[p].offset, input->offsets[p].metadata};
+            }
+        }
+    }
+    const struct lost_state_search search = {graph, export->admin.broker, topics, offsets, count};
+    for (uint32_t s = 0; s < graph->sub_topology_count; s++) {
+        TRY_PATIENTLY(&export->admin, lost_state_check(&search, &graph->sub_topologies[s], error));
+    }
+    return STATUS_OK;
+}
+
 static enum status add_input(struct export *export, const struct graph_topic *topic,
                              const char *sink, struct error *error)
 {
@@ -184,6 +211,7 @@ enum status export_offsets_read(struct export *export, struct error *error)
             TRY(add_input(export, &graph->topics[t], graph->nodes[outlet->node].name, error));
         }
     }
+    TRY(check_lost_state(export, error));
     return check_begun(export, error);
 }
 
