@@ -13,18 +13,21 @@ enum {
     RECENT_MS =
         3000, /* After a longer time without an answer, a new end may be long out of date. */
     COUNT_WAIT_MS = 50,
+    OFFSET_WAIT_MS = 2000,
     SLEEP_MS = 10
 };
 
 struct pause_watch {
+    const struct graph *graph;
     struct broker *broker;
     struct clock *clock;
     char *topic;
     void *counter;     /* See broker_counter_ops. It is created when it is first needed. */
     bool awaits_count; /* The counter has an open question. */
     bool exists;
-    int64_t end; /* It is 0 for a missing topic, and -1 before the first answer. */
+    int64_t end; /* It is the pause offset without the topic, and -1 before the first answer. */
     int64_t answered_ms, next_ms;
+    int64_t denied_until_ms;      /* The topic counts as missing until then. */
     _Atomic int64_t committed_ms; /* The workers write this, and read the next. */
     _Atomic int64_t until_ms;
 };
@@ -32,6 +35,29 @@ struct pause_watch {
 char *pause_topic_name(const struct config *config)
 {
     return memory_format("%s" PAUSE_TOPIC_SUFFIX, config->application);
+}
+
+const char *pause_offset_topic(const struct graph *graph)
+{
+    for (uint32_t t = 0;
+         t < graph->topic_count && graph->config->broker.kind == CONFIG_BROKER_KAFKA; t++) {
+        if (graph->topics[t].role == TOPIC_CHANGELOG || graph->topics[t].role == TOPIC_OUTLET) {
+            return graph->topics[t].name;
+        }
+    }
+    return NULL;
+}
+
+enum status pause_offset_read(const struct graph *graph, struct broker *broker, int64_t *offset,
+                              struct error *error)
+{
+    struct broker_offset found = {pause_offset_topic(graph), 0, BROKER_NO_OFFSET, ""};
+    if (found.topic != NULL) {
+        TRY(broker_committed_unstable(broker, graph->config->application, &found, 1, OFFSET_WAIT_MS,
+                                      error));
+    }
+    *offset = larger(found.offset, 0);
+    return STATUS_OK;
 }
 
 /* ---- The watch ---- */
@@ -42,6 +68,7 @@ struct pause_watch *pause_watch_create(const struct graph *graph, struct broker 
     for (uint32_t t = 0; t < graph->topic_count; t++) {
         if (graph_holds_state(&graph->topics[t]) || graph->topics[t].role == TOPIC_OUTLET) {
             struct pause_watch *watch = memory_allocate(sizeof *watch);
+            watch->graph = graph;
             watch->broker = broker;
             watch->clock = clock;
             watch->topic = pause_topic_name(graph->config);
@@ -83,15 +110,23 @@ static enum status find_topic(struct pause_watch *watch, struct error *error)
     return status == STATUS_OK && count == 0 ? STATUS_NOT_FOUND : status;
 }
 
-static enum status ask_end(struct pause_watch *watch, int64_t *end, struct error *error)
+static enum status ask_end(struct pause_watch *watch, int64_t now_ms, int64_t *end,
+                           struct error *error)
 {
-    enum status status = watch->exists ? STATUS_OK : find_topic(watch, error);
+    enum status status = watch->exists                     ? STATUS_OK
+                         : now_ms < watch->denied_until_ms ? STATUS_NOT_FOUND
+                                                           : find_topic(watch, error);
     if (status == STATUS_OK) {
         status = broker_stable_ends(watch->broker, &(struct broker_partition){watch->topic, 0}, 1,
                                     end, error);
     }
     watch->exists = status == STATUS_OK;
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    if (status != STATUS_OK && status != STATUS_NOT_FOUND && error->code == ERROR_DENIED) {
+        watch->denied_until_ms = now_ms + DENIED_MS;
+        status = STATUS_NOT_FOUND;
+    }
+    return status == STATUS_NOT_FOUND ? pause_offset_read(watch->graph, watch->broker, end, error)
+                                      : status;
 }
 
 void pause_watch_step(struct pause_watch *watch)
@@ -107,9 +142,9 @@ void pause_watch_step(struct pause_watch *watch)
     }
     int64_t end = 0;
     struct error error;
-    if (ask_end(watch, &end, &error) != STATUS_OK) {
+    if (ask_end(watch, now_ms, &end, &error) != STATUS_OK) {
         log_debug("runtime", "topic %s cannot be watched: %s", watch->topic, error.text);
-        watch->next_ms = now_ms + (error.code == ERROR_DENIED ? DENIED_MS : ASK_MS);
+        watch->next_ms = now_ms + ASK_MS;
         return;
     }
     if (end % 2 == 0) {

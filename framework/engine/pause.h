@@ -4,6 +4,9 @@
  * appends records to the *pause topic*, of which only the end offset counts. Each new odd end asks
  * for a pause of PAUSE_LEASE_MS, and an even end lets the workers go on. So no clocks are compared,
  * and an export that dies frees the workers. No result depends on whether a worker obeys.
+ *
+ * Where Kafka does not let the export create that topic, the *pause offset* takes the place of its
+ * end. The job's group has it for partition 0 of an internal topic that no task has as an input.
  */
 #ifndef LEAT_ENGINE_PAUSE_H
 #define LEAT_ENGINE_PAUSE_H
@@ -14,6 +17,11 @@ enum { PAUSE_LEASE_MS = 5000 };
 
 /** Returns the name of the pause topic. The caller frees it. */
 char *pause_topic_name(const struct config *config);
+/** Returns the topic of the pause offset, or NULL if the job cannot have one. */
+const char *pause_offset_topic(const struct graph *graph);
+/** Reads the pause offset, which is 0 at first. */
+enum status pause_offset_read(const struct graph *graph, struct broker *broker, int64_t *offset,
+                              struct error *error);
 
 /** Returns the watch of one process, or NULL if the job has no internal topic. */
 struct pause_watch *pause_watch_create(const struct graph *graph, struct broker *broker,

@@ -7,12 +7,13 @@ add_executable(broker_tool broker_tool.c)
 target_link_libraries(broker_tool PRIVATE leat_flags leat_broker)
 set_target_properties(broker_tool PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests")
 leat_add_script_test(engine_reset_losses LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/reset_losses.py")
-leat_add_script_test(engine_backups LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/backups.py" UnreadRecords UnwrittenResults)
+leat_add_script_test(engine_backups LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/backups.py"
+    UnreadRecords UnwrittenResults UnfinishedBatch)
 leat_add_script_test(engine_backups_running LABEL engine prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/backups.py" RunningJob)
 leat_add_script_test(engine_moving_state LABEL engine
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/moving_state.py" GoingBack Moving DatabaseSinks Refusals)
 leat_add_script_test(engine_mirrors LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/mirrors.py")
-leat_add_script_test(engine_lost_state LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/lost_state.py" Lost Imports)
+leat_add_script_test(engine_lost_state LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/lost_state.py" Lost Exports Imports)
 leat_add_script_test(engine_older_processes LABEL engine prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/lost_state.py" OlderProcesses)
 leat_add_script_test(engine_moving_state_running LABEL engine prove
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/moving_state.py" RunningInstances)

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """`export` of a job that has unread records, or runs. LEAT_TEST_KAFKA=HOST:PORT runs the tests on that Kafka."""
 import contextlib
+import gzip
 import json
 import re
 import shutil
@@ -109,11 +110,26 @@ class UnwrittenResults(Case):
         self.restore_twice_and_compare("--rewind", "--sources", "end", broker=ELSEWHERE)
 
 
-class RunningJob(Case):
-    def setUp(self):
-        super().setUp()
-        self.write()
-        self.job.create_topics("--set", "retention.ms=-1", partitions=2)
+class UnfinishedBatch(Case):
+    def test_it_is_written_after_a_move_with_a_warning(self):
+        self.write(sinks={"lake": {"use": "files", "from": "totals", "params": {"folder": "lake", "path": "rows"}}})
+        self.job.create_topics(partitions=2)
+        self.send(1)
+        (self.job.folder / "lake").mkdir()
+        self.job.write_file("lake/rows", "This file is in the way.")
+        self.job.run(code=1)
+        self.job.call("export", "monday")
+        (self.job.folder / "lake" / "rows").unlink()
+        self.job.create_topics(*ELSEWHERE, partitions=2)
+        self.assertIn("had not finished a batch", self.restore("--rewind", "--sources", "end", *ELSEWHERE))
+        self.job.run(*ELSEWHERE)
+        rows = [row for file in self.job.folder.glob("lake/rows/*")
+                for row in harness.objects(gzip.decompress(file.read_bytes()).decode())]
+        self.assertEqual(rows, [{"n": 1}] * len(KEYS))
+
+
+class BusyJob(Case):
+    def start(self):
         self.log = self.job.folder / "run.log"
         with self.log.open("w") as stderr:
             self.process = self.job.start("run", "--set", "workers=2", stderr=stderr)
@@ -123,7 +139,6 @@ class RunningJob(Case):
         self.feeder.start()
         self.addCleanup(self.feeder.join)
         self.addCleanup(self.stop.set)
-        self.job.call("consume", self.topic("out"), "--count", 1000)
 
     def feed(self):
         while not self.stop.wait(0.01):
@@ -138,6 +153,15 @@ class RunningJob(Case):
         self.assertEqual(self.process.wait(harness.HANG_SECONDS), 0)
         self.job.run("--set", "workers=2")
         self.assert_results(*range(1, self.count + 1))
+
+
+class RunningJob(BusyJob):
+    def setUp(self):
+        super().setUp()
+        self.write()
+        self.job.create_topics("--set", "retention.ms=-1", partitions=2)
+        self.start()
+        self.job.call("consume", self.topic("out"), "--count", 1000)
 
     def test_the_job_and_a_copy_of_its_live_export_count_each_record_once(self):
         self.job.call("export", "monday", "--live")

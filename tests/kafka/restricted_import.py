@@ -13,6 +13,7 @@ import harness
 
 sys.path[:0] = [str(harness.ROOT / "tests" / name) for name in ("crash", "jobs")]
 from application import Kafka
+from backups import BusyJob
 from changed_logs import ask, text
 from lost_state import InternalTopics
 from moving_state import KEYS, TOTALS
@@ -44,7 +45,7 @@ class Restricted(InternalTopics):
         self.assertEqual(found, sorted([("new", 5)] * 3 + [(key, n) for key in KEYS for n in (1, 11, 11, 11)]))
 
 
-class WithoutRights(Restricted):
+class WithoutRights(Restricted, BusyJob):
     @classmethod
     def setUpClass(cls):
         cls.kafka = Kafka(secure=True)
@@ -66,6 +67,25 @@ class WithoutRights(Restricted):
     def test_without_create(self):
         self.allow("--without", "Create")
         self.go_back_in_place("it could not be created again")
+
+    def test_a_live_export_without_create(self):
+        self.allow("--without", "Create", "--source", self.topic("out"))
+        self.write()
+        self.start()
+        self.job.call("consume", self.topic("out"), "--count", 1000)
+
+        def export_with_pause():
+            shutil.rmtree(self.job.folder / "monday", ignore_errors=True)
+            self.job.call("export", "monday", "--live")
+            return "paused for an export" in self.log.read_text()
+        harness.wait_until(export_with_pause, self.log.read_text)
+        self.finish()
+        self.restore("--rewind")
+        self.send(0)
+        self.job.run()
+        totals = {record["key"]: json.loads(record["value"])["n"] for record in self.job.consume(self.topic("out"))}
+        self.assertEqual(totals, dict.fromkeys(KEYS, self.count))
+        self.verify()
 
     def test_without_delete(self):
         self.allow("--without", "Delete")

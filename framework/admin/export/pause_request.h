@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Asks the workers of a job to pause, through the topic that they watch (engine/pause.h). */
+/* Asks the workers of a job to pause, through a number that they watch (engine/pause.h). */
 #ifndef LEAT_ADMIN_EXPORT_PAUSE_REQUEST_H
 #define LEAT_ADMIN_EXPORT_PAUSE_REQUEST_H
 
@@ -10,7 +10,8 @@ struct pause_request {
     const struct admin *admin;
     char *topic;
     struct producer *producer;
-    uint32_t number; /* This is the producer's number of the topic. */
+    uint32_t number;  /* This is the producer's number of the topic. */
+    bool uses_offset; /* The topic cannot be created. */
     bool is_sent;
 };
 

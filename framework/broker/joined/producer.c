@@ -66,6 +66,9 @@ static enum status joined_send_offsets(struct producer *base, struct consumer *c
                                        const struct broker_offset *offsets, size_t count,
                                        struct error *error)
 {
+    if (consumer == NULL) {
+        return producer_send_offsets(of(base)->home, NULL, offsets, count, error);
+    }
     AUTO_FREE struct broker_offset *stored = joined_consumer_offsets(consumer, offsets, count);
     return producer_send_offsets(of(base)->home, joined_consumer_home(consumer), stored, count,
                                  error);

@@ -108,13 +108,12 @@ enum status kafka_begin(struct producer *base, struct error *error)
     return STATUS_OK;
 }
 
-enum status kafka_send_offsets(struct producer *base, struct consumer *consumer,
-                               const struct broker_offset *offsets, size_t count,
-                               struct error *error)
+static enum status send_offsets(struct kafka_producer *producer,
+                                struct kafka_group_metadata *metadata,
+                                const struct broker_offset *offsets, size_t count,
+                                struct error *error)
 {
-    struct kafka_producer *producer = of(base);
     ensure(producer->ready && count > 0 && offsets != NULL);
-    struct kafka_group_metadata *metadata = kafka_consumer_metadata(consumer);
     if (metadata == NULL) {
         return error_set(error, STATUS_ABORT, ERROR_NOT_OWNER,
                          "the assignment of this transaction was lost");
@@ -134,6 +133,24 @@ enum status kafka_send_offsets(struct producer *base, struct consumer *consumer,
                                   (int64_t)timeout_ms + KAFKA_LATE_MS, &answer);
     TRY(check_not_given_up(producer, error));
     return kafka_error_take(error, answer, "offsets");
+}
+
+/* Without a consumer, the offsets go to the group APPLICATION of the id APPLICATION/NAME. Unlike
+   OffsetCommit, TxnOffsetCommit takes them from an outsider while the group has members. */
+enum status kafka_send_offsets(struct producer *base, struct consumer *consumer,
+                               const struct broker_offset *offsets, size_t count,
+                               struct error *error)
+{
+    struct kafka_producer *producer = of(base);
+    if (consumer != NULL) {
+        return send_offsets(producer, kafka_consumer_metadata(consumer), offsets, count, error);
+    }
+    AUTO_FREE char *group = memory_format("%.*s", (int)strcspn(producer->id, "/"), producer->id);
+    struct kafka_group_metadata *outsider =
+        kafka_group_metadata_create(rd_kafka_consumer_group_metadata_new(group));
+    enum status status = send_offsets(producer, outsider, offsets, count, error);
+    kafka_group_metadata_release(outsider);
+    return status;
 }
 
 /* A refusal costs 20 ms, so the gap grows by 2 ms with each, and shrinks by its 1024th without: at
