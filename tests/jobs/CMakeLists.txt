@@ -9,6 +9,7 @@ set_target_properties(broker_tool PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_B
 leat_add_script_test(engine_reset_losses LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/reset_losses.py")
 leat_add_script_test(engine_backups LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/backups.py"
     UnreadRecords UnwrittenResults UnfinishedBatch)
+leat_add_script_test(engine_long_busy_end LABEL engine prove TIMEOUT 400 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/long_busy_end.py")
 leat_add_script_test(engine_backups_running LABEL engine prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/backups.py" RunningJob)
 leat_add_script_test(engine_moving_state LABEL engine
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/moving_state.py" GoingBack Moving DatabaseSinks Refusals)

@@ -230,6 +230,17 @@ static bool has_only_deletions(const struct fetch *fetch, size_t at, struct row_
            fetch->asked_us - pause->proven_us < IDLE_US;
 }
 
+/* A task with several inputs may have taken all records past the noted end, so that only its entry
+   tells them from transaction markers (T14). */
+static bool has_taken_past_end(const struct fetch *fetch, uint32_t topic, int32_t partition)
+{
+    const struct worker_options *options = fetch->all->options;
+    const char *metadata = fetch->offsets[fetch_place(fetch, topic, partition)].metadata;
+    return options->until_end && !options->close_windows &&
+           metadata_find(metadata, METADATA_AWAITED, PAST_END_HASH, INT64_MIN) >=
+               fetch_log_end(fetch, topic, partition);
+}
+
 /* Whether the partition is idle by the answers of the broker (T3). A timed repartition needs no
    wait if holds tell what may still come. The clock upstream may never leave it alone for 2 s. */
 static bool is_silent(struct fetch *fetch, uint32_t topic, int32_t partition)
@@ -258,7 +269,7 @@ static bool is_silent(struct fetch *fetch, uint32_t topic, int32_t partition)
     }
     int64_t end = all->options->close_windows ? fetch_log_end(fetch, topic, partition)
                                               : fetch->partitions[at].end;
-    return committed >= larger(end, 0) &&
+    return committed >= larger(end, 0) && !has_taken_past_end(fetch, topic, partition) &&
            (all->options->until_end || is_foreseen ||
             fetch->asked_us - silence->since_us >= larger(idle_us, IDLE_US));
 }
@@ -644,8 +655,9 @@ bool fetch_is_held(const struct fetch *fetch)
          options->until_end && !options->close_windows && t < fetch->graph->topic_count; t++) {
         for (int32_t p = 0; fetch->topics[t].asked && p < fetch_partitions(fetch, t); p++) {
             size_t at = fetch_place(fetch, t, p);
-            held |= fetch->partitions[at].end >
-                    larger(fetch->offsets[at].offset, fetch_log_end(fetch, t, p));
+            held |= has_taken_past_end(fetch, t, p) ||
+                    fetch->partitions[at].end >
+                        larger(fetch->offsets[at].offset, fetch_log_end(fetch, t, p));
         }
     }
     return held;
@@ -777,7 +789,7 @@ static bool is_source_above(const struct graph *graph, uint32_t topic, uint32_t 
 
 bool fetch_has_backlog_above(const struct fetch *fetch, uint32_t node)
 {
-    bool backlog = false;
+    bool backlog = fetch_is_held(fetch); /* The next run reads those records. */
     for (uint32_t t = 0; t < fetch->graph->topic_count; t++) {
         for (int32_t p = 0; is_above(fetch->graph, t, node) && p < fetch_partitions(fetch, t);
              p++) {

@@ -116,6 +116,8 @@ bool fetch_has_backlog_above(const struct fetch *fetch, uint32_t node);
 size_t fetch_earliest_source(const struct fetch *fetch, uint32_t node);
 /** Partitions may be added to a source while it is read. */
 void fetch_count_partitions(const struct fetch *fetch);
+/** With this hash, METADATA_AWAITED has the last offset that was taken past the noted end. */
+enum { PAST_END_HASH = 1 };
 /** Whether a source has records past its noted end, and so holds event time in a run with
  *  --until-end (T14). The second tells whether any fetch has found one. */
 bool fetch_is_held(const struct fetch *fetch);

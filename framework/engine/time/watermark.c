@@ -100,6 +100,7 @@ struct input_watch {
     int64_t idle_end_us; /* of another input: its `end_us` if that was long before the question */
     int64_t checked_us;  /* of another input: when the broker was last asked for its end */
     int64_t log_end;     /* of another input: its answer, open transactions included */
+    int64_t taken_end;   /* of a source: the offset after its last record, for T14; 0: unknown */
     bool was_ahead;      /* of a source: a record was far ahead of the clock */
     struct pending pending[PENDING_LIMIT];
     size_t pending_count;
@@ -185,6 +186,9 @@ static bool is_idle(const struct input *input)
     }
     if (input->next >= input->read_end && input->buffered > 0) {
         return options->close_windows && merge_is_stopped(input);
+    }
+    if (watch->taken_end > input->read_end && !options->close_windows) {
+        return false;
     }
     if (input->end < 0 || (input->next < input->end && !merge_has_only_deletions(input))) {
         return false;
@@ -321,6 +325,7 @@ bool watermark_take_record(const struct input *input, leat_record *record)
         warn_ahead(input, record);
     }
     if (assigned->input_count > 1) {
+        watch->taken_end = record->offset + 1;
         if (assigned->task->sub->looped && !watch->repartition) {
             mark_busy_downstream(input, time.counts);
         }
@@ -736,6 +741,10 @@ enum status watermark_publish(const struct input *input, int64_t sequence,
     if (awaited_ms > 0) {
         ensure(metadata_add(metadata, METADATA_AWAITED, 0, awaited_ms - 1));
     }
+    if (watch_of(input)->taken_end > input->read_end) {
+        ensure(metadata_add(metadata, METADATA_AWAITED, PAST_END_HASH,
+                            watch_of(input)->taken_end - 1));
+    }
     if (has_more_results(input->assigned)) {
         ensure(metadata_add(metadata, METADATA_UNFINISHED, 0, 1));
     }
@@ -783,6 +792,8 @@ void watermark_restore(struct assigned_task *assigned, const struct broker_offse
         watch->record_time = input->metadata.record_time;
         watch->idle = false;
         watch->log_end = 0;
+        watch->taken_end =
+            metadata_find(offsets[i].metadata, METADATA_AWAITED, PAST_END_HASH, -1) + 1;
         watch->pending_count = 0;
         groupings_read_removed(&watch->removed, graph, offsets[i].metadata);
         for (uint32_t c = 0; c < task->sub->clock_count; c++) {
