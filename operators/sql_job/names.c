@@ -16,7 +16,7 @@ static const struct column *find_column(struct job *job, struct columns columns,
                                         const char *name, const char *at)
 {
     const struct column *found = NULL;
-    for (size_t i = 0; i < columns.count; i++) {
+    for (int i = 0; i < columns.count; i++) {
         const struct column *column = &columns.items[i];
         bool in_table = table == NULL
                             ? !column->is_hidden
@@ -150,7 +150,7 @@ struct reference names_require(struct job *job, struct columns columns, const st
     const char *fix = name->token.kind == TOKEN_NAME && *name->token.at == '"'
                           ? "a text has single quotes"
                           : "declare it in its source, or select it in its view";
-    for (size_t index = 0; index < columns.count; index++) {
+    for (int index = 0; index < columns.count; index++) {
         const struct column *column = &columns.items[index];
         size_t distance = leat_similar_distance(last, column->name);
         if (distance < least) {
