@@ -71,6 +71,15 @@ static struct dependency *add(struct job *job, const char *label, uint32_t hash,
     return add_to(job, &job->dependents.items[job->dependents.count - 1], label, hash, subject);
 }
 
+static void add_limit(struct job *job, const char *label, enum leat_sql_comparison comparison,
+                      int64_t value, const char *subject)
+{
+    struct leat_sql_dependency *shown = &add(job, label, 0, subject)->shown;
+    shown->comparison = comparison;
+    shown->value = value;
+    shown->chooses_rows = true;
+}
+
 /* `input` is "rows", "left rows" or "right rows". */
 static struct leat_sql_dependency *add_rows(struct job *job, const char *input,
                                             struct row_lineage rows)
@@ -123,9 +132,16 @@ static const char *describe(const struct selection *selection, const struct node
     return tree_format(tree, "the value of %s", sql_quote(node->text).text);
 }
 
+/* A node whose windows have all closed is empty, so no signature refuses other windows. But those
+ * might still be open, and need its records. The hash is 0 without a window. */
+static void add_window(struct job *job, uint32_t hash)
+{
+    add(job, "window", hash, "its window")->shown.chooses_rows = true;
+}
+
 /* ---- GROUP BY and DISTINCT ---- */
 
-static uint32_t add_window(const struct selection *selection, const struct scope *scope)
+static uint32_t add_time(const struct selection *selection, const struct scope *scope)
 {
     const struct window_call *window = selection->window;
     uint32_t time = read_expression(scope, window->time);
@@ -143,7 +159,8 @@ void dependencies_of_groups(struct selection *selection, const struct relation *
     const struct scope scope = {job, selection->ungrouped};
     struct dependent *dependent = begin_node(job, find_step(selection, "groups"));
     (void)add_rows(job, "rows", input->rows);
-    uint32_t groups = selection->window == NULL ? 0 : add_window(selection, &scope);
+    uint32_t groups = selection->window == NULL ? 0 : add_time(selection, &scope);
+    add_window(job, groups);
     for (int i = 0; i < relation->columns.count; i++) {
         struct column *column = &relation->columns.items[i];
         if (column->node == NULL) { /* It is a bound of the window. */
@@ -210,6 +227,20 @@ static uint32_t read_over(const struct scope *scope, const struct node *call,
     return hash;
 }
 
+/* Hashes the bounds of a window among the terms of a PARTITION BY. */
+static uint32_t hash_window(const struct selection *selection, struct nodes terms)
+{
+    uint32_t sum = 0;
+    for (int i = 0; i < terms.count; i++) {
+        const struct column *column =
+            terms.items[i]->type == NODE_NAME
+                ? names_find(selection->job, selection->relation.columns, terms.items[i]).column
+                : NULL;
+        sum += column != NULL && column->meaning.window != NULL ? column->lineage->hash : 0;
+    }
+    return sum;
+}
+
 static void add_call(struct selection *selection, struct dependent *dependent,
                      struct column *column)
 {
@@ -226,6 +257,9 @@ static void add_call(struct selection *selection, struct dependent *dependent,
     set_lineage(job, column, lineage_mix(hash, selection->relation.rows.hash));
     if (call->children[0]->type != NODE_CLAUSE) {
         column->lineage->zoned = zones_follow(&scope, call->children[0]);
+    }
+    if (node_calls(call, "row_number")) {
+        add_window(job, hash_window(selection, over.partition));
     }
     dependent->expires &= over.has_interval || node_calls(call, "row_number");
     if (over.partition.count > 0 && !over.has_interval &&
@@ -244,6 +278,21 @@ static bool holds_rows(const struct selection *selection, const struct entry *no
         holds = is_over_call(column) && job_parse_over(selection->job->tree, column->node).is_range;
     }
     return holds;
+}
+
+/* The rows that have left all frames are gone, and a longer frame would need them. */
+static void add_longest_frame(const struct selection *selection)
+{
+    int64_t longest_ms = 0;
+    for (int i = 0; i < selection->relation.columns.count; i++) {
+        const struct column *column = &selection->relation.columns.items[i];
+        if (is_over_call(column) && !node_calls(column->node, "row_number")) {
+            const struct over_clause over = job_parse_over(selection->job->tree, column->node);
+            int64_t length_ms = over.has_interval ? over.interval_ms : JOIN_FOREVER_MS;
+            longest_ms = length_ms > longest_ms ? length_ms : longest_ms;
+        }
+    }
+    add_limit(selection->job, "frame", LEAT_SQL_AT_MOST, longest_ms, "its longest frame");
 }
 
 static bool is_known(const struct job *job, const struct entry *node)
@@ -271,6 +320,9 @@ void dependencies_of_over(struct selection *selection)
         /* For `over`, add_call takes this back unless each frame has an interval. */
         dependent->expires |= step == OVER || has_parameter(node, "window_end");
         (void)add_rows(job, "rows", relation->rows);
+        if (step == OVER) {
+            add_longest_frame(selection);
+        }
         for (int i = 0; i < relation->columns.count; i++) {
             struct column *column = &relation->columns.items[i];
             if (is_over_call(column) && node_calls(column->node, "row_number") == (step != OVER)) {
@@ -346,15 +398,6 @@ static uint32_t add_key(const struct join *join, bool is_stored)
         add(job, "key", sum, text_string(&subject))->shown.chooses_rows = true;
     }
     return sum;
-}
-
-static void add_limit(struct job *job, const char *label, enum leat_sql_comparison comparison,
-                      int64_t value, const char *subject)
-{
-    struct leat_sql_dependency *shown = &add(job, label, 0, subject)->shown;
-    shown->comparison = comparison;
-    shown->value = value;
-    shown->chooses_rows = true;
 }
 
 /* The stored records still answer narrower bounds and a stricter WHERE. But an outer join has set

@@ -165,6 +165,26 @@ class Stale(harness.TestCase):
         self.edit(("JOIN", "LEFT JOIN"))
         self.assertRegex(self.told()["v_join_sums"], "^stale the kind of the join")
 
+    def test_an_empty_node_lacks_the_records_of_a_longer_window_or_frame(self):
+        self.start("fees")
+        second = "INTERVAL '1' SECOND"
+        windows = f"TUMBLE(scans, t, {second}) WHERE pages > 0"
+        queries = {"g": f"SELECT count(*) AS n FROM {windows} GROUP BY window_end",
+                   "r": "SELECT cents FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY window_end ORDER BY cents) AS n "
+                        f"FROM {windows}) WHERE n = 1",
+                   "o": f"SELECT count(*) OVER (ORDER BY t RANGE {second} PRECEDING) AS n FROM scans WHERE pages > 0"}
+        self.text += "".join(f"CREATE VIEW {name} AS {sql}; CREATE SINK of_{name} FROM {name};" for name, sql in queries.items())
+        self.edit()
+        self.job.create_topics("of_g", "of_r", "of_o")
+        self.put("scans", SCAN, SCAN | {"pages": 0, "t": "2024-05-01T09:30:00"})
+        self.job.run()
+        self.assertNotIn("stale", str(self.told()))
+        endless = (windows, "scans WHERE pages > 0"), (" GROUP BY window_end", ""), ("window_end", "member")
+        for replacements in [(second, "INTERVAL '1' HOUR")], [*endless, (second, "UNBOUNDED")]:
+            self.edit(*replacements)
+            self.assertEqual({node: text.split(" has changed")[0] for node, text in self.told().items()},
+                             {"g_groups": "stale its window", "r_ranks": "stale its window", "o_over": "stale its longest frame"})
+
     def test_a_view_that_returns_has_missed_records(self):
         self.start("sums")
         self.edit(("VIEW sums", "VIEW other"), ("FROM sums", "FROM other"))
