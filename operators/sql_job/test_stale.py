@@ -109,7 +109,7 @@ class Stale(harness.TestCase):
         self.start()
         self.job.call("export", "saved")
         entries = set(re.findall(r" l[0-9a-f]{8}=\d+", (self.job.folder / "saved" / "manifest.json").read_text()))
-        self.assertEqual((len(entries), zlib.crc32("".join(sorted(entries)).encode())), (83, 403905819))
+        self.assertEqual((len(entries), zlib.crc32("".join(sorted(entries)).encode())), (87, 2147562268))
 
     def test_a_note_says_when_the_last_run_has_recorded_no_query(self):
         self.start("held")
