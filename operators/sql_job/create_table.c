@@ -13,7 +13,7 @@ struct translation {
     struct tree *tree;
     struct text columns, fields; /* The second has the names of the value's columns, in quotes. */
     struct text options, remarks;
-    bool is_database;
+    bool is_database, skips_errors;
 };
 
 static bool is_one_of(const char *text, const char *words)
@@ -124,6 +124,8 @@ static void read_option(struct translation *to, struct token key, const char *va
                is_one_of(value, "true")) {
         add_option(to, "format.type", "'connect_json'");
         add_option(to, "key_format", "'connect_json'");
+    } else if (strstr(name, ".ignore-parse-errors") != NULL && is_one_of(value, "true")) {
+        to->skips_errors = true;
     } else if (is_one_of(name, "connector")) {
         to->is_database = is_one_of(value, "jdbc");
     } else if (is_one_of(name, "scan.startup.mode") && is_one_of(value, "latest-offset")) {
@@ -172,6 +174,11 @@ static const char *translate(const struct parser *parser, const char *name)
         return tree_format(tree,
                            "CREATE VIEW v AS the query of its INSERT, and CREATE SINK %s FROM v%s",
                            name, with);
+    }
+    if (to.skips_errors) {
+        text_format(
+            tree, &to.remarks,
+            "; for ignore-parse-errors, SET on_error = 'skip' skips each failed record of the job");
     }
     bool fits =
         to.columns.size > 0 && to.columns.size + to.options.size + to.remarks.size < SHOWN_SIZE;

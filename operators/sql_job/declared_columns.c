@@ -132,6 +132,12 @@ static bool is_clock(const struct job *job, const struct node *node)
            token_is(node->token, "current_timestamp localtimestamp");
 }
 
+static bool declares_metadata(struct token name)
+{
+    const struct token type = job_next_token(name);
+    return token_is(type, "int integer bigint") && token_is(job_next_token(type), "metadata not");
+}
+
 /* Returns whether the file selects a star, or has the column's name elsewhere than after AS OF. */
 static bool may_be_read(struct tree *tree, const struct declared_column *declared)
 {
@@ -140,7 +146,7 @@ static bool may_be_read(struct tree *tree, const struct declared_column *declare
         const struct token next = job_next_token(token);
         bool is_name = (next.kind == TOKEN_NAME || next.kind == TOKEN_PATH) &&
                        next.at != declared->at && !token_is(token, "of") &&
-                       !token_is(job_next_token(next), "(");
+                       !token_is(job_next_token(next), "( by") && !declares_metadata(next);
         if ((is_name && !token_last_step(next).is_index &&
              strcasecmp(tree_name(tree, token_last_step(next)), declared->name) == 0) ||
             (token_is(next, "*") && token_is(token, "select distinct all , ."))) {
@@ -251,6 +257,14 @@ static void declare_time(struct job *job, const struct job_statement *statement,
     column->meaning.is_time = true;
 }
 
+/* Such a column is left out, since a job that reads its position is not repeatable. The output
+ * `late` of a view may show all columns. */
+static bool is_unread_position(struct tree *tree, const struct declared_column *declared)
+{
+    return declared->metadata != NULL && is_one_of(declared->metadata, "partition offset") &&
+           !may_be_read(tree, declared) && !may_be_read(tree, &(struct declared_column){"late"});
+}
+
 struct relation declared_columns_compile(struct job *job, const struct job_statement *statement)
 {
     struct relation relation = {statement->name, .is_table = statement->key.count > 0,
@@ -272,6 +286,11 @@ struct relation declared_columns_compile(struct job *job, const struct job_state
             }
         } else if (is_clock(job, declared->expression)) {
             declare_clock(job, statement, column);
+        }
+        bool has_others = relation.columns.count > 1 || i + 1 < statement->columns.count;
+        if (statement->kind == STATEMENT_SOURCE && has_others &&
+            is_unread_position(job->tree, declared)) {
+            relation.columns.count--;
         }
     }
     for (int i = 0; i < relation.columns.count; i++) {

@@ -310,6 +310,10 @@ static void parse_create(struct parser *parser, struct job_statement *statement)
                "topic, a view has a query, and a sink writes a view");
     }
     (void)parser_advance(parser);
+    if (token_is(parser_peek(parser, 1), "not") && parser_take(parser, "if")) {
+        parser_expect(parser, "NOT");
+        parser_expect(parser, "EXISTS");
+    }
     statement->name_at = parser->token.at;
     statement->name = job_parse_name(parser);
     if (statement->kind == STATEMENT_VIEW) {

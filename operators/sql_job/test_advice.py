@@ -105,6 +105,12 @@ class Advice(unittest.TestCase):
         self.assertIn("topic = 'shop.s'", source)
         self.expect(source + view, values, [[True]])
 
+    def test_ignored_parse_errors_get_their_setting(self):
+        view, values = "; CREATE VIEW v AS SELECT n FROM s;", [{"n": "x"}, {"n": 1}]
+        table = "CREATE TABLE s (n INT) WITH ('format' = 'json', 'json.ignore-parse-errors' = 'true')"
+        setting = self.advice(r"ignore-parse-errors, (SET \S+ = \S+)", table + view, values, 2)
+        self.assertEqual(self.tried(f"{setting}; CREATE SOURCE s (n INT){view}", values), [[1]])
+
     def test_flinks_format_gets_its_counterpart(self):
         sql = "CREATE SOURCE s (n INT PRIMARY KEY) WITH ({}); CREATE VIEW v AS SELECT n FROM s;"
         values = [{"op": "c", "after": {"n": 1}}]

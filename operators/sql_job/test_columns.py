@@ -45,6 +45,19 @@ class Columns(Case):
         self.assertEqual({record["key"]: record["value"] for record in self.job.consume("keyed")},
                          {"28": '{"n":1,"id":9}', None: '{"n":2}'})
 
+    def test_only_a_position_that_is_read_fails_a_strict_check(self):
+        sources = "".join(f"CREATE SOURCE {name} (`offset` BIGINT METADATA, n INT, `partition` INT METADATA);" for name in "su")
+        for columns, code in ("n", 0), ("n, `offset`", 2), ("n, ARRAY[s.`partition`] AS p", 2), ("*", 2):
+            self.job.write_file("job.sql", f"""{sources} CREATE VIEW v AS SELECT {columns} FROM s;
+                                               CREATE SINK out FROM v PARTITION BY n; CREATE SINK copy FROM u;""")
+            self.assertEqual("reads partition or offset" in self.job.check("--strict", code=code), code != 0)
+
+    def test_if_not_exists_has_no_effect(self):
+        source = "CREATE SOURCE IF NOT EXISTS s (n INT);"
+        sql = source + "CREATE VIEW IF NOT EXISTS v AS SELECT n FROM s; SELECT * FROM v"
+        self.assertEqual(self.tried(sql, [{"n": 1}]), [[1]])
+        self.tried(source + sql, [], code=2)
+
     def test_a_computed_time_closes_windows_whatever_the_brokers_time(self):
         self.create("""CREATE SOURCE s (t AS TO_TIMESTAMP(FROM_UNIXTIME(e)), e BIGINT, WATERMARK FOR t AS t); SET workers = 2;
                        SET on_error = 'skip'; CREATE VIEW v AS
