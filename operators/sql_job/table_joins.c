@@ -113,12 +113,13 @@ static void look_up(struct join *join, const struct equality *const *parts)
     }
     /* The plan lets records wait for a table that is sorted upstream, also while its source is
      * idle. `wait` would end once another source has moved the stream on. */
-    if (right_ms > 0 && !(has_history && join->right.updater != NULL)) {
+    bool is_sorted = has_history && join->right.updater != NULL;
+    if (right_ms > 0 && !is_sorted) {
         entry_set_duration(job->tree, params, "wait", right_ms);
     }
     join->result.disorder_ms = left_ms;
     join->result.delay_ms = larger(join->left.delay_ms, join->right.delay_ms) + right_ms;
-    join->result.is_held = join->left.is_held || right_ms > 0;
+    join->result.is_held = join->left.is_held || join->right.is_held || right_ms > 0 || is_sorted;
 }
 
 /* ---- Two tables ---- */

@@ -263,6 +263,17 @@ class Queries(harness.TestCase):
                                          "rates": [("7", {"id": 7, "rate": n, "t": at(n)}) for n in (0, 10, 20)]}, {})
         self.assertEqual(rows, [(0,)])
 
+    def test_a_record_that_waits_for_a_computed_table_finds_its_version_in_the_next_lookup(self):
+        rows = self.run_in_rounds("""
+            CREATE SOURCE s (id INT, t TIMESTAMP, WATERMARK FOR t AS t - INTERVAL '1' MINUTE);
+            CREATE SOURCE rates (id INT, rate INT, t TIMESTAMP, PRIMARY KEY (id), WATERMARK FOR t AS t - INTERVAL '1' SECOND);
+            CREATE VIEW counts AS SELECT id, count(*) AS n FROM s GROUP BY id;
+            CREATE VIEW v AS SELECT n, rate FROM s JOIN counts FOR SYSTEM_TIME AS OF s.t AS c ON s.id = c.id
+                JOIN rates FOR SYSTEM_TIME AS OF s.t AS r ON s.id = r.id;
+            CREATE SINK out FROM v;""", {"s": [(None, {"id": 7, "t": at(1)})],
+                                         "rates": [("7", {"id": 7, "rate": n, "t": at(n)}) for n in (0, 10, 20)]}, {})
+        self.assertEqual(rows, [(1, 0)])
+
     def test_a_sink_gets_its_key_and_the_late_records_of_a_view(self):
         self.job.write_file("job.sql", SOURCES.partition(";")[0] + f""";
             CREATE VIEW halves AS SELECT * FROM {HALVES};
