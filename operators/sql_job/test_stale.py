@@ -170,16 +170,18 @@ class Stale(harness.TestCase):
         second = "INTERVAL '1' SECOND"
         windows = f"TUMBLE(scans, t, {second}) WHERE pages > 0"
         queries = {"g": f"SELECT count(*) AS n FROM {windows} GROUP BY window_end",
-                   "r": "SELECT cents FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY window_end ORDER BY cents) AS n "
+                   "r": "SELECT cents FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY member, window_end ORDER BY cents) AS n "
                         f"FROM {windows}) WHERE n = 1",
                    "o": f"SELECT count(*) OVER (ORDER BY t RANGE {second} PRECEDING) AS n FROM scans WHERE pages > 0"}
         self.text += "".join(f"CREATE VIEW {name} AS {sql}; CREATE SINK of_{name} FROM {name};" for name, sql in queries.items())
         self.edit()
         self.job.create_topics("of_g", "of_r", "of_o")
-        self.put("scans", SCAN, SCAN | {"pages": 0, "t": "2024-05-01T09:30:00"})
-        self.job.run()
+        # The first run stores a row, and the second removes it.
+        for scan in SCAN, SCAN | {"pages": 0, "t": "2024-05-01T09:30:00"}:
+            self.put("scans", scan)
+            self.job.run()
         self.assertNotIn("stale", str(self.told()))
-        endless = (windows, "scans WHERE pages > 0"), (" GROUP BY window_end", ""), ("window_end", "member")
+        endless = (windows, "scans WHERE pages > 0"), (" GROUP BY window_end", ""), (", window_end", "")
         for replacements in [(second, "INTERVAL '1' HOUR")], [*endless, (second, "UNBOUNDED")]:
             self.edit(*replacements)
             self.assertEqual({node: text.split(" has changed")[0] for node, text in self.told().items()},
