@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * aggregate: results per key. See README.md. Here is the running count or sum in decimal text;
- * columns and windows are in windows.c, and tables in tables.c.
- * Per record one get, one put, one forward; the text is made and read by hand, it is the hot path.
+ * aggregate: results per key. See README.md. This file has the running count or sum, which is
+ * stored as decimal text. Columns and windows are in windows.c, and tables in tables.c. Each record
+ * reads and writes that text, so the slow conversions of the C library are avoided.
  */
 #include "aggregate/windows/pane_closing.h"
 #include "aggregate/windows/sliding.h"
@@ -26,7 +26,8 @@ struct aggregate {
     bool sum;
     bool regrouped;         /* The node has `by`. */
     struct numbers numbers; /* of the running sum */
-    leat_store *state;      /* NULL = by windows */
+    /* The store of a running count or sum, or NULL if the node has columns. */
+    leat_store *state;
     struct windows windows;
     struct expiry expiry;
     struct steps steps;
@@ -76,7 +77,8 @@ static leat_status running_open(leat_context *ctx, struct aggregate *aggregate)
     return leat_store_open(ctx, "state", &aggregate->state);
 }
 
-/* The signature refuses this change, but an older release has left none. */
+/* Warns if a running count or sum has become a node with columns, or the reverse. The state's
+   signature refuses that change, but the first releases stored no signature. */
 static leat_status warn_of_other_form(leat_context *ctx, bool running)
 {
     leat_store *other = NULL;
@@ -209,7 +211,8 @@ static leat_status running_process(struct aggregate *aggregate, leat_context *ct
     if (aggregate->sum && record->value.data == NULL) {
         return totals_refuse_null(ctx);
     }
-    leat_bytes before, more = aggregate->sum ? record->value : (leat_bytes){0}; /* null adds 1 */
+    /* A null value adds 1. */
+    leat_bytes before, more = aggregate->sum ? record->value : (leat_bytes){0};
     leat_status status = leat_get(aggregate->state, stored_key_of(record->key), &before);
     if (status == LEAT_NOT_FOUND) {
         before = (leat_bytes){0};
@@ -283,7 +286,7 @@ static leat_status aggregate_timer(void *self, leat_context *ctx, const leat_tim
         return ttl_timer(&aggregate->expiry, &aggregate->windows, ctx, timer);
     }
     if (aggregate->state != NULL) {
-        return LEAT_OK; /* one that is left from windows which the node had before */
+        return LEAT_OK; /* The timer is left from windows that the node had before. */
     }
     return aggregate->windows.kind == WINDOW_SLIDING
                ? sliding_timer(&aggregate->windows, ctx, timer)

@@ -17,8 +17,8 @@ enum argument_use { USE_OPERAND, USE_COPY, USE_ALL_DIGITS };
 struct argument {
     enum argument_kind kind;
     char label[256];
-    size_t name, expression; /* Their places in `expressions`. */
-    bool known;              /* It has been read of this record. */
+    size_t name, expression; /* These are indexes into `expressions`. */
+    bool known;              /* The argument has been read from the current record. */
     enum argument_use use;
     bool computed; /* The record lacks the field, so the expression gave the value. */
     bool had_member, had_result, warned_of_mix, warned_of_failure;
@@ -81,9 +81,9 @@ static bool looks_computed(const char *text)
     return may_be_sql && expressions_is_sql(text);
 }
 
-/* What SQLite refuses is a field, since names need no quotes. But what looks computed is taken as
- * an expression all the same, so that its mistake is reported. If a release accepted it, a warning
- * has to do. */
+/* A text that does not compile is a field, since names need no quotes. But one that looks like a
+   call or a computation stays an expression, so that its error is reported. In a column that a
+   release accepted, that error is only a warning. */
 enum argument_kind arguments_kind_of(leat_context *ctx, const char *text, bool released)
 {
     if (syntax_is_name(text) && !reads_column(text)) {
@@ -181,7 +181,7 @@ size_t arguments_add_optional(struct arguments *arguments, const char *text, con
 
 leat_status arguments_compile(struct arguments *arguments, leat_context *ctx)
 {
-    /* Behind `by` the value has been scanned, and `expressions` shares that scan. */
+    /* With `by`, the value has been scanned already, and `expressions` shares that scan. */
     bool shares = leat_param_count(ctx, "by") > 0;
     if (arguments->count == 0 || (arguments->field_count == arguments->count && !shares)) {
         return LEAT_OK;
@@ -284,7 +284,8 @@ static leat_status evaluate(struct arguments *arguments, leat_context *ctx, size
     leat_json_field *field = &arguments->fields[index];
     leat_bytes result = {0};
     leat_status status = expressions_get(arguments->expressions, argument->expression, &result);
-    bool accepted = arguments->object || arguments->value.data == NULL; /* by a release */
+    /* Releases accepted only these values. */
+    bool accepted = arguments->object || arguments->value.data == NULL;
     if (status == LEAT_ERR_RECORD && argument->kind == ARGUMENT_AMBIGUOUS && accepted &&
         ((result.data == NULL && unchanged_note(arguments->record).data == NULL) ||
          ignores_value(arguments, index))) {
@@ -327,7 +328,8 @@ static leat_status bind_expressions(struct arguments *arguments, leat_context *c
     arguments->value = value;
     arguments->object = value.data != NULL && leat_json_root(value).kind == LEAT_JSON_OBJECT;
     if (arguments->field_count > 0 && !arguments->object && !(value.data == NULL && nullable)) {
-        return leat_json_object(ctx, value, NULL, 0); /* It fails, and says what the value is. */
+        /* This call fails with a message that describes the value. */
+        return leat_json_object(ctx, value, NULL, 0);
     }
     for (size_t i = 0; i < arguments->count; i++) {
         arguments->list[i].known = false;

@@ -10,16 +10,17 @@
 
 enum argument_kind {
     ARGUMENT_FIELD,
-    ARGUMENT_EXPRESSION, /* A member of exactly that name is read in its place. */
-    ARGUMENT_AMBIGUOUS,  /* As an expression, but a release took it as that member alone. So it is
-                            absent, with a warning, where it cannot be computed. */
-    ARGUMENT_CONDITION   /* It is absent unless it holds. */
+    ARGUMENT_EXPRESSION, /* A field of exactly that name is read in its place. */
+    /* An expression that a release took as the name of a field, as in `sum(a + b)`. Where it cannot
+       be computed, it is absent with a warning, and the record does not fail. */
+    ARGUMENT_AMBIGUOUS,
+    ARGUMENT_CONDITION /* It is absent unless the condition is true. */
 };
 
 struct arguments;
 
-/** Whether the text in the brackets of a column is a field or an expression. `released` says that
- *  a release accepted the column, so no text is a mistake. */
+/** Returns whether the text in the brackets of a column is a field or an expression. `released`
+ *  says that a release accepted the column, so no text may be refused. */
 enum argument_kind arguments_kind_of(leat_context *ctx, const char *text, bool released);
 
 /** Has room for `most` arguments. NULL if memory is short. */
@@ -35,7 +36,7 @@ size_t arguments_add_copied(struct arguments *arguments, enum argument_kind kind
                             const char *column);
 /** The same for a field that gives no warning if no record has it. */
 size_t arguments_add_optional(struct arguments *arguments, const char *text, const char *column);
-/** After the last arguments_add. LEAT_ERR_FATAL: an expression has a mistake. */
+/** After the last arguments_add. LEAT_ERR_FATAL: an expression has an error. */
 leat_status arguments_compile(struct arguments *arguments, leat_context *ctx);
 /** Whether an argument reads `topic`, `partition` or `offset` of the record, which a repartition
  *  changes. Takes NULL. */

@@ -36,7 +36,8 @@ leat_status arrivals_open(struct arrivals *arrivals, leat_context *ctx, const le
     uint64_t written = 0;
     arrivals->items =
         (leat_bytes){(const char *)record->value.data + skipped, record->value.size - skipped};
-    (void)stored_take(&arrivals->items, &written, HASH_SIZE); /* The kind vouches for the head. */
+    /* The size of the head was checked when the kind was read. */
+    (void)stored_take(&arrivals->items, &written, HASH_SIZE);
     arrivals->width =
         written == hash ? columns->count : columns_of_hash(columns, (uint32_t)written);
     if (written != hash && arrivals->width == 0) {

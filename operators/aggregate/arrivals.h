@@ -13,13 +13,14 @@
 struct arrivals {
     const leat_record *record;
     enum partials_kind kind;
-    leat_bytes items; /* from the totals of the next one on */
-    size_t width;     /* the number of columns in an item */
-    int64_t time;     /* the timestamp of the next one */
-    bool more;        /* There is a next one. */
+    leat_bytes items; /* The unread bytes, which begin with the totals of the next item. */
+    size_t width;     /* The number of columns in an item. */
+    int64_t time;     /* The timestamp of the next item. */
+    bool more;        /* There is a next item. */
 };
 
-/** What an update of the next one is made of. Its value is not that of the record. */
+/** Returns the key, headers and timestamp for the result of the next item. Do not read the value,
+ *  which may hold partials. */
 static inline leat_record arrivals_next(const struct arrivals *arrivals)
 {
     leat_record next = *arrivals->record;
@@ -35,7 +36,7 @@ leat_bytes arrivals_write(leat_context *ctx, enum partials_kind kind, uint32_t h
  *  that of the first few columns. */
 leat_status arrivals_open(struct arrivals *arrivals, leat_context *ctx, const leat_record *record,
                           bool regrouped, uint32_t hash, const struct columns *columns);
-/** As totals_read, for the next one. */
+/** Works as totals_read, for the next item. */
 leat_status arrivals_take(struct arrivals *arrivals, leat_context *ctx,
                           const struct columns *columns, struct total *totals);
 

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Column: one item of the parameter `columns`, such as "sum(amount) AS total", and its function. */
+/*
+ * Column: one item of the parameter `columns`, such as "sum(amount) AS total", and its function. A
+ * *bare field* is a column without a function, such as "city".
+ */
 #ifndef LEAT_AGGREGATE_COLUMN_H
 #define LEAT_AGGREGATE_COLUMN_H
 
@@ -12,7 +15,7 @@ enum { PART_NUMBER = 1, PART_COUNT = 2, PART_TIME = 4, PART_TEXT = 8 };
 
 /** The traits of a function. */
 enum {
-    TAKES_ANY_NAME = 1 << 0, /* As in 0.1.0, all that stands in the brackets may name one member. */
+    TAKES_ANY_NAME = 1 << 0, /* As in 0.1.0, the whole text in the brackets may name one field. */
     TAKES_STAR = 1 << 1,     /* With `*` or no argument it counts records. */
     TAKES_ONE = 1 << 2,      /* With the argument 1 it counts records. */
     ADDS_UP = 1 << 3,        /* A record that comes twice counts twice. */
@@ -24,7 +27,7 @@ enum {
     DISTINCT = 1 << 9,       /* Equal values count once. */
     UPPER = 1 << 10,         /* Of two values it keeps the larger or later one. */
     IN_ENTRIES = 1 << 11,    /* It always needs counted values (entries.h), not only to retract. */
-    AT_CLOSE = 1 << 12,      /* It reads all values, which is too dear for each record. */
+    AT_CLOSE = 1 << 12,      /* It reads all values, which is too slow to do for each record. */
     RANKS = 1 << 13,         /* It gives one result for each item (ranks.h). */
     TIES = 1 << 14,          /* Equal numbers share a rank. */
     REMEMBERS = 1 << 15,     /* A value counts once, but still after an update of its row. */
@@ -98,10 +101,10 @@ struct column {
     char *text; /* It owns the name and the texts of the arguments. */
     const struct function *function;
     unsigned parts;
-    uint32_t number; /* This stands for it in the keys of `entries`. */
+    uint32_t number; /* Identifies the column in the keys of `entries`. */
     enum column_source source;
     char *call;         /* This is the text without AS, by which a formula finds the column. */
-    const char *name;   /* A hidden column has that of its formula. */
+    const char *name;   /* A hidden column has the name of its formula. */
     const char *member; /* This is its name in the JSON of a result. */
     size_t member_size;
     struct arguments *arguments; /* All columns share them. */
@@ -112,20 +115,22 @@ struct column {
     size_t limit;                 /* the most items of its total */
     struct column_term terms[COLUMN_TERM_LIMIT];
     size_t term_count;
-    char *separator; /* This is that of string_agg with JSON's escapes, or NULL. */
+    char *separator; /* The separator of string_agg, with JSON's escapes, or NULL. */
     struct numbers numbers;
     struct list_cache *list_cache; /* It may be NULL. */
-    bool released; /* A release accepted it, and read its argument as the name of a member. */
-    bool hidden;   /* It is a call in a formula (formulas.h), and results do not show it. */
+    /* A release accepted the column, and read its argument as the name of a field. */
+    bool released;
+    bool hidden; /* It is a call in a formula (formulas.h), and results do not show it. */
     bool is_fallback, has_fallback;
     bool of_row;               /* Its argument is a row, as in count(DISTINCT (a, b)). */
     bool keeps_null;           /* An argument that is absent or null counts, as null. */
     bool had_number, had_text; /* These are the kinds that min or max has read in this task. */
-    bool had_code;             /* It has also read a number with a leading zero. */
-    bool in_entries;           /* It has counted values. */
-    bool is_field;             /* It is a field alone. */
-    bool names_group;          /* It is a field alone that all records of a group agree in. */
-    bool found_conflict;       /* It has had to choose between two values. */
+    /* min or max has read a number with a leading zero, such as "01067". */
+    bool had_code;
+    bool in_entries;     /* The column has counted values (entries.h). */
+    bool is_field;       /* The column is a bare field. */
+    bool names_group;    /* It is a bare field that is equal in all records of a group. */
+    bool found_conflict; /* It has had to choose between two values. */
     bool warned_of_cut;
 };
 

@@ -19,7 +19,7 @@
 
 enum { ARGUMENTS_OF_COLUMN = 4 + COLUMN_TERM_LIMIT /* x, y, the time, the filter and the terms */ };
 
-enum { FALLBACK_NUMBER = 1 << 30 /* This is added to the number of its column. */ };
+enum { FALLBACK_NUMBER = 1 << 30 /* A fallback has the number of its column plus this. */ };
 
 /* ---- One column. `text` is the column as the user wrote it, for messages. ---- */
 
@@ -28,7 +28,7 @@ static leat_status refuse(leat_context *ctx, const char *text, const char *why)
     return leat_fail(ctx, LEAT_ERR_FATAL, "columns: \"%.500s\" %s", text, why);
 }
 
-/* A call that is a column once it has a name only lacks that name, or the AS before it. */
+/* If the text would be a valid column with "AS name", only that name or the AS is missing. */
 static leat_status refuse_syntax(leat_context *ctx, const char *text)
 {
     const char *close = strrchr(text, ')'), *end = close != NULL ? close + 1 : strchr(text, 0);
@@ -60,7 +60,7 @@ static char *spare_room(const struct column *column, const char *written)
     return column->call + part_size(written);
 }
 
-/* Names a field alone by the last part of its path, which is copied to `room`. */
+/* Names a bare field by the last part of its path, which is copied to `room`. */
 static leat_status name_field(leat_context *ctx, const char *text, char *room,
                               struct column *column)
 {
@@ -70,7 +70,7 @@ static leat_status name_field(leat_context *ctx, const char *text, char *room,
                : refuse(ctx, text, "does not end in a name; add AS and a name");
 }
 
-/* The name is that of the last column or formula, so it is not compared with that. */
+/* The name belongs to the last column or formula, which is therefore skipped. */
 static leat_status check_name(leat_context *ctx, const struct columns *columns, const char *name)
 {
     if (strcmp(name, "window_start") == 0 || strcmp(name, "window_end") == 0) {
@@ -299,7 +299,7 @@ static unsigned parts_of(const struct columns *columns, const struct column *col
     if (column->in_entries) {
         return parts | PART_COUNT | PART_TEXT;
     }
-    /* In a sliding window a field alone is that of the record at hand. */
+    /* In a sliding window, a bare field is read from the current record. */
     return column->function == &functions_field_of_row && !columns->table ? 0 : parts;
 }
 
@@ -479,8 +479,8 @@ static leat_status add_columns(leat_context *ctx, struct columns *columns, size_
     return status == LEAT_OK && columns->ranking != NULL ? check_ranking(ctx, columns) : status;
 }
 
-/* Each call of a formula, and each column with a fallback, has a bracket. A table adds a
- * column, and so does a lack of `columns`. */
+/* Returns an upper bound of the columns, hidden ones included. Each call in a formula and each
+   fallback needs a "(" in the text. `table` adds one column, and so does a lack of `columns`. */
 static size_t most_columns(leat_context *ctx, size_t count)
 {
     size_t most = count + 2;

@@ -14,7 +14,7 @@ struct formula {
     const char *text;
     char *name;
     size_t place;
-    size_t needed; /* Its calls are among so many of the first columns. */
+    size_t needed; /* The formula reads only the first `needed` columns. */
 };
 
 struct formulas {

@@ -33,7 +33,7 @@ const char *formulas_add(struct formulas *formulas, const char *text, size_t pla
 /** Whether a formula has this name, but for the one that `name` belongs to. Takes NULL. */
 bool formulas_have_name(const struct formulas *formulas, const char *name);
 /** After the last formulas_add, with a column for each of their calls. The columns must outlive the
- *  formulas. LEAT_ERR_FATAL: a formula has a mistake. */
+ *  formulas. LEAT_ERR_FATAL: a formula has an error. */
 leat_status formulas_compile(struct formulas *formulas, leat_context *ctx,
                              const struct column *columns, size_t count);
 

@@ -82,7 +82,8 @@ leat_status group_result(const struct group *group, leat_record *result)
         }
     }
     bool counts_values = (columns->traits & IN_ENTRIES) != 0;
-    if (counts_values || group->known < columns->count) { /* What is made here is not stored. */
+    /* The result is computed in a copy, since these changes must not be stored. */
+    if (counts_values || group->known < columns->count) {
         totals = memcpy(totals_none(ctx, columns), totals, columns->count * sizeof *totals);
         totals_set_known(columns, totals, group->known);
     }

@@ -11,7 +11,8 @@
 
 #include "aggregate/windows/windows.h"
 
-enum { GROUP_TIME = -1 /* T of a group in both stores, which no window has */ };
+/* The time in a group's keys, in `windows` and `entries`. No window has this time. */
+enum { GROUP_TIME = -1 };
 
 struct group {
     const struct windows *windows;
@@ -20,8 +21,8 @@ struct group {
     bool first;     /* The store did not have it. */
     struct total *totals;
     int64_t *carries; /* One for each column. */
-    /* The columns that all its rows have. The totals of appended ones count the newer rows, and are
-     * shown when the others have left. */
+    /* The number of columns that all rows of the group have. A column that was appended later
+       counts only the newer rows, and is shown once the older rows have left. */
     size_t known;
     /* A sliding window numbers its records, and has those from `oldest` to before `next`. */
     int64_t oldest, next, last_time;

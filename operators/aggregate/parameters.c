@@ -108,7 +108,8 @@ static leat_status check_durations(leat_context *ctx, enum window_kind kind)
 {
     const char *window = leat_param_string(ctx, "window");
     for (const struct duration *duration = durations; duration->name != NULL; duration++) {
-        int64_t ms = leat_param_int(ctx, duration->name); /* Months are negative. */
+        /* A number of months is given as a negative value. */
+        int64_t ms = leat_param_int(ctx, duration->name);
         if (ms == 0 && (duration->needed & 1U << kind) != 0) {
             return leat_fail(ctx, LEAT_ERR_FATAL, "window \"%s\" needs `%s`, more than 0ms", window,
                              duration->name);
@@ -126,7 +127,7 @@ static leat_status check_durations(leat_context *ctx, enum window_kind kind)
     return LEAT_OK;
 }
 
-/* Each of the next two returns NULL, or the mistake. */
+/* Each of the next two functions returns NULL, or the error. */
 
 static const char *mistake_of_mode(leat_context *ctx, enum window_kind kind)
 {

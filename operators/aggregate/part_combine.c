@@ -3,7 +3,7 @@
  * The half of an aggregate with `by` that runs before the repartition. It replaces a record by what
  * the columns take from it (arrivals.h). The plan puts it in place.
  *
- * A record that is bad or late goes whole, so that the node treats it as if this part were not
+ * A record that fails or is late is sent whole, so that the node treats it as if this part were not
  * there.
  */
 #include "aggregate/leaders.h"
@@ -13,9 +13,10 @@
 #include <stdlib.h>
 
 enum {
-    COMBINED_LIMIT = 4096, /* bytes of a key, and of the partials of one record */
-    ITEM_LIMIT = 1000,     /* So many items of a list, */
-    TEXT_LIMIT = 8192      /* each of this size, fill half of a stored value. */
+    COMBINED_LIMIT = 4096, /* The most bytes of a key, and of the partials of one record. */
+    ITEM_LIMIT = 1000,     /* The most items of a list. */
+    /* The most bytes of an item. A full list then takes half of the largest stored value. */
+    TEXT_LIMIT = 8192
 };
 
 struct combine {
@@ -127,7 +128,7 @@ static bool has_text_for_number(const struct columns *columns, const struct tota
     return false;
 }
 
-/* The partials of the record, or null if it goes whole. */
+/* Returns the partials of the record, or null if the whole record must be sent. */
 static leat_bytes reduce(struct combine *combine, leat_context *ctx, const leat_record *record)
 {
     const struct windows *windows = &combine->windows;

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* K sorts as the record keys do, and all entries of a key begin with it. So the reader goes from
- * key to key with one search each, however many sessions or records lie between. */
+/*
+ * All entries of a record key begin with its escaped form, which sorts as the record keys do. So
+ * the reader goes from key to key with one search each, however many sessions or records a key has.
+ */
 #include "reader.h"
 
 #include "aggregate/windows/sliding.h"

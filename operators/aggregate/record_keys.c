@@ -38,7 +38,8 @@ static leat_status find_of_timer(const struct windows *windows, leat_context *ct
         return stored_find_escaped_key(ctx, stored, timer->key);
     }
     if (windows->panes == NULL) {
-        return LEAT_NOT_FOUND; /* It is left from windows that the node had, and has no effect. */
+        /* The timer is left from windows that the node had before, and has no effect. */
+        return LEAT_NOT_FOUND;
     }
     /* Releases up to 0.2.0 had a timer for each key and pane. */
     stored->record_key = stored_after(timer->key, TIME_SIZE);

@@ -13,7 +13,7 @@
 /** The stored position of a continuation is one of these bytes. */
 enum step_kind {
     STEP_REMOVE_ENTRIES = 'e', /* The record's key is the prefix of the entries. */
-    STEP_PROCESS = 'r'         /* The record has waited for a removal, and is processed anew. */
+    STEP_PROCESS = 'r'         /* The record has waited for a removal, and is processed again. */
 };
 
 struct steps {

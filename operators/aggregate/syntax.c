@@ -160,7 +160,7 @@ static char *read_within_group(char *at, struct syntax *syntax)
     return close + 1;
 }
 
-/* Reads what stands behind the call or the field. */
+/* Reads what follows the call or the field. */
 static bool read_tail(char *at, struct syntax *syntax)
 {
     size_t size = syntax_keyword(at, "filter", "(");

@@ -13,7 +13,7 @@
 
 /** Each part points into the text, without blanks around it, or is NULL. */
 struct syntax {
-    char *function; /* NULL for a field alone, which is then in `arguments` */
+    char *function; /* It is NULL for a bare field, which is then in `arguments`. */
     char *arguments;
     char *order; /* These are the terms of WITHIN GROUP. */
     char *filter;

@@ -136,7 +136,8 @@ leat_status tables_process_row(const struct windows *windows, leat_context *ctx,
     TRY(stored_check_key(ctx, record->key, "it names the row of a table"));
     TRY(load_row(windows, ctx, record->key, &old));
     TRY(replace_row(windows, ctx, &change, grouped, &old, &new));
-    if (unchanged_note(&change).data != NULL) { /* A result lacks nothing. */
+    /* The note on unchanged columns describes the input row, and must not reach the results. */
+    if (unchanged_note(&change).data != NULL) {
         unchanged_set_note(ctx, &change, (leat_bytes){0});
     }
     return send_changes(ctx, &change, &old, &new);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Total: what one column has of some records: of one record, of a pane, of a window. */
+/* Total: the accumulator of one column, for one record, a pane or a window. */
 #ifndef LEAT_AGGREGATE_TOTAL_H
 #define LEAT_AGGREGATE_TOTAL_H
 

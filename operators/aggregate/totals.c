@@ -9,7 +9,7 @@
 #include "parameters.h"
 #include "record/time/microseconds.h"
 
-enum { FIXED_SIZE = 38 /* of a stored total, without its text, at most */ };
+enum { FIXED_SIZE = 38 /* The most bytes of a stored total, without its text. */ };
 
 /* The first byte of PART_NUMBER. After HAS_TEXT the total has PART_TEXT too. */
 enum { HAS_NOTHING, HAS_NUMBER, HAS_TEXT };
@@ -88,7 +88,8 @@ static leat_status read_column(leat_context *ctx, struct column *column, const l
     return status;
 }
 
-/* A job that means the field must not stop for a value that it has never read. */
+/* A failure of the fallback (column.h) does not fail the record: a job that means the field
+   "distinct x" has never read x, so x may hold anything. */
 static leat_status read_fallback(leat_context *ctx, struct column *column,
                                  const leat_record *record, struct total *total)
 {

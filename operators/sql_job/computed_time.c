@@ -44,7 +44,7 @@ static void *take_scratch(leat_context *ctx, size_t size)
 static leat_status pass_status(leat_context *ctx, leat_status status, const char *text)
 {
     (void)ctx;
-    (void)text; /* The database keeps it. */
+    (void)text; /* The database's context has the text already. */
     return status;
 }
 

@@ -19,7 +19,8 @@ enum { HASH_LIMIT = 1000000, TERM_BITS = 48, BITS_OF_TERM = 3 };
 
 struct dependency {
     struct leat_sql_dependency shown;
-    const struct lineage *column; /* It matters only if this is read. NULL: it always matters. */
+    /* The dependency counts only if the job reads this column. If NULL, it always counts. */
+    const struct lineage *column;
 };
 
 struct dependent {
@@ -93,7 +94,7 @@ static struct leat_sql_dependency *add_rows(struct job *job, const char *input,
     return &dependency->shown;
 }
 
-/* The node stores this column under its path. Rows that only wait in it do not last. */
+/* The node stores this column under its path. A row that only waits there is removed later. */
 static void add_column(struct job *job, struct column *column, bool lasts)
 {
     column->lineage = lineage_of_column(job, column);
@@ -492,7 +493,8 @@ void dependencies_of_join(struct join *join, const struct entry *node)
         add_bounds(join, terms);
     }
     join->result.rows = join->left.rows;
-    if (!join->right.is_table || table->join != JOIN_LEFT) { /* Else each left row stays one row. */
+    /* A left join with a table keeps exactly the left rows. Any other join changes them. */
+    if (!join->right.is_table || table->join != JOIN_LEFT) {
         join->result.rows.hash += lineage_mix(lineage_mix(partners, terms), table->join);
     }
 }

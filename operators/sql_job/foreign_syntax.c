@@ -11,7 +11,7 @@ enum { WORD_LIMIT = 3 };
 #define GROUPS_FIX "list the groups, in one view for each set"
 
 static const struct construct {
-    const char *words[WORD_LIMIT]; /* Each has the choices for one token. */
+    const char *words[WORD_LIMIT]; /* Each entry lists the words that one token may be. */
     const char *name, *fix;
 } constructs[] = {
     {{"anti", "join left"}, "ANTI JOIN", "write LEFT JOIN, and WHERE its right key IS NULL"},
@@ -57,7 +57,8 @@ struct token job_next_token(struct token token)
  * brackets takes it one token further. */
 static bool causes_error(const struct construct *construct, struct token token, const char *at)
 {
-    if (token_is(token, "=>") && token.at != at) { /* A window has taken it. */
+    /* This arrow names an argument of a window, which is valid. */
+    if (token_is(token, "=>") && token.at != at) {
         return false;
     }
     bool opens_list = false;

@@ -18,12 +18,13 @@ struct grouping {
     struct job *job;
     struct scope input;
     struct key_fields key;
-    const struct column *bound; /* A group is this bound of a window, or else it is NULL. */
+    const struct column *bound; /* The bound of a window that is among the groups, or NULL. */
     struct names calls;         /* These are the columns of the node, without AS. */
     struct names exact;         /* These columns of the node keep all places. */
-    const struct column *time;  /* A function goes by its microseconds, or else it is NULL. */
-    bool needs_records;         /* A function keeps the node from combining its records. */
-    struct columns columns;     /* These are the columns of its result. */
+    /* The time column, if a function orders by its microseconds, or NULL. */
+    const struct column *time;
+    bool needs_records;     /* A function keeps the node from combining its records. */
+    struct columns columns; /* These are the columns of its result. */
 };
 
 /* ---- Groups ---- */

@@ -187,7 +187,7 @@ static const struct type *type_of_call(const struct scope *scope, const struct n
         return node_calls(call, "nullif") || first->kind == TYPE_INTERVAL ? first
                                                                           : as_number(first);
     }
-    /* These give a BLOB or a number only for one. */
+    /* These functions return text if their first argument is text. */
     if (node_calls(call, "substr substring replace") &&
         infer_type(scope, call->children[0])->kind == TYPE_TEXT) {
         return type_of_kind(TYPE_TEXT);

@@ -31,8 +31,8 @@ struct join {
     LIST(struct equality) equalities;
     /* The right record's time, less the left one's, lies between these two. */
     int64_t least_ms, most_ms;
-    struct nodes bounds; /* These terms say so. */
-    int64_t early_terms; /* Each term of WHERE that applies before the join sets a few bits. */
+    struct nodes bounds; /* The terms of the condition that give these bounds. */
+    int64_t early_terms; /* A Bloom filter of the terms of WHERE that apply before the join. */
     /* Times with microseconds may meet a strict bound while their timestamps are just on it. */
     struct join_interval closed;
     bool has_microseconds;

@@ -183,7 +183,7 @@ bool scope_is_of_one_row(const struct scope *scope, const struct node *node)
     return plain;
 }
 
-/* Printing is dear, so it is done only for an expression with the shape of a group. */
+/* Printing is slow, so it is done only for an expression with the shape of a group. */
 static bool may_be_group(const struct scope *scope, const struct node *node)
 {
     if (node->type == NODE_NAME) {
@@ -203,7 +203,7 @@ const struct column *scope_column(const struct scope *scope, const struct node *
     const struct column *columns = scope->columns.items;
     bool is_aggregate = scope->ungrouped != NULL && infer_is_aggregate(scope->job, node);
     for (int i = 0; (node->is_window || is_aggregate) && i < scope->columns.count; i++) {
-        /* The window behind OVER is parsed a second time, so a call is known by its place. */
+        /* The window after OVER is parsed a second time, so a call is known by its place. */
         if (columns[i].grouped_sql == NULL && columns[i].node != NULL &&
             columns[i].node->text.data == node->text.data) {
             return &columns[i];

@@ -109,7 +109,8 @@ static void add(struct printer *printer, const char *text, bool glued)
 /* Returns the end of the token. `previous` is the end of the one before. */
 static const char *print_token(struct printer *printer, struct token token, const char *previous)
 {
-    if (*token.at == '[' || token.kind == TOKEN_PARAMETER) { /* The lexer reads on after these. */
+    /* The lexer takes [1] or :name as one token. Here only the first character is one. */
+    if (*token.at == '[' || token.kind == TOKEN_PARAMETER) {
         token = (struct token){TOKEN_SYMBOL, token.at, 1};
     }
     struct token next = token_read(token.at + token.size, true);
@@ -230,7 +231,7 @@ static void print_division(struct printer *printer, const struct node *node, enu
     add(printer, ")", true);
 }
 
-/* The array gets brackets, since a step directly behind a cast would be a part of its type. */
+/* The array gets brackets, since an index directly after a cast would be a part of its type. */
 static void print_subscript(struct printer *printer, const struct node *array,
                             const struct node *index)
 {

@@ -221,7 +221,8 @@ static bool needs_top_n(const struct selection *selection, struct order_terms or
 {
     const struct scope scope = selection_scope(selection);
     const struct order_term *terms = order.items;
-    (void)print_expression(&scope, terms->expression); /* It checks the expression. */
+    /* Printing checks the expression, which infer_type requires. */
+    (void)print_expression(&scope, terms->expression);
     const struct type *type = infer_type(&scope, terms->expression);
     return selection->relation.is_table || order.count > 2 ||
            (order.count == 2 && (terms[1].descending || !is_time(&scope, &terms[1]))) ||

@@ -94,18 +94,18 @@ struct updating_node {
 /** Which rows a relation has (lineage.h). */
 struct row_lineage {
     uint32_t hash;
-    const char *conditions; /* Messages quote these, which the rows have passed. It may be NULL. */
+    const char *conditions; /* The conditions that the rows have passed, for messages, or NULL. */
 };
 
 struct relation {
-    const char *from;   /* This is the node. */
+    const char *from;   /* The name of the node that gives the rows. */
     const char *filter; /* The next node must apply this condition. It may be NULL. */
     struct columns columns;
     struct row_lineage rows;
     bool is_table;
     int64_t disorder_ms;
     int64_t delay_ms;          /* Nodes upstream give a record up to so long after its timestamp. */
-    bool is_held;              /* They keep records back until later input comes. */
+    bool is_held;              /* Nodes upstream hold records back until later input comes. */
     LIST(struct key_part) key; /* It is empty if no columns name the rows of a table. */
     bool has_normalised_key;   /* The compiler made the key, so it is in the form of key_sql. */
     /* The table is a ranking up to this rank, or it is 0. An empty `key` is PARTITION#RANK. */
@@ -130,7 +130,7 @@ struct definition {
 /** A window of GROUP BY, or a join of equal times. */
 struct timed_node {
     struct entry *node;
-    int64_t disorder_ms; /* This is that of a window's input. */
+    int64_t disorder_ms; /* For a window, the disorder of its input. */
     bool is_join;
     bool is_visited; /* window_joins.c has come to it from a join downstream. */
 };

@@ -15,7 +15,7 @@ struct with_scope {
     const struct with_query *with;
     const char *prefix;
     bool is_compiled;
-    int64_t rank_limit; /* It has only so many ranks, or 0. */
+    int64_t rank_limit; /* The highest rank that the query gives, or 0 if there is no limit. */
     struct relation relation;
 };
 
@@ -25,8 +25,8 @@ struct surroundings {
     const char *name;   /* Its last node gets this name, unless that is NULL. */
     struct with_scope *withs;
     struct names column_names; /* These replace the names of its first columns. */
-    struct nodes conditions;   /* These are the terms of the enclosing WHERE, */
-    const char *alias;         /* which knows the query by this name, or by none. */
+    struct nodes conditions;   /* The terms of the enclosing WHERE. */
+    const char *alias;         /* The name by which those terms refer to the query, if any. */
     bool is_only_projected;    /* It has no join, group or OVER. */
     int depth;
     int64_t rank_limit; /* The query sets this if one of those terms limits its ranks. */
@@ -35,8 +35,8 @@ struct surroundings {
 /** A column of a SELECT, once its stars are spelt out. */
 struct result {
     const char *name, *at;
-    const struct node *expression; /* It is NULL for a column of a star, */
-    int index;                     /* which has this place among the columns of FROM. */
+    const struct node *expression; /* It is NULL for a column that comes from a star. */
+    int index;                     /* The index of such a column among those of FROM. */
 };
 
 /** One SELECT while it is compiled. */

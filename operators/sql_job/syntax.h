@@ -32,9 +32,10 @@ struct window_call {
     struct node *time;
     struct nodes partition;
     int64_t size_ms, step_ms; /* The size of a session is its gap. */
-    int months;               /* If this is the size, those two are 0. */
-    int64_t offset_ms;        /* It is not negative. */
-    const char *zone;         /* It is NULL unless time_zone is given. */
+    /* The size in calendar months. If it is set, the two durations are 0. */
+    int months;
+    int64_t offset_ms; /* It is not negative. */
+    const char *zone;  /* It is NULL unless time_zone is given. */
 };
 
 enum join_type { JOIN_INNER, JOIN_LEFT, JOIN_FULL };
@@ -42,9 +43,10 @@ enum join_type { JOIN_INNER, JOIN_LEFT, JOIN_FULL };
 /** An item of FROM, and how it is joined to those before it. */
 struct table {
     const char *at, *alias;
-    const char *name, *name_at; /* It reads either this, */
-    struct query *query;        /* or this, */
-    struct node *array;         /* or the items of this, in UNNEST. */
+    /* A source, view or WITH query. Only one of these three fields is set. */
+    const char *name, *name_at;
+    struct query *query; /* A subquery. */
+    struct node *array;  /* The argument of UNNEST. */
     bool has_ordinality;
     struct names column_names;
     struct window_call window;
@@ -106,7 +108,7 @@ struct query {
 /** The operator `over` looks back so many rows at most. */
 enum { JOB_ROW_LIMIT = 100000 };
 
-/** What stands behind OVER. */
+/** The window that follows OVER. */
 struct over_clause {
     struct nodes partition;
     struct order_terms order;
@@ -118,8 +120,8 @@ struct over_clause {
 
 struct declared_column {
     const char *name, *at;
-    const struct type *type;            /* It is NULL for a computed column, */
-    struct node *expression;            /* which has this. */
+    const struct type *type;            /* It is NULL for a computed column. */
+    struct node *expression;            /* The expression of a computed column. */
     const char *metadata, *metadata_at; /* This is what METADATA reads, or NULL. */
     bool is_not_null;
     const char *inner_not_null_at; /* A field or item of its type is declared NOT NULL here. */

@@ -230,7 +230,8 @@ void window_rows_prepare(struct selection *selection)
         return;
     }
     if (is_ranked_directly(selection, calls)) {
-        /* The steps up to the ranking look at each path, but print none of these. */
+        /* The steps before the ranking need a path for each column, but never print those of the
+           bounds. */
         for (int i = relation->columns.count - BOUND_COUNT; i < relation->columns.count; i++) {
             relation->columns.items[i].path = "";
         }

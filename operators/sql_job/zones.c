@@ -12,7 +12,8 @@
 struct zone_use {
     const struct node *node;
     struct zoned times;
-    bool meets_utc; /* Otherwise it reads the date or the time of day. */
+    /* The expression also has a time in UTC. If not, it reads a date or a time of day. */
+    bool meets_utc;
 };
 
 struct zones {

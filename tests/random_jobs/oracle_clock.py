@@ -43,7 +43,9 @@ def may_be_closed(node):
 
 
 def pulled_plugins(job, name):
-    """The plugins upstream in the task of this node, if it has a time that does not come through them. It raises theirs."""
+    """The upstream plugins in this node's task whose watermark the node may raise.
+
+    That happens if the node also gets event time on a path that bypasses the plugin, or from its table."""
     paths = paths_to(job, name)
     in_task = {step.name for path in paths for i, step in enumerate(path.steps[:-1])
                if step.node.get("use") in IN_C and not any(map(repartitions, path.steps[i + 1:]))}

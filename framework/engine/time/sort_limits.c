@@ -8,7 +8,9 @@
 
 enum { LEAD_SIZE = 64 << 20, MARKS = 64, WAIT_LIMIT_US = 60000000 };
 
-/* Records up to a sort time have been waiting since then. */
+/* Measures how long the records of one sorter have waited. At the wall-clock time `since_us`, its
+   newest record had the sort time `newest_ms`. The measurement restarts once that record has
+   left. */
 struct waiting {
     int64_t newest_ms, since_us;
     bool asked; /* The last fetch has the topics upstream of this sorter. */

@@ -64,7 +64,7 @@ leat_status extreme_read(const struct call *call, const leat_json_field *field)
     bool is_text = field->kind == LEAT_JSON_STRING && !numbers_is_one(text) && !is_marker(text);
     column->had_text |= is_text;
     column->had_number |= !is_text && field->kind == LEAT_JSON_NUMBER;
-    /* No total of a table or a sliding window has a number to meet. */
+    /* A table or a sliding window never compares the text with a stored number, so warn here. */
     if (column->in_entries && column->had_text && column->had_number && !column->found_conflict) {
         warn_of_mix(call);
     }

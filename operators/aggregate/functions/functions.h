@@ -25,7 +25,7 @@ struct spelling {
 struct spelling functions_read_name(const char *name);
 /** The function with "DISTINCT" or "ORDER BY" in its call, or NULL if it does not take that. */
 const struct function *functions_with(const struct function *function, const char *keyword);
-/** A field alone where rows are taken out again: the value of the last row that came. */
+/** The function of a bare field in a table: it gives the value of the last row that came. */
 extern const struct function functions_field_of_row;
 
 #endif

@@ -31,7 +31,7 @@ static struct list_items items_of(const struct call *call, leat_bytes list)
                             (column->function->traits & DISTINCT) != 0);
 }
 
-/* What of `later` fits behind a list of `count` items. */
+/* Returns the part of `later` that fits after a list of `count` items. */
 static leat_bytes cut_list(const struct call *call, size_t count, leat_bytes later)
 {
     size_t room = call->column->limit - count;
@@ -148,7 +148,8 @@ leat_status list_finish(const struct call *call, struct values *values)
 {
     struct total *total = call->total;
     bool distinct = (call->column->function->traits & DISTINCT) != 0;
-    uint64_t left = total->count; /* Of a set these are entries, and of a list items. */
+    /* A set counts each different value once, and a list counts repeats too. */
+    uint64_t left = total->count;
     size_t room = call->column->limit;
     leat_bytes order = {"", 0};
     while (left > 0) {

@@ -329,7 +329,8 @@ leat_bytes ordered_entry(const struct call *call)
 
 leat_status ordered_finish(const struct call *call, struct values *values)
 {
-    uint64_t left = call->total->count; /* Of a set these are entries, and of a list items. */
+    /* A set counts each different value once, and a list counts repeats too. */
+    uint64_t left = call->total->count;
     size_t room = call->column->limit;
     for (struct item before = {{"", 0}, {"", 0}}, item; left > 0 && room > 0; before = item) {
         TRY(values_next(values));

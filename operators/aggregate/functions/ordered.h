@@ -18,7 +18,8 @@
 struct ordered_list {
     leat_bytes items;
     leat_bytes chains; /* This says where the stored items are. It is empty without a head. */
-    uint64_t kept;     /* With a head, the result has so many items, and that of a set at least. */
+    /* With a head, this is the number of items in the result. For a set it is a lower bound. */
+    uint64_t kept;
 };
 
 struct ordered_list ordered_split(leat_bytes text);
@@ -29,7 +30,7 @@ size_t ordered_skip(leat_bytes *items, size_t size);
 /** Sets the total to the list of these items, which are in any order. */
 void ordered_sort(const struct call *call, leat_bytes items, uint64_t kept);
 
-/** Reads what stands behind ORDER BY, and returns NULL or what is wrong. */
+/** Reads the terms after ORDER BY, and returns NULL or what is wrong. */
 const char *ordered_parse_terms(struct column *column, char *terms);
 /** The `parse` of max_by and min_by. */
 const char *ordered_parse_extreme(struct column *column, char *rest);

@@ -2,7 +2,7 @@
 /*
  * Cumulating windows go from the start of a *period*, which is as long as `size`, to the end of
  * each of its panes. A pane that closes merges into the period's first pane. So a key has its open
- * panes and one total, and a quiet step writes nothing.
+ * panes and one total, and an empty step writes nothing.
  *
  * After a failed result, the panes stay apart until the next window closes.
  */

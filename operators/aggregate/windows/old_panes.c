@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "old_panes.h"
 
-enum { SWEEP_SIZE = 32 * 1024 }; /* some 1,000 small panes */
+enum { SWEEP_SIZE = 32 * 1024 }; /* This is enough for about 1,000 small panes. */
 
 leat_status old_panes_find(const struct windows *windows, leat_context *ctx, leat_bytes from,
                            leat_bytes *key)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Old panes: releases up to 0.2.0 kept panes in the store `windows` under K T, with timers for each
- * key. All panes of a key move to `panes` together, so a key is always in one of the two.
+ * Old panes: releases up to 0.2.0 kept panes in the store `windows` by key and time, with timers
+ * for each key. All panes of a key move to `panes` together, so a key is in only one of the two.
  *
  * A key moves when it gets a record, or when its old timer fires. Such a release may have stopped
  * in the middle of a window. The keys that it has reported then have a timer for the next window,

@@ -23,7 +23,7 @@
 
 enum { TIMER_SWEEP = PANE_TIMER_WINDOW + 1 };
 
-/* Nothing here is state: without it the stores would give the same. */
+/* This is only a cache of what the stores hold. */
 struct closing {
     struct pane_merge merge; /* of the window that closes */
     int64_t end;             /* of that window */
@@ -36,7 +36,7 @@ struct bounds {
     int64_t next;   /* the first that waits, or INT64_MAX */
 };
 
-/* It is shorter than any K T, and sorts before them. */
+/* This key is shorter than that of any pane or session, and sorts before them. */
 static const leat_bytes bounds_key = {"\0\0\0\0\0\0\0\0", 8};
 
 /* Call it only in a callback that has moved no key, since an undo would bring that one back. */
@@ -165,8 +165,8 @@ leat_status closing_add_pane(const struct windows *windows, leat_context *ctx, i
     if (pane_due_time(windows, end) > leat_stream_time(ctx)) {
         return schedule(windows, ctx, bounds, end, INT64_MIN);
     }
-    /* The window is over for this record, but another partition of the source may still bring some
-       of it. Its timer finds out. */
+    /* The window has ended for this record, but another partition of the source may still bring
+       records for it. The window's timer decides that. */
     TRY(set_timer(windows, ctx, PANE_TIMER_WINDOW, end, (leat_bytes){0}, INT64_MIN));
     return save_bounds(windows, ctx, bounds);
 }
@@ -380,8 +380,8 @@ static leat_status begin_window(const struct windows *windows, leat_context *ctx
     return go_on(windows, ctx, now);
 }
 
-/* The timer of an earlier release, for the next window of one key. The bounds do not know that
- * window before, so a later one may have come first. */
+/* Takes over a timer of an earlier release, which closed the next window of one key. The bounds do
+   not have that window yet, so a later window may have closed first. */
 static leat_status adopt(const struct windows *windows, leat_context *ctx, struct bounds bounds,
                          int64_t end, leat_bytes key, int64_t now)
 {
@@ -419,7 +419,8 @@ bool closing_owns(const leat_timer *timer)
 leat_status closing_timer(const struct windows *windows, leat_context *ctx, const leat_timer *timer)
 {
     leat_bytes key = timer->key;
-    int64_t end = 0, now = timer->time_ms; /* It is after the close if `grace` was more. */
+    /* If `grace` has been lowered, this time lies after the close. */
+    int64_t end = 0, now = timer->time_ms;
     if (timer->id == TIMER_SWEEP) {
         return sweep(windows, ctx);
     }
@@ -427,7 +428,7 @@ leat_status closing_timer(const struct windows *windows, leat_context *ctx, cons
     if (timer->id == PANE_TIMER_STEP || timer->id == PANE_TIMER_SKIP) {
         return step(windows, ctx, timer, end, key);
     }
-    if (pane_due_time(windows, end) > now) { /* `grace` was less when it was set. */
+    if (pane_due_time(windows, end) > now) { /* `grace` has been raised since the timer was set. */
         return set_timer(windows, ctx, timer->id, end, key, now);
     }
     struct bounds bounds;
@@ -435,7 +436,7 @@ leat_status closing_timer(const struct windows *windows, leat_context *ctx, cons
     int64_t stream_time = leat_stream_time(ctx);
     /* With emit "update" the timer may lag, and closing only removes panes. */
     bool past = stream_time >= now && !(windows->update && timer->id == PANE_TIMER_WINDOW);
-    if (past) { /* The window was closed before the pane began: on to the first that is open. */
+    if (past) { /* The window closed before the pane began, so go to the first open window. */
         end = pane_start(windows, stream_time - windows->grace);
         end = pane_plus(windows, end, windows->advance);
     }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The open windows of panes, for the reader. It may not write, so old panes stay old. */
+/* Shows the open windows of panes. A reader may not write, so it does not migrate old panes. */
 #include "old_panes.h"
 #include "pane_closing.h"
 #include "pane_times.h"

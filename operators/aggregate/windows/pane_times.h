@@ -31,7 +31,7 @@ static inline int64_t pane_instant(const struct windows *windows, int64_t local)
     return periods_instant(pane_periods(windows, windows->advance), local);
 }
 
-/** The stream time at which the window with this end closes. */
+/** The watermark at which the window with this end closes. */
 static inline int64_t pane_due_time(const struct windows *windows, int64_t end)
 {
     return pane_instant(windows, end) + windows->grace;
@@ -71,7 +71,8 @@ static inline int64_t pane_last_end(const struct windows *windows, int64_t start
                : pane_plus(windows, start, windows->size);
 }
 
-/** The T of a pane. One that begins before 1970 has 0: then there is none that begins at 0. */
+/** The time in a pane's key. A pane that begins before 1970 has 0, since no pane then begins at
+ *  0. */
 static inline int64_t pane_time(int64_t start)
 {
     return start < 0 ? 0 : start;

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Records in panes. Without a window there is one pane for all time, which has K T in `windows`. */
+/*
+ * Adds records to panes. Without a window, a key has one pane for all time, in the store `windows`.
+ */
 #include "pane_times.h"
 
 #include "aggregate/equality.h"
@@ -126,7 +128,8 @@ static leat_status update(const struct windows *windows, leat_context *ctx,
                            begins);
 }
 
-/* For a record whose pane is not in the store. LEAT_OK: it was an old one, and is there now. */
+/* Handles a record whose pane is not in `panes`. Returns LEAT_OK if the pane was stored in the old
+   layout (old_panes.h), and has now been moved. */
 static leat_status begin_pane(const struct windows *windows, leat_context *ctx, leat_bytes key,
                               int64_t start, leat_bytes *stored, bool *late)
 {
@@ -152,7 +155,8 @@ static leat_status add_to_pane(const struct windows *windows, leat_context *ctx,
         status = begin_pane(windows, ctx, record.key, start, &stored, &late);
     }
     if (status == LEAT_NOT_FOUND && late) {
-        return windows_late(windows, ctx, arrivals, windows->grace); /* It was raised too late. */
+        /* The window had closed before `grace` was raised. */
+        return windows_late(windows, ctx, arrivals, windows->grace);
     }
     bool begins = status == LEAT_NOT_FOUND;
     if (status == LEAT_OK) {
@@ -204,7 +208,7 @@ leat_status pane_process(const struct windows *windows, leat_context *ctx,
         }
         leat_report_late(ctx, LEAT_LATE_IN_PART, now - first_end + 1);
     }
-    bool late = false; /* `grace` may have been raised too late. */
+    bool late = false; /* The window may have closed before `grace` was raised. */
     if (windows->kind == WINDOW_CUMULATING) {
         TRY(find_open_pane(windows, ctx, &start, &late));
     }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Sessions: those of a key lie more than `gap` apart from each other. Their timers are lazy: a
- * session that has grown still has its first timer, which then sets itself anew.
+ * session that has grown still has its first timer, which then sets itself again.
  */
 #include "base/stored.h"
 #include "base/try.h"
@@ -180,7 +180,7 @@ leat_status session_process(const struct windows *windows, leat_context *ctx,
     if (status == LEAT_OK) {
         status = windows_put(windows, ctx, key, joined.last, totals);
     }
-    /* A session that is due has lost its timer if its result was bad. */
+    /* A session that is due has lost its timer if its result has failed. */
     if (status == LEAT_OK && (begins(&joined) || joined.due)) {
         status = set_timer(windows, ctx, joined.last, key);
     }
@@ -195,7 +195,8 @@ leat_status session_timer(const struct windows *windows, leat_context *ctx, cons
     int64_t last = 0;
     leat_status status = leat_get(windows->store, timer->key, &value);
     if (status != LEAT_OK) {
-        return status == LEAT_NOT_FOUND ? LEAT_OK : status; /* it has an earlier start now */
+        /* A missing session has been merged into one with an earlier start. */
+        return status == LEAT_NOT_FOUND ? LEAT_OK : status;
     }
     after_last = value;
     if (!stored_take_time(&after_last, &last) || !stored_key_take(ctx, &rest, &result.key)) {

@@ -2,9 +2,9 @@
 /*
  * Sliding windows. A key is a group (groups.h) whose rows are its records of the last `size`. They
  * come in order of time, since a sorter precedes the node. So they form a queue: each is stored
- * under K and its number, and a record takes the oldest ones out before it joins.
+ * under the key and its number, and a record takes the oldest ones out before it joins.
  *
- * One timer for each key removes all that is left when the key has been quiet for `size`.
+ * One timer for each key removes all that is left when the key has been idle for `size`.
  */
 #ifndef LEAT_AGGREGATE_SLIDING_H
 #define LEAT_AGGREGATE_SLIDING_H

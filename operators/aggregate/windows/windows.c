@@ -13,7 +13,8 @@
 #include <string.h>
 
 enum { HASH_SIZE = 4, TIME_SIZE = 8 };
-enum { OUTPUT_LATE = 1, OUTPUT_NONE = 2 /* There is no such output, so it counts as dropped. */ };
+/* OUTPUT_NONE does not exist, so a record sent there counts as dropped. */
+enum { OUTPUT_LATE = 1, OUTPUT_NONE = 2 };
 
 /* The members `window_start` and `window_end` of the last result. */
 struct bounds {
