@@ -47,6 +47,7 @@ function(leat_add_fuzz name)
 endfunction()
 
 leat_add_fuzz(changelog LINK leat_engine RUNS 200000)
+leat_add_fuzz(placement_table LINK leat_engine RUNS 20000)
 leat_add_fuzz(properties LINK leat_broker RUNS 1000)
 leat_add_fuzz(record_format SOURCES ${cli}/topics/record_format.c ${cli}/text.c LINK leat_base Jansson::Jansson RUNS 50000)
 leat_add_fuzz(produce_input LINK leat_input RUNS 50000)
