@@ -7,7 +7,7 @@
  *  1. plan_complete adds what the descriptor of an operator says to its declarations.
  *  2. plan_add_parts expands `where`, `by`, `having` and `select` into parts (config.h).
  *  3. plan_make derives what each input receives, and from that the sorters, the extra grace, the
- *     warnings and the notes. docs/reference/jobs.md has the rules.
+ *     warnings and the notes. docs/reference/order.md has the rules.
  *  4. plan_add_partials lets aggregates without a sorter take partials. The graph and its plan are
  *     then made again.
  */

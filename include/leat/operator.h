@@ -776,7 +776,7 @@ static inline void leat_report_late(leat_context *ctx, uint32_t output, int64_t 
 
 /* ---- Ports: in init only, and by the parameters alone, like leat_declare_time ---------------- */
 
-/* From these the host plans the job (docs/reference/jobs.md). A port that is not declared has no
+/* From these the host plans the job (docs/reference/order.md). A port that is not declared has no
  * flags, the grace_ms -1 and the delay_ms 0. */
 
 /** `flags` are LEAT_PORT_TABLE, LEAT_PORT_NEEDS_ORDER, LEAT_PORT_ADDS_UP and LEAT_PORT_ANY_KEY.

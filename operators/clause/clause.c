@@ -3,7 +3,7 @@
  * part_clause: evaluates `where` and `by` in front of a node, or `having` and `select` behind it,
  * or `topic_by` in front of a sink.
  * Topology files do not name it: the plan adds it where these keys stand, and
- * docs/reference/jobs.md describes them.
+ * docs/reference/clauses.md describes them.
  */
 #include "base/try.h"
 #include "list_key.h"

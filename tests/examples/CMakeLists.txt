@@ -47,6 +47,7 @@ leat_add_script_test(document_clickhouse LABEL engine prove TIMEOUT 600 COMMAND 
 leat_add_script_test(document_replay LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/replay.py")
 leat_add_script_test(document_comparison LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_shown.py")
 leat_add_script_test(document_links LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/links.py")
+leat_add_script_test(document_commands LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/commands.py")
 leat_add_script_test(document_chart LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/chart.py")
 leat_add_script_test(document_operators LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/operator_examples.py")
 leat_add_script_test(document_sinks LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/sink_examples.py")
