@@ -75,6 +75,13 @@ struct broker_group_offset {
     const char *metadata;
 };
 
+/** The assignment protocol that a group has voted for. It is `roundrobin` if all members offer it. */
+enum broker_protocol {
+    BROKER_PROTOCOL_UNKNOWN, /* The group is in a rebalance. */
+    BROKER_PROTOCOL_RANGE,
+    BROKER_PROTOCOL_ROUNDROBIN /* Equal partitions of two topics may go to different members. */
+};
+
 /** Who is in a consumer group, and what the group gave to it. */
 struct broker_member {
     const char *instance; /* its instance id; "" = dynamic */
@@ -83,6 +90,7 @@ struct broker_member {
     /* It has joined with the mark of a release from 0.3.0 on (engine/packs/peers.h). */
     bool reads_packs;
     const char *id; /* its member id, which is new for each process; NULL = not told */
+    enum broker_protocol protocol; /* It is the same for all members. */
 };
 
 /** Leat calls a static member "<instance>-<worker>". A dynamic one gives an empty name. */
@@ -542,7 +550,8 @@ struct consumer_options {
     bool uncommitted;        /* plain readers only */
     const char *member_file; /* It gets the member id (member_file.h); may be NULL. It is copied. */
     int64_t
-        partition_count; /* Of all topics, or 0 if unknown. Few partitions get larger fetches. */
+        partition_count;    /* Of all topics, or 0 if unknown. Few partitions get larger fetches. */
+    bool offers_roundrobin; /* The member prefers that protocol to `range`. */
 };
 
 /** One partition of the assignment. */
@@ -576,6 +585,9 @@ struct consumer_event {
     size_t partition_count;
     /* CONSUMER_OFFSET_LOST: the leader has lost delivered records, those from `offset` on. */
     bool truncated;
+    /* CONSUMER_ASSIGNED has these too. The generation is -1 if the assignment is already lost. */
+    int32_t generation;
+    const char *member_id; /* It is valid until the next poll. */
 };
 
 struct consumer_ops {
@@ -601,6 +613,7 @@ struct consumer_ops {
     void (*wake)(struct consumer *);
     void (*relay)(struct consumer *, struct consumer *sleeper);
     int64_t (*lag)(struct consumer *, uint32_t slot); /* may be NULL */
+    bool (*resume)(struct consumer *);                /* may be NULL */
 };
 
 struct consumer {
@@ -656,6 +669,13 @@ static inline enum status consumer_assign(struct consumer *consumer,
 static inline enum status consumer_unassign(struct consumer *consumer, struct error *error)
 {
     return consumer->ops->unassign(consumer, error);
+}
+/** After the answer to REVOKED: lets the member assign, read and send offsets under its last
+ * generation, which the group accepts until all members have joined (A7). The next ASSIGNED ends
+ * that, and no REVOKED comes before it. Returns false if the member cannot resume. */
+static inline bool consumer_resume(struct consumer *consumer)
+{
+    return consumer->ops->resume != NULL && consumer->ops->resume(consumer);
 }
 /** Pausing drops what was fetched of the slot; resuming fetches again what was not delivered. */
 static inline enum status consumer_pause(struct consumer *consumer, uint32_t slot, bool paused,

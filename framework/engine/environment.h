@@ -39,6 +39,8 @@ static inline const char *continue_from_name(enum continue_from from)
     return names[from];
 }
 
+struct placement_table;
+
 /** What a worker is given. All of it outlives the worker. */
 struct worker_options {
     const struct program *program;
@@ -73,6 +75,8 @@ struct worker_options {
     int64_t sort_lead_size; /* for tests: in place of the 64 MiB of sort_limits.h, unless it is 0 */
     bool summarize_watermarks; /* for tests: as if they did not fit into the offset metadata */
     bool interrupts_always;    /* for tests: as if each timer used up a slice (process.h) */
+    /* For tests: changes the owners that the policy has chosen. It may be NULL. */
+    void (*revise_table)(struct placement_table *table, struct random *random);
     enum status (*store_open)(const char *directory, const struct store_options *options,
                               struct store **store, struct error *error);
 };

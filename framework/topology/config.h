@@ -50,6 +50,7 @@ struct config_broker {
     int64_t session_timeout_ms, transaction_timeout_ms, connect_timeout_ms;
     bool connect_timeout_given; /* the user has set it */
     bool static_membership;
+    bool sticky; /* The assignment is "sticky" (engine/placement/placement.h). */
     int64_t prefetch_size;
     struct config_properties common, consumer, producer;
     const char *token_file, *token_command; /* NULL = not set */

@@ -254,6 +254,11 @@ static enum status joined_unassign(struct consumer *base, struct error *error)
     return consumer_unassign(of(base)->home, error);
 }
 
+static bool joined_resume(struct consumer *base)
+{
+    return consumer_resume(of(base)->home);
+}
+
 static enum status joined_pause(struct consumer *base, uint32_t slot, bool paused,
                                 struct error *error)
 {
@@ -343,6 +348,7 @@ static const struct consumer_ops consumer_ops = {
     .close = joined_close,
     .leave = joined_leave,
     .lag = joined_lag,
+    .resume = joined_resume,
 };
 
 static enum status open_parts(struct joined_consumer *consumer, struct consumer_options options,

@@ -308,6 +308,8 @@ static bool report_rebalance(struct kafka_consumer *consumer, struct consumer_ev
     if (event->kind == CONSUMER_ASSIGNED) {
         event->partitions = consumer->partitions;
         event->partition_count = consumer->partition_count;
+        event->generation = consumer->generation;
+        event->member_id = consumer->member_id;
     }
     return true;
 }
@@ -594,7 +596,9 @@ static enum status kafka_assign(struct consumer *base, const struct consumer_ass
 {
     ensure(count == 0 || assignment != NULL);
     struct kafka_consumer *consumer = of(base);
-    if (consumer->rebalance == CONSUMER_REVOKED || consumer->rebalance == CONSUMER_LOST) {
+    /* Work under a resumed generation must not answer the next one before it has been told. */
+    bool unseen = consumer->rebalance == CONSUMER_ASSIGNED && !consumer->reported;
+    if (unseen || consumer->rebalance == CONSUMER_REVOKED || consumer->rebalance == CONSUMER_LOST) {
         return error_set(error, STATUS_ABORT, ERROR_NOT_OWNER,
                          "the assignment was taken back before it was answered");
     }
@@ -673,6 +677,8 @@ static void kafka_close(struct consumer *base)
     kafka_handle_close(&consumer->reader);
     kafka_group_close(consumer);
     free(consumer->group);
+    free(consumer->instance_id);
+    free(consumer->member_id);
     free(consumer->member_file);
     free(consumer);
 }
@@ -700,6 +706,7 @@ static const struct consumer_ops consumer_ops = {
     .wake = kafka_wake,
     .relay = kafka_relay,
     .lag = kafka_lag,
+    .resume = kafka_resume,
 };
 
 enum status kafka_consumer_open(struct broker *base, const struct consumer_options *options,
@@ -710,6 +717,7 @@ enum status kafka_consumer_open(struct broker *base, const struct consumer_optio
     consumer->base.ops = &consumer_ops;
     consumer->broker = (struct broker_kafka *)base;
     consumer->group = memory_text(options->group);
+    consumer->instance_id = memory_text(options->instance_id);
     consumer->member_file = memory_text(options->member_file);
     consumer->uncommitted = options->uncommitted;
     consumer->reader_partitions = options->group == NULL ? options->partition_count : 0;

@@ -18,7 +18,12 @@ struct kafka_consumer {
     struct kafka_slots slots;
     int64_t reader_partitions; /* The `partition_count` of a plain reader's options. */
     char *group;
+    char *instance_id;  /* or NULL */
+    char *member_id;    /* of the last assignment */
+    int32_t generation; /* of the last assignment */
     struct kafka_group_metadata *metadata;
+    struct kafka_group_metadata *revoked; /* The metadata that consumer_resume takes, or NULL. */
+    bool resumed; /* It has taken them, and the member's JoinGroup is under way. */
     enum consumer_event_kind rebalance; /* unanswered, or CONSUMER_NOTHING */
     bool reported;                      /* the caller has seen it */
     bool answered;                      /* the last assignment was, by consumer_assign */
@@ -56,5 +61,6 @@ enum status kafka_committed(struct consumer *, struct broker_offset *, size_t, i
 enum status kafka_commit_offsets(struct consumer *, const struct broker_offset *, size_t, int64_t,
                                  struct error *);
 bool kafka_owns(struct consumer *);
+bool kafka_resume(struct consumer *);
 
 #endif

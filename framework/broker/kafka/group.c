@@ -8,13 +8,14 @@
  *    consumer_unassign. Inside the callback an assignment is answered with "nothing yet". So the
  *    group moves on, and a revocation that follows is seen although the engine has not answered.
  *  - `metadata` is of the generation under which the last assignment was made. It is dropped
- *    together with that assignment.
+ *    together with that assignment, and only consumer_resume brings it back.
  */
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "broker/kafka/consumer.h"
 #include "broker/kafka/error.h"
+#include "broker/kafka/shortcuts/table.h"
 #include "broker/member_file.h"
 
 #include <stdlib.h>
@@ -35,8 +36,9 @@ static void forget(struct kafka_consumer *consumer)
     consumer->partitions = NULL;
     consumer->partition_count = 0;
     kafka_group_metadata_release(consumer->metadata);
-    consumer->metadata = NULL;
-    consumer->answered = false;
+    kafka_group_metadata_release(consumer->revoked);
+    consumer->metadata = consumer->revoked = NULL;
+    consumer->answered = consumer->resumed = false;
 }
 
 /* Whether the group still counts us in: librdkafka empties the member id when it does not. */
@@ -49,12 +51,14 @@ static bool is_member(const struct kafka_consumer *consumer)
     return member;
 }
 
-static void note_member_id(const struct kafka_consumer *consumer)
+static void note_member_id(struct kafka_consumer *consumer)
 {
     char *id = rd_kafka_memberid(consumer->member.rk);
     if (id != NULL) {
         member_file_write(consumer->member_file, id);
     }
+    free(consumer->member_id);
+    consumer->member_id = memory_text(id == NULL ? "" : id);
     rd_kafka_mem_free(consumer->member.rk, id);
 }
 
@@ -91,6 +95,12 @@ static void record_assignment(struct kafka_consumer *consumer,
     consumer->metadata =
         kafka_group_metadata_create(rd_kafka_consumer_group_metadata(consumer->member.rk));
     consumer->lost = consumer->metadata == NULL || !is_member(consumer);
+    note_member_id(consumer);
+    consumer->generation =
+        consumer->lost
+            ? -1
+            : kafka_group_metadata_generation(consumer->metadata, consumer->group,
+                                              consumer->member_id, consumer->instance_id);
     consumer->rebalance = CONSUMER_ASSIGNED;
     consumer->reported = false;
 }
@@ -119,7 +129,6 @@ static void on_rebalance(rd_kafka_t *rk, rd_kafka_resp_err_t code,
     ensure(consumer != NULL && consumer->member.rk == rk);
     if (code == RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS) {
         record_assignment(consumer, list);
-        note_member_id(consumer);
         rd_kafka_topic_partition_list_t *nothing = rd_kafka_topic_partition_list_new(0);
         assign(rk, nothing);
         rd_kafka_topic_partition_list_destroy(nothing);
@@ -176,10 +185,28 @@ enum status kafka_group_assign(struct kafka_consumer *consumer, struct error *er
 enum status kafka_group_unassign(struct kafka_consumer *consumer, struct error *error)
 {
     ensure(consumer->member.rk != NULL);
+    struct kafka_group_metadata *revoked = consumer->lost || consumer->metadata == NULL
+                                               ? NULL
+                                               : kafka_group_metadata_retain(consumer->metadata);
     forget(consumer);
+    consumer->revoked = revoked;
     consumer->rebalance = CONSUMER_NOTHING;
     consumer->lost = false;
     return kafka_status(error, assign(consumer->member.rk, NULL), NULL, "unassign");
+}
+
+/* librdkafka fetches what is assigned during a join, but does not document that. */
+bool kafka_resume(struct consumer *base)
+{
+    struct kafka_consumer *consumer = of(base);
+    if (!shortcuts_on[SHORTCUT_JOIN_FETCH] || consumer->revoked == NULL || !is_member(consumer)) {
+        return false;
+    }
+    ensure(consumer->metadata == NULL);
+    consumer->metadata = consumer->revoked;
+    consumer->revoked = NULL;
+    consumer->resumed = true;
+    return true;
 }
 
 enum status kafka_committed(struct consumer *base, struct broker_offset *offsets, size_t count,
@@ -189,6 +216,10 @@ enum status kafka_committed(struct consumer *base, struct broker_offset *offsets
     ensure(consumer->member.rk != NULL); /* a plain reader has no offsets */
     if (count == 0) {
         return STATUS_OK;
+    }
+    if (consumer->resumed) { /* The member's own request would wait behind its JoinGroup. */
+        return kafka_committed_stable(&consumer->broker->base, consumer->group, offsets, count,
+                                      timeout_ms, error);
     }
     AUTO_FREE char *what = memory_format("committed offsets of group %s", consumer->group);
     AUTO(kafka_list_finish)
@@ -362,9 +393,12 @@ enum status kafka_group_join(struct kafka_consumer *consumer,
                              const struct consumer_options *options, struct error *error)
 {
     ensure(options->group != NULL);
-    const struct kafka_use use = {
-        KAFKA_MEMBER, .group = options->group, .instance_id = options->instance_id,
-        .set_callbacks = set_callbacks, .partition_count = options->partition_count};
+    const struct kafka_use use = {KAFKA_MEMBER,
+                                  .group = options->group,
+                                  .instance_id = options->instance_id,
+                                  .set_callbacks = set_callbacks,
+                                  .partition_count = options->partition_count,
+                                  .offers_roundrobin = options->offers_roundrobin};
     consumer->member.owner = consumer;
     consumer->leaves = options->instance_id == NULL;
     TRY(kafka_handle_open(&consumer->member, consumer->broker, use, error));

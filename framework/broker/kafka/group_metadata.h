@@ -21,5 +21,10 @@ struct kafka_group_metadata *kafka_group_metadata_create(rd_kafka_consumer_group
 struct kafka_group_metadata *kafka_group_metadata_retain(struct kafka_group_metadata *metadata);
 /** The last user destroys it, in whichever thread. `metadata` may be NULL. */
 void kafka_group_metadata_release(struct kafka_group_metadata *metadata);
+/** Returns the generation, or -1 if it cannot be told. The other arguments are what the metadata
+ *  must name; `instance_id` is NULL for a dynamic member. */
+int32_t kafka_group_metadata_generation(const struct kafka_group_metadata *metadata,
+                                        const char *group, const char *member_id,
+                                        const char *instance_id);
 
 #endif

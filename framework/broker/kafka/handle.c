@@ -261,6 +261,9 @@ static enum status fill_conf(rd_kafka_conf_t *conf, struct broker_kafka *broker,
     TRY(set_derived(conf, broker, use.role, error));
     TRY(use.forgets_topics ? set_integer(conf, "metadata.max.age.ms", 1, error) : STATUS_OK);
     TRY(use.group == NULL ? STATUS_OK : kafka_conf_set(conf, "group.id", use.group, error));
+    if (use.offers_roundrobin) {
+        TRY(kafka_conf_set(conf, "partition.assignment.strategy", "roundrobin,range", error));
+    }
     if (use.instance_id != NULL) {
         TRY(kafka_conf_set(conf, "group.instance.id", use.instance_id, error));
     }

@@ -105,6 +105,7 @@ struct kafka_use {
     void (*set_callbacks)(rd_kafka_conf_t *conf);       /* may be NULL */
     int64_t partition_count;                            /* that a member may get; 0 = unknown */
     bool forgets_topics;                                /* Cached metadata expires at once. */
+    bool offers_roundrobin;                             /* of a member */
 };
 
 /** NULL on error (STATUS_BAD_CONFIG). */

@@ -22,6 +22,7 @@
 #pragma weak rd_kafka_ConsumerGroupDescription_error
 #pragma weak rd_kafka_ConsumerGroupDescription_member
 #pragma weak rd_kafka_ConsumerGroupDescription_member_count
+#pragma weak rd_kafka_ConsumerGroupDescription_partition_assignor
 #pragma weak rd_kafka_ConsumerGroupDescription_state
 #pragma weak rd_kafka_DescribeConsumerGroups
 #pragma weak rd_kafka_DescribeConsumerGroups_result_groups

@@ -47,6 +47,15 @@ static void copy_member(struct broker_member *member, const rd_kafka_MemberDescr
         copy_text(arena, rd_kafka_MemberDescription_consumer_id(from))};
 }
 
+static enum broker_protocol protocol_of(const rd_kafka_ConsumerGroupDescription_t *group)
+{
+    const char *name = rd_kafka_ConsumerGroupDescription_partition_assignor(group);
+    if (name == NULL || *name == 0) {
+        return BROKER_PROTOCOL_UNKNOWN;
+    }
+    return strcmp(name, "roundrobin") == 0 ? BROKER_PROTOCOL_ROUNDROBIN : BROKER_PROTOCOL_RANGE;
+}
+
 static enum status describe(const struct kafka_handle *handle, const char *group,
                             struct arena *arena, const struct broker_member **members,
                             size_t *count, struct error *error)
@@ -72,6 +81,7 @@ static enum status describe(const struct kafka_handle *handle, const char *group
     for (size_t i = 0; i < *count; i++) {
         copy_member(&all[i], rd_kafka_ConsumerGroupDescription_member(found, i), arena);
         all[i].partition_count = stable ? all[i].partition_count : 0;
+        all[i].protocol = stable ? protocol_of(found) : BROKER_PROTOCOL_UNKNOWN;
     }
     *members = all;
     return code == GROUP_UNKNOWN ? STATUS_OK : kafka_status(error, code, NULL, "%s", what);

@@ -115,6 +115,15 @@ enum status local_assign(struct local_environment *environment, MDB_txn *txn,
     return status;
 }
 
+enum broker_protocol local_vote(const struct local_group *group)
+{
+    bool all = group->count > 0;
+    for (size_t i = 0; i < group->count; i++) {
+        all = all && group->members[i].id[1] == LOCAL_ROUNDROBIN_MARK;
+    }
+    return all ? BROKER_PROTOCOL_ROUNDROBIN : BROKER_PROTOCOL_RANGE;
+}
+
 enum status local_fingerprint(struct local_environment *environment, MDB_txn *txn,
                               const struct local_group *group, uint32_t *fingerprint,
                               struct error *error)
@@ -123,7 +132,7 @@ enum status local_fingerprint(struct local_environment *environment, MDB_txn *tx
     size_t count = 0;
     const char **names = subscribed(group, &count);
     enum status status = STATUS_OK;
-    *fingerprint = 0;
+    *fingerprint = local_vote(group) == BROKER_PROTOCOL_ROUNDROBIN ? 1 : 0;
     for (size_t i = 0; i < count && status == STATUS_OK; i++) {
         struct local_topic topic = {0};
         status = local_topic_find(environment, txn, names[i], &topic, error);

@@ -283,6 +283,8 @@ static enum status group_poll(struct local_consumer *local, struct consumer_even
         event->kind = CONSUMER_ASSIGNED;
         event->partitions = membership->partitions;
         event->partition_count = membership->offered_count;
+        event->generation = membership->offered_generation;
+        event->member_id = membership->id;
         return STATUS_OK;
     case LOCAL_NEWS_REVOKED:
         event->kind = CONSUMER_REVOKED;
@@ -464,6 +466,12 @@ static enum status local_unassign(struct consumer *consumer, struct error *error
                                      : local_membership_unassigned(local->membership, error);
 }
 
+static bool local_resume(struct consumer *consumer)
+{
+    struct local_membership *membership = local_of(consumer)->membership;
+    return membership != NULL && local_membership_resume(membership);
+}
+
 static enum status local_pause(struct consumer *consumer, uint32_t number, bool paused,
                                struct error *error)
 {
@@ -596,6 +604,7 @@ static const struct consumer_ops local_consumer_ops = {
     .leave = local_leave,
     .wake = local_wake,
     .relay = local_relay,
+    .resume = local_resume,
 };
 
 const struct local_credential *local_consumer_credential(struct consumer *consumer)

@@ -134,10 +134,11 @@ enum status local_group_join(struct local_environment *environment, MDB_txn *txn
             return status;
         }
         bool same = fingerprint == group->fingerprint;
+        enum broker_protocol vote = local_vote(group);
         member_set(member, joining);
         topics_set(member, joining);
         group->version += 1;
-        if (same && !group->preparing) {
+        if (same && vote == local_vote(group) && !group->preparing) {
             /* A restart goes on with what it had, and nobody else notices. As on Kafka, that holds
                even if it subscribes to other topics now (KAFKA-12759). */
             return local_fingerprint(environment, txn, group, &group->fingerprint, error);

@@ -22,6 +22,8 @@
 enum { LOCAL_MEMBER_SIZE = 33, LOCAL_GROUP_SIZE = 202 }; /* with NUL */
 /* Begins the id of a member that reads packs. Older releases have only hex digits there. */
 enum { LOCAL_MEMBER_MARK = 'p' };
+/* Follows it in the id of a member that offers `roundrobin`. So older releases can read the row. */
+enum { LOCAL_ROUNDROBIN_MARK = 'r' };
 
 struct local_assigned {
     char *topic;
@@ -75,7 +77,7 @@ struct local_group_member *local_group_find_instance(struct local_group *group,
                                                      const char *instance);
 
 /** Adds a member, or gives an instance's membership to it: in a stable group with the same
- * subscription it then has the assignment at once. */
+ * vote it then has the assignment at once. */
 enum status local_group_join(struct local_environment *environment, MDB_txn *txn,
                              struct local_group *group, const struct local_joining *joining,
                              struct error *error);

@@ -113,6 +113,9 @@ static enum status join(struct local_membership *membership, enum act act, struc
     error = error == NULL ? &own : error;
     struct change change = {.membership = membership, .act = act};
     id_make(change.id);
+    if (membership->offers_roundrobin) {
+        change.id[1] = LOCAL_ROUNDROBIN_MARK;
+    }
     enum status status =
         local_write(membership->environment, LOCAL_WRITE_TIMEOUT_MS, change_work, &change, error);
     if (status == STATUS_OK) {
@@ -171,6 +174,7 @@ enum status local_membership_open(struct local_environment *environment,
     for (size_t i = 0; i < options->topic_count; i++) {
         membership->topics[membership->topic_count++] = memory_text(options->topics[i]);
     }
+    membership->offers_roundrobin = options->offers_roundrobin;
     membership->session_ms = session_ms;
     membership->rebalance_ms = rebalance_ms;
     membership->credential.generation = -1;
@@ -330,6 +334,7 @@ enum local_news local_membership_tell(struct local_membership *membership)
     case LOCAL_NEWS_ASSIGNED:
         ensure(membership->phase == LOCAL_JOINING);
         membership->phase = LOCAL_OFFERED;
+        membership->resumed = false;
         break;
     case LOCAL_NEWS_REVOKED:
         ensure(membership->phase == LOCAL_OFFERED || membership->phase == LOCAL_OWNING);
@@ -373,10 +378,20 @@ enum status local_membership_unassigned(struct local_membership *membership, str
     }
 }
 
+bool local_membership_resume(struct local_membership *membership)
+{
+    membership->resumed = membership->phase == LOCAL_JOINING &&
+                          strcmp(membership->credential.member, membership->id) == 0;
+    return membership->resumed;
+}
+
 bool local_membership_owns(struct local_membership *membership)
 {
     struct error error; /* a failed look leaves what is known */
     (void)local_membership_look(membership, &error);
+    if (membership->phase == LOCAL_JOINING) {
+        return membership->resumed && membership->news == LOCAL_NEWS_NONE;
+    }
     return (membership->phase == LOCAL_OWNING || membership->phase == LOCAL_REVOKED) &&
            membership->news != LOCAL_NEWS_LOST;
 }

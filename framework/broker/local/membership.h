@@ -41,6 +41,8 @@ struct local_membership {
     char *group, *instance;
     char *member_file; /* or NULL */
     bool leaves;       /* at its close, although it is static */
+    bool offers_roundrobin;
+    bool resumed; /* While it is JOINING, it works under its last credential. */
     char **topics;
     size_t topic_count;
     int64_t session_ms, rebalance_ms;
@@ -73,6 +75,8 @@ enum local_news local_membership_tell(struct local_membership *membership);
 void local_membership_assigned(struct local_membership *membership);
 /** The caller unassigned: answers REVOKED, rejoins after LOST. */
 enum status local_membership_unassigned(struct local_membership *membership, struct error *error);
+/** See consumer_resume. */
+bool local_membership_resume(struct local_membership *membership);
 bool local_membership_owns(struct local_membership *membership);
 /** Whether offsets may be committed under this credential; STATUS_ABORT/ERROR_NOT_OWNER if not. */
 enum status local_credential_check(struct local_environment *environment, MDB_txn *txn,
@@ -80,7 +84,7 @@ enum status local_credential_check(struct local_environment *environment, MDB_tx
 
 static inline bool local_membership_waits(const struct local_membership *membership)
 {
-    return membership->phase != LOCAL_OWNING;
+    return membership->phase != LOCAL_OWNING && !membership->resumed;
 }
 
 #endif

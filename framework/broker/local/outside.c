@@ -2,6 +2,7 @@
 /* Local outside: what those ask and set who are in no group. See outside.h. */
 #include "broker/local/outside.h"
 
+#include "broker/local/assign.h"
 #include "broker/local/broker.h"
 #include "broker/local/group.h"
 #include "broker/local/log.h"
@@ -22,6 +23,7 @@ static const struct broker_member *copy_members(const struct local_group *group,
                                                 struct arena *arena)
 {
     struct broker_member *members = arena_take(arena, group->count * sizeof *members);
+    enum broker_protocol protocol = group->preparing ? BROKER_PROTOCOL_UNKNOWN : local_vote(group);
     for (size_t i = 0; i < group->count; i++) {
         const struct local_group_member *from = &group->members[i];
         size_t assigned = group->preparing ? 0 : from->assigned_count;
@@ -31,9 +33,13 @@ static const struct broker_member *copy_members(const struct local_group *group,
             partitions[p] = (struct broker_partition){arena_copy(arena, topic, strlen(topic) + 1),
                                                       from->assigned[p].partition};
         }
-        members[i] = (struct broker_member){
-            arena_copy(arena, from->instance, strlen(from->instance) + 1), partitions, assigned,
-            from->id[0] == LOCAL_MEMBER_MARK, arena_copy(arena, from->id, sizeof from->id)};
+        members[i] =
+            (struct broker_member){arena_copy(arena, from->instance, strlen(from->instance) + 1),
+                                   partitions,
+                                   assigned,
+                                   from->id[0] == LOCAL_MEMBER_MARK,
+                                   arena_copy(arena, from->id, sizeof from->id),
+                                   protocol};
     }
     return members;
 }

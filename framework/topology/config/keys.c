@@ -22,6 +22,7 @@
 static const struct config_choice broker_kinds[] = {
     {"local", CONFIG_BROKER_LOCAL}, {"kafka", CONFIG_BROKER_KAFKA}, {0}};
 static const struct config_choice memberships[] = {{"static", true}, {"dynamic", false}, {0}};
+static const struct config_choice assignments[] = {{"range", false}, {"sticky", true}, {0}};
 static const struct config_choice durabilities[] = {{"durable", false}, {"fast", true}, {0}};
 static const struct config_choice standbys[] = {{"none", false}, {"all", true}, {0}};
 static const struct config_choice starts[] = {{"earliest", CONFIG_START_EARLIEST},
@@ -91,6 +92,13 @@ static const struct config_key broker_keys[] = {
      MEMBER(struct config, broker.static_membership),
      .summary = "static: a restart takes its partitions back at once; dynamic: a stop hands them "
                 "over at once"},
+    {.name = "assignment",
+     .type = KEY_CHOICE,
+     .choices = assignments,
+     .default_text = "range",
+     MEMBER(struct config, broker.sticky),
+     .summary = "range: each topic is divided among the workers by itself; sticky: all tasks are "
+                "spread evenly, and a rebalance moves as few as possible"},
     {.name = "prefetch",
      .type = KEY_SIZE,
      .default_text = "16MiB",

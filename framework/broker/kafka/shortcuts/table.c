@@ -21,6 +21,7 @@ static const struct row rows[SHORTCUT_COUNT] = {
     [SHORTCUT_FETCH_HOLD] = {"fetch_hold", LIBRARY_KAFKA, "2.0.2 2.3.0 2.8.0 2.14.1 2.16.0"},
     [SHORTCUT_BACKOFF_GUESS] = {"backoff_guess", LIBRARY_KAFKA, "2.0.2 2.3.0 2.8.0 2.14.1 2.16.0"},
     [SHORTCUT_IDLE_FETCH] = {"idle_fetch", LIBRARY_KAFKA, "2.0.2 2.3.0 2.8.0 2.14.1 2.16.0"},
+    [SHORTCUT_JOIN_FETCH] = {"join_fetch", LIBRARY_KAFKA, "2.0.2 2.3.0 2.8.0 2.14.1 2.16.0"},
     /* From 2.6.1 on, no queues are kept. */
     [SHORTCUT_QUEUE_IDENTITY] = {"queue_identity", LIBRARY_KAFKA, "2.0.2 2.3.0"},
     [SHORTCUT_RECORD_POOL] = {"record_pool", LIBRARY_KAFKA, "2.0.2 2.3.0 2.8.0 2.14.1 2.16.0",

@@ -16,6 +16,7 @@ enum shortcut {
     SHORTCUT_FETCH_HOLD,     /* hold_fetch in handle.c */
     SHORTCUT_BACKOFF_GUESS,  /* note_partitions in handle.c */
     SHORTCUT_IDLE_FETCH,     /* fetch_wait.h */
+    SHORTCUT_JOIN_FETCH,     /* kafka_resume in group.c */
     SHORTCUT_QUEUE_IDENTITY, /* fetch_queues.h */
     SHORTCUT_RECORD_POOL,    /* pool.h */
     SHORTCUT_TIMER_SLEEP,    /* timing.h */
