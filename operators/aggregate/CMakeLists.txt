@@ -3,6 +3,7 @@
 add_library(operators_aggregate STATIC
     arguments.c arrivals.c call.c columns.c declarations.c entries.c equality.c exact.c formulas.c groups.c leaders.c numbers.c
     parameters.c precisions.c reader.c record_keys.c result_fields.c results.c syntax.c tables.c totals.c ttl.c values.c
+    shared_entries.c
     functions/deviation.c functions/distinct.c functions/extremes.c functions/functions.c functions/list_cache.c
     functions/lists.c functions/ordered.c functions/percentile.c functions/ranks.c functions/sorted.c functions/top.c
     functions/sums.c functions/truths.c
@@ -30,5 +31,6 @@ if(LEAT_TESTS)
     leat_add_script_test(aggregate_groups LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_groups.py")
     leat_add_script_test(aggregate_long_lists LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_long_lists.py" LongLists OrderedLists)
     leat_add_script_test(aggregate_long_lists_cost LABEL operator prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_long_lists.py" Cost)
+    leat_add_script_test(aggregate_forms LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_forms.py")
     leat_add_cases(aggregate_cases cases)
 endif()

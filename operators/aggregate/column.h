@@ -102,6 +102,7 @@ struct column {
     const struct function *function;
     unsigned parts;
     uint32_t number; /* Identifies the column in the keys of `entries`. */
+    uint64_t bit;    /* Identifies the column in a mask (shared_entries.h), or is 0. */
     enum column_source source;
     char *call;         /* This is the text without AS, by which a formula finds the column. */
     const char *name;   /* A hidden column has the name of its formula. */

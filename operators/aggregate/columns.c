@@ -9,6 +9,7 @@
 #include "formulas.h"
 #include "parameters.h"
 #include "record/sql_lexer.h"
+#include "shared_entries.h"
 #include "sql_base/expressions.h"
 #include "syntax.h"
 
@@ -526,6 +527,7 @@ leat_status columns_open(leat_context *ctx, struct columns *columns)
     TRY(add_columns(ctx, columns, count));
     TRY(check_precision(ctx, columns));
     columns->shown = columns->count;
+    shared_entries_plan(columns);
     if (columns->formulas != NULL) {
         TRY(formulas_compile(columns->formulas, ctx, columns->column, columns->shown));
     }

@@ -5,6 +5,8 @@
 
 #include "column.h"
 
+enum { COLUMNS_BIT_LIMIT = 64 };
+
 struct columns {
     struct column *column;
     size_t count;
@@ -20,6 +22,9 @@ struct columns {
     unsigned traits;           /* Each trait that one of the columns has. */
     bool by_record;            /* One of them counts records. */
     struct column *ranking;    /* The one with row_number or rank, or NULL. */
+    /* The index of the column for each bit of a mask. shared_entries.c fills these three. */
+    size_t of_bit[COLUMNS_BIT_LIMIT], bit_count;
+    bool shares_entries; /* Two of those columns have the same argument. */
     bool table;
     bool windowed;
     bool retracts; /* Rows are taken out again: those of a table, or of a sliding window. */

@@ -4,7 +4,8 @@
  * percentile, or the min of a table. Each value is an entry of the store `entries`, under the
  * record key, a time and the column's number, and holds how often it occurs. So a record makes one
  * read and at most one write, however many values there are. Where no record is ever taken out
- * again, the entries of count(DISTINCT x) are empty, and only a new value is written.
+ * again, the entries of count(DISTINCT x) are empty, and only a new value is written. Several such
+ * columns may share their entries (shared_entries.h).
  *
  * The time is the start of a pane. A session takes the timestamp of its first value, which no other
  * session of the key can have, and keeps it in the column's total when its start moves.

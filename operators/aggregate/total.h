@@ -12,6 +12,7 @@ struct total {
     decimal number;
     bool set;     /* There is a number. */
     bool unknown; /* Its window has a record from before the column was appended. */
+    bool shared;  /* Its values are in shared entries (shared_entries.h). */
     uint64_t count;
     int64_t time;
     leat_bytes text; /* Empty if there is none. It is a view, or lies at the beginning of `own`. */

@@ -17,6 +17,8 @@ enum { HAS_NOTHING, HAS_NUMBER, HAS_TEXT };
 /* A stored fallback (column.h) begins with this byte, and the column after it never does. */
 enum { FALLBACK_MARK = 0xff };
 
+enum { SHARED_BIT = 63 /* This bit of a stored count is `shared`. */ };
+
 static bool is_empty(const struct total *total)
 {
     return !total->set && total->text.size == 0;
@@ -223,7 +225,7 @@ leat_bytes totals_store(leat_context *ctx, const struct columns *columns,
             put(&at, (uint64_t)total->number, 8);
         }
         if ((parts & PART_COUNT) != 0) {
-            put(&at, total->count, 8);
+            put(&at, total->count | (uint64_t)total->shared << SHARED_BIT, 8);
         }
         if ((parts & PART_TIME) != 0) {
             put(&at, (uint64_t)total->time, 8);
@@ -255,6 +257,8 @@ static bool load(unsigned parts, leat_bytes *stored, struct total *total)
         ((parts & PART_TEXT) != 0 && !stored_take(stored, &size, 4)) || size > stored->size) {
         return false;
     }
+    total->shared = total->count >> SHARED_BIT;
+    total->count &= INT64_MAX;
     total->text = (leat_bytes){stored->data, size};
     *stored = (leat_bytes){(const char *)stored->data + size, stored->size - size};
     return true;

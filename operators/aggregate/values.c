@@ -8,6 +8,7 @@
 struct values_reader {
     leat_cursor *cursor;
     size_t prefix_size;
+    uint64_t bit;
     leat_bytes value, stored;
 };
 
@@ -16,6 +17,22 @@ uint64_t values_count_of(leat_bytes stored)
     uint64_t count = 1;
     (void)stored_take(&stored, &count, sizeof count);
     return count;
+}
+
+uint64_t values_mask_of(leat_bytes stored)
+{
+    uint64_t mask = 0;
+    (void)stored_take(&stored, &mask, sizeof mask);
+    return mask;
+}
+
+static void add_entry(struct values *values, const struct values_reader *reader)
+{
+    if (values->bits == NULL) {
+        values->count += values_count_of(reader->stored);
+    } else {
+        values->mask |= reader->bit != 0 ? reader->bit : values_mask_of(reader->stored);
+    }
 }
 
 static void sift_down(struct values_reader *heap, size_t size, size_t at)
@@ -54,7 +71,8 @@ static leat_status open_readers(struct values *values)
     values->heap = leat_scratch(values->ctx, values->pane_count * sizeof *values->heap);
     for (size_t i = 0; status == LEAT_OK && i < values->pane_count; i++) {
         struct values_reader *reader = &values->heap[values->heap_size++];
-        *reader = (struct values_reader){.prefix_size = values->prefixes[i].size};
+        *reader = (struct values_reader){.prefix_size = values->prefixes[i].size,
+                                         .bit = values->bits == NULL ? 0 : values->bits[i]};
         status =
             leat_scan(values->store, values->prefixes[i], (leat_bytes){0}, flags, &reader->cursor);
         status = status == LEAT_OK ? advance(values, reader) : status;
@@ -78,14 +96,14 @@ leat_status values_next(struct values *values)
     values->copy.text.size = 0;
     total_append(values->ctx, &values->copy, values->heap->value);
     values->value = values->copy.text;
+    values->count = values->mask = 0;
     if (values->heap_size == 1) { /* No other pane has the value, and min or max reads no more. */
-        values->count = values_count_of(values->heap->stored);
+        add_entry(values, values->heap);
         values->is_taken = true;
         return LEAT_OK;
     }
-    values->count = 0;
     do {
-        values->count += values_count_of(values->heap->stored);
+        add_entry(values, values->heap);
         status = advance(values, values->heap);
         if (status != LEAT_OK) {
             return status;

@@ -12,9 +12,13 @@ struct values {
     const leat_bytes *prefixes; /* The keys of each pane's entries begin with one of them. */
     size_t pane_count;
     bool descending; /* It works with one pane only. */
+    /* To read several columns at once, this has the bit (shared_entries.h) of each prefix, or 0 for
+     * one of shared entries. Otherwise it is NULL. */
+    const uint64_t *bits;
 
     leat_bytes value; /* It lasts until the next one is read. */
     uint64_t count;   /* How often all panes together have the value. */
+    uint64_t mask;    /* With `bits`, the columns that have the value, in place of the count. */
 
     struct values_reader *heap;
     size_t heap_size;
@@ -28,5 +32,7 @@ void values_close(struct values *values);
 
 /** The count in the value of an entry. An empty one counts once. */
 uint64_t values_count_of(leat_bytes stored);
+/** The mask in the value of a shared entry. */
+uint64_t values_mask_of(leat_bytes stored);
 
 #endif

@@ -9,8 +9,11 @@
 leat_status distinct_add(const struct call *call, const struct total *later)
 {
     if (call->total->count == 0 && later->count > 0) {
-        *call->total = (struct total){
-            .number = later->number, .set = later->set, .count = later->count, .time = later->time};
+        *call->total = (struct total){.number = later->number,
+                                      .set = later->set,
+                                      .shared = later->shared,
+                                      .count = later->count,
+                                      .time = later->time};
     }
     return LEAT_OK;
 }
