@@ -40,14 +40,20 @@ bool store_format_fits(const struct task *task, const struct task_table *table, 
     return format == table->format;
 }
 
+static enum status write_format(struct task *task, const struct task_table *table, uint32_t format,
+                                struct error *error)
+{
+    uint8_t number[4];
+    put_u32(number, format);
+    struct bytes value = {number, sizeof number};
+    return task_put(task, FORMAT_TABLE, bytes_of(table->name),
+                    format == 0 ? (struct bytes){0} : value, error);
+}
+
 enum status store_format_write(struct task *task, const struct task_table *table,
                                struct error *error)
 {
-    uint8_t number[4];
-    put_u32(number, table->format);
-    struct bytes value = {number, sizeof number};
-    return task_put(task, FORMAT_TABLE, bytes_of(table->name),
-                    table->format == 0 ? (struct bytes){0} : value, error);
+    return write_format(task, table, table->format, error);
 }
 
 /* Notes that the operator also reads older formats. Operators call it in init. */
@@ -62,20 +68,20 @@ static void declare_older(leat_context *context)
     }
 }
 
-/* Records the operator's own format as that of the store's data, in the running transaction. */
-static leat_status raise_format(leat_store *store)
+/* Records that the store's data have at least this format, in the running transaction. */
+static leat_status raise_format(leat_store *store, uint32_t format)
 {
     struct task *task = store->instance->task;
     const struct task_table *table = &task->tables[store->table];
-    ensure(store->instance->phase == INSTANCE_CALLBACK);
+    ensure(store->instance->phase == INSTANCE_CALLBACK && format <= table->format);
     uint32_t held = 0;
     struct error error;
     enum status status = task->abort_reason;
     if (status == STATUS_OK && store_format_read(task, table, &held, &error) != STATUS_OK) {
         status = task_store_failed(task, &error);
     }
-    if (status == STATUS_OK && held != table->format) {
-        status = store_format_write(task, table, &error);
+    if (status == STATUS_OK && held < format) {
+        status = write_format(task, table, format, &error);
     }
     return status == STATUS_OK ? LEAT_OK : status == STATUS_FATAL ? LEAT_ERR_FATAL : LEAT_ERR_RETRY;
 }

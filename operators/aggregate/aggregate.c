@@ -301,7 +301,7 @@ static const leat_port outputs[] = {
 
 static const leat_store_spec stores[] = {
     {"state", "the record key -> its running result, decimal text", 0},
-    {"windows", "the record key and a time -> what the columns have so far", 1},
+    {"windows", "the record key and a time -> what the columns have so far", WINDOWS_FORMAT_SHORT},
     {"entries", "counted values, long lists, and the results that failed `having`", 1},
     {"touched", EXPIRY_TOUCHED, 0},
     {"settings", EXPIRY_SETTINGS, 0},

@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The store has the totals, then the three numbers of a sliding window, and then the carries up to
+/* The store has the totals, then the three numbers of a sliding window and the rows of a short one, and then the carries up to
  * the last that is not 0. */
 #include "groups.h"
 
+#include "aggregate/windows/short_rows.h"
 #include "base/stored.h"
 #include "base/try.h"
+
+/* A short window has this in place of `oldest`, and the size of its rows in place of `next`. */
+enum { SHORT_MARK = -1 };
 
 leat_status group_load(struct group *group, const struct windows *windows, leat_context *ctx,
                        leat_bytes key, bool copies)
@@ -31,6 +35,14 @@ leat_status group_load(struct group *group, const struct windows *windows, leat_
         (void)stored_take_time(&stored, &group->oldest);
         (void)stored_take_time(&stored, &group->next);
         (void)stored_take_time(&stored, &group->last_time);
+    }
+    if (group->oldest == SHORT_MARK) {
+        if ((uint64_t)group->next > stored.size) {
+            return leat_fail(ctx, LEAT_ERR_FATAL, "a stored sliding window ends too early");
+        }
+        group->rows = (leat_bytes){stored.data, (size_t)group->next};
+        group->oldest = group->next = 0;
+        stored = stored_after(stored, group->rows.size);
     }
     for (size_t i = 0; i < count && stored.size > 0; i++) {
         (void)stored_take_time(&stored, &group->carries[i]);
@@ -63,7 +75,12 @@ leat_status group_change(struct group *group, struct total *row, bool adds)
             group->carries[i] += more > 0 ? 1 : -1;
         }
     }
-    if ((columns->traits & IN_ENTRIES) == 0) {
+    return group_is_short(group) ? LEAT_OK : group_change_entries(group, row, adds);
+}
+
+leat_status group_change_entries(struct group *group, struct total *row, bool adds)
+{
+    if ((group->windows->columns.traits & IN_ENTRIES) == 0) {
         return LEAT_OK;
     }
     const struct entries entries = windows_entries(group->windows, group->ctx, group->key);
@@ -87,7 +104,9 @@ leat_status group_result(const struct group *group, leat_record *result)
         totals = memcpy(totals_none(ctx, columns), totals, columns->count * sizeof *totals);
         totals_set_known(columns, totals, group->known);
     }
-    if (counts_values) {
+    if (counts_values && group_is_short(group)) {
+        TRY(short_rows_finish(group->windows, ctx, group->rows, totals));
+    } else if (counts_values) {
         const struct entries entries = windows_entries(group->windows, ctx, group->key);
         TRY(entries_finish(&entries, totals, &(int64_t){GROUP_TIME}, 1));
     }
@@ -110,7 +129,12 @@ leat_status group_store(const struct group *group, bool empty)
         return leat_remove(windows->store, key);
     }
     struct total stored = {.text = windows_value(windows, ctx, 0, group->totals)};
-    if (windows->kind == WINDOW_SLIDING) {
+    if (group_is_short(group)) {
+        append_number(ctx, &stored, SHORT_MARK);
+        append_number(ctx, &stored, (int64_t)group->rows.size);
+        append_number(ctx, &stored, group->last_time);
+        total_append(ctx, &stored, group->rows);
+    } else if (windows->kind == WINDOW_SLIDING) {
         append_number(ctx, &stored, group->oldest);
         append_number(ctx, &stored, group->next);
         append_number(ctx, &stored, group->last_time);

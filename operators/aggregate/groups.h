@@ -24,15 +24,23 @@ struct group {
     /* The number of columns that all rows of the group have. A column that was appended later
        counts only the newer rows, and is shown once the older rows have left. */
     size_t known;
-    /* A sliding window numbers its records, and has those from `oldest` to before `next`. */
+    /* A long sliding window numbers its records, and has those from `oldest` to before `next`. */
     int64_t oldest, next, last_time;
+    leat_bytes rows; /* A short one has them here (short_rows.h). Otherwise this is null. */
 };
+
+static inline bool group_is_short(const struct group *group)
+{
+    return group->rows.data != NULL;
+}
 
 /** The totals hold views of the store `windows`, which its next write ends, unless `copies`. */
 leat_status group_load(struct group *group, const struct windows *windows, leat_context *ctx,
                        leat_bytes key, bool copies);
 /** Adds the totals of one row or takes them out. The group keeps views of a row that it adds. */
 leat_status group_change(struct group *group, struct total *row, bool adds);
+/** The part of group_change that a short window leaves out: it changes the counted values. */
+leat_status group_change_entries(struct group *group, struct total *row, bool adds);
 /** LEAT_ERR_RECORD if a sum has too many digits. */
 leat_status group_result(const struct group *group, leat_record *result);
 /** Writes the group to the store, or removes it if it is `empty`. */

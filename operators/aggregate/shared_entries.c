@@ -102,7 +102,7 @@ leat_status shared_entries_change(const struct entries *entries, struct total *t
         return LEAT_OK;
     }
     if (shared_entries_find(columns, totals) == NULL) {
-        TRY(leat_raise_format(entries->ctx, entries->store));
+        TRY(leat_raise_format(entries->ctx, entries->store, 1));
     }
     for (uint64_t rest = before ^ after; rest != 0; rest &= rest - 1) {
         struct total *total = &totals[shared_entries_column(columns, rest)];

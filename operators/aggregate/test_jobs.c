@@ -818,9 +818,13 @@ Test(sliding, leaves_nothing_behind_of_a_quiet_key)
         cr_assert_eq(send_at(driver, n % 2 ? "a" : "b", n % 3 ? "{'v':1}" : "{'v':2}", 1 + 2 * n),
                      LEAT_OK);
     }
-    cr_assert_eq(leat_driver_count(driver, "test/windows"), 2 * (3 + 1));
+    cr_assert_eq(leat_driver_count(driver, "test/windows"), 2);
+    for (int n = 0; n < 30; n++) {
+        cr_assert_eq(send_at(driver, "long", "{'v':1}", 60), LEAT_OK);
+    }
+    cr_assert_eq(leat_driver_count(driver, "test/windows"), 2 + 1 + 30);
     cr_assert_eq(send_at(driver, "end", "{}", 1000), LEAT_OK);
-    cr_assert_eq(leat_driver_count(driver, "test/windows"), 1 + 1);
+    cr_assert_eq(leat_driver_count(driver, "test/windows"), 1);
     cr_assert_eq(leat_driver_count(driver, "test/entries"), 0);
     cr_assert_eq(leat_driver_timer_count(driver), 1);
     finish(driver);

@@ -101,6 +101,7 @@ COLUMNS = {
     "min_text(s)": lambda values: min(present(values, "s"), key=order, default=None),
     "max_text(s)": lambda values: max(present(values, "s"), key=order, default=None),
     "count(DISTINCT v)": lambda values: len(distinct(present(values, "v"))),
+    "count(DISTINCT v) FILTER (WHERE b)": lambda values: len(distinct(present([one for one in values if one.get("b")], "v"))),
     "sum(DISTINCT x)": of_present("x", lambda xs: sum(set(xs))),
     "avg(DISTINCT x)": of_present("x", lambda xs: rounded(Fraction(sum(set(xs))) / len(set(xs)))),
     "var_samp(x)": of_present("x", lambda xs: rounded(statistics.variance(map(Fraction, xs))), least=2),

@@ -83,8 +83,35 @@ static leat_status open_readers(struct values *values)
     return status;
 }
 
+/* The list is short, and most readers take one value, so it is not sorted. Those that equal the
+ * best one so far gather at the end. */
+static leat_status take_listed(struct values *values)
+{
+    leat_bytes *listed = values->listed;
+    if (values->listed_count == 0) {
+        return LEAT_NOT_FOUND;
+    }
+    size_t last = values->listed_count - 1, first = last;
+    for (size_t i = last; i-- > 0;) {
+        leat_bytes value = listed[i];
+        int order = equality_compare(value, listed[last]);
+        if (order == 0 || (order > 0) == values->descending) {
+            first = order == 0 ? first - 1 : last;
+            listed[i] = listed[first];
+            listed[first] = value;
+        }
+    }
+    values->value = listed[last];
+    values->count = values->listed_count - first;
+    values->listed_count = first;
+    return LEAT_OK;
+}
+
 leat_status values_next(struct values *values)
 {
+    if (values->listed != NULL) {
+        return take_listed(values);
+    }
     leat_status status = values->heap == NULL ? open_readers(values) : LEAT_OK;
     if (values->is_taken) {
         values->is_taken = false;

@@ -15,6 +15,9 @@ struct values {
     /* To read several columns at once, this has the bit (shared_entries.h) of each prefix, or 0 for
      * one of shared entries. Otherwise it is NULL. */
     const uint64_t *bits;
+    /* Unless this is NULL, it has the values in place of the store, in any order. It is used up. */
+    leat_bytes *listed;
+    size_t listed_count;
 
     leat_bytes value; /* It lasts until the next one is read. */
     uint64_t count;   /* How often all panes together have the value. */

@@ -185,7 +185,7 @@ leat_status blocks_flush(struct blocks *blocks, leat_context *ctx)
     }
     struct block_key key;
     leat_store *store = blocks->options.store;
-    leat_status status = leat_raise_format(ctx, store);
+    leat_status status = leat_raise_format(ctx, store, 1);
     if (status == LEAT_OK) {
         status = leat_put(store, make_key(&key, prefix, open->number), open_bytes(blocks));
     }

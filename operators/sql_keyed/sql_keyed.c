@@ -289,7 +289,7 @@ static leat_status put_state(struct keyed *keyed, leat_context *ctx, leat_bytes 
     uint8_t mark;
     (void)state_text_read(state, &mark);
     if (mark != STATE_UNMARKED) { /* A release without marks must stop at this store. */
-        TRY(leat_raise_format(ctx, keyed->store));
+        TRY(leat_raise_format(ctx, keyed->store, 1));
     }
     TRY(leat_put(keyed->store, stored_key_of(key), state));
     TRY(find_end(keyed, ctx, state, &end_ms));

@@ -378,7 +378,7 @@ static leat_status store_statement(struct call *call, const char *word)
         return LEAT_OK;
     }
     if (strcmp(word, "raise") == 0) {
-        return leat_raise_format(call->ctx, store_at(call, 1));
+        return leat_raise_format(call->ctx, store_at(call, 1), FORMAT);
     }
 #endif
     if (strcmp(word, "copy") == 0) {

@@ -93,14 +93,14 @@ class Removal(harness.TestCase):
         self.assertEqual(self.job.consume("out"), [])
         self.assertEqual(self.keys_left("left"), 0)
 
-    def check_counts_begin_anew(self, store, results_per_key=1, entries_per_key=1):
+    def check_counts_begin_anew(self, store, results_per_key=1):
         self.job.produce("in", records(range(KEYS), START) + records(range(KEYS), START + HOUR))
         self.assertGreater(self.keys_left_at_a_bad_record("in", store), KEYS / 2)
         self.job.produce("in", records(range(KEYS - 100, KEYS), LATER))
         self.job.run("--set", "on_error=skip")
         later = [json.loads(record["value"])["n"] for record in self.job.consume("out") if record["timestamp_ms"] == LATER]
         self.assertEqual(later, [1] * 100 * results_per_key)
-        self.assertEqual(self.keys_left(store), 100 * entries_per_key)
+        self.assertEqual(self.keys_left(store), 100)
 
     def test_sql_keyed(self):
         self.create("sql_keyed", ["in"], state="timestamp", until=f"state + {2 * HOUR}",
@@ -109,7 +109,7 @@ class Removal(harness.TestCase):
 
     def test_sliding_windows(self):
         self.create("aggregate", ["in"], window="sliding", size="2h", columns=["count(*) AS n"])
-        self.check_counts_begin_anew("windows", entries_per_key=2)
+        self.check_counts_begin_anew("windows")
 
     def test_hopping_windows_with_updates(self):
         self.create("aggregate", ["in"], window="hopping", size="2h", advance="1h", emit="update", columns=["count(*) AS n"])

@@ -11,11 +11,11 @@
 
 #include "leat/operator.h"
 
-#define LEAT_STORE_FORMAT "leat.store_format/1"
+#define LEAT_STORE_FORMAT "leat.store_format/2"
 
 struct leat_store_format {
     void (*declare_older)(leat_context *);
-    leat_status (*raise)(leat_store *);
+    leat_status (*raise)(leat_store *, uint32_t);
 };
 
 /** First in init, and by the parameters alone: the operator also reads all lower formats of its
@@ -28,14 +28,14 @@ static inline void leat_declare_older_formats(leat_context *ctx)
     }
 }
 
-/** In a callback that writes what lower formats lack: gives the store the format of the descriptor.
+/** In a callback that writes what lower formats lack: gives the store at least this format.
  *  It costs a read, and is undone with the callback. An earlier release then stops at this store,
  *  but only if it declares the store too, and while the store is not empty. */
-static inline leat_status leat_raise_format(leat_context *ctx, leat_store *store)
+static inline leat_status leat_raise_format(leat_context *ctx, leat_store *store, uint32_t number)
 {
     const struct leat_store_format *format = leat_extension(ctx, LEAT_STORE_FORMAT);
     return format != NULL
-               ? format->raise(store)
+               ? format->raise(store, number)
                : leat_fail(ctx, LEAT_ERR_FATAL, "this operator needs the Leat that it came with");
 }
 

@@ -87,7 +87,7 @@ static leat_status extend_chain(const struct list *list, int64_t time)
     struct ordered_list parts = ordered_split(list->call.total->text);
     struct chain chain = {time, 0};
     bool is_new = !take_chain(&parts.chains, &chain);
-    TRY(leat_raise_format(list->call.ctx, list->store));
+    TRY(leat_raise_format(list->call.ctx, list->store, 1));
     while (parts.items.size > 0) {
         leat_bytes key = chunk_key(list, chain.time, chain.count), chunk = parts.items;
         chain.count += ordered_skip(&parts.items, CHUNK_SIZE);

@@ -102,7 +102,7 @@ static leat_status save_bounds(const struct windows *windows, leat_context *ctx,
     stored_put(value, windows->hash, 4);
     stored_put(value + 4, (uint64_t)bounds.closed, 8);
     stored_put(value + 12, (uint64_t)bounds.next, 8);
-    TRY(leat_raise_format(ctx, windows->store));
+    TRY(leat_raise_format(ctx, windows->store, WINDOWS_FORMAT_PANES));
     return leat_put(windows->store, bounds_key, (leat_bytes){value, sizeof value});
 }
 

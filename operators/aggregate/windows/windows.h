@@ -19,6 +19,9 @@
 #include "aggregate/parameters.h"
 #include "aggregate/results.h"
 
+/** The store `windows` gets these formats with its first pane, or its first short sliding window. */
+enum { WINDOWS_FORMAT_PANES = 1, WINDOWS_FORMAT_SHORT = 2 };
+
 struct windows {
     enum window_kind kind;
     int64_t size, advance; /* advance = size: they are tumbling */
