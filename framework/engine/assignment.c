@@ -186,8 +186,9 @@ void assignment_set_state(struct assignment *assignment, struct assigned_task *a
 {
     /* After a failure, a task in any state goes back to TASK_OPENING or TASK_FETCHING. */
     static const unsigned legal[TASK_STATE_COUNT] = {
-        [TASK_FETCHING] = TO(TASK_RESTORING) | TO(TASK_READY) | TO(TASK_RUNNING),
-        [TASK_RESTORING] = TO(TASK_READY),
+        [TASK_FETCHING] =
+            TO(TASK_RESTORING) | TO(TASK_READY) | TO(TASK_RUNNING) | TO(TASK_SUSPENDED),
+        [TASK_RESTORING] = TO(TASK_READY) | TO(TASK_SUSPENDED),
         [TASK_READY] = TO(TASK_RUNNING),
         [TASK_RUNNING] = TO(TASK_SUSPENDED),
     };

@@ -492,7 +492,8 @@ static bool admit_restore(struct inputs *inputs)
         struct changelog_reader *reader = (struct changelog_reader *)assigned->changelog;
         if (reader != NULL && reader->slot != NO_SLOT) {
             active += !reader->is_short;
-        } else if (reader != NULL && (shortest == NULL || goes_before(reader, shortest))) {
+        } else if (reader != NULL && !reader->suspended &&
+                   (shortest == NULL || goes_before(reader, shortest))) {
             shortest = reader;
         }
     }
@@ -1053,9 +1054,24 @@ size_t inputs_purge(struct inputs *inputs, size_t first)
 void inputs_open_changelog(struct assigned_task *assigned, int64_t from, int64_t target)
 {
     ensure(assigned->changelog == NULL);
-    const struct changelog_reader reader = {NO_SLOT, from, target, 0,
-                                            target - from <= SHORT_RESTORE};
+    const struct changelog_reader reader = {
+        NO_SLOT, from, target, 0, target - from <= SHORT_RESTORE, false};
     assigned->changelog = memory_copy(&reader, sizeof reader);
+}
+
+void inputs_suspend_changelog(struct inputs *inputs, struct assigned_task *assigned)
+{
+    struct changelog_reader *reader = (struct changelog_reader *)assigned->changelog;
+    free_slot(inputs, &reader->slot);
+    reader->suspended = true;
+}
+
+void inputs_resume_changelog(struct assigned_task *assigned, int64_t target)
+{
+    struct changelog_reader *reader = (struct changelog_reader *)assigned->changelog;
+    reader->target = target;
+    reader->is_short = reader->is_short && target - reader->next <= SHORT_RESTORE;
+    reader->suspended = false;
 }
 
 void inputs_mark_changelog_short(struct assigned_task *assigned)

@@ -34,6 +34,7 @@ struct changelog_reader {
     int64_t next, target;
     int64_t active_us; /* when it got its slot or its last record */
     bool is_short;     /* so short that it never waits for other restores */
+    bool suspended;    /* It gets no slot before it has a new target. */
 };
 
 struct inputs;
@@ -149,6 +150,9 @@ size_t inputs_purge(struct inputs *inputs, size_t first);
 /* ---- Changelogs ---- */
 
 void inputs_open_changelog(struct assigned_task *assigned, int64_t from, int64_t target);
+/** The reader keeps its position, and goes on from there with the next inputs_assign after it was resumed. */
+void inputs_suspend_changelog(struct inputs *inputs, struct assigned_task *assigned);
+void inputs_resume_changelog(struct assigned_task *assigned, int64_t target);
 /** For a follower that has caught up: its changelog no longer waits for other restores. */
 void inputs_mark_changelog_short(struct assigned_task *assigned);
 /** Does nothing if none is open. */

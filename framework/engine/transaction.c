@@ -1163,7 +1163,9 @@ enum status transaction_abort(struct transaction *transaction)
         if (assigned->state == TASK_RUNNING) {
             task_keep_committed(assigned->task);
         }
-        task_abort(assigned->task);
+        if (assigned->changelog == NULL) { /* A restore writes only committed changes. */
+            task_abort(assigned->task);
+        }
     }
     flush_delay_publish(transaction->flush_delay);
     bool sound = true;

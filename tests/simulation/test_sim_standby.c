@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * An instance with an empty disk starts beside one that runs, and some of its builds go badly. The
- * waits of a warm-up last minutes, so these cases use virtual time.
+ * An instance with an empty disk starts beside one that runs, and some of its builds go badly or are interrupted. The
+ * waits of a warm-up or a rebalance last minutes, so these cases use virtual time.
  */
 #include "sim_store.h"
 #include "world.h"
@@ -21,31 +21,34 @@
 #include <string.h>
 
 /* Each changelog is too long to be read without a turn (SHORT_RESTORE in inputs.c). */
-enum { PARTITIONS = 4, KEYS = 300, SLOTS = 16, PATIENCE_MS = 600000 };
+enum { INSTANCES = 3, PARTITIONS = 4, KEYS = 300, SLOTS = 16, PATIENCE_MS = 600000 };
 
-/* How a changelog comes to the follower. */
+/* How a changelog comes to instance b. */
 struct supply {
     bool stalled;
     int64_t record_us; /* Each record takes so long. */
     int64_t fails_at;  /* The reader fails once after so many records, unless it is 0. */
+    int64_t end_us;    /* The first end takes so long. */
     int64_t records;
+    bool ended;
 };
 
 /* The broker's operations have no context, and a case has a process of its own. */
 static struct {
     struct world *world;
     char *directory;
-    struct config *configs[2];
-    struct program *programs[2];
+    struct config *configs[INSTANCES];
+    struct program *programs[INSTANCES];
     atomic_int stop;
     const struct broker_ops *broker;
     const struct consumer_ops *consumer;
     int32_t partition_of[SLOTS];
     struct supply supplies[PARTITIONS];
     bool joined_cold;
+    int64_t release_us; /* b stands still for so long after its next revocation. */
 } run;
 
-/* ---- The follower's reader ---- */
+/* ---- The reader of b: its follower's, or without standby its worker's ---- */
 
 static enum status assign(struct consumer *consumer, const struct consumer_assignment *list,
                           size_t count, struct error *error)
@@ -73,6 +76,20 @@ static enum status poll_restore(struct consumer *consumer, uint32_t slot, int64_
     if (event->kind == CONSUMER_RECORD) {
         supply->records += 1;
         sim_wait_us(run.world->sim, supply->record_us);
+    } else if (event->kind == CONSUMER_END && !supply->ended) {
+        supply->ended = true;
+        sim_wait_us(run.world->sim, supply->end_us);
+    }
+    return STATUS_OK;
+}
+
+static enum status unassign(struct consumer *consumer, struct error *error)
+{
+    TRY(run.consumer->unassign(consumer, error));
+    if (run.release_us > 0) {
+        int64_t pause_us = run.release_us;
+        run.release_us = 0;
+        world_pause(&run.world->instances[1], pause_us);
     }
     return STATUS_OK;
 }
@@ -82,10 +99,11 @@ static enum status open_consumer(struct broker *broker, const struct consumer_op
 {
     static struct consumer_ops supplied;
     TRY(run.broker->consumer_open(broker, options, consumer, error));
-    if (options->group == NULL) {
+    if ((options->group == NULL) == run.configs[1]->state.standby) {
         run.consumer = (*consumer)->ops;
         supplied = *run.consumer;
         supplied.assign = assign;
+        supplied.unassign = unassign;
         supplied.poll_restore = poll_restore;
         (*consumer)->ops = &supplied;
     }
@@ -101,7 +119,7 @@ static void supply_readers(struct broker *broker)
     broker->ops = &supplied;
 }
 
-/* ---- The instances: a runs from the beginning, and b keeps copies ---- */
+/* ---- The instances: a runs from the beginning, b comes later, and c causes rebalances ---- */
 
 static void sample(void *stores)
 {
@@ -147,8 +165,10 @@ static bool live(struct instance *instance)
                                      .topics = prepared.items,
                                      .begun = prepared.begun,
                                      .store_open = sim_store_open};
-    if (program->config->state.standby) {
+    if (instance->index == 1) {
         supply_readers(instance->broker);
+    }
+    if (program->config->state.standby) {
         options.stores = open_stores_create(program, clock);
         open_stores_start(options.stores, options.broker, options.topics);
         options.standby = standby_create(program->graph, options.stores);
@@ -180,7 +200,7 @@ static leat_status keep_process(void *self, leat_context *context, const leat_re
     return status == LEAT_OK ? leat_forward(context, 0, record) : status;
 }
 
-static void load_file(uint32_t index)
+static void start(uint32_t index, const char *standby)
 {
     static const leat_store_spec stores[] = {{"values", "the last value of each key", 0}, {0}};
     static const leat_operator keep = {
@@ -192,11 +212,12 @@ static void load_file(uint32_t index)
         "\"%s\"}, \"sources\": {\"in\": {\"topic\": \"in\"}}, \"operators\": {\"keep\": {\"use\": "
         "\"keep\", \"from\": \"in\"}}, \"sinks\": {\"out\": {\"topic\": \"out\", \"from\": "
         "\"keep\"}}}",
-        run.world->instances[index].name, run.directory, index == 0 ? "none" : "all");
+        run.world->instances[index].name, run.directory, standby);
     struct error error;
     ensure(config_parse(text, strlen(text), "/standby.json", NULL, &run.configs[index], &error) ==
            STATUS_OK);
     ensure(program_adopt(run.configs[index], &keep, &run.programs[index], &error) == STATUS_OK);
+    world_revive(&run.world->instances[index]);
 }
 
 /* ---- Steps ---- */
@@ -239,7 +260,8 @@ static bool has_rebalanced(struct world *world)
 
 static bool all_stopped(struct world *world)
 {
-    return world->instances[0].fiber_count == 0 && world->instances[1].fiber_count == 0;
+    return world->instances[0].fiber_count == 0 && world->instances[1].fiber_count == 0 &&
+           world->instances[2].fiber_count == 0;
 }
 
 /* The changelogs grow with the partition, so a follower reads them in that order. */
@@ -249,7 +271,7 @@ static void start_first(void)
     run.directory = memory_format("%s/leat-standby-XXXXXX", parent == NULL ? "/tmp" : parent);
     ensure(mkdtemp(run.directory) != NULL);
     run.world = world_create(&(struct world_options){.seed = 1,
-                                                     .instance_count = 2,
+                                                     .instance_count = INSTANCES,
                                                      .settings = {.session_timeout_ms = 10000,
                                                                   .transaction_timeout_ms = 10000,
                                                                   .callback_timeout_ms = 60000},
@@ -259,12 +281,10 @@ static void start_first(void)
     sim_store_attach(run.world->sim, &(struct sim_disk_faults){0});
     sim_topic_make(run.world->cluster, "in", PARTITIONS, false);
     sim_topic_make(run.world->cluster, "out", 1, false);
-    load_file(0);
-    load_file(1);
     for (int32_t p = 0; p < PARTITIONS; p++) {
         feed(p, KEYS + 20 * p);
     }
-    world_revive(&run.world->instances[0]);
+    start(0, "none");
     cr_assert(world_run(run.world, PATIENCE_MS, is_processed));
 }
 
@@ -282,7 +302,7 @@ static void stop_all(void)
     ensure(world_run(run.world, PATIENCE_MS, all_stopped));
     log_set_sink(NULL, NULL);
     world_destroy(run.world);
-    for (uint32_t i = 0; i < 2; i++) {
+    for (uint32_t i = 0; i < INSTANCES && run.configs[i] != NULL; i++) {
         program_destroy(run.programs[i]);
         config_destroy(run.configs[i]);
     }
@@ -298,7 +318,7 @@ TestSuite(sim_standby, .init = start_first, .fini = stop_all);
 Test(sim_standby, a_worker_does_not_wait_for_a_build_that_has_not_begun)
 {
     run.supplies[0].stalled = run.supplies[1].stalled = true;
-    world_revive(&run.world->instances[1]);
+    start(1, "all");
     cr_assert(world_run(run.world, PATIENCE_MS, has_joined_cold));
     cr_assert(world_run(run.world, PATIENCE_MS, has_rebalanced));
     feed(2, 1);
@@ -312,7 +332,7 @@ Test(sim_standby, a_build_that_keeps_failing_ends_the_warm_up)
     run.supplies[0].record_us = 100;
     (void)sim_append(run.world->cluster, "app-in-changelog", 0, bytes_of("stranger"), bytes_of("1"),
                      sim_wall_ms(run.world->sim));
-    world_revive(&run.world->instances[1]);
+    start(1, "all");
     cr_assert(world_run(run.world, PATIENCE_MS, has_joined_cold), "b warms up for ever");
 }
 
@@ -320,8 +340,73 @@ Test(sim_standby, a_build_that_keeps_failing_ends_the_warm_up)
 Test(sim_standby, a_long_build_is_awaited_after_one_error)
 {
     run.supplies[0] = (struct supply){.record_us = 300000, .fails_at = KEYS - 10};
-    world_revive(&run.world->instances[1]);
+    start(1, "all");
     cr_assert(world_run(run.world, PATIENCE_MS, has_rebalanced));
     cr_assert_eq(run.supplies[0].fails_at, 0);
     cr_assert_not(run.joined_cold);
+}
+
+/* ---- A worker's restore across a rebalance. Task 2 is b's, with and without c. ---- */
+
+static bool is_amid_build(struct world *world)
+{
+    (void)world;
+    return run.supplies[2].records > KEYS / 2;
+}
+
+static bool has_read_all(struct world *world)
+{
+    (void)world;
+    return run.supplies[2].ended;
+}
+
+static bool count_record(void *count, const struct broker_record *record)
+{
+    (void)record;
+    *(int64_t *)count += 1;
+    return true;
+}
+
+static int64_t changelog_records(void)
+{
+    int64_t count = 0;
+    sim_read(run.world->cluster, "app-in-changelog", 2, 0, count_record, &count);
+    return count;
+}
+
+Test(sim_standby, a_rebalance_does_not_restart_a_build)
+{
+    int64_t records = changelog_records();
+    run.supplies[2].record_us = 100000;
+    start(1, "none");
+    cr_assert(world_run(run.world, PATIENCE_MS, is_amid_build));
+    start(2, "none");
+    feed(2, 1);
+    cr_assert(world_run(run.world, PATIENCE_MS, is_processed));
+    cr_assert_eq(sim_cluster_statistics(run.world->cluster)->rebalances, 3);
+    cr_assert_eq(run.supplies[2].records, records);
+}
+
+static bool never(struct world *world)
+{
+    (void)world;
+    return false;
+}
+
+/* b is suspended between reading and writing, and misses the generation in which c has the task. */
+Test(sim_standby, a_suspended_build_replays_what_another_owner_has_committed)
+{
+    run.supplies[2].end_us = run.release_us = 30000000;
+    start(1, "none");
+    cr_assert(world_run(run.world, PATIENCE_MS, has_read_all));
+    int64_t before = run.supplies[2].records;
+    start(2, "none");
+    feed(2, 5);
+    cr_assert(world_run(run.world, PATIENCE_MS, is_processed));
+    int64_t records = changelog_records();
+    cr_assert_eq(run.supplies[2].records, before);
+    (void)world_run(run.world, 60000, never);
+    feed(2, 1);
+    cr_assert(world_run(run.world, PATIENCE_MS, is_processed));
+    cr_assert_eq(run.supplies[2].records, records);
 }

@@ -50,7 +50,7 @@ void fence_forget_takeovers(struct fence *fence)
 static void log_blockage(const struct assigned_task *assigned, struct blockage *blockage,
                          int64_t now_us)
 {
-    int64_t offset = assigned->changelog == NULL ? -1 : assigned->changelog->next;
+    int64_t offset = assigned->state == TASK_RESTORING ? assigned->changelog->next : -1;
     if (blockage->since_us == 0 || blockage->offset != offset) {
         *blockage = (struct blockage){offset, now_us, now_us};
     } else if (now_us - blockage->logged_us >= BLOCKED_LOG_US) {

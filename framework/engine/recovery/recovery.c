@@ -31,10 +31,10 @@ enum {
 struct task_recovery {
     struct local_store *store;
     struct reconciler *reconciler;
-    struct restore *restore; /* in TASK_RESTORING, once its target is known */
+    struct restore *restore; /* from its first target on; it may be suspended */
     struct blockage blockage;
     int64_t fetched_us; /* A time before the request that gave its stable offsets. */
-    bool resuming;      /* it was suspended, and goes on if its offsets are unchanged */
+    bool resuming;      /* it was running, and goes on if its offsets are unchanged */
 };
 
 struct recovery {
@@ -141,19 +141,32 @@ static void end_restore(struct assigned_task *assigned)
     assigned->recovery->restore = NULL;
 }
 
+/* Also drops the batch that the store has not committed. */
+static void cancel_restore(struct assigned_task *assigned)
+{
+    end_restore(assigned);
+    task_abort(assigned->task);
+}
+
+static bool is_restoring(const struct assigned_task *assigned)
+{
+    return assigned->recovery->restore != NULL && !assigned->changelog->suspended;
+}
+
 /* Drops all that the task has read or done since its last commit. */
 static void drop_uncommitted(struct recovery *recovery, struct assigned_task *assigned)
 {
     inputs_release(recovery->inputs, assigned);
-    end_restore(assigned);
     reconciler_cancel(assigned->recovery->reconciler);
-    task_abort(assigned->task);
+    cancel_restore(assigned);
 }
 
 static void close_task(struct recovery *recovery, struct assigned_task *assigned)
 {
+    bool has_run = assigned->state == TASK_RUNNING ||
+                   (assigned->state == TASK_SUSPENDED && assigned->recovery->restore == NULL);
     drop_uncommitted(recovery, assigned);
-    if (assigned->state == TASK_RUNNING || assigned->state == TASK_SUSPENDED) {
+    if (has_run) {
         key_watch_save(assigned->keys, checkpoint_sequence(assigned->checkpoint));
     }
     key_watch_destroy(assigned->keys);
@@ -223,7 +236,7 @@ static enum status add_partition(struct recovery *recovery, uint32_t topic, int3
         assigned = assigned->next;
     }
     assigned = assigned != NULL ? assigned : create_task(recovery, topic, partition);
-    if (!assigned->recovery->resuming) {
+    if (assigned->state == TASK_OPENING) { /* A task that comes back has its inputs. */
         inputs_add(recovery->inputs, assigned, topic);
     }
     return STATUS_OK;
@@ -241,7 +254,7 @@ enum status recovery_assign(struct recovery *recovery, const struct broker_parti
          assigned != NULL; assigned = next) {
         next = assigned->next;
         if (assigned->state == TASK_SUSPENDED && comes_back(assigned, partitions, count)) {
-            assigned->recovery->resuming = true;
+            assigned->recovery->resuming = assigned->recovery->restore == NULL;
             set_state(recovery, assigned, TASK_FETCHING);
         } else {
             close_task(recovery, assigned);
@@ -265,6 +278,9 @@ void recovery_suspend(struct recovery *recovery)
         if (assigned->state == TASK_RUNNING) {
             inputs_release(recovery->inputs, assigned);
             set_state(recovery, assigned, TASK_SUSPENDED);
+        } else if (assigned->state != TASK_SUSPENDED && assigned->recovery->restore != NULL) {
+            restore_suspend(assigned->recovery->restore);
+            set_state(recovery, assigned, TASK_SUSPENDED);
         } else if (assigned->state != TASK_SUSPENDED) {
             close_task(recovery, assigned);
         }
@@ -280,10 +296,15 @@ void recovery_restart(struct recovery *recovery)
         if (assigned->state == TASK_SUSPENDED) {
             continue;
         }
+        bool reopen = task->corrupt || task->grow || (task->stateful && task->store == NULL);
+        if (assigned->recovery->restore != NULL && !reopen) {
+            restore_suspend(assigned->recovery->restore);
+            set_state(recovery, assigned, TASK_FETCHING);
+            continue;
+        }
         drop_uncommitted(recovery, assigned);
         task_close_instances(task);
         assigned->recovery->resuming = false;
-        bool reopen = task->corrupt || task->grow || (task->stateful && task->store == NULL);
         enum task_state state = reopen ? TASK_OPENING : TASK_FETCHING;
         if (assigned->state != TASK_OPENING && assigned->state != state) {
             set_state(recovery, assigned, state);
@@ -296,6 +317,10 @@ void recovery_restart(struct recovery *recovery)
 void recovery_give_up(struct recovery *recovery)
 {
     FOR_EACH_TASK (assigned, recovery->assignment) {
+        if (assigned->recovery->restore != NULL) {
+            cancel_restore(assigned);
+            set_state(recovery, assigned, TASK_FETCHING);
+        }
         reconciler_give_up(assigned->recovery->reconciler);
     }
 }
@@ -347,19 +372,34 @@ static enum status after_restore(struct recovery *recovery, struct assigned_task
     return STATUS_OK;
 }
 
+/* A restore that has failed may have lost a record, so recovery_restart must not keep it. */
+static enum status cancel_if_failed(struct assigned_task *assigned, enum status status)
+{
+    if (status != STATUS_OK) {
+        cancel_restore(assigned);
+    }
+    return status;
+}
+
 static bool lacks_target(const struct assigned_task *assigned)
 {
-    return assigned->state == TASK_RESTORING && assigned->recovery->restore == NULL;
+    return assigned->state == TASK_RESTORING && !is_restoring(assigned);
 }
 
 static enum status begin_restore(struct recovery *recovery, struct assigned_task *assigned,
                                  int64_t start, int64_t end, struct error *error)
 {
     struct task_recovery *own = assigned->recovery;
+    assignment_mark_stale(recovery->assignment);
+    if (own->restore != NULL) {
+        if (restore_resume(own->restore, start, end)) {
+            return STATUS_OK;
+        }
+        cancel_restore(assigned);
+    }
     own->restore = restore_create(recovery->env, recovery->assignment, recovery->inputs,
                                   recovery->fence, assigned, &own->blockage);
     TRY(restore_begin(own->restore, start, end, local_store_directory(own->store), error));
-    assignment_mark_stale(recovery->assignment);
     return after_restore(recovery, assigned, error);
 }
 
@@ -396,7 +436,8 @@ static enum status begin_restores(struct recovery *recovery, struct error *error
     size_t at = 0;
     FOR_EACH_TASK (assigned, recovery->assignment) {
         if (lacks_target(assigned)) {
-            TRY(begin_restore(recovery, assigned, starts[at], ends[at], error));
+            status = begin_restore(recovery, assigned, starts[at], ends[at], error);
+            TRY(cancel_if_failed(assigned, status));
             at += 1;
         }
     }
@@ -414,14 +455,17 @@ static enum status restore_tasks(struct recovery *recovery, struct error *error)
         beside ? smaller(larger(used_ms, RESTORE_LEAST_MS), RESTORE_MOST_MS) : RESTORE_ALONE_MS;
     int busy = meters_turn_to(env->meters, BUSY_RESTORE);
     FOR_EACH_TASK (assigned, recovery->assignment) {
-        if (assigned->recovery->restore == NULL) {
+        if (!is_restoring(assigned)) {
             continue;
         }
         /* There may be hundreds of short restores, so none of them waits long for a record. */
-        TRY(restore_step(assigned->recovery->restore, assignment_consumer(recovery->assignment),
-                         budget_ms, beside || assigned->changelog->is_short, error));
+        enum status status =
+            restore_step(assigned->recovery->restore, assignment_consumer(recovery->assignment),
+                         budget_ms, beside || assigned->changelog->is_short, error);
+        TRY(cancel_if_failed(assigned, status));
         if (after_restore(recovery, assigned, error) != STATUS_OK) {
             task_note_store_error(assigned->task, error->code);
+            cancel_restore(assigned);
             return error->status;
         }
     }
@@ -761,7 +805,7 @@ enum status recovery_step(struct recovery *recovery, struct error *error)
 bool recovery_use_idle_time(struct recovery *recovery)
 {
     FOR_EACH_TASK (assigned, recovery->assignment) {
-        if (assigned->recovery->restore != NULL) {
+        if (is_restoring(assigned)) {
             recovery->next_step_us = 0;
             return true;
         }

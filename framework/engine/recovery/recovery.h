@@ -22,6 +22,8 @@
  *              transaction that processes nothing. From then on they name this worker.
  *   SUSPENDED  Revoked, but store, lock and memory are kept, because most tasks come back at once.
  *              If the committed offsets are still its own, it needs neither restore nor claim.
+ *              A task that was RESTORING is suspended too. It comes back through R4 and R5, and its
+ *              restore goes on to the new target (A6).
  *
  * recovery.c alone changes the state of a worker's task. The rest of the engine includes only this
  * header, and those that start a standby: standby.h, follower.h and warm_up.h.
@@ -45,10 +47,10 @@ void recovery_destroy(struct recovery *recovery);
 /** Takes a new assignment: resumes the suspended tasks that are in it, and creates the others. */
 enum status recovery_assign(struct recovery *recovery, const struct broker_partition *partitions,
                             size_t count, struct error *error);
-/** After a revocation: suspends the running tasks, and closes the others. */
+/** After a revocation: suspends the tasks that run or restore, and closes the others. */
 void recovery_suspend(struct recovery *recovery);
 void recovery_close_tasks(struct recovery *recovery);
-/** After a failure: sends the tasks back to FETCHING, or to OPENING if their store has failed. */
+/** After a failure: sends the tasks back to FETCHING, or to OPENING if their store has failed. A restore that has not failed itself is kept, since a rebalance can abort a transaction. */
 void recovery_restart(struct recovery *recovery);
 /** Before a run ends with ERROR_MISMATCH: puts the stores back that were kept aside. */
 void recovery_give_up(struct recovery *recovery);

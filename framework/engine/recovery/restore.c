@@ -310,20 +310,27 @@ static void list_copy(struct restore *restore)
     task_end_work(assigned->task);
 }
 
+static void turn_to_replay(struct restore *restore)
+{
+    sorted_load_destroy(restore->sorted);
+    restore->sorted = NULL;
+    restore->building = false;
+    restore->batch_limit = smaller(restore->batch_limit, BATCH_RECORDS);
+}
+
+/* A build that was suspended after its last record has yet to replay up to its new target. */
 static enum status finish(struct restore *restore, struct error *error)
 {
+    const struct changelog_reader *reader = restore->assigned->changelog;
     TRY(commit_batch(restore, true, error));
+    turn_to_replay(restore);
     if (!restore->follows) {
-        restore->outcome = RESTORE_DONE;
+        restore->outcome = reader->next >= reader->target ? RESTORE_DONE : RESTORE_REPLAYING;
         return STATUS_OK;
     }
     log_info("standby", "caught up records=%" PRIu64 " ms=%" PRId64 " task=%s", restore->changes,
              (restore->env->now_us - restore->began_us) / 1000, restore->assigned->task->name);
-    sorted_load_destroy(restore->sorted);
-    restore->sorted = NULL;
-    restore->building = false;
     restore->caught_up = restore->exact = true;
-    restore->batch_limit = smaller(restore->batch_limit, BATCH_RECORDS);
     restore->committed_us = restore->env->now_us;
     restore->saved_head_ms = checkpoint_head_ms(restore->assigned->checkpoint);
     report_restore(restore);
@@ -718,6 +725,30 @@ enum status restore_step(struct restore *restore, struct consumer *consumer, int
         }
     }
     return STATUS_OK;
+}
+
+/* ---- Across a rebalance ---- */
+
+void restore_suspend(struct restore *restore)
+{
+    ensure(restore->outcome == RESTORE_REPLAYING);
+    inputs_suspend_changelog(restore->inputs, restore->assigned);
+    restore->end = -1;
+}
+
+/* Any time may have passed, so what restore_begin and R6 have found must still hold. */
+bool restore_resume(struct restore *restore, int64_t start, int64_t end)
+{
+    struct assigned_task *assigned = restore->assigned;
+    const struct changelog_reader *reader = assigned->changelog;
+    if (start > restore->first || end < larger(reader->next, reader->target) ||
+        restore->adopts != will_be_emptied(assigned) || tombstones_may_be_gone(restore)) {
+        return false;
+    }
+    inputs_resume_changelog(assigned, end);
+    log_info("recovery", "the restore goes on offset=%" PRId64 " of=%" PRId64 " task=%s",
+             reader->next, reader->target, assigned->task->name);
+    return true;
 }
 
 /* ---- For a follower ---- */

@@ -47,6 +47,10 @@ enum status restore_begin(struct restore *restore, int64_t start, int64_t end,
 /** Reads on for about `budget_ms`. If other tasks run `beside` it, it hardly waits for records. */
 enum status restore_step(struct restore *restore, struct consumer *consumer, int64_t budget_ms,
                          bool beside, struct error *error);
+/** A6. Stops reading, and keeps all that was read. Another worker may run the task meanwhile. */
+void restore_suspend(struct restore *restore);
+/** Goes on to a new target, which is `end`. False: the restore must be replaced by a new one. */
+bool restore_resume(struct restore *restore, int64_t start, int64_t end);
 
 enum restore_outcome restore_outcome(const struct restore *restore);
 /** After RESTORE_DONE: how the changelog contradicts itself, or NULL (audit.h). */
