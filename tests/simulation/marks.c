@@ -24,6 +24,7 @@ static const struct {
     {"takeover in R4", "state=fetching"},
     {"takeover in R7", "state=restoring"},
     {"resumed after a suspension", "resumed ms="},
+    {"restore resumed", "the restore goes on"},
     {"aside: another boot", "the machine went down while"},
     {"aside: failed under way", "rebuild it: it cannot be trusted"},
     {"aside: does not open", "rebuild it: "},

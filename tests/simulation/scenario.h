@@ -216,6 +216,11 @@ bool standby_in(uint64_t seed, uint32_t instance);
 void scenario_start_standby(struct instance *instance, struct worker_options *options);
 /** After all threads of the process have ended. */
 void scenario_end_standby(const struct worker_options *options);
+
+/* ---- scenario_restores.c ---- */
+
+/** Call it once in a life, before the workers start. */
+void scenario_interrupt_restores(struct instance *instance);
 /** When a process has ended in any way. */
 void scenario_judge_copies(struct instance *instance);
 /** Is given each line of the log, in the fiber that writes it. */
