@@ -2,6 +2,7 @@
 #include "state/sorted_load.h"
 
 #include "state/directory_files.h"
+#include "state/write_behind.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -11,6 +12,7 @@
 #include <unistd.h>
 
 enum { TABLE_SIZE = 4, DELETED = -1, WRITE_SIZE = 256 << 10, PREFETCH_AHEAD = 16 };
+enum { READ_SIZE = 128 << 10, READS_AHEAD = 3 };
 
 /* This header begins each change, in memory as in the file. The key and the value follow it. The
    key begins with the table's number, so that changes sort by table first. */
@@ -29,6 +31,7 @@ struct place {
 struct run {
     struct place place; /* the run's next change */
     const uint8_t *end;
+    size_t first_cached; /* The blocks of the run before this one have been dropped. */
 };
 
 struct merge {
@@ -40,6 +43,7 @@ struct merge {
 struct sorted_load {
     char *directory;
     size_t memory;
+    bool avoids_cache;
     struct buffer changes; /* the changes that are not yet in a run */
     size_t count;
     struct buffer first; /* the first key of all */
@@ -60,6 +64,11 @@ struct sorted_load *sorted_load_create(const char *directory, size_t memory)
     load->memory = memory;
     load->file = -1;
     return load;
+}
+
+void sorted_load_avoid_cache(struct sorted_load *load)
+{
+    load->avoids_cache = true;
 }
 
 void sorted_load_destroy(struct sorted_load *load)
@@ -161,9 +170,13 @@ static enum status write_out(struct sorted_load *load, struct buffer *out, struc
         }
         done += (size_t)written;
     }
+    int code =
+        load->avoids_cache ? write_behind(load->file, load->size, load->size + out->size) : 0;
     load->size += out->size;
     out->size = 0;
-    return STATUS_OK;
+    return code == 0
+               ? STATUS_OK
+               : directory_failed(error, code, "writing a temporary file in", load->directory);
 }
 
 /* Sorts by prefix with a radix sort, one byte in each pass. It takes over `places`, and returns the
@@ -312,11 +325,15 @@ static enum status begin_reading(struct sorted_load *load, struct error *error)
         return directory_failed(error, errno, "reading a temporary file in", load->directory);
     }
     load->map = map;
+    if (load->avoids_cache) { /* The kernel would read megabytes around the place of each run. */
+        (void)madvise(map, load->size, MADV_RANDOM);
+    }
     buffer_finish(&load->changes);
     struct run *runs = memory_allocate(load->run_count * sizeof *runs);
     for (size_t i = 0; i < load->run_count; i++) {
-        runs[i] = (struct run){place_at(load, load->map + (i == 0 ? 0 : load->ends[i - 1])),
-                               load->map + load->ends[i]};
+        size_t start = i == 0 ? 0 : load->ends[i - 1];
+        runs[i] = (struct run){place_at(load, load->map + start), load->map + load->ends[i],
+                               start / READ_SIZE};
     }
     /* A run compares as its first member, `place`. */
     qsort(runs, load->run_count, sizeof *runs, compare);
@@ -333,13 +350,6 @@ static void merge_copy(struct merge *to, const struct merge *from)
     to->taken = from->taken;
 }
 
-void sorted_load_release_pages(const struct sorted_load *load)
-{
-    if (load->map != NULL) {
-        (void)madvise((void *)(uintptr_t)load->map, load->size, MADV_DONTNEED);
-    }
-}
-
 void sorted_load_mark(struct sorted_load *load)
 {
     if (load->map != NULL) {
@@ -354,12 +364,36 @@ void sorted_load_back(struct sorted_load *load)
     }
 }
 
+/* If the run's next change enters a new block of the file, this requests the blocks ahead
+   and drops those behind. Views stay valid, since a dropped page is read again. */
+static void move_cached_blocks(const struct sorted_load *load, struct run *run)
+{
+    size_t first = (size_t)(run->place.at - load->map) / READ_SIZE;
+    size_t last = (size_t)(end_of(run->place.at) - load->map) / READ_SIZE;
+    if (first == last) {
+        return;
+    }
+    for (size_t block = first + 1; block < last + READS_AHEAD; block++) {
+        (void)posix_fadvise(load->file, (off_t)(block * READ_SIZE), READ_SIZE, POSIX_FADV_WILLNEED);
+    }
+    if (first > run->first_cached) {
+        size_t from = run->first_cached * READ_SIZE;
+        size_t size = (first * READ_SIZE) - from;
+        (void)madvise((void *)(uintptr_t)(load->map + from), size, MADV_DONTNEED);
+        (void)posix_fadvise(load->file, (off_t)from, (off_t)size, POSIX_FADV_DONTNEED);
+        run->first_cached = first;
+    }
+}
+
 /* Moves the first run on by a change, and to its new place in the heap. */
 static void advance(struct sorted_load *load)
 {
     struct merge *merge = &load->merge;
     struct run run = merge->runs[0];
     const uint8_t *next = end_of(run.place.at);
+    if (load->avoids_cache) {
+        move_cached_blocks(load, &run);
+    }
     if (next == run.end) {
         run = merge->runs[--merge->count];
     } else {

@@ -21,6 +21,8 @@ struct sorted_load;
 
 /** The file will be in `directory`. `memory` is a limit in bytes; one change may exceed it. */
 struct sorted_load *sorted_load_create(const char *directory, size_t memory);
+/** Keeps the file out of the page cache, for a load beside running jobs. Call it first. */
+void sorted_load_avoid_cache(struct sorted_load *load);
 /** Takes NULL. */
 void sorted_load_destroy(struct sorted_load *load);
 
@@ -33,8 +35,6 @@ enum status sorted_load_shrink(struct sorted_load *load, size_t memory, struct e
 /** The next entry by table and key, or STATUS_NOT_FOUND. Views live as long as the load. */
 enum status sorted_load_next(struct sorted_load *load, uint32_t *table, struct bytes *key,
                              struct bytes *value, struct error *error);
-/** Takes the pages that were read out of the resident set. Views stay valid. */
-void sorted_load_release_pages(const struct sorted_load *load);
 /** Notes how far sorted_load_next has come. */
 void sorted_load_mark(struct sorted_load *load);
 /** Goes back to the last mark, or to the start: what was taken since comes once more. */

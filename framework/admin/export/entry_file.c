@@ -4,6 +4,7 @@
 #include "base/hash.h"
 #include "state/directory_files.h"
 #include "state/store.h"
+#include "state/write_behind.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -46,6 +47,11 @@ static enum status write_pending(struct entry_writer *writer, struct error *erro
     }
     if (fwrite(pending->data, pending->size, 1, writer->stream) != 1) {
         return directory_failed(error, errno, "writing", writer->path);
+    }
+    size_t size = (size_t)writer->file->size;
+    int code = write_behind(fileno(writer->stream), size, size + pending->size);
+    if (code != 0) {
+        return directory_failed(error, code, "writing", writer->path);
     }
     writer->file->checksum = hash_crc32c(writer->file->checksum, pending->data, pending->size);
     writer->file->size += (int64_t)pending->size;

@@ -165,6 +165,7 @@ static void begin_changelog(struct task_export *own)
     }
     qsort((void *)own->tables, task->table_count, sizeof *own->tables, compare_names);
     own->load = sorted_load_create(own->export->directory, SORT_SIZE);
+    sorted_load_avoid_cache(own->load);
     own->marker.size = 0;
     audit_init(&own->audit, own->sub->changelog, own->partition);
 }
@@ -214,9 +215,6 @@ static enum status write_sorted(struct task_export *own, struct error *error)
         const char *table = number % 2 == 1 ? own->tables[number / 2] : NULL;
         ensure(table != NULL || changelog_split(key, &table, &key));
         TRY(write_entry(own, table, key, value, own->change_count, error));
-        if (own->writer.file->entry_count % REPORT_ENTRIES == 0) {
-            sorted_load_release_pages(own->load);
-        }
     }
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }

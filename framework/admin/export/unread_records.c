@@ -95,6 +95,7 @@ struct unread_records *unread_records_create(struct export *export, struct log_c
     struct unread_records *unread = memory_allocate(sizeof *unread + most * sizeof *unread->logs);
     unread->export = export;
     unread->load = sorted_load_create(export->directory, SORT_SIZE);
+    sorted_load_avoid_cache(unread->load);
     for (size_t i = 0; i < manifest->input_count; i++) {
         struct exported_input *input = &manifest->inputs[i];
         for (int32_t p = 0; input->is_internal && p < input->partition_count; p++) {
@@ -228,7 +229,6 @@ enum status unread_records_write(struct unread_records *unread, struct error *er
             TRY(entry_writer_add(&writer, (struct bytes){0}, key, value, error));
         }
         if (done % REPORT_RECORDS == 0) {
-            sorted_load_release_pages(unread->load);
             TRY(admin_report(admin, "writing", "unread records", done, unread->record_count,
                              error));
         }

@@ -172,3 +172,32 @@ Test(sorted_load, a_folder_that_is_gone_is_named)
     cr_assert_eq(sorted_load_add(load, 0, bytes_of("b"), bytes_of("c"), &error), STATUS_FATAL);
     cr_assert(strstr(error.text, "/nonexistent/folder/sorting") != NULL);
 }
+
+Test(sorted_load, views_outlive_the_pages_that_are_dropped)
+{
+    enum { COUNT = 4000 };
+    static char filler[1 << 19];
+    static struct bytes values[COUNT];
+    load = sorted_load_create(folder, 3 << 20);
+    sorted_load_avoid_cache(load);
+    for (uint32_t i = 0; i < COUNT; i++) {
+        uint8_t key[4];
+        uint32_t number = i * 7 % COUNT;
+        struct bytes value = {filler, number % 1000 == 0 ? sizeof filler : number};
+        put_u32(key, number);
+        memset(filler, (int)number, value.size);
+        ok(sorted_load_add(load, 0, (struct bytes){key, sizeof key}, value, &error));
+    }
+    uint32_t table = 0;
+    struct bytes key;
+    for (uint32_t number = 0; number < COUNT; number++) {
+        ok(sorted_load_next(load, &table, &key, &values[number], &error));
+        cr_assert_eq(get_u32(key.data), number);
+    }
+    cr_assert_eq(sorted_load_next(load, &table, &key, &key, &error), STATUS_NOT_FOUND);
+    for (uint32_t number = 0; number < COUNT; number++) {
+        struct bytes value = {filler, number % 1000 == 0 ? sizeof filler : number};
+        memset(filler, (int)number, value.size);
+        cr_assert(bytes_equal(values[number], value));
+    }
+}
