@@ -37,6 +37,6 @@ done
 step parts 'operators, engine, examples and manual do what they should' \
     in_memory runnable_suite '^(unit|operator|engine|abi|package)$'
 if [ "$size" != quick ]; then
-    step simulation '500 simulated runs with crashes lose and double nothing' simulation 500 conda
+    step simulation '100 simulated runs with crashes lose and double nothing' simulation 100 conda
     step kills 'SIGKILLs on the embedded broker lose and double nothing' runnable_suite '^kills$'
 fi

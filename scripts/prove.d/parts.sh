@@ -149,7 +149,7 @@ pages='^(example|document)_' long='_(long|all|more|full)$|^fetch_content$'
 group examples 'the examples and pages that the gate leaves out' "${unclaimed[@]}" -R "$pages"
 rare=yes group long 'longer runs of tests in the gate' "${unclaimed[@]}" -R "$long" -E "$pages"
 group others 'all other tests with the label prove' "${unclaimed[@]}" -E "$pages|$long|^expiry_of_a_million_keys\$"
-load=busy part seeds-rest dev 'simulated seeds 1,001 to 2,500' "${forking[@]}" "$tests/simulate" --seeds 1001..2500 --parallel "$cores"
+load=busy part seeds-rest dev 'simulated seeds 251 to 2,500' "${forking[@]}" "$tests/simulate" --seeds 251..2500 --parallel "$cores"
 rare=yes load=busy part seeds-fixed dev 'simulated seeds 2,501 to 10,000' "${forking[@]}" "$tests/simulate" --seeds 2501..10000 --parallel "$cores"
 
 # A core gets through about 40 jobs in a minute, and the four kinds share the time.

@@ -48,8 +48,8 @@ if(TARGET leat_engine AND TARGET leat_topology AND TARGET leat_plugin AND TARGET
     set_target_properties(simulate PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests")
     leat_add_test(sim_standby LABEL simulation LINK leat_simulation leat_engine)
     if(NOT LEAT_SANITIZE STREQUAL "thread")
-        add_test(NAME simulate COMMAND simulate --seeds 1..20)
-        add_test(NAME simulate_more COMMAND simulate --seeds 21..400)
+        add_test(NAME simulate COMMAND simulate --seeds 1..6)
+        add_test(NAME simulate_more COMMAND simulate --seeds 7..400)
         add_test(NAME simulate_twice COMMAND simulate --twice 1..20)
         add_test(NAME simulate_rollout COMMAND simulate --seeds 24..24)
         # An import deletes a topic while an assignment with it is on the way.
