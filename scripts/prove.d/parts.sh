@@ -81,6 +81,8 @@ load=busy part sweep dev 'every point, call and allocation' "${forking[@]}" "$te
 rare=yes load=alone suite valgrind 'the engine under Valgrind' -j "$cores" -L '^valgrind$'
 group timed 'bounds on elapsed time, and races' -L '^timed$'
 suite browser 'the page in Chromium' -L '^browser$'
+reads='*.md docs scripts/docs.d scripts/setup' part site dev 'the site of the manual, and its search in Chromium' \
+    env PYTHONPATH=tests/support tests/serve/manual_site.py
 packaged='scripts/package.d docs examples LICENSE README.md CHANGELOG.md SECURITY.md operators/*.md framework/record/README.md'
 reads=$packaged suite packages 'the Debian packages' -L '^package$'
 rare=yes load=alone part arm64 dev 'a build for arm64, and a job under qemu-user' tests/package/cross-arm64
