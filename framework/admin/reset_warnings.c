@@ -135,7 +135,7 @@ static void warn_of_unknown_past(struct reset *reset, const struct loss *loss, c
     if (has_topic(reset, graph->sub_topologies[sub_topology].changelog)) {
         reset_warn(reset,
                    "the state of \"%s\" may not be rebuilt in full: the group has no offsets of "
-                   "topic %s. If that topic was created anew, or takes the place of another, all "
+                   "topic %s. If that topic was recreated, or takes the place of another, all "
                    "that the former one has added is lost with the reset",
                    node, loss->topic);
     }

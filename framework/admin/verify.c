@@ -142,7 +142,7 @@ static bool belongs(struct verify_task *task)
         (same->sequence == own->sequence && (same->offset != store->position.next - 1 ||
                                              !bytes_equal(value, store->position.marker)))) {
         add_difference(task,
-                       "the store in %s does not belong to this changelog (was that made anew?)",
+                       "the store in %s does not belong to this changelog (was that recreated?)",
                        store->path);
         return false;
     }

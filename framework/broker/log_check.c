@@ -395,8 +395,8 @@ static void warn_of_earlier_start(const struct search *search)
     const struct fingerprint deleted = probe->note->checked;
     if (begins_earlier(search)) {
         log_warn("consumer",
-                 "topic %s may have been created anew (partition %" PRId32
-                 " began at offset %" PRId64 ", and now at %" PRId64
+                 "topic %s may have been recreated (partition %" PRId32 " began at offset %" PRId64
+                 ", and now at %" PRId64
                  "). If it is new, its earlier records are skipped, so run topology reset",
                  probe->topic, probe->partition, deleted.offset + 1, search->start);
         probe->note->last = probe->note->last.kind == FINGERPRINT_DELETED ? (struct fingerprint){0}
@@ -426,12 +426,12 @@ static enum log_verdict explain_gap(const struct log_check *check, const struct 
     bool may_be_new = leat_topic_is_remote(probe->topic) && search->identity.topic == 0;
     if (facts.compacted && probe->note->identity.compacted && !may_be_new) {
         log_info("consumer",
-                 "topic %s was compacted or created anew: partition %" PRId32
+                 "topic %s was compacted or recreated: partition %" PRId32
                  " lacks the record that was read at offset %" PRId64 ", and is read on",
                  probe->topic, probe->partition, offset);
     } else {
         log_warn("consumer",
-                 "topic %s was compacted or created anew, or its log was truncated (partition "
+                 "topic %s was compacted or recreated, or its log was truncated (partition "
                  "%" PRId32 " lacks the record that was read at offset %" PRId64 "). Unless it was "
                  "compacted, records are skipped, so run topology reset%s",
                  probe->topic, probe->partition, offset,
@@ -538,7 +538,6 @@ void log_spell_truncation(const struct consumer_event *event, char proof[LOG_PRO
 enum status log_refuse(const char *topic, int32_t partition, const char *proof, struct error *error)
 {
     return error_set(error, STATUS_FATAL, ERROR_OFFSET_LOST,
-                     "topic %s was created anew, or its log was truncated: partition %" PRId32
-                     " %s",
+                     "topic %s was recreated, or its log was truncated: partition %" PRId32 " %s",
                      topic, partition, proof);
 }

@@ -54,7 +54,7 @@ static bool decode_fixed_width(struct walk *walk, struct wire *wire, enum type_k
         return true;
     }
     put_text(walk, bits == 0 ? "false" : "true");
-    return bits <= 1 || walk_fail(walk, "the byte %" PRIu64 " is no boolean", bits);
+    return bits <= 1 || walk_fail(walk, "the byte %" PRIu64 " is not a boolean", bits);
 }
 
 static bool decode_variable_decimal(struct walk *walk, struct wire *wire)

@@ -120,11 +120,11 @@ static bool read_operation(struct walk *walk, const leat_json_field *op, bool ha
                            char *operation)
 {
     if (op->kind != LEAT_JSON_STRING) {
-        return walk_fail(walk, "the record has no \"op\", so it is no change event of Debezium%s",
-                         has_payload
-                             ? "; it has a \"payload\", so set format.type to connect_json, "
-                               "and key_format too if the keys have one"
-                             : "");
+        return walk_fail(
+            walk, "the record has no \"op\", so it is not a change event of Debezium%s",
+            has_payload ? "; it has a \"payload\", so set format.type to connect_json, "
+                          "and key_format too if the keys have one"
+                        : "");
     }
     if (json_is(op, "t")) {
         return walk_fail(walk, "the change event is a truncate, which no row can stand for");

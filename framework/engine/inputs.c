@@ -426,7 +426,7 @@ static enum status resolve_start(const struct environment *env, struct input *in
         if (input->private->offset_gone && input->source != NULL) {
             log_warn("task",
                      "source \"%s\": the offset of topic %s partition %" PRId32 " is gone, as when "
-                     "a topic is created anew; going on at offset %" PRId64
+                     "a topic is recreated; going on at offset %" PRId64
                      ". Records that the former topic had left unread are lost",
                      input->source->name, input->topic, input->partition, input->next);
         }
@@ -708,7 +708,7 @@ enum status inputs_handle_lost_offset(struct inputs *inputs, const struct input 
     if (group.offset != input->committed && !policy_applies_without_offset(input, end)) {
         return error_set(error, STATUS_ABORT, ERROR_NOT_OWNER,
                          "the offset of topic %s partition %" PRId32
-                         " is gone, as when a topic is created anew",
+                         " is gone, as when a topic is recreated",
                          input->topic, input->partition);
     }
     const struct partition_reader reader = {input->topic, input->partition, input->source, NULL};
@@ -863,7 +863,7 @@ static enum status open_pack(const struct input *input, const struct broker_reco
     }
     return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
                      "the group has committed %" PRIu32 " records of a pack at offset %" PRId64
-                     ", but no such pack is there (was the topic made anew?). To start again: "
+                     ", but no such pack is there (was the topic recreated?). To start again: "
                      "topology reset",
                      done, input->next);
 }

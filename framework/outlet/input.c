@@ -288,7 +288,7 @@ static enum status prove(const struct input *input, const struct broker_record *
     char command[sizeof error->text];
     positions_spell_move(input->sink, &first, true, command, sizeof command);
     return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
-                     "topic \"%s\" was made anew: its partition %" PRId32
+                     "topic \"%s\" was recreated: its partition %" PRId32
                      " does not continue what \"%s\" holds. To write all of it again, "
                      "%s and say in the same transaction: %s",
                      first.topic, first.partition, input->sink->config->name,

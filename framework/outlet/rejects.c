@@ -123,7 +123,7 @@ static enum status name_earlier_run(const struct sink *sink, const leat_record *
         memory_format("run once with --set sinks.%s.on_error=skip", sink->config->name);
     AUTO_FREE char *advice = memory_format(
         ". Up to %" PRId64 " results of an earlier run wait in this partition, and no changed file "
-        "or reset removes them. Once the job is corrected, %s; topology reset computes them anew",
+        "or reset removes them. Once the job is corrected, %s; topology reset computes them again",
         end - record->offset, can_skip ? skip : "drop them as the log says");
     int room = (int)(sizeof error->text - 1) - (int)strlen(advice);
     if ((int)strlen(cause.text) > room) {

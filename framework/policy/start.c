@@ -39,7 +39,7 @@ enum status start_offset(const struct partition_reader *reader, struct broker *b
 static const char *explain_loss(const struct partition_reader *reader, bool is_beyond_end)
 {
     if (is_beyond_end) {
-        return "the log is shorter than it was, as when a topic is created anew, so records may "
+        return "the log is shorter than it was, as when a topic is recreated, so records may "
                "be missing";
     }
     return reader->sink != NULL ? "records were deleted before they were written"

@@ -360,7 +360,7 @@ static bool try_seed(const leat_driver *driver, uint64_t seed, enum manner manne
     bool same = run_disturbed(driver, seed, calm, &disturbed, error);
     if (!same) {
         (void)error_prefix(error,
-                           "seed %" PRIu64 ", calls %zu to %zu (operators began anew at call %zu)",
+                           "seed %" PRIu64 ", calls %zu to %zu (operators restarted at call %zu)",
                            seed, disturbed.first, disturbed.last, disturbed.renewed + 1);
     }
     leat_driver_destroy(disturbed.twin);

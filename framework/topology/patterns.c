@@ -183,7 +183,8 @@ const char *patterns_refuse_topic(const struct config *config, const struct conf
     size_t size = strspn(name, legal);
     if (size == 0 || size > CONFIG_TOPIC_SIZE || name[size] != 0 || strcmp(name, ".") == 0 ||
         strcmp(name, "..") == 0) {
-        return "is no name of a topic: that has 1 to 249 letters, digits, \".\", \"_\" and \"-\"";
+        return "is not the name of a topic: that has 1 to 249 letters, digits, \".\", \"_\" and "
+               "\"-\"";
     }
     return !matches(&sink->pattern, name)     ? "does not match the sink's \"pattern\""
            : is_internal(config, name)        ? "is an internal topic"

@@ -140,7 +140,7 @@ static enum status read_field(const struct config_source *source, struct source_
     if (wrong != NULL) {
         return error_set(
             error, STATUS_BAD_RECORD, ERROR_OTHER,
-            "timestamp \"%.100s\": the value is no JSON at byte %zu: %s; it begins with \"%s\"",
+            "timestamp \"%.100s\": the value is not JSON at byte %zu: %s; it begins with \"%s\"",
             source->timestamp, at, wrong, leat_utf8_excerpt(value.data, value.size).text);
     }
     const leat_time_options options = {source->timestamp_unit, source->zone,

@@ -149,7 +149,7 @@ static const char *print_constant(const struct call *call, const struct node *no
 {
     const char *at = node->text.data;
     if (letter == 'f' && !is_fraction(node)) {
-        refuse(call->tree, at, "this is no fraction; write a number from 0 to 1, such as 0.95");
+        refuse(call->tree, at, "this is not a fraction; write a number from 0 to 1, such as 0.95");
     }
     if (letter == 's' && (node->type != NODE_LITERAL || node->token.kind != TOKEN_STRING)) {
         refuse(call->tree, at, "the separator must be constant; write a text in single quotes");

@@ -209,7 +209,8 @@ static struct reference find_declared(struct job *job, struct columns columns,
     const struct reference found =
         name->type == NODE_NAME ? names_require(job, columns, name) : (struct reference){0};
     if (found.column == NULL || found.from_one != NULL || (found.steps[0] != 0 && !takes_field)) {
-        refuse(job->tree, name->text.data, "this is no column; write the name of a declared one");
+        refuse(job->tree, name->text.data,
+               "this is not a column; write the name of a declared one");
     }
     return found;
 }

@@ -62,7 +62,7 @@ bool job_read_period(struct tree *tree, const struct node *node, int *months, in
                                    (int)unit.size, (const char *)unit.data);
     struct sql_interval interval;
     if (!sql_interval_read((leat_bytes){text, strlen(text) - (unit.size == 0)}, &interval)) {
-        refuse(tree, node->text.data, "this is no interval; write it as INTERVAL '5' MINUTE");
+        refuse(tree, node->text.data, "this is not an interval; write it as INTERVAL '5' MINUTE");
     }
     if (interval.us % 1000 != 0) {
         refuse(tree, node->text.data,
@@ -104,7 +104,7 @@ static void read_value(struct tree *tree, const struct node *node, struct entry 
         }
     } else {
         refuse(tree, value->at,
-               "this is no value of an option; write a text in single quotes, a number, true, "
+               "this is not a value of an option; write a text in single quotes, a number, true, "
                "false or ARRAY[...]");
     }
 }
@@ -169,9 +169,10 @@ static void parse_watermark(struct parser *parser, struct job_statement *stateme
         column = watermark->children[0];
     }
     if (statement->disorder_ms < 0 || !is_same_name(parser->tree, statement->time, column)) {
-        refuse(parser->tree, watermark->text.data,
-               "this is no watermark; write WATERMARK FOR c AS c - INTERVAL '5' SECOND, with one "
-               "column c");
+        refuse(
+            parser->tree, watermark->text.data,
+            "this is not a watermark; write WATERMARK FOR c AS c - INTERVAL '5' SECOND, with one "
+            "column c");
     }
 }
 

@@ -79,7 +79,7 @@ def a_topic_made_anew_and_longer_is_told(test):
     old, shop.fed = shop.fed, []
     shop.feed(1)  # so that the hashes differ at each place
     shop.feed(999)
-    expect_text(shop.application.run_to_failure(1), f'topic "{shop.source}" was made anew', "UPDATE leat_position SET next_offset = 0")
+    expect_text(shop.application.run_to_failure(1), f'topic "{shop.source}" was recreated', "UPDATE leat_position SET next_offset = 0")
     shop.check(old)
     shop.database.run("BEGIN; DELETE FROM written; UPDATE account SET payments = 0, balance = 0, chain = 0;"
                       "UPDATE leat_position SET next_offset = 0, last_hash = 0; COMMIT")

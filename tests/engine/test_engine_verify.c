@@ -295,7 +295,7 @@ Test(engine_verify, finds_a_store_of_an_earlier_changelog)
     run_all(&run, "--continue-from empty");
     expect("", 0, "s-0  ");
     expect("--set state.directory=copy", 4,
-           "copy/t/a/s-0 does not belong to this changelog (was that made anew?)");
+           "copy/t/a/s-0 does not belong to this changelog (was that recreated?)");
 }
 
 /* ---- What is no damage ---- */

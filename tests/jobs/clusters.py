@@ -124,7 +124,7 @@ class Commands(Case):
         self.assertEqual(database.execute("SELECT * FROM t").fetchall(), [("orders", 1), ("orders", 2)])
         self.assertEqual(len(list(self.job.folder.glob("lake/**/shop.orders-0-*"))), 2)
         self.recreate({"n": 3}, {"n": 4}, {"n": 5})
-        self.assertRegex(self.job.run(code=1), 'sink "db": topic shop/orders was created anew.* reset --sink db.* stand-in')
+        self.assertRegex(self.job.run(code=1), 'sink "db": topic shop/orders was recreated.* reset --sink db.* stand-in')
         self.job.call("topics", "delete", STAND_IN)
         self.job.run(code=1)  # The database still has its own position.
         database.executescript("UPDATE leat_position SET next_offset = 0, last_hash = 0")
@@ -142,7 +142,7 @@ class Changes(Case):
         self.begin()
         self.job.run()  # A run that reads nothing must keep the fingerprint.
         self.recreate("x", "y", "z")
-        self.assertIn("topic shop/orders was created anew", self.job.check("--online", code=1))
+        self.assertIn("topic shop/orders was recreated", self.job.check("--online", code=1))
         self.assertIn('cluster "shop" is not the one that the offsets belong to; nothing was processed', self.job.run(code=1))
         self.job.call("reset", "--to", "beginning", "--execute")
         self.job.run()
@@ -151,7 +151,7 @@ class Changes(Case):
     def test_a_shorter_new_topic_follows_on_offset_lost(self):
         self.begin()
         self.recreate("x")
-        self.assertIn("was created anew", self.job.run(code=1))
+        self.assertIn("was recreated", self.job.run(code=1))
         self.job.run("--set", "sources.in.on_offset_lost=earliest")
         self.assertEqual(self.values(), list("abx"))
 
@@ -165,7 +165,7 @@ class Changes(Case):
                 self.send("a", "b")
                 self.job.call(*(("reset", *reset, "--execute") if reset else ("run", "--until-end")))
                 self.recreate("x", "y", "z")
-                self.assertIn("topic shop/orders was created anew", self.job.run(code=1))
+                self.assertIn("topic shop/orders was recreated", self.job.run(code=1))
                 self.job.run("--set", "sources.in.on_offset_lost=earliest")
                 self.job.run()
                 self.assertEqual(self.values(), list("xyz"))
@@ -173,9 +173,9 @@ class Changes(Case):
     def test_latest_passes_a_new_topic_of_the_same_length(self):
         self.begin({"on_offset_lost": "latest"}, operators=COUNT)
         self.recreate("x", "y")
-        self.assertIn("was created anew", self.job.run())
+        self.assertIn("was recreated", self.job.run())
         self.send("z")
-        self.assertNotIn("was created anew", self.job.run())
+        self.assertNotIn("was recreated", self.job.run())
         self.assertEqual(self.values(), list("123"))
 
     def test_a_copy_with_the_same_records_is_the_same_log(self):
@@ -196,7 +196,7 @@ class Changes(Case):
         run.send_signal(signal.SIGSTOP)
         self.recreate(*"wxyz")
         run.send_signal(signal.SIGCONT)
-        self.assertTrue(any("was created anew" in line for line in run.stderr))
+        self.assertTrue(any("was recreated" in line for line in run.stderr))
         run.terminate()
         run.communicate(timeout=harness.HANG_SECONDS)
         self.job.run()
@@ -228,7 +228,7 @@ class Changes(Case):
         self.send({"n": 1}, {"n": 2})
         self.job.run()
         self.recreate({"n": 3}, {"n": 4}, {"n": 5})
-        self.assertIn("was created anew", self.job.run())
+        self.assertIn("was recreated", self.job.run())
         self.job.run()
         self.assertEqual([n for n, in database.execute("SELECT n FROM t")], [1, 2, 3, 4, 5])
 

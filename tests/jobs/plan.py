@@ -230,10 +230,10 @@ class QuietPartition(PlanCase):
         for partitions in 1, 2:
             with harness.Job() as self.job:
                 self.define(shops=window("a"), all=window("shops", by="'all'"))
-                self.expect(['"shops" keeps the windows of a quiet partition open, and "all" then drops them'])
-                self.assertNotIn("quiet", self.job.test([to("a", "k", {})]).stderr)
+                self.expect(['"shops" keeps the windows of an idle partition open, and "all" then drops them'])
+                self.assertNotIn("idle partition", self.job.test([to("a", "k", {})]).stderr)
                 self.job.create_topics(partitions=partitions)
-                self.assertEqual(self.job.run().count("quiet partition"), partitions - 1)
+                self.assertEqual(self.job.run().count("idle partition"), partitions - 1)
 
     def test_another_source_moves_the_second_level(self):
         operators = {"w": window("a", {"grace": "6s"}, by="key"), "all": window(["w", "b"], by="'all'")}

@@ -55,7 +55,7 @@ class Sinks(harness.TestCase):
         self.job.create_topics()
         self.assertIn("the probe says exit code 1", self.job.check("--online", code=2))
         self.job.produce("in", [{"key": "k", "value": "v"}] * 2)
-        self.assertIn("was made anew", self.job.run(code=1))
+        self.assertIn("was recreated", self.job.run(code=1))
         self.job.write_file("service", "")
         self.assertIn("topics and databases as they must be", self.job.check("--online"))
 

@@ -24,7 +24,7 @@ from application import Kafka
 
 LIBRARY = os.environ.get("LEAT_LIBRDKAFKA")
 NEWER = ctypes.CDLL(f"{LIBRARY}/librdkafka.so.1" if LIBRARY else "librdkafka.so.1").rd_kafka_version() >= 0x020300ff
-CHANGED = "was created anew, or its log was truncated"
+CHANGED = "was recreated, or its log was truncated"
 FILES = {"use": "files", "params": {"folder": "lake", "compression": "none"}, "commit": {"interval": "10ms"}}
 
 
@@ -156,7 +156,7 @@ class Far(Home):
         if NEWER:
             self.expect_stop_then_all(names("old", 3), names("new", 2) + names("more", 2))
         else:
-            self.assertIn(f"{self.topic} was compacted or created anew", self.job.run())
+            self.assertIn(f"{self.topic} was compacted or recreated", self.job.run())
 
     def empty_the_log(self):
         """Sends DeleteRecords, as retention would take minutes."""
@@ -181,7 +181,7 @@ class Far(Home):
         if NEWER:
             self.expect_stop_then_all([], names("new", 9))
         else:
-            self.assertIn(f"{self.topic} may have been created anew", self.job.run())
+            self.assertIn(f"{self.topic} may have been recreated", self.job.run())
 
     def test_a_sink_plugin_follows_the_policy_in_a_run(self):
         code = self.replace_in_a_run(source={"on_offset_lost": "earliest"}, sink=FILES)
@@ -264,7 +264,7 @@ class Truncated(Case):
         run = self.start(10)
         self.truncate(names("new", 4), names("more", 4))
         self.assertEqual(self.resume(run, "more3"), 1 if NEWER else 0, self.log())
-        self.assertIn("has lost the records that were read from offset 5 on" if NEWER else "was compacted or created anew",
+        self.assertIn("has lost the records that were read from offset 5 on" if NEWER else "was compacted or recreated",
                       self.log())
 
 

@@ -219,8 +219,8 @@ class KafkaHome(Case):
         self.send(300)
         run.send_signal(signal.SIGCONT)
         self.assertEqual(run.wait(harness.HANG_SECONDS), 1)
-        self.assertIn(f"topic shop/{self.topic} was created anew", self.log())
-        self.assertIn(f"topic shop/{self.topic} was created anew", self.job.run(code=1))
+        self.assertIn(f"topic shop/{self.topic} was recreated", self.log())
+        self.assertIn(f"topic shop/{self.topic} was recreated", self.job.run(code=1))
         self.expect_copies(self.sent[:100])
         self.job.call("reset", "--to", "beginning", "--execute")
         self.job.run()
@@ -240,7 +240,7 @@ class KafkaHome(Case):
             self.send(1, partitions=1)
             self.producer.commit_transaction()
         log = self.job.run()
-        self.assertIn("was compacted or created anew", log)
+        self.assertIn("was compacted or recreated", log)
         self.assertEqual(log.count("its settings may not be read"), 1)
 
     def test_retention_may_delete_the_last_record_but_the_address_may_not_change(self):

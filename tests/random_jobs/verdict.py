@@ -105,7 +105,7 @@ class Judge:
             try:
                 report = trial.check()
                 # What a quiet partition keeps back reaches a sorter too late for its place.
-                is_quiet = any(re.search("(a quiet|an idle) partition", note) for note in report["notes"]) and trial.has_sorter()
+                is_quiet = any("an idle partition" in note for note in report["notes"]) and trial.has_sorter()
             except AssertionError as error:
                 return Failure("a command fails", str(error), job, ways.backlog(1))
         # Apart from local days, only a quiet partition is drawn of all that `check` warns of.
@@ -117,7 +117,7 @@ class Judge:
         self.events["deletions"] += sum(sum(map(connector.is_deletion, records)) for records in job["records"].values())
         has_plugin = user_plugins.has_plugin(job["topology"])
         # A second source passes the results that an idle input keeps back. `topology test` gives its lines one by one, too.
-        is_passed = has_plugin and any(re.search("while its input is (quiet|idle)", text) for text in warnings + report["notes"])
+        is_passed = has_plugin and any("while its input is idle" in text for text in warnings + report["notes"])
         chosen = self.choose_ways(job, seed, report, is_passed, in_one_run=is_quiet or is_passed or bool(warnings))
         return next(filter(None, (self.try_way(job, way) for way in chosen)), None)
 

@@ -70,7 +70,7 @@ static bool is_harmful(const struct change_plan *plan)
 static void take_log(void *opaque, const char *line)
 {
     struct changed_log *self = opaque;
-    self->proved |= strstr(line, "was created anew, or its log was truncated") != NULL;
+    self->proved |= strstr(line, "was recreated, or its log was truncated") != NULL;
     self->warned |= strstr(line, "so run topology reset") != NULL;
     sim_note(self->world->sim, "  log: %s", line + strcspn(line, " "));
 }

@@ -42,7 +42,7 @@ static bool is_about_import(const struct error *error)
            strstr(error->text, "an import was interrupted") != NULL ||
            strstr(error->text, "an import has replaced") != NULL ||
            strstr(error->text, "If an import") != NULL ||
-           strstr(error->text, "was made anew while") != NULL ||
+           strstr(error->text, "was recreated while") != NULL ||
            strstr(error->text, " are needed: ") != NULL;
 }
 

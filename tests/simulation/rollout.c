@@ -165,8 +165,7 @@ static void judge_end(struct rollout *rollout, const struct instance *instance, 
         host->refused = true;
     } else if (rollout->growing && strstr(error->text, "in has grown") != NULL) {
         host->grown = true;
-    } else if (rollout->replaced != NULL &&
-               strstr(error->text, "shop/in was created anew") != NULL) {
+    } else if (rollout->replaced != NULL && strstr(error->text, "shop/in was recreated") != NULL) {
         host->recreated = true;
     } else if (rollout->orderly || strstr(error->text, "another version of the file") == NULL) {
         fail(rollout, "instance %s stopped: %s", instance->name, error->text);
@@ -349,7 +348,7 @@ static void recreate_remote(struct rollout *rollout)
         }
     }
     if (!world_run(world, PATIENCE_MS, saw_recreation)) {
-        fail(rollout, "an instance goes on in a remote topic that was created anew");
+        fail(rollout, "an instance goes on in a remote topic that was recreated");
     }
 }
 

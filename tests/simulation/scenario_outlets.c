@@ -213,6 +213,6 @@ void epilogue_outlets(struct scenario *scenario)
         expect_stop(scenario, one, "the positions are gone", "the database has no position");
         go_on_from_offsets(scenario, one);
     } else if (make_anew(scenario)) {
-        expect_stop(scenario, one, "a topic was made anew", "was made anew");
+        expect_stop(scenario, one, "a topic was recreated", "was recreated");
     }
 }

@@ -71,7 +71,7 @@ def produce(job, program, chance, partitions, span):
 
 def minds_pause(program):
     """The plan warns of a join whose input comes late if its source pauses. Such a job gets no pause, not even at the end."""
-    return "keeps its results back while its input is quiet" in program.check(code=None)
+    return "keeps its results back while its input is idle" in program.check(code=None)
 
 
 def after_first_run(job, program, chance, is_live):

@@ -114,7 +114,7 @@ static enum status check_continuity(const struct changelog_writer *writer, int32
     return end >= writer->heirs[partition].sent_count
                ? STATUS_OK
                : error_set(error, STATUS_FATAL, ERROR_MISMATCH,
-                           "changelog %s was created anew meanwhile, perhaps by another import",
+                           "changelog %s was recreated meanwhile, perhaps by another import",
                            writer->changelog);
 }
 

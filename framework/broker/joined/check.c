@@ -25,7 +25,7 @@ enum status joined_check_count(struct broker *broker, const char *topic, int32_t
     if (count < stand_in.partition_count) {
         return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
                          "topic %s has %" PRId32 " partitions, but %s has %" PRId32
-                         ": it was created anew, or is on another cluster than before. Correct the "
+                         ": it was recreated, or is on another cluster than before. Correct the "
                          "address, or delete topic %s and run topology reset",
                          topic, count, remote->given.stand_in, stand_in.partition_count,
                          remote->given.stand_in);

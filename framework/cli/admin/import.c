@@ -21,7 +21,7 @@ static const struct option_spec options[] = {
      "Without this option, the places are searched",
      NULL},
     {"rewind", NULL, "accept that outputs get results again which they have already", NULL},
-    {"execute", NULL, "do it; without this, it is only told what would happen", NULL},
+    {"execute", NULL, "make the changes; without this option, the command only prints them", NULL},
     {0}};
 
 struct report {

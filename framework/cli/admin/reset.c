@@ -18,7 +18,7 @@ static const struct option_spec options[] = {
      "that long ago). Tables start at their beginning",
      NULL},
     {"sink", "NAME", "moves only this sink, whose position is in its consumer group", NULL},
-    {"execute", NULL, "do it; without this, it is only told what would happen", NULL},
+    {"execute", NULL, "make the changes; without this option, the command only prints them", NULL},
     {0}};
 
 struct report {
@@ -265,9 +265,9 @@ static void tell_application(struct report *report, bool executed)
                              (int)executed, "sources", "repartitions");
     buffer_format(&report->text,
                   report->reset->positions.count == 0
-                      ? "%s has no task, so there is nothing that could begin anew.\n"
-                  : executed ? "%s begins anew with its next start.\n"
-                             : "%s would begin anew. Nothing was changed; --execute does it.\n",
+                      ? "%s has no task, so there is nothing that could start over.\n"
+                  : executed ? "%s starts over with its next run.\n"
+                             : "%s would start over. Nothing was changed; --execute does it.\n",
                   application);
     tell_inputs(report, TOPIC_SOURCE, tell_source);
     tell_state(report);
@@ -333,7 +333,7 @@ static int run_reset(const struct command_line *line)
 const struct command command_reset = {
     .name = "reset",
     .arguments = "FILE",
-    .summary = "Lets an application begin anew: sources at a chosen place, its state empty.",
+    .summary = "Empties the state of a job, and moves its sources to a chosen place.",
     .options = options,
     .argument_min = 1,
     .argument_max = 1,

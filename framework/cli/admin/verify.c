@@ -63,7 +63,7 @@ static void append_store(struct buffer *out, const struct verify_task *task)
     static const char *const others[] = {
         [VERIFY_STORE_ELSEWHERE] = "its store is not on this machine",
         [VERIFY_STORE_BUILDING] = "its store is being rebuilt",
-        [VERIFY_STORE_OLD] = "its store is too old to be compared, the next start builds it anew"};
+        [VERIFY_STORE_OLD] = "its store is too old to be compared, the next start rebuilds it"};
     const struct verify_store *store = &task->store;
     if (store->state != VERIFY_STORE_COMPARED) {
         buffer_append_text(out, others[store->state]);

@@ -50,7 +50,7 @@ static enum status copy(const struct state_task *task, const char *path, struct 
     if (directory_boot_changed(task->directory)) {
         return error_set(error, STATUS_FATAL, ERROR_CORRUPT,
                          "%s may be damaged: the machine went down while it was written without "
-                         "syncing; start the topology, which builds it anew, and save it then",
+                         "syncing; start the topology, which rebuilds it, and save it then",
                          task->directory);
     }
     enum status status = directory_make(path, error);

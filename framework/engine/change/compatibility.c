@@ -841,9 +841,10 @@ enum status compatibility_enforce(const struct compatibility *compatibility, str
     for (size_t i = 0; i < compatibility->change_count; i++) {
         const struct node_change *change = &compatibility->changes[i];
         if (change->verdict == VERDICT_REFUSED && !change->has_own_error) {
-            log_info("runtime", "to discard the state and compute all anew with this file, run: "
-                                "topology reset FILE --to beginning --execute (without --execute "
-                                "it tells what would be lost)");
+            log_info("runtime",
+                     "to discard the state and compute everything again with this file, run: "
+                     "topology reset FILE --to beginning --execute (without --execute "
+                     "it tells what would be lost)");
             return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
                              "node \"%s\": %s. Nothing was processed.", change->node, change->text);
         }

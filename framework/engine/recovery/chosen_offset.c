@@ -73,10 +73,11 @@ static void warn_of_effects(const struct choice *choice)
     warn_of_range(choice, next, smaller(input->committed, choice->end),
                   "are processed again, and their results are written again%s", downstream);
     if (next == choice->held) {
-        warn_of_range(choice, larger(input->committed, choice->start), next,
-                      "are skipped, since the state holds these offsets. If the topic was created "
-                      "anew or copied from another cluster, they are other records, and the state "
-                      "lacks them");
+        warn_of_range(
+            choice, larger(input->committed, choice->start), next,
+            "are skipped, since the state holds these offsets. If the topic was "
+            "recreated or copied from another cluster, they are other records, and the state "
+            "lacks them");
     }
 }
 
@@ -99,7 +100,7 @@ enum status chosen_offset_apply(const struct environment *env, const struct inpu
                          error));
     if (choice.next > choice.end || (lost && choice.start == 0 && !env->options.offsets_lost)) {
         log_warn("recovery",
-                 "topic %s partition %" PRId32 " was made anew: it is read from its start task=%s",
+                 "topic %s partition %" PRId32 " was recreated: it is read from its start task=%s",
                  input->topic, input->partition, input->assigned->task->name);
         inputs_seek(input, choice.start, 0);
         return STATUS_OK;

@@ -293,7 +293,7 @@ static enum status open_store(struct local_store *local, struct error *error)
         TRY(attach(local, error));
     }
     if (checkpoint_content(local->checkpoint) == CONTENT_HALF_BUILT) {
-        log_info("recovery", "the store was left half built, it is built anew task=%s", task->name);
+        log_info("recovery", "the store was left half built, it is rebuilt task=%s", task->name);
         task_detach_store(task);
         TRY(directory_empty(local->directory, error));
         TRY(attach(local, error));

@@ -96,7 +96,7 @@ static void warn_of_topic(const struct check *check, uint32_t index)
     }
     log_warn("runtime",
              "the group \"%s\" has no offsets of topic %s, though this instance has run with it "
-             "before: they have expired or were deleted, or the topic was created anew. Its up to "
+             "before: they have expired or were deleted, or the topic was recreated. Its up to "
              "%" PRId64 " records are %s. With \"start\": \"stop\" the run would stop here",
              graph->config->application, topic->name, count,
              start == CONFIG_START_LATEST

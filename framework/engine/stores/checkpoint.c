@@ -230,7 +230,7 @@ enum status checkpoint_verify(const struct checkpoint *checkpoint, int64_t offse
         return STATUS_OK;
     }
     return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
-                     "changelog %s was made anew while the application runs: its next "
+                     "changelog %s was recreated while the application runs: its next "
                      "offset is %" PRId64 ", not %" PRId64
                      " or later. Nothing was committed to it; start the application again",
                      checkpoint->task->sub->changelog, first, checkpoint->offset);

@@ -163,7 +163,7 @@ static void warn_of_table(const struct sort_limits *limits, const struct instanc
         warnings_once(limits->env->options.program->warnings, instance->graph_node->name, "table",
                       "records from time %" PRId64
                       " on wait for a lookup table whose windows or timers have not passed that "
-                      "time. If the table's source can be quiet for long, set \"idle_advance\"",
+                      "time. If the table's source can be idle for long, set \"idle_advance\"",
                       view.first_ms);
     }
 }

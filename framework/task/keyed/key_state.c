@@ -186,7 +186,7 @@ __attribute__((cold, noinline)) static void refuse_head(struct key_state *key, s
 {
     if (size == SIZE_MAX) {
         KEY_FAIL(key, STATUS_FATAL,
-                 "its store \"keyed_state\" holds an entry that is no key's state");
+                 "its store \"keyed_state\" holds an entry that is not a key's state");
     } else {
         KEY_FAIL(key, STATUS_FATAL,
                  "a key has a stored struct of %zu bytes, but \"state_size\" is %zu; a struct may "

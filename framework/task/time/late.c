@@ -402,7 +402,7 @@ void late_warn_quiet(struct warnings *warnings, const struct graph_node *node, c
                      int32_t partition)
 {
     warnings_once(warnings, node->name, "kept by a quiet partition",
-                  "partition %" PRId32 " is quiet, and has kept results back for a minute although "
+                  "partition %" PRId32 " is idle, and has kept results back for a minute although "
                   "other partitions are past their time; set %s. An application "
                   "that has state needs a reset for that",
                   partition, fix);

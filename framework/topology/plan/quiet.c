@@ -89,12 +89,12 @@ static void report_own_partition(struct planning *planning, uint32_t index, uint
     if (follower == GRAPH_NONE) {
         findings_add(
             planning, PLAN_NOTE, index, "quiet_partition",
-            "a quiet partition keeps its results back while other partitions go on; set %s",
+            "an idle partition keeps its results back while other partitions go on; set %s",
             buffer_text(&fix))
             ->passes_strict = only_delays_expiry(planning, index);
     } else {
         findings_add(planning, PLAN_WARNING, index, "quiet_partition",
-                     "\"%s\" keeps the windows of a quiet partition open, and \"%s\" then drops "
+                     "\"%s\" keeps the windows of an idle partition open, and \"%s\" then drops "
                      "them; set %s",
                      name, findings_name(planning, follower), buffer_text(&fix))
             ->needs_partitions = true;
@@ -108,7 +108,7 @@ static void report_other_source(struct planning *planning, uint32_t index, uint3
     const char *name = findings_name(planning, index), *second = findings_name(planning, follower);
     int64_t grace_ms = planning->nodes[follower].sorted.delay_ms + IDLE_MARGIN_MS;
     findings_add(planning, PLAN_WARNING, index, "quiet_source",
-                 "\"%s\" keeps its results back while its input is quiet, but source \"%s\" moves "
+                 "\"%s\" keeps its results back while its input is idle, but source \"%s\" moves "
                  "the time of \"%s\" on, which then drops them; set \"idle_advance\", and give "
                  "\"%s\" a \"grace\" of \"idle_advance\" plus %s",
                  name, findings_name(planning, source), second, second,
@@ -199,7 +199,7 @@ static void note_other_sources(struct planning *planning, uint32_t index,
                 size_t count = planning->plan->finding_count;
                 struct plan_finding *note = findings_add(
                     planning, PLAN_NOTE, index, "quiet_source",
-                    "its timers wait while its input is quiet, so records of source \"%s\" can "
+                    "its timers wait while its input is idle, so records of source \"%s\" can "
                     "reach \"%s\" before earlier results; set \"idle_advance\" to limit that wait",
                     findings_name(planning, s), findings_name(planning, follower));
                 note->passes_strict =
@@ -313,7 +313,7 @@ static void note_ways_around(struct planning *planning, uint32_t join)
                  minds_late_records(planning, i))) {
                 findings_add(planning, minds_late_records(planning, i) ? PLAN_WARNING : PLAN_NOTE,
                              join, "quiet_table",
-                             "its records wait while its table is quiet, so other records of "
+                             "its records wait while its table is idle, so other records of "
                              "source \"%s\" can reach \"%s\" first and make them late; set "
                              "\"idle_advance\" to end that wait",
                              findings_name(planning, s), findings_name(planning, i));

@@ -335,7 +335,7 @@ bool names_resolve_in_group(struct tree *tree, struct database *database, const 
         !step_is(token_first_step(node->token), "key")) {
         const char *name = tree_format(tree, "%s", sql_quote(node->text).text);
         tree_refuse(tree, node->token.at,
-                    tree_format(tree, "%s is no column, and stands outside an aggregate", name),
+                    tree_format(tree, "%s is not a column, and stands outside an aggregate", name),
                     tree_format(tree, "add it to `by`, or write first(%s)", name));
     }
     return false;

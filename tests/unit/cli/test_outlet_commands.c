@@ -192,7 +192,7 @@ Test(outlet_commands, reset_leaves_their_positions_and_groups)
 {
     must_run("run both.json --until-end");
     must_say("reset both.json --to beginning --execute",
-             "app begins anew with its next start.\n"
+             "app starts over with its next run.\n"
              "  lines        1 partition, to the beginning: 2 records will be read again\n"
              "  rows         keeps its rows and positions and goes on where it is: it reads lines "
              "by itself\n"
@@ -205,7 +205,7 @@ Test(outlet_commands, reset_leaves_their_positions_and_groups)
                  "INSERT INTO good SELECT count(*) = 2 FROM rows; "
                  "INSERT INTO good SELECT count(*) = 6 FROM words");
     must_say("reset alone.json --to beginning --execute",
-             "app has no task, so there is nothing that could begin anew.\n"
+             "app has no task, so there is nothing that could start over.\n"
              "  rows         keeps its rows and positions and goes on where it is: it reads lines "
              "by itself\n");
 }

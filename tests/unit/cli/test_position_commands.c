@@ -164,7 +164,7 @@ Test(position_commands, reset_tells_first_and_changes_nothing)
 {
     must_run_to_end();
     cr_assert_eq(RUN("reset", "t.json", "--to", "beginning"), 0, "%s", here.err);
-    must_say("app would begin anew. Nothing was changed; --execute does it.\n"
+    must_say("app would start over. Nothing was changed; --execute does it.\n"
              "  lines        1 partition, to the beginning: 2 records will be read again\n"
              "  state        1 sub-topology is emptied; ");
     must_say(" of stores on this machine\n"
@@ -183,7 +183,7 @@ Test(position_commands, after_a_reset_all_is_counted_anew)
 {
     must_run_to_end();
     cr_assert_eq(RUN("reset", "t.json", "--to", "beginning", "--execute"), 0, "%s", here.err);
-    must_say("app begins anew with its next start.\n");
+    must_say("app starts over with its next run.\n");
     cr_assert_eq(RUN("lag", "t.json"), 0);
     must_say("\nlines       0          0           2           2       ");
     must_run_to_end();

@@ -171,8 +171,8 @@ Test(source_time, refuses_what_is_no_time)
     refuse("{\"at\":{}}", "found {}");
     refuse("{\"on\":1}", "found nothing");
     refuse("[1]", "found nothing");
-    refuse("", "the value is no JSON at byte 0");
-    refuse("at 5", "the value is no JSON at byte 0");
+    refuse("", "the value is not JSON at byte 0");
+    refuse("at 5", "the value is not JSON at byte 0");
 }
 
 Test(source_time, may_not_be_too_far_ahead)

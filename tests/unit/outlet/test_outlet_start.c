@@ -197,9 +197,9 @@ Test(outlet_start, finds_a_topic_that_was_made_anew_also_if_it_is_longer_than_be
     make_topic_anew();
     case_send(0, 3);
     case_expect_error("the next offset 5 is not in the log (0 to 3): the log is shorter than it "
-                      "was, as when a topic is created anew, so records may be missing");
+                      "was, as when a topic is recreated, so records may be missing");
     case_send(0, 20);
-    case_expect_error("topic \"in\" was made anew: its partition 0 does not continue what \"out\" "
+    case_expect_error("topic \"in\" was recreated: its partition 0 does not continue what \"out\" "
                       "holds. To write all of it again, empty the tables and say in the same "
                       "transaction: UPDATE leat_position SET next_offset = 0, last_hash = 0 WHERE "
                       "application = 't' AND sink = 'out'");
@@ -213,5 +213,5 @@ Test(outlet_start, does_not_end_well_on_a_topic_that_was_made_anew_and_is_as_lon
     case_run_well();
     make_topic_anew();
     case_send(0, 5);
-    case_expect_error("topic \"in\" was made anew");
+    case_expect_error("topic \"in\" was recreated");
 }
