@@ -30,6 +30,10 @@ class Header:
         structs = [compounds[inner.attrib["refid"]] for inner in file.findall("innerclass")]
         members = [member for member in file.iter("memberdef") if is_public(member, set(map(name_of, structs)))]
         self.symbols = structs + members
+        for struct in structs:
+            # The comment may stand before a separate typedef.
+            if not description(struct, {}):
+                struct.extend(file.findall(f".//memberdef[name='{name_of(struct)}']/detaileddescription"))
 
     def declaration(self, symbol: Element) -> str:
         """Returns a struct or an enum with the comments of its members, and a function or a long macro without its body."""

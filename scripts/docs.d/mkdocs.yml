@@ -4,6 +4,7 @@ site_name: Leat
 extra_css: [leat.css]
 extra:
   generator: false
+  homepage: index.html
   # With a script of this name, the plugin "offline" loads none from the network.
   polyfills: [iframe-worker.js]
 theme:
@@ -12,8 +13,16 @@ theme:
   icon: { logo: material/waves }
   features: [content.code.copy, navigation.footer, navigation.tabs, search.highlight, toc.follow]
   palette:
-    - { media: "(prefers-color-scheme: light)", scheme: default, primary: custom }
-    - { media: "(prefers-color-scheme: dark)", scheme: slate, primary: custom }
+    - media: "(prefers-color-scheme)"
+      toggle: { icon: material/brightness-auto, name: Use light colours }
+    - media: "(prefers-color-scheme: light)"
+      scheme: default
+      primary: custom
+      toggle: { icon: material/brightness-7, name: Use dark colours }
+    - media: "(prefers-color-scheme: dark)"
+      scheme: slate
+      primary: custom
+      toggle: { icon: material/brightness-4, name: Use the colours of the system }
 plugins: [offline, search]
 markdown_extensions:
   - tables

@@ -59,12 +59,8 @@ def translate(path: str, text: str) -> str:
 
 
 def search_settings(path: str) -> str:
-    """Ranks the pages for users first, and leaves source files out."""
-    if not path.endswith(".md") and not path.startswith("include/"):
-        return "---\nsearch: {exclude: true}\n---\n"
-    if path.startswith(("CHANGELOG", "docs/internals/", "tests/", "bench/")):
-        return "---\nsearch: {boost: 0.3}\n---\n"
-    return ""
+    """Leaves source files out of the search."""
+    return "" if path.endswith(".md") or path.startswith("include/") else "---\nsearch: {exclude: true}\n---\n"
 
 
 def collect() -> dict[str, bytes]:

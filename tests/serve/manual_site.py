@@ -104,8 +104,9 @@ class InChromium(unittest.TestCase):
         with Browser() as self.browser:
             for name, screen in SCREENS.items():
                 self.browser.screen(*screen)
-                for page in "index.html", "docs/reference/warnings.html", "include/leat/keyed.h.html":
+                for page in "index.html", "docs/start/concepts.html", "docs/reference/metrics.html", "include/leat/keyed.h.html":
                     self.open(page)
+                    self.browser.value("document.querySelector('article img, #timers, #prometheus')?.scrollIntoView()")
                     self.save(f"{name}-{Path(page).stem}")
                 self.wait(DIALOG)
                 self.browser.value("[...document.querySelectorAll('[for=__search], .md-search__button')]"
