@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Service: the other side, as the plugin's parameters describe it, and the requests to it.
- * README.md shows how the parts of this directory work together.
+ * outlets/http/http.c shows how the parts of this directory work together.
  */
 #ifndef LEAT_WEB_SERVICE_H
 #define LEAT_WEB_SERVICE_H
