@@ -149,7 +149,7 @@ bool chain_has_blocks(const struct scenario *scenario)
 
 const leat_operator *chain_with_blocks(const leat_operator *inner)
 {
-    static leat_store_spec stores[] = {{0}, {"held", "blocks, and their total per key", 0}, {0}};
+    static leat_store_spec stores[] = {{0}, {"held", "blocks, and their total per key", 1}, {0}};
     static leat_operator descriptor;
     chain = inner;
     stores[0] = inner->stores[0];
