@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/failures.h"
 
+#include "base/wording.h"
 #include "policy/errors.h"
 #include "record/utf8.h"
 #include "task/time/scheduler.h"
@@ -93,6 +94,36 @@ void failures_name_output(const struct graph *graph, const struct task_output *o
         buffer_format(&name, ", key \"%s\"", leat_utf8_excerpt(key.data, key.size).text);
     }
     (void)error_prefix(error, "%.*s", (int)name.size, (const char *)name.data);
+}
+
+/* Somebody who has set `on_error` elsewhere is told why that one does not apply. */
+static const char *other_policy(const struct config *config, const struct config_operator *failed)
+{
+    if (failed != NULL) {
+        return config->on_error == CONFIG_ON_ERROR_FAIL ? ""
+                                                        : ", whose \"fail\" overrides the file's";
+    }
+    bool any = false;
+    for (size_t i = 0; i < config->operator_count; i++) {
+        any = any || config->operators[i].on_error != CONFIG_ON_ERROR_FAIL;
+    }
+    for (size_t i = 0; i < config->sink_count; i++) {
+        any = any || config->sinks[i].on_error != CONFIG_ON_ERROR_FAIL;
+    }
+    return any ? "; that of an operator or a sink does not cover this" : "";
+}
+
+enum status failures_explain_stop(const struct config *config, const struct config_operator *failed,
+                                  const char *place, const struct error *why, struct error *error)
+{
+    AUTO_FREE char *cause = wording_of(why->text); /* A text that is cut may not be translated. */
+    int most = config->sql != NULL ? 330 : 250;    /* The fix is shorter in SQL. */
+    return error_set(error, STATUS_FATAL, ERROR_OPERATOR,
+                     "%s: %.*s; to go on without such records set \"on_error\" to \"skip\" or "
+                     "\"dead_letter\" %s%s%s%s",
+                     place, most, cause, failed == NULL ? "in the topology file" : "on operator \"",
+                     failed == NULL ? "" : failed->name, failed == NULL ? "" : "\"",
+                     other_policy(config, failed));
 }
 
 struct failures *failures_create(struct environment *env)

@@ -2,7 +2,6 @@
 #include "engine/process.h"
 
 #include "base/log.h"
-#include "base/wording.h"
 #include "engine/batches.h"
 #include "engine/time/headers.h"
 #include "engine/time/watermark.h"
@@ -104,37 +103,6 @@ static enum status prepare_retry(struct process *process, const struct task *tas
     return status;
 }
 
-/* Somebody who has set `on_error` elsewhere is told why that one does not apply. */
-static const char *other_policy(const struct config *config, const struct config_operator *failed)
-{
-    if (failed != NULL) {
-        return config->on_error == CONFIG_ON_ERROR_FAIL ? ""
-                                                        : ", whose \"fail\" overrides the file's";
-    }
-    bool any = false;
-    for (size_t i = 0; i < config->operator_count; i++) {
-        any = any || config->operators[i].on_error != CONFIG_ON_ERROR_FAIL;
-    }
-    for (size_t i = 0; i < config->sink_count; i++) {
-        any = any || config->sinks[i].on_error != CONFIG_ON_ERROR_FAIL;
-    }
-    return any ? "; that of an operator or a sink does not cover this" : "";
-}
-
-/* Adds the place and the cures to the error of a record that stops the run. */
-static enum status explain_stop(const struct config *config, const struct config_operator *failed,
-                                const char *place, const struct error *why, struct error *error)
-{
-    AUTO_FREE char *cause = wording_of(why->text); /* A text that is cut may not be translated. */
-    int most = config->sql != NULL ? 330 : 250;    /* The fix is shorter in SQL. */
-    return error_set(error, STATUS_FATAL, ERROR_OPERATOR,
-                     "%s: %.*s; to go on without such records set \"on_error\" to \"skip\" or "
-                     "\"dead_letter\" %s%s%s%s",
-                     place, most, cause, failed == NULL ? "in the topology file" : "on operator \"",
-                     failed == NULL ? "" : failed->name, failed == NULL ? "" : "\"",
-                     other_policy(config, failed));
-}
-
 /* Applies `on_error` to a record, or to a timer if `record` is NULL. `refused` means that no
    operator is to blame (failures.h). STATUS_OK: processing goes on, and a dead letter is staged. */
 static enum status apply_error_policy(struct process *process, const struct origin *origin,
@@ -153,7 +121,7 @@ static enum status apply_error_policy(struct process *process, const struct orig
     if (on_error == CONFIG_ON_ERROR_FAIL) {
         const struct error why = *error;
         (void)commit_work(process, error); /* if this fails, the next run repeats that work */
-        return explain_stop(env->config, failed, place, &why, error);
+        return failures_explain_stop(env->config, failed, place, &why, error);
     }
     const struct input *input = origin->input != NULL ? origin->input : origin->assigned->inputs;
     error_policy_report(process->policy, on_error, refused ? input->node : task_failed_node(task),
@@ -483,7 +451,7 @@ static enum status run_record(struct process *process, const struct input *input
     TRY(status);
     TRY(transaction_add(process->transaction, &origin, read->key.size + read->value.size, failed,
                         error));
-    if (failed && task_keeps_failed_record(assigned->task, input->node)) {
+    if (failed && task_keeps_failed_record(assigned->task, input->node, &record)) {
         TRY(task_keep_failed_record(assigned->task, input->node, &record, error));
         TRY(transaction_add(process->transaction, &origin, 0, false, error));
     }

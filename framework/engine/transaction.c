@@ -22,6 +22,8 @@
  *     ^            |               |                     |
  *     +------------+---------------+---------------------+  transaction_abort
  *
+ * Step 2 ends with release_results, for the nodes with "emit": "commit" (task/held_results.h).
+ *
  * Before step 3, guard_keys ends the run if two tasks share a key (key_guard.h). Before step 6,
  * growth_check ends it if a source of a stateful task has got more partitions (growth.h).
  *
@@ -43,6 +45,7 @@
 #include "engine/keys/key_watch.h"
 #include "engine/packs/packer.h"
 #include "engine/pause.h"
+#include "engine/release.h"
 #include "engine/setup/partitioners.h"
 #include "engine/setup/retention.h"
 #include "engine/stores/checkpoint.h"
@@ -50,6 +53,7 @@
 #include "engine/stores/page_budget.h"
 #include "engine/tap.h"
 #include "engine/time/watermark.h"
+#include "task/held_results.h"
 #include "task/time/scheduler.h"
 #include "task/time/timer.h"
 
@@ -104,6 +108,7 @@ struct transaction {
     int32_t *partitions; /* likewise: the partition count */
     struct routes *routes;
     struct packer *packer;
+    struct error_policy *policy; /* It reports the held results that fail. */
     /* Offsets have had the entries of task_shape_write_details, and the broker has refused them. */
     bool has_details, omits_details;
 
@@ -115,7 +120,10 @@ struct transaction {
     uint64_t work;   /* records and timers */
     int64_t size;    /* bytes of inputs, outputs and changes */
     int64_t stateful_tasks;
+    int64_t held_results; /* So many keys have a result that waits for the commit. */
+    uint64_t last_tag; /* This is that of the last record or timer of a task that holds results. */
     bool end_soon;
+    bool releases;   /* The outputs are now those of held results, which have no single origin. */
     bool pages_full; /* A store must commit, to keep the budget of pages. */
     struct held_output *held, **held_tail;
     struct origin *timers; /* that ran in it */
@@ -127,6 +135,7 @@ struct transaction {
     /* Across transactions. */
     uint64_t work_limit; /* set to 1 after a transaction timeout, then doubled with each commit */
     int64_t task_limit;  /* of stateful_tasks */
+    int64_t held_limit;  /* of held_results */
     int64_t growth;      /* the factor on the limits of `commit` */
     int64_t committed_us, gap_until_us;
     uint64_t commits, work_commits;
@@ -164,6 +173,8 @@ struct transaction *transaction_create(struct environment *env, struct assignmen
         .work_limit = (uint64_t)env->config->commit.records,
         .task_limit = FIRST_TASK_LIMIT,
         .growth = 1,
+        .held_limit = INT64_MAX,
+        .policy = error_policy_create("task", env->recorder),
     };
     for (uint32_t t = 0; t < env->graph->topic_count; t++) {
         if (env->graph->topics[t].role == TOPIC_SOURCE) {
@@ -188,6 +199,7 @@ void transaction_destroy(struct transaction *transaction)
     packer_destroy(transaction->packer);
     arena_finish(&transaction->arena);
     free(transaction->timers);
+    free(transaction->policy);
     free(transaction->topics);
     free(transaction->partitions);
     free(transaction->warned_of_retention);
@@ -283,6 +295,7 @@ struct routes *transaction_routes(const struct transaction *transaction)
  *            when an operator asks for it, or when a store has STORE_CHANGES_LIMIT changes: those
  *            are held in memory, and commit.records does not bound them.
  *   memory   The changed pages of the stores exceed their budget (page_budget.h).
+ *   results  At the pace of the last commit, its held results would take an eighth of the timeout.
  *   tasks    It has too many stateful tasks. Each needs a Produce request for its changelog, and a
  *            broker serves the requests of a connection one by one. The limit doubles while a
  *            commit takes less than an eighth of the timeout, and a timeout halves it.
@@ -469,8 +482,11 @@ static enum status enqueue(struct transaction *transaction, const struct broker_
 
 static enum status produce(void *self, const struct broker_output *output, struct error *error)
 {
+    const struct transaction *transaction = self;
     enum status status = enqueue(self, output, error);
-    return status == STATUS_BAD_RECORD ? handle_refusal(self, output->origin, true, error) : status;
+    return status == STATUS_BAD_RECORD
+               ? handle_refusal(self, output->origin, !transaction->releases, error)
+               : status;
 }
 
 static enum status send_output(struct transaction *transaction, const struct task_output *output,
@@ -496,7 +512,7 @@ static enum status send_output(struct transaction *transaction, const struct tas
         return status;
     }
     failures_name_output(transaction->env->graph, output, error);
-    return handle_refusal(transaction, tag, true, error);
+    return handle_refusal(transaction, tag, !transaction->releases, error);
 }
 
 static void hold_output(struct transaction *transaction, const struct task_output *output,
@@ -580,6 +596,15 @@ static void check_pages(struct transaction *transaction, struct assigned_task *a
     }
 }
 
+static void count_held_results(struct transaction *transaction, struct task *task, uint64_t tag)
+{
+    const struct held_growth growth = held_results_take_growth(task->held);
+    transaction->size += (int64_t)growth.size;
+    transaction->held_results += (int64_t)growth.results;
+    transaction->last_tag = tag;
+    task->commit_requested |= transaction->held_results >= transaction->held_limit;
+}
+
 enum status transaction_add(struct transaction *transaction, const struct origin *origin,
                             size_t size, bool failed, struct error *error)
 {
@@ -600,6 +625,9 @@ enum status transaction_add(struct transaction *transaction, const struct origin
     }
     size += task->changes.arena.total - assigned->changes_counted;
     assigned->changes_counted = task->changes.arena.total;
+    if (task->held != NULL) {
+        count_held_results(transaction, task, tag);
+    }
     if (task->combiner != NULL) {
         size += combiner_absorb(task->combiner, &task->outputs);
     }
@@ -622,6 +650,54 @@ enum status transaction_add(struct transaction *transaction, const struct origin
     check_pages(transaction, assigned);
     transaction->work += 1;
     transaction->size += (int64_t)size;
+    return STATUS_OK;
+}
+
+/* If such an output is refused, handle_refusal halves the transactions until one has a single record
+   or timer. That one has `last_tag`. */
+static enum status send_released(struct transaction *transaction,
+                                 const struct assigned_task *assigned, struct error *error)
+{
+    struct task *task = assigned->task;
+    if (transaction->env->options.tap != NULL) {
+        TRY(pass_tap(transaction->env, &task->outputs, (struct tap_origin){0}, error));
+    }
+    for (struct task_output *output = task->outputs; output != NULL; output = output->next) {
+        const struct graph_topic *topic = &transaction->env->graph->topics[output->topic];
+        if (topic->timed || output->deletion != NO_DELETION) {
+            watermark_add_header(assigned, output);
+        }
+        TRY(send_output(transaction, output, transaction->last_tag, error));
+    }
+    task_end_work(task);
+    return STATUS_OK;
+}
+
+/* The nodes after a held result run only now. If they are too slow for the transaction, it is
+   repeated with fewer results. */
+static enum status release_results(struct transaction *transaction, struct error *error)
+{
+    struct environment *env = transaction->env;
+    int64_t began_us = env->now_us;
+    int64_t count = 0;
+    FOR_EACH_TASK (assigned, transaction->assignment) {
+        while (assigned->task->held != NULL && held_results_next(assigned->task)) {
+            if (2 * (env->now_us - began_us) > timeout_us(transaction) && transaction->work > 1 &&
+                transaction->held_results > 2 * transaction->held_limit) {
+                return error_set(error, STATUS_ABORT, ERROR_OTHER,
+                                 "the results of emit \"commit\" take too long for "
+                                 "broker.transaction_timeout, so the next transactions hold fewer");
+            }
+            transaction->releases = true;
+            TRY(release_run(env, transaction->policy, assigned->task, error));
+            TRY(send_released(transaction, assigned, error));
+            env_tick_coarse(env);
+            int64_t took_us = env->now_us - began_us;
+            count += 1;
+            transaction->held_limit =
+                took_us <= 0 ? INT64_MAX : 1 + count * timeout_us(transaction) / (8 * took_us);
+        }
+    }
     return STATUS_OK;
 }
 
@@ -872,6 +948,7 @@ static enum status commit_at_broker(struct transaction *transaction, struct erro
         growth_ask(transaction->sources, transaction->assignment, transaction->producer);
     }
     TRY(send_held(transaction, error));
+    TRY(release_results(transaction, error));
     FOR_EACH_TASK (assigned, transaction->assignment) {
         if (assigned->in_transaction && assigned->task->combiner != NULL) {
             TRY(send_combined(transaction, assigned, error));
@@ -1006,8 +1083,9 @@ static void reset(struct transaction *transaction, bool committed)
     }
     packer_end_transaction(transaction->packer, committed ? transaction->work : 0);
     transaction->work = transaction->timer_count = 0;
+    transaction->held_results = 0;
     transaction->size = transaction->sent_us = transaction->stateful_tasks = 0;
-    transaction->end_soon = transaction->pages_full = false;
+    transaction->end_soon = transaction->pages_full = transaction->releases = false;
     transaction->large.assigned = NULL;
     transaction->held = NULL;
     transaction->held_tail = &transaction->held;

@@ -20,6 +20,7 @@
 #include "task/crash.h"
 #include "task/declare.h"
 #include "task/guards.h"
+#include "task/held_results.h"
 #include "task/input_end.h"
 #include "task/keyed/calls.h"
 #include "task/look_ahead.h"
@@ -384,6 +385,9 @@ static leat_status host_forward(leat_context *context, uint32_t output, const le
     }
     if (passed.value.data == NULL && port->to_table) {
         instance->forwarded_tombstone = true;
+    }
+    if (instance->graph_node->emit.holds && output == 0) {
+        return to_leat_status(held_results_add(instance, &passed));
     }
     return to_leat_status(port->assigns ? deliver_assigned(instance, port, &passed)
                                         : task_deliver(task, port, &passed));
@@ -760,7 +764,8 @@ static const void *host_extension(leat_context *context, const char *id)
     if (strcmp(id, LEAT_SIGHTINGS) == 0) {
         return &sightings;
     }
-    return strcmp(id, LEAT_SHARED_PICKS) == 0 ? &instance_of(context)->task->shared : NULL;
+    return strcmp(id, LEAT_SHARED_PICKS) == 0 ? &instance_of(context)->task->shared
+                                              : held_results_extension(instance_of(context), id);
 }
 
 /* ---- Warnings ---- */

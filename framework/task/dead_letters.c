@@ -14,6 +14,7 @@
 #include "task/dead_letters.h"
 
 #include "record/extensions/flags.h"
+#include "record/extensions/partials.h"
 #include "task/continuation.h"
 #include "task/time/scheduler.h"
 #include "task/time/sorting.h"
@@ -82,8 +83,12 @@ void task_stage_dead_letter(struct task *task, const struct failed_work *failed)
     task_stage(task, program->graph->dead_letter, &record);
 }
 
-/* Returns whether `node` is the repartition that carries a table's changes to an aggregate. */
-bool task_keeps_failed_record(const struct task *task, uint32_t node)
+static bool is_merged(const leat_record *record)
+{
+    return partials_kind_of(record->value) == PARTIALS_MERGED;
+}
+
+bool task_keeps_failed_record(const struct task *task, uint32_t node, const leat_record *record)
 {
     const struct program *program = task->program;
     const struct graph_node *from = &program->graph->nodes[node];
@@ -91,7 +96,11 @@ bool task_keeps_failed_record(const struct task *task, uint32_t node)
         return false;
     }
     const struct config_operator *owner = program->config->repartitions[from->config_index].owner;
-    return owner != NULL && owner->inputs[0].rows != NULL;
+    return owner != NULL &&
+           (owner->inputs[0].rows != NULL ||
+            (strcmp(program->plugins[owner - program->config->operators]->descriptor.name,
+                    "aggregate") == 0 &&
+             is_merged(record)));
 }
 
 /* Makes the failure of a table's change fatal, since skipping the change would leave its group
@@ -113,7 +122,10 @@ enum status task_keep_failed_record(struct task *task, uint32_t node, const leat
 {
     leat_record change = *record;
     change.flags = RECORD_WITHOUT_RESULT;
-    return require_change(task_run_record(task, node, &change, task->wall_ms, error), error);
+    enum status status = task_run_record(task, node, &change, task->wall_ms, error);
+    /* Merged records that overflow a sum fail again, and stay left out. */
+    return status == STATUS_BAD_RECORD && is_merged(record) ? STATUS_OK
+                                                            : require_change(status, error);
 }
 
 /* Drops the failed timer or released record. A change of a table still updates the state. */

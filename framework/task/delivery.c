@@ -404,6 +404,13 @@ __attribute__((noinline)) static enum status deliver_both(struct task *task,
     return STATUS_OK;
 }
 
+static bool is_in_dry_run(const struct task *task, uint32_t node)
+{
+    const struct graph_emit *emit = &task->program->graph->nodes[node].emit;
+    const struct graph_node *mirrored = task->work->dry_run->mirrored;
+    return mirrored == NULL ? emit->in_dry_run : emit->mirrors == mirrored;
+}
+
 /* Gives a record to each node that reads the output. Once an operator has suspended its record
    (continuation.h), the deliveries are stored instead, so that they keep their order. */
 enum status task_deliver(struct task *task, const struct graph_output *output,
@@ -414,7 +421,11 @@ enum status task_deliver(struct task *task, const struct graph_output *output,
         return deliver_both(task, output, record, row);
     }
     for (uint32_t i = 0; i < output->edge_count; i++) {
-        if (task->work->continuations_stored > 0) {
+        if (task->work->dry_run != NULL) {
+            if (!is_in_dry_run(task, output->edges[i].node)) {
+                continue;
+            }
+        } else if (task->work->continuations_stored > 0) {
             TRY(continuation_postpone(task, &output->edges[i], record));
             continue;
         }

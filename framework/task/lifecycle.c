@@ -12,6 +12,7 @@
 #include "base/try.h"
 #include "task/crash.h"
 #include "task/guards.h"
+#include "task/held_results.h"
 #include "task/row_check.h"
 #include "task/shared.h"
 #include "task/source_fields.h"
@@ -101,6 +102,7 @@ struct task *task_create(const struct program *program, uint32_t sub_topology, i
     changes_init(&task->changes);
     task_create_work(task);
     task->times = node_times_create(program->graph, sub_topology);
+    task->held = held_results_create(task);
     task->combiner = combiner_create(program->graph, sub_topology);
     task->tables = memory_allocate(OWN_TABLES * sizeof *task->tables);
     task->tables[TIMER_TABLE].name = memory_text(".timers");
@@ -141,6 +143,7 @@ void task_destroy(struct task *task)
     task_destroy_work(task);
     source_fields_destroy(task);
     row_checks_destroy(task);
+    held_results_destroy(task->held);
     combiner_destroy(task->combiner);
     codec_destroy(task->codec);
     node_times_destroy(task->times);
@@ -361,6 +364,7 @@ void task_abort(struct task *task)
     task->abort_reason = STATUS_OK;
     task_end_deferred_timers(task);
     changes_reset(&task->changes);
+    held_results_clear(task->held);
     combiner_clear(task->combiner);
     task_end_work(task);
     task_forget_timers(task);

@@ -240,6 +240,7 @@ struct task {
     struct key_finder *key_finder; /* Only a task of split/key_finder.c has it. */
 
     struct combiner *combiner; /* may be NULL */
+    struct held_results *held; /* Private to held_results.c. It may be NULL. */
 
     struct codec *codec; /* NULL unless a sink of the task has a format */
     bool round_trip;     /* for tests: what a sink encodes is decoded again */

@@ -30,6 +30,11 @@ struct result_memory {
     bool has_warned;
 };
 
+/** A delivery that held_results.c takes back. */
+struct dry_delivery {
+    const struct graph_node *mirrored; /* Unless NULL, only the nodes that mirror this take part. */
+};
+
 struct work {
     /* The record: delivery.c, or time/sorting.c for one that a sorter releases. */
     const leat_record *origin;      /* The record that was read from a topic; NULL for a timer. */
@@ -37,6 +42,8 @@ struct work {
     struct record_time record_time; /* This applies to the node whose callback runs. */
     const struct record_time *row_time; /* That of a lookup table's row, which has none above. */
     struct look *look;                  /* This is set while look_ahead.c previews a record. */
+
+    const struct dry_delivery *dry_run; /* held_results.c sets it. It may be NULL. */
 
     /* The timer: time/scheduler.c, with time/timer.c and time/sorting.c. */
     struct bytes timer;            /* The identity of a timer, tick or release; else null. */
@@ -80,6 +87,8 @@ bool task_has_changed_stores(const struct instance *instance);
 /** Writes as task_put does, but the write remains if the running work item is undone. */
 enum status task_put_without_undo(struct task *task, uint32_t table, struct bytes key,
                                   struct bytes value, struct error *error);
+/** Undoes the writes of the running work item, except for the first `kept`. */
+void task_undo_writes(struct task *task, size_t kept);
 /** Clears the failure and undo list of an undone work item, so that the caller can remove the timer
  *  that failed. */
 void task_clear_failure(struct task *task);

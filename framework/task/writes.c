@@ -23,6 +23,7 @@
 #include "task/continuation.h"
 #include "task/crash.h"
 #include "task/guards.h"
+#include "task/held_results.h"
 #include "task/task.h"
 #include "task/time/scheduler.h"
 #include "task/time/sorting.h"
@@ -289,11 +290,10 @@ static void drop_outputs(struct task *task)
     task->work->outputs_tail = &task->outputs;
 }
 
-/* Undoes the work item's writes, newest first. No entry is removed from `changes`. */
-static void undo_work(struct task *task)
+/* The newest write is undone first. No entry is removed from `changes`. */
+void task_undo_writes(struct task *task, size_t kept)
 {
-    ensure(task->work->failed);
-    for (size_t i = task->work->undo_count; i > 0 && task->abort_reason == STATUS_OK; i--) {
+    for (size_t i = task->work->undo_count; i > kept && task->abort_reason == STATUS_OK; i--) {
         const struct undo *undo = &task->work->undo[i - 1];
         struct change *change = &task->changes.items[undo->change];
         struct error error;
@@ -304,6 +304,12 @@ static void undo_work(struct task *task)
         changes_set(&task->changes, undo->change, undo->old, undo->was_dirty);
         changes_defer(&task->changes, undo->change, false);
     }
+}
+
+static void undo_work(struct task *task)
+{
+    ensure(task->work->failed);
+    task_undo_writes(task, 0);
     task_forget_timers(task);
     drop_outputs(task);
 }
@@ -376,12 +382,14 @@ void task_committed(struct task *task)
     ensure(task->changes.deferred_count == 0);
     task->unflushed += 1 + change_count(&task->changes); /* The 1 counts the changelog position. */
     changes_reset(&task->changes);
+    held_results_clear(task->held);
     combiner_clear(task->combiner);
     task->commit_requested = false;
 }
 
 void task_stayed_idle(struct task *task)
 {
+    held_results_clear(task->held);
     if (task->changes.count == 0) {
         changes_reset(&task->changes);
     }
@@ -421,6 +429,9 @@ enum status task_finish_work(struct task *task, struct error *error)
     }
     if (task->work->continuations_stored > 0 || task->work->continuation != NULL) {
         continuations_finish_work(task, succeeded);
+    }
+    if (task->held != NULL) {
+        held_results_settle(task->held, succeeded);
     }
     if (task->has_buffers) {
         write_buffers_settle(task, succeeded);

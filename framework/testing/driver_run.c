@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/try.h"
 #include "task/dead_letters.h"
+#include "task/held_results.h"
 #include "task/input_end.h"
 #include "task/time/closing.h"
 #include "task/time/holds.h"
@@ -103,41 +104,6 @@ enum status driver_commit(leat_driver *twin)
     return first;
 }
 
-/* Ends a work item: commits what it did, or makes sure that nothing of it is left. */
-static enum status settle(leat_driver *driver, struct task *task, enum status status)
-{
-    struct error error;
-    if (status == STATUS_OK && task->combiner != NULL) {
-        /* A call shows all of its results, so only the outputs of one work item are combined. */
-        (void)combiner_absorb(task->combiner, &task->outputs);
-        keep_task_outputs(driver, task->outputs);
-        keep_task_outputs(driver, combiner_drain(task->combiner));
-    } else if (status == STATUS_OK) {
-        keep_task_outputs(driver, task->outputs);
-    }
-    task_end_work(task);
-    if (status == STATUS_OK || status == STATUS_BAD_RECORD) {
-        enum status committed = !driver->twin          ? driver_commit_task(task, &error)
-                                : driver->buffers_last ? STATUS_OK
-                                                       : write_buffers_flush(task, &error);
-        return committed == STATUS_OK ? status : tell(driver, committed, &error);
-    }
-    /* As after an abort: what the instances remember may be of what was undone. */
-    bool grow = task->grow;
-    task_close_instances(task);
-    task_abort(task);
-    meters_abort(task->meters);
-    task->grow = false;
-    if (grow) {
-        (void)store_grow(task->store, &error);
-    }
-    if (task_open_instances(task, driver->wall_ms, &error) != STATUS_OK) {
-        driver->open = false;
-        driver->error = error;
-    }
-    return status;
-}
-
 static enum status first_failure(enum status first, enum status next)
 {
     return first != STATUS_OK ? first : next;
@@ -172,6 +138,64 @@ static enum status apply_error_policy(leat_driver *driver, struct task *task,
         driver->skipped = *why;
     }
     return on_error == CONFIG_ON_ERROR_FAIL ? STATUS_BAD_RECORD : STATUS_OK;
+}
+
+/* A call shows all of its results, so each work item counts as a transaction. */
+static enum status release_held(leat_driver *driver, struct task *task)
+{
+    enum status first = STATUS_OK;
+    while (held_results_next(task)) {
+        struct error error;
+        enum status status = held_results_release(task, driver->wall_ms, &error);
+        if (status == STATUS_BAD_RECORD) {
+            status = apply_error_policy(driver, task, NULL, 1, &error);
+        }
+        if (!may_go_on(tell(driver, status, &error))) {
+            return status;
+        }
+        keep_task_outputs(driver, task->outputs);
+        first = first_failure(first, status);
+    }
+    held_results_clear(task->held);
+    return first;
+}
+
+/* Ends a work item: commits what it did, or makes sure that nothing of it is left. */
+static enum status settle(leat_driver *driver, struct task *task, enum status status)
+{
+    struct error error;
+    if (status == STATUS_OK && task->combiner != NULL) {
+        /* A call shows all of its results, so only the outputs of one work item are combined. */
+        (void)combiner_absorb(task->combiner, &task->outputs);
+        keep_task_outputs(driver, task->outputs);
+        keep_task_outputs(driver, combiner_drain(task->combiner));
+    } else if (status == STATUS_OK) {
+        keep_task_outputs(driver, task->outputs);
+    }
+    if (may_go_on(status) && task->held != NULL) {
+        status = first_failure(release_held(driver, task), status);
+    }
+    task_end_work(task);
+    if (status == STATUS_OK || status == STATUS_BAD_RECORD) {
+        enum status committed = !driver->twin          ? driver_commit_task(task, &error)
+                                : driver->buffers_last ? STATUS_OK
+                                                       : write_buffers_flush(task, &error);
+        return committed == STATUS_OK ? status : tell(driver, committed, &error);
+    }
+    /* As after an abort: what the instances remember may be of what was undone. */
+    bool grow = task->grow;
+    task_close_instances(task);
+    task_abort(task);
+    meters_abort(task->meters);
+    task->grow = false;
+    if (grow) {
+        (void)store_grow(task->store, &error);
+    }
+    if (task_open_instances(task, driver->wall_ms, &error) != STATUS_OK) {
+        driver->open = false;
+        driver->error = error;
+    }
+    return status;
 }
 
 static enum status run_timers(leat_driver *driver, struct task *task)
@@ -308,7 +332,7 @@ static enum status run_record(leat_driver *driver, uint32_t index, const leat_re
     }
     (void)tell(driver, status, &error);
     status = settle(driver, task, status);
-    if (failed && status == STATUS_OK && task_keeps_failed_record(task, topic->node)) {
+    if (failed && status == STATUS_OK && task_keeps_failed_record(task, topic->node, &record)) {
         status = task_keep_failed_record(task, topic->node, &record, &error);
         status = settle(driver, task, tell(driver, status, &error));
     }

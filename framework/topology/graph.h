@@ -164,6 +164,16 @@ struct graph_disorder {
     const char *setting;  /* The key whose duration repairs it, or NULL if the node takes none. */
 };
 
+/** What follows from "emit": "commit" (task/held_results.h). plan/emit.c writes it. */
+struct graph_emit {
+    bool holds;      /* The results of the first output wait for the commit. */
+    bool checks;     /* Each of them gets a dry run at once. */
+    bool merges;     /* The node's records are merged before its repartition. */
+    bool in_dry_run; /* The dry run of an upstream result may enter the node. */
+    /* The node gets only the rows of this holding node, one for one. It may be NULL. */
+    const struct graph_node *mirrors;
+};
+
 struct plugin;
 
 /** What an operator has said with leat_declare_state, mixed with the name of its plugin. */
@@ -222,6 +232,7 @@ struct graph_node {
     bool readable;              /* It has a reader. The plan writes this too, and the next two. */
     bool tells_keys;            /* It has called leat_declare_split. */
     const struct config_repartition *keys_by; /* The `by` that places its stored keys, or NULL. */
+    struct graph_emit emit;
 };
 
 struct graph_sub_topology {

@@ -2,6 +2,7 @@
 # What aggregate shares with its halves before a repartition: part_rows for a table, and part_combine for a stream.
 add_library(operators_aggregate STATIC
     arguments.c arrivals.c call.c columns.c declarations.c entries.c equality.c exact.c formulas.c groups.c leaders.c numbers.c
+    merged.c old_rows.c
     parameters.c precisions.c reader.c record_keys.c result_fields.c results.c syntax.c tables.c totals.c ttl.c values.c
     shared_entries.c
     functions/deviation.c functions/distinct.c functions/extremes.c functions/functions.c functions/list_cache.c

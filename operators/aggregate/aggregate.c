@@ -9,7 +9,9 @@
 #include "base/stored.h"
 #include "base/try.h"
 #include "declarations.h"
+#include "old_rows.h"
 #include "reader.h"
+#include "record/extensions/flags.h"
 #include "record/extensions/parts.h"
 #include "record/extensions/store_format.h"
 #include "record_keys.h"
@@ -111,8 +113,9 @@ static leat_status aggregate_find_key(void *self, leat_context *ctx, leat_stored
 
 static leat_resume aggregate_resume;
 
-static leat_status open_steps(leat_context *ctx, struct aggregate *aggregate)
+static leat_status open_extensions(leat_context *ctx, struct aggregate *aggregate)
 {
+    aggregate->windows.held = leat_extension(ctx, LEAT_HELD_RESULTS);
     aggregate->windows.steps = &aggregate->steps;
     aggregate->steps.continuations = leat_extension(ctx, LEAT_CONTINUATIONS);
     if (aggregate->steps.continuations == NULL) {
@@ -155,7 +158,7 @@ static leat_status aggregate_init(leat_context *ctx, void **self)
         status = results_open(ctx, &aggregate->windows.results);
     }
     if (status == LEAT_OK) {
-        status = open_steps(ctx, aggregate);
+        status = open_extensions(ctx, aggregate);
     }
     if (status != LEAT_OK) {
         aggregate_close(aggregate);
@@ -205,14 +208,16 @@ static leat_status add_decimal(struct numbers *numbers, leat_context *ctx, leat_
 }
 
 static leat_status running_process(struct aggregate *aggregate, leat_context *ctx,
-                                   const leat_record *record)
+                                   const struct arrivals *arrivals)
 {
+    const leat_record *record = arrivals->record;
     TRY(stored_check_key(ctx, record->key, "aggregate" STORED_WORKS_PER_KEY));
     if (aggregate->sum && record->value.data == NULL) {
         return totals_refuse_null(ctx);
     }
     /* A null value adds 1. */
     leat_bytes before, more = aggregate->sum ? record->value : (leat_bytes){0};
+    more = arrivals->kind == PARTIALS_MERGED ? arrivals->items : more;
     leat_status status = leat_get(aggregate->state, stored_key_of(record->key), &before);
     if (status == LEAT_NOT_FOUND) {
         before = (leat_bytes){0};
@@ -227,7 +232,13 @@ static leat_status running_process(struct aggregate *aggregate, leat_context *ct
             return status;
         }
     }
+    if (aggregate->windows.held != NULL) {
+        TRY(old_rows_report(&aggregate->windows, ctx, record->key, before));
+    }
     TRY(leat_put(aggregate->state, stored_key_of(record->key), out.value));
+    if ((record->flags & RECORD_WITHOUT_RESULT) != 0) {
+        return LEAT_OK;
+    }
     return results_forward(aggregate->windows.results, ctx, &out, 0, before.data == NULL);
 }
 
@@ -235,8 +246,7 @@ static leat_status aggregate_process(void *self, leat_context *ctx, const leat_r
 {
     struct aggregate *aggregate = self;
     struct arrivals arrivals;
-    /* A running count has the hash 0, and a running sum gets no partials. */
-    uint32_t hash = aggregate->sum ? 1 : aggregate->windows.hash;
+    uint32_t hash = aggregate->sum ? RUNNING_SUM_HASH : aggregate->windows.hash;
     leat_status status = arrivals_open(&arrivals, ctx, record, aggregate->regrouped, hash,
                                        &aggregate->windows.columns);
     aggregate->steps.unfinished = false;
@@ -250,7 +260,7 @@ static leat_status aggregate_process(void *self, leat_context *ctx, const leat_r
         return steps_suspend(&aggregate->steps, ctx, STEP_PROCESS, record);
     }
     if (aggregate->state != NULL) {
-        status = running_process(aggregate, ctx, record);
+        status = running_process(aggregate, ctx, &arrivals);
     } else if (aggregate->windows.columns.table) {
         status = tables_process_change(&aggregate->windows, ctx, record);
     } else if (aggregate->windows.kind == WINDOW_SLIDING) {

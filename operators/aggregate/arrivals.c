@@ -5,12 +5,18 @@
 
 enum { HASH_SIZE = 4, TIME_SIZE = 8 };
 
+/* Earlier releases do not know merged partials. The inverted hash makes them stop at one. */
+static uint32_t hash_for(enum partials_kind kind, uint32_t hash)
+{
+    return kind == PARTIALS_MERGED ? ~hash : hash;
+}
+
 leat_bytes arrivals_write(leat_context *ctx, enum partials_kind kind, uint32_t hash,
                           const struct columns *columns, int64_t time, const struct total *totals)
 {
     unsigned char head[PARTIALS_HEAD_SIZE + TIME_SIZE] = PARTIALS_MAGIC;
     head[PARTIALS_MAGIC_SIZE] = (unsigned char)kind;
-    stored_put(head + PARTIALS_HEAD_SIZE - HASH_SIZE, hash, HASH_SIZE);
+    stored_put(head + PARTIALS_HEAD_SIZE - HASH_SIZE, hash_for(kind, hash), HASH_SIZE);
     stored_put(head + PARTIALS_HEAD_SIZE, (uint64_t)time, TIME_SIZE);
     return totals_store(ctx, columns, totals, (leat_bytes){head, sizeof head});
 }
@@ -38,6 +44,7 @@ leat_status arrivals_open(struct arrivals *arrivals, leat_context *ctx, const le
         (leat_bytes){(const char *)record->value.data + skipped, record->value.size - skipped};
     /* The size of the head was checked when the kind was read. */
     (void)stored_take(&arrivals->items, &written, HASH_SIZE);
+    written = hash_for(arrivals->kind, (uint32_t)written);
     arrivals->width =
         written == hash ? columns->count : columns_of_hash(columns, (uint32_t)written);
     if (written != hash && arrivals->width == 0) {

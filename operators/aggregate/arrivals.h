@@ -10,6 +10,8 @@
 #include "record/extensions/partials.h"
 #include "totals.h"
 
+enum { RUNNING_SUM_HASH = 1 }; /* The partials of a running count have the hash 0. */
+
 struct arrivals {
     const leat_record *record;
     enum partials_kind kind;

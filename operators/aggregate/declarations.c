@@ -2,6 +2,7 @@
 #include "declarations.h"
 
 #include "base/expiry.h"
+#include "merged.h"
 #include "parameters.h"
 #include "record/extensions/fields.h"
 #include "record/extensions/parts.h"
@@ -48,6 +49,19 @@ static uint32_t parts(leat_context *ctx, const struct columns *columns)
     return (columns->traits & IN_ENTRIES) != 0 ? 0 : LEAT_PARTS_COMBINE;
 }
 
+static uint32_t parts_for_emit(leat_context *ctx, const struct columns *columns)
+{
+    if (!parameters_emit_at_commit(ctx)) {
+        return 0;
+    }
+    bool merges =
+        !leat_param_bool(ctx, "table") && leat_param_int(ctx, "ttl") == 0 && merged_takes(columns);
+    bool may_fail = columns->formulas != NULL || (columns->traits & (LISTS | RANKS)) == LISTS ||
+                    leat_param_string(ctx, "having")[0] != 0;
+    return LEAT_PARTS_AT_COMMIT | (merges ? LEAT_PARTS_MERGE : 0) |
+           (may_fail ? LEAT_PARTS_RESULT_MAY_FAIL : 0);
+}
+
 static bool would_take_table(leat_context *ctx, const struct columns *columns)
 {
     bool takes = parameters_window(ctx) == WINDOW_NONE && leat_param_int(ctx, "ttl") == 0;
@@ -82,7 +96,9 @@ void declarations_make(leat_context *ctx, const struct columns *columns)
     uint32_t no_rows = would_take_table(ctx, columns) ? 0 : LEAT_PARTS_NO_ROWS;
     uint32_t idempotent =
         (columns->traits & (ADDS_UP | REMEMBERS)) == REMEMBERS ? LEAT_PARTS_IDEMPOTENT : 0;
-    leat_declare_parts(ctx, LEAT_PARTS_CLAUSES | no_rows | idempotent | parts(ctx, columns),
+    leat_declare_parts(ctx,
+                       LEAT_PARTS_CLAUSES | no_rows | idempotent | parts(ctx, columns) |
+                           parts_for_emit(ctx, columns),
                        slides ? grace : 0);
     if (kind == WINDOW_SESSION && updates && !window_key) {
         leat_advise(ctx, "with emit \"update\", nothing withdraws the results of a session whose "

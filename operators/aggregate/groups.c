@@ -29,6 +29,7 @@ leat_status group_load(struct group *group, const struct windows *windows, leat_
     if (copies) {
         stored.data = memcpy(leat_scratch(ctx, stored.size), stored.data, stored.size);
     }
+    group->stored = stored;
     status = windows_load(windows, ctx, &stored, group->totals);
     if (windows->kind == WINDOW_SLIDING) {
         totals_set_known(&windows->columns, group->totals, count);

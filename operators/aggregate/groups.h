@@ -17,8 +17,9 @@ enum { GROUP_TIME = -1 };
 struct group {
     const struct windows *windows;
     leat_context *ctx;
-    leat_bytes key; /* The key of its records. */
-    bool first;     /* The store did not have it. */
+    leat_bytes key;    /* The key of its records. */
+    bool first;        /* The store did not have it. */
+    leat_bytes stored; /* This is what the store had, or null. It is a view as the totals are. */
     struct total *totals;
     int64_t *carries; /* One for each column. */
     /* The number of columns that all rows of the group have. A column that was appended later

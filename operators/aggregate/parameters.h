@@ -25,6 +25,7 @@ extern const leat_param aggregate_parameters[];
 enum window_kind parameters_window(leat_context *ctx);
 /** Whether each result replaces an earlier one: there is no window, or `emit` is "update". */
 bool parameters_update(leat_context *ctx);
+bool parameters_emit_at_commit(leat_context *ctx);
 /** Whether the kind of window has an `advance`. */
 bool parameters_have_advance(enum window_kind kind);
 bool parameters_have_zone(leat_context *ctx);

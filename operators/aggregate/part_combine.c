@@ -7,7 +7,9 @@
  * there.
  */
 #include "aggregate/leaders.h"
+#include "aggregate/merged.h"
 #include "aggregate/windows/pane_times.h"
+#include "base/try.h"
 #include "record/extensions/write_buffer.h"
 
 #include <stdlib.h>
@@ -23,6 +25,8 @@ struct combine {
     struct windows windows; /* It has no columns for a running count. */
     enum partials_kind kind;
     struct leaders *leaders; /* It may be NULL. */
+    struct merger merger;    /* It has a buffer if the records of a key are merged (merged.h). */
+    bool is_running_sum;
 };
 
 static void combine_close(void *self)
@@ -45,11 +49,16 @@ static bool has_long_list(const struct columns *columns)
     return false;
 }
 
-static enum partials_kind choose_kind(const struct windows *windows, leat_context *ctx)
+static enum partials_kind choose_kind(const struct combine *combine)
 {
-    if (strcmp(leat_param_string(ctx, "function"), "sum") == 0 ||
-        has_long_list(&windows->columns) || arguments_read_origin(windows->columns.arguments)) {
+    const struct windows *windows = &combine->windows;
+    bool merges = combine->merger.buffer != NULL;
+    if ((combine->is_running_sum && !merges) || has_long_list(&windows->columns) ||
+        arguments_read_origin(windows->columns.arguments)) {
         return PARTIALS_NONE;
+    }
+    if (merges) {
+        return PARTIALS_MERGED;
     }
     return windows->kind == WINDOW_NONE || windows->update ? PARTIALS_SINGLE : PARTIALS_COMBINABLE;
 }
@@ -85,6 +94,21 @@ static void open_leaders(struct combine *combine, leat_context *ctx)
     }
 }
 
+static leat_status send_group(void *self, leat_context *ctx, leat_bytes key, void *group)
+{
+    const struct combine *combine = self;
+    return merged_send(&combine->merger, ctx, key, group);
+}
+
+static void open_merger(struct combine *combine, leat_context *ctx)
+{
+    combine->merger = (struct merger){leat_extension(ctx, LEAT_MERGE_BUFFER), &combine->windows};
+    if (combine->merger.buffer != NULL) {
+        combine->merger.buffer->declare(ctx, merged_group_size(&combine->windows.columns),
+                                        send_group);
+    }
+}
+
 static leat_status combine_init(leat_context *ctx, void **self)
 {
     leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE);
@@ -98,7 +122,10 @@ static leat_status combine_init(leat_context *ctx, void **self)
         combine_close(combine);
         return status;
     }
-    combine->kind = choose_kind(&combine->windows, ctx);
+    combine->is_running_sum = strcmp(leat_param_string(ctx, "function"), "sum") == 0;
+    combine->windows.hash = combine->is_running_sum ? RUNNING_SUM_HASH : combine->windows.hash;
+    open_merger(combine, ctx);
+    combine->kind = choose_kind(combine);
     open_leaders(combine, ctx);
     *self = combine;
     return LEAT_OK;
@@ -121,33 +148,75 @@ static bool has_huge_value(const struct columns *columns, const struct total *to
 static bool has_text_for_number(const struct columns *columns, const struct total *totals)
 {
     for (size_t i = 0; i < columns->count; i++) {
-        if (totals[i].text.size > 0 && (columns->column[i].parts & PART_TEXT) == 0) {
+        const struct column *column = &columns->column[i];
+        if (totals[i].text.size > 0 && (column->parts & PART_TEXT) == 0 && !column->in_entries) {
             return true;
         }
     }
     return false;
 }
 
-/* Returns the partials of the record, or null if the whole record must be sent. */
-static leat_bytes reduce(struct combine *combine, leat_context *ctx, const leat_record *record)
+/* Returns the totals of the record, or NULL if it goes whole. */
+static inline struct total *read_totals(struct combine *combine, leat_context *ctx,
+                                        const leat_record *record)
 {
     const struct windows *windows = &combine->windows;
     const struct columns *columns = &windows->columns;
     if (combine->kind == PARTIALS_NONE || record->key.size == 0 ||
         record->key.size > COMBINED_LIMIT ||
         !windows_are_open(windows, ctx, record->timestamp_ms)) {
-        return (leat_bytes){0};
+        return NULL;
     }
     struct total *totals = totals_none(ctx, columns);
     if (columns->count > 0 && totals_read(ctx, columns, record, totals) != LEAT_OK) {
-        return (leat_bytes){0};
+        return NULL;
     }
     if (has_huge_value(columns, totals)) {
         /* Now any record may overflow a sum or a stored value, and it must fail alone. */
         combine->kind = PARTIALS_NONE;
-        return (leat_bytes){0};
+        return NULL;
     }
-    if (has_text_for_number(columns, totals)) {
+    return has_text_for_number(columns, totals) ? NULL : totals;
+}
+
+/* A running sum merges small whole numbers. After a large one, any record may overflow it. */
+static bool read_amount(struct combine *combine, leat_bytes value, int64_t *amount)
+{
+    decimal number = 0;
+    enum leat_number_result read =
+        value.data == NULL ? LEAT_NUMBER_MALFORMED : leat_number_round(value, 0, &number);
+    if (number > UINT32_MAX || number < -(decimal)UINT32_MAX) {
+        combine->kind = PARTIALS_NONE;
+        return false;
+    }
+    *amount = (int64_t)number;
+    return read == LEAT_NUMBER_EXACT;
+}
+
+/* A whole record follows what its key has merged so far, so the key keeps its order. */
+static leat_status merge(struct combine *combine, leat_context *ctx, const leat_record *record)
+{
+    const struct merger *merger = &combine->merger;
+    const struct total *totals = read_totals(combine, ctx, record);
+    int64_t amount = 1;
+    if (totals != NULL &&
+        (combine->is_running_sum ? read_amount(combine, record->value, &amount)
+                                 : merged_takes_values(&combine->windows.columns, totals))) {
+        return merged_add(merger, ctx, record, totals, amount);
+    }
+    if (record->key.size > 0) {
+        TRY(merged_send(merger, ctx, record->key, merger->buffer->group(ctx, record->key)));
+    }
+    return leat_forward(ctx, 0, record);
+}
+
+/* Returns the partials of the record, or null if it goes whole. */
+static leat_bytes reduce(struct combine *combine, leat_context *ctx, const leat_record *record)
+{
+    const struct windows *windows = &combine->windows;
+    const struct columns *columns = &windows->columns;
+    struct total *totals = read_totals(combine, ctx, record);
+    if (totals == NULL) {
         return (leat_bytes){0};
     }
     if (combine->leaders != NULL) {
@@ -163,6 +232,9 @@ static leat_bytes reduce(struct combine *combine, leat_context *ctx, const leat_
 static leat_status combine_process(void *self, leat_context *ctx, const leat_record *record)
 {
     struct combine *combine = self;
+    if (combine->merger.buffer != NULL) {
+        return merge(combine, ctx, record);
+    }
     leat_record out = *record;
     leat_bytes partials = reduce(combine, ctx, record);
     if (partials.data != NULL) {

@@ -195,3 +195,14 @@ leat_status results_expire(const struct results *results, leat_context *ctx, lea
     *passed = !failed;
     return status;
 }
+
+leat_status results_have_passed(const struct results *results, leat_context *ctx, leat_bytes key,
+                                bool *passed)
+{
+    leat_bytes unused;
+    leat_status status = results == NULL || results->entries == NULL
+                             ? LEAT_NOT_FOUND
+                             : leat_get(results->entries, failed_key(ctx, key, 0), &unused);
+    *passed = status == LEAT_NOT_FOUND;
+    return *passed ? LEAT_OK : status;
+}

@@ -42,5 +42,8 @@ leat_status results_forget(const struct results *results, leat_context *ctx, lea
 /** The same for a key without a window. Sets `*passed` to whether its last result was forwarded. */
 leat_status results_expire(const struct results *results, leat_context *ctx, leat_bytes key,
                            bool *passed);
+/** Only sets `*passed`. */
+leat_status results_have_passed(const struct results *results, leat_context *ctx, leat_bytes key,
+                                bool *passed);
 
 #endif

@@ -6,6 +6,7 @@
 #include "base/unchanged.h"
 #include "equality.h"
 #include "groups.h"
+#include "old_rows.h"
 #include "record/extensions/flags.h"
 
 enum { CHANGE_REMOVES = 1, CHANGE_ADDS = 2 };
@@ -195,6 +196,9 @@ leat_status tables_process_change(const struct windows *windows, leat_context *c
 {
     struct group group;
     leat_status status = group_load(&group, windows, ctx, change->key, false);
+    if (status == LEAT_OK && windows->held != NULL) {
+        status = old_rows_report(windows, ctx, change->key, group.stored);
+    }
     if (status == LEAT_OK) {
         status = apply(&group, change->value);
     }

@@ -3,6 +3,8 @@
 
 #include "aggregate/functions/ranks.h"
 #include "base/stored.h"
+#include "base/try.h"
+#include "old_rows.h"
 
 /* What the readers of the output have of a key. */
 struct shown {
@@ -10,11 +12,14 @@ struct shown {
     uint32_t ranks; /* 0: the node has no ranks. */
 };
 
-static leat_status count_ranks(const struct windows *windows, leat_context *ctx, leat_bytes value,
-                               struct shown *shown)
+static leat_status count_ranks(const struct windows *windows, leat_context *ctx, leat_bytes key,
+                               leat_bytes value, struct shown *shown)
 {
     struct total *totals = totals_none(ctx, &windows->columns);
     leat_status status = windows_load(windows, ctx, &value, totals);
+    if (windows->held != NULL) {
+        ranks_report_old(&windows->columns, windows->held, ctx, key, totals->text);
+    }
     shown->ranks = ranks_count(totals);
     shown->any = shown->ranks > 0;
     return status;
@@ -31,8 +36,9 @@ static leat_status remove_key(const struct expiry *expiry, const struct windows 
     if (status != LEAT_OK) {
         return status == LEAT_NOT_FOUND ? LEAT_OK : status;
     }
+    TRY(windows->held == NULL ? LEAT_OK : old_rows_report(windows, ctx, key, value));
     status = windows->columns.ranking != NULL
-                 ? count_ranks(windows, ctx, value, shown)
+                 ? count_ranks(windows, ctx, key, value, shown)
                  : results_expire(windows->results, ctx, key, &shown->any);
     if (status == LEAT_OK && windows->entries != NULL) {
         const struct entries entries = windows_entries(windows, ctx, key);

@@ -181,6 +181,9 @@ static leat_status open_select(struct clause *clause, leat_context *ctx)
                          "table, and its tombstones would keep their old key; write key AS NAME "
                          "for a field, or set the key in a node after this one");
     }
+    if (clause->table && !clause->has_condition && statement_maps_rows(&clause->select)) {
+        leat_declare_parts(ctx, LEAT_PARTS_MAPS_ROWS, 0);
+    }
     if (clause->select.assigns_time) {
         leat_declare_time(ctx, LEAT_TIME_ASSIGNS, 0);
     }

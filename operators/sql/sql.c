@@ -48,6 +48,9 @@ static void declare_ports(const struct sql *sql, leat_context *ctx)
     if (sql->select.assigns_time) {
         leat_declare_time(ctx, LEAT_TIME_ASSIGNS, OUT);
     }
+    if (sql->table && statement_maps_rows(&sql->select)) {
+        leat_declare_parts(ctx, LEAT_PARTS_MAPS_ROWS, 0);
+    }
     if (!leat_param_given(ctx, "table")) {
         leat_declare_parts(ctx, LEAT_PARTS_DROPS_ROWS, 0);
     }

@@ -166,4 +166,11 @@ leat_bytes gaps_note(const struct statement *statement);
 /** How many unchanged columns the statement reads, or -1 if it reads more than those and keys. */
 int gaps_count_unchanged(const struct statement *statement);
 
+/** Whether the statement only makes a value, and only of the record's key and value. */
+static inline bool statement_maps_rows(const struct statement *statement)
+{
+    return (statement->uses & USES_MORE_THAN_FIELDS) == 0 && statement->header_count == 0 &&
+           !statement->assigns_time;
+}
+
 #endif

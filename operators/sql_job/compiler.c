@@ -230,6 +230,7 @@ static void print_file(struct tree *tree, void *argument)
     struct compiler *compiler = argument;
     updates_warn_of_streams(&compiler->job);
     dependencies_report(&compiler->job);
+    updates_apply_emit(&compiler->job);
     document_print(tree, &compiler->job.root, compiler->host);
 }
 

@@ -148,6 +148,7 @@ struct job {
     struct zones *zones;     /* Private to zones.c. It is NULL if no source has a zone. */
     uint8_t *spelled_sizes;  /* Private to spellings.c. */
     struct leat_sql_job *host;
+    bool emits_at_commit; /* The job has SET emit = 'commit'. */
     bool has_dead_letters;
     bool has_dialect, is_standard; /* SET dialect gives these. */
     bool follows_error; /* The refusal comes from an earlier one, so it is not reported. */

@@ -7,6 +7,7 @@
 #include "record/sql_lexer.h"
 #include "select.h"
 #include "table_keys.h"
+#include "updates.h"
 #include "zones.h"
 
 #include <string.h>
@@ -119,10 +120,29 @@ static bool is_generated(const struct job *job, const char *name)
     return found;
 }
 
+static void set_emit(struct job *job, const struct option *option)
+{
+    const char *value = option->value.kind == ENTRY_TEXT ? option->value.text : "";
+    const char *wrong = job->host->expand(job->host, &value);
+    if (wrong != NULL) {
+        refuse(job->tree, option->at, "%s", wrong);
+    }
+    if (option->path.count > 1 || (strcmp(value, "commit") != 0 && strcmp(value, "update") != 0)) {
+        refuse(job->tree, option->at,
+               "emit must be 'update' or 'commit'; write SET emit = 'commit' for at most one "
+               "result of a key in a transaction");
+    }
+    job->emits_at_commit = strcmp(value, "commit") == 0;
+}
+
 void statements_set(struct job *job, const struct option *option)
 {
     const char *const *path = option->path.items;
     int count = option->path.count;
+    if (strcmp(path[0], "emit") == 0) {
+        set_emit(job, option);
+        return;
+    }
     if (!is_one_of(path[0], "sources operators repartitions sinks")) {
         put_option(job, &job->root, option, 0);
         return;
@@ -136,12 +156,13 @@ void statements_set(struct job *job, const struct option *option)
     }
     bool is_tunable = count == 3 ? is_one_of(path[2], "order partitions on_error retries backoff")
                                  : count == 4 && strcmp(path[2], "params") == 0 &&
-                                       is_one_of(path[3], "ttl places list_limit");
+                                       (is_one_of(path[3], "ttl places list_limit") ||
+                                        (strcmp(path[3], "emit") == 0 && updates_can_merge(node)));
     if (!is_tunable && (is_generated(job, path[1]) || strcmp(path[0], "repartitions") == 0)) {
         refuse(job->tree, option->at,
                "the query decides this key of \"%s\"; on a generated node, SET accepts only order, "
                "partitions, on_error, retries, backoff, and params.ttl, params.places and "
-               "params.list_limit",
+               "params.list_limit, and for a table params.emit",
                path[1]);
     }
     if (count == 3 && is_one_of(path[2], "topic topics")) {

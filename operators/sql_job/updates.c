@@ -33,6 +33,28 @@ static bool gives_updates(const struct entry *node)
            (strcmp(use, "sql") == 0 && strcmp(text_of(node, "table", ""), "true") == 0);
 }
 
+bool updates_can_merge(const struct entry *node)
+{
+    const char *use = text_of(node, "use", "");
+    const struct entry *params = entry_find(node, "params");
+    return (strcmp(use, "aggregate") == 0 &&
+            strcmp(text_of(params, "window", "none"), "none") == 0) ||
+           (strcmp(use, "top_n") == 0 && entry_find(params, "window_end") == NULL);
+}
+
+void updates_apply_emit(struct job *job)
+{
+    const struct entry *nodes = entry_find(&job->root, "operators");
+    for (int i = 0; job->emits_at_commit && nodes != NULL && i < nodes->children.count; i++) {
+        struct entry *node = nodes->children.items[i];
+        struct entry *params =
+            updates_can_merge(node) ? entry_member(job->tree, node, "params") : NULL;
+        if (params != NULL && params->kind == ENTRY_OBJECT && entry_find(params, "emit") == NULL) {
+            (void)entry_set_text(job->tree, params, "emit", "commit");
+        }
+    }
+}
+
 static bool reads_written_table(struct job *job, const struct entry *source)
 {
     const char *topic = text_of(source, "topic", NULL);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Finds the tables that the job itself makes, and then declares as streams. */
+/* The nodes that give the updates of a table: who reads them, and how often they are sent. */
 #ifndef LEAT_SQL_JOB_UPDATES_H
 #define LEAT_SQL_JOB_UPDATES_H
 
@@ -7,5 +7,9 @@
 
 /** After all statements: warns of each such source or operator that a query reads. */
 void updates_warn_of_streams(struct job *job);
+/** Whether the node takes "emit": "commit". */
+bool updates_can_merge(const struct entry *node);
+/** After all statements: gives the job's `emit` to each such node that has none of its own. */
+void updates_apply_emit(struct job *job);
 
 #endif

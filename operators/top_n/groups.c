@@ -102,7 +102,14 @@ static uint32_t larger(uint32_t one, uint32_t other)
     return one > other ? one : other;
 }
 
-/* Of `before`, it needs only the count if `after` is empty. */
+/* Returns the value of a rank's result, or null if the rank is vacant. */
+static leat_bytes value_at(const struct group *group, struct ranked_rows rows, uint32_t index)
+{
+    return index < rows.count ? ranking_add_rank(group->ctx, rows.items[index].value,
+                                                 group->ranking->rank, index + 1)
+                              : (leat_bytes){0};
+}
+
 static leat_status send_changed(const struct group *group, struct ranked_rows before,
                                 struct ranked_rows after, leat_record result)
 {
@@ -116,9 +123,11 @@ static leat_status send_changed(const struct group *group, struct ranked_rows be
             continue;
         }
         result.key = ranking_add_rank(ctx, key, ranking->rank_in_key, i + 1);
-        result.value = i < after.count
-                           ? ranking_add_rank(ctx, after.items[i].value, ranking->rank, i + 1)
-                           : (leat_bytes){0};
+        result.value = value_at(group, after, i);
+        if (ranking->held != NULL && i >= group->unsent &&
+            ranking->held->needs_old_row(ctx, result.key)) {
+            ranking->held->set_old_row(ctx, value_at(group, before, i));
+        }
         TRY(leat_forward(ctx, 0, &result));
     }
     return LEAT_OK;
@@ -126,7 +135,9 @@ static leat_status send_changed(const struct group *group, struct ranked_rows be
 
 leat_status group_withdraw(const struct group *group, int64_t time_ms)
 {
-    return send_changed(group, (struct ranked_rows){NULL, group->count}, (struct ranked_rows){0},
+    struct ranked_rows rows;
+    TRY(read_rows(group, group->count, &rows));
+    return send_changed(group, rows, (struct ranked_rows){0},
                         (leat_record){.timestamp_ms = time_ms});
 }
 

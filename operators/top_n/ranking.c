@@ -28,6 +28,8 @@ const leat_param ranking_parameters[] = {
     {"grace", LEAT_PARAM_DURATION, "0ms", "how long after its end a window closes"},
     {"ttl", LEAT_PARAM_DURATION, "0ms",
      "how long a group of a stream is kept after its newest record; 0ms = for ever"},
+    {"emit", LEAT_PARAM_ENUM, "update",
+     "update|commit: without windows, a changed rank is sent for each record, or at the commit"},
     {"by", LEAT_PARAM_LIST, "", "Leat sets it: write `by` beside `use`"},
     {0},
 };
@@ -49,6 +51,8 @@ static leat_status check_parameters(const struct ranking *ranking, leat_context 
         wrong = "a table has no windows; remove `window_end`, and put the window into `by`";
     } else if (ranking->ttl_ms > 0 && (ranking->is_table || ranking->has_windows)) {
         wrong = "a ttl does not apply to the ranks of a table or of windows; remove it";
+    } else if (ranking->has_windows && leat_param_given(ctx, "emit")) {
+        wrong = "`emit` does not apply to windows, which are ranked once; remove it";
     } else if (ranking->grace_ms > 0 && !ranking->has_windows) {
         wrong = "`grace` applies only with `window_end`; remove it";
     }
@@ -117,6 +121,8 @@ leat_status ranking_init(struct ranking *ranking, leat_context *ctx)
     ranking->has_windows = window_end[0] != 0;
     ranking->grace_ms = joined_duration(ctx, "grace");
     ranking->ttl_ms = joined_duration(ctx, "ttl");
+    ranking->emits_at_commit = strcmp(leat_param_string(ctx, "emit"), "commit") == 0;
+    ranking->held = leat_extension(ctx, LEAT_HELD_RESULTS);
     TRY(check_parameters(ranking, ctx));
     TRY(name_groups(ranking, ctx));
     struct expression list[FIRST_TERM + TERM_LIMIT + 1] = {

@@ -11,6 +11,7 @@
 #define LEAT_TOP_N_RANKING_H
 
 #include "orders.h"
+#include "record/extensions/emit.h"
 
 enum { TERM_LIMIT = 4, RANK_LIMIT = 1000 };
 
@@ -21,7 +22,8 @@ struct ranking {
     const char *rank, *rank_in_key;
     char **group_names; /* Each item of `by` has one. That of a constant is NULL. */
     size_t group_name_count;
-    bool is_table, has_windows;
+    bool is_table, has_windows, emits_at_commit;
+    const struct leat_held_results *held; /* It is NULL unless results are held. */
     int64_t grace_ms, ttl_ms;
     uint32_t signature;
     struct expressions *expressions;

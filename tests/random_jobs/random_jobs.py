@@ -22,6 +22,7 @@ from deletions import DeletionJudge, draw_deletion_job
 from draw import KeyedDrawing, PluginDrawing, SwarmDrawing, draw_job
 from draw_graph import draw_graph
 from draw_versions import draw_version_job
+from emitting import EmitJudge, draw_emit_job
 from splitting import SplitAgreement, SplitJudge, draw_split_graph, draw_split_job
 from verdict import Judge
 from versions import VersionJudge
@@ -31,7 +32,7 @@ KINDS = {"oracle": (draw_job, Judge), "swarm": (functools.partial(draw_job, draw
          "plugins": (functools.partial(draw_job, drawing_class=PluginDrawing), Judge), "graphs": (draw_graph, Agreement),
          "keyed": (functools.partial(draw_job, drawing_class=KeyedDrawing), Judge),
          "plugin_graphs": (functools.partial(draw_graph, with_plugin=True), Agreement), "changes": (draw_changes, Changes),
-         "backups": (draw_split_job, BackupJudge),
+         "backups": (draw_split_job, BackupJudge), "emit": (draw_emit_job, EmitJudge),
          "splits": (draw_split_job, SplitJudge), "split_graphs": (draw_split_graph, SplitAgreement),
          "deletions": (draw_deletion_job, DeletionJudge), "versions": (draw_version_job, VersionJudge)}
 

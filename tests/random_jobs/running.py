@@ -52,7 +52,10 @@ class Trial:
         self.last_run_begins = 0  # in the log
         self.outputs = [sink["topic"] for sink in self.topology["sinks"].values()]
         self.outputs += [self.topology["dead_letter"]] if "dead_letter" in self.topology else []
-        self.program = harness.Job(self.file())
+        self.program = self.create_program()
+
+    def create_program(self):
+        return harness.Job(self.file())
 
     def __enter__(self):
         return self

@@ -17,6 +17,7 @@ import sys
 import backups
 import draw
 import edits
+import emitting
 import fine
 import harness
 import producers
@@ -25,7 +26,8 @@ import upserts
 import ways
 from relations import FINE, LONG, ROW, ROWS, TIMESTAMP
 
-WAYS = ways.WAYS | {"edit": edits.with_edit, "split": splits.with_split, "backup": backups.with_backup}
+WAYS = ways.WAYS | {"edit": edits.with_edit, "split": splits.with_split, "backup": backups.with_backup,
+                    "emit": emitting.with_emit}
 SETTINGS = "SET state.directory = 'state';\n"
 
 

@@ -18,6 +18,7 @@ enum { PARTIALS_MAGIC_SIZE = 7, PARTIALS_HEAD_SIZE = 12 };
 enum partials_kind {
     PARTIALS_NONE,            /* The value is that of a whole record. */
     PARTIALS_SINGLE = 's',    /* It keeps its place among the records of other keys. */
+    PARTIALS_MERGED = 'm',    /* Its one item has the totals of many records. */
     PARTIALS_COMBINABLE = 'c' /* The task may append the items of later records with its key. */
 };
 
@@ -28,7 +29,8 @@ static inline enum partials_kind partials_kind_of(leat_bytes value)
         memcmp(head, PARTIALS_MAGIC, PARTIALS_MAGIC_SIZE) != 0) {
         return PARTIALS_NONE;
     }
-    return head[PARTIALS_MAGIC_SIZE] == PARTIALS_COMBINABLE ? PARTIALS_COMBINABLE : PARTIALS_SINGLE;
+    enum partials_kind kind = head[PARTIALS_MAGIC_SIZE];
+    return kind == PARTIALS_COMBINABLE || kind == PARTIALS_MERGED ? kind : PARTIALS_SINGLE;
 }
 
 #endif

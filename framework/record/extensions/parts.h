@@ -35,7 +35,15 @@ enum {
     /* In spite of LEAT_PORT_ADDS_UP, a value that comes again changes no result. */
     LEAT_PARTS_IDEMPOTENT = 64,
     /* The key from before `by` comes in the last header, LEAT_KEY_HEADER. */
-    LEAT_PARTS_KEY_HEADER = 128
+    LEAT_PARTS_KEY_HEADER = 128,
+    /* It has "emit": "commit", so the host may hold the results of its first output (emit.h). */
+    LEAT_PARTS_AT_COMMIT = 1 << 8,
+    /* The plugin part_combine may then merge the records of each key. */
+    LEAT_PARTS_MERGE = 1 << 9,
+    /* A result may fail although its records are good: it has a formula, or may grow too large. */
+    LEAT_PARTS_RESULT_MAY_FAIL = 1 << 10,
+    /* Its first output gets one record for each row, which depends on key and value alone. */
+    LEAT_PARTS_MAPS_ROWS = 1 << 11
 };
 
 struct leat_parts {

@@ -41,6 +41,8 @@ void findings_on_nodes(struct planning *planning);
 void findings_on_tables(struct planning *planning);
 /** plan/declared_rows.c. It also sets `takes_rows` of the edges, and `rows_of` of the outputs. */
 void findings_on_declared_rows(struct planning *planning);
+/** plan/emit.c. It also sets `emit` of the nodes. */
+void findings_on_emit(struct planning *planning);
 /** plan/fields.c */
 void findings_on_fields(struct planning *planning);
 void findings_on_kept_fields(struct planning *planning);

@@ -112,5 +112,7 @@ struct graph_table_wait flow_table_wait(const struct planning *planning, uint32_
 /* plan/parts.c */
 /** Whether `use` names one of the plugins that are meant for parts. */
 bool plan_is_part_plugin(const char *use);
+/** Whether a record can fail in the node. */
+bool plan_can_fail(const struct graph *graph, const struct graph_node *reader);
 
 #endif

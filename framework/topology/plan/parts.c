@@ -438,7 +438,7 @@ enum status plan_add_parts(struct config *config, const struct declared *declare
 
 /* ---- Partials ---- */
 
-static bool can_fail(const struct graph *graph, const struct graph_node *reader)
+bool plan_can_fail(const struct graph *graph, const struct graph_node *reader)
 {
     if (reader->kind != GRAPH_SINK) {
         return reader->kind == GRAPH_OPERATOR;
@@ -459,7 +459,7 @@ static bool needs_whole_records(const struct graph *graph, const struct graph_no
     for (uint32_t o = 0; o < node->output_count; o++) {
         for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
             const struct graph_node *reader = &graph->nodes[node->outputs[o].edges[e].node];
-            needs = needs || o > 0 || (updates && can_fail(graph, reader));
+            needs = needs || o > 0 || (updates && plan_can_fail(graph, reader));
         }
     }
     return needs;
@@ -476,8 +476,10 @@ bool plan_add_partials(struct config *config, const struct graph *graph,
         }
         struct config_operator *given = &config->operators[node->config_index];
         const struct declared *own = &declared[node->config_index];
-        if ((own->parts & (LEAT_PARTS_COMBINE | LEAT_PARTS_ROWS)) == LEAT_PARTS_COMBINE &&
-            given->inputs->repartition != NULL && !needs_whole_records(graph, node, own)) {
+        bool reduces =
+            (own->parts & (LEAT_PARTS_COMBINE | LEAT_PARTS_ROWS)) == LEAT_PARTS_COMBINE &&
+            !needs_whole_records(graph, node, own);
+        if ((reduces || node->emit.merges) && given->inputs->repartition != NULL) {
             given->inputs->combine = add_part(config, given, CONFIG_PART_COMBINE);
         }
     }

@@ -66,8 +66,28 @@ static leat_bytes key_of_rank(leat_context *ctx, leat_bytes key, int64_t rank)
     return row.text;
 }
 
-leat_status ranks_update(const struct columns *columns, leat_context *ctx, leat_record record,
-                         struct total *totals, leat_bytes before)
+static void report_old(const struct columns *columns, const struct leat_held_results *held,
+                       leat_context *ctx, leat_bytes key, struct top_item old, int64_t rank)
+{
+    leat_record row = {.key = key};
+    if (held->needs_old_row(ctx, key) &&
+        (old.stored.data == NULL || set_value(columns, ctx, totals_none(ctx, columns),
+                                              (leat_bytes){"", 0}, old, rank, &row) == LEAT_OK)) {
+        held->set_old_row(ctx, row.value);
+    }
+}
+
+void ranks_report_old(const struct columns *columns, const struct leat_held_results *held,
+                      leat_context *ctx, leat_bytes key, leat_bytes items)
+{
+    for (int64_t rank = 1; items.size > 0; rank++) {
+        report_old(columns, held, ctx, key_of_rank(ctx, key, rank), top_take(&items), rank);
+    }
+}
+
+leat_status ranks_update(const struct columns *columns, const struct leat_held_results *held,
+                         leat_context *ctx, leat_record record, struct total *totals,
+                         leat_bytes before)
 {
     leat_status status = LEAT_OK;
     leat_bytes items = totals->text, key = record.key;
@@ -75,6 +95,9 @@ leat_status ranks_update(const struct columns *columns, leat_context *ctx, leat_
         struct top_item item = top_take(&items), old = top_take(&before);
         if (old.stored.data == NULL || equality_compare(old.json, item.json) != 0) {
             record.key = key_of_rank(ctx, key, rank);
+            if (held != NULL) {
+                report_old(columns, held, ctx, record.key, old, rank);
+            }
             TRY(set_value(columns, ctx, totals, (leat_bytes){"", 0}, item, rank, &record));
             status = leat_forward(ctx, 0, &record);
         }

@@ -125,6 +125,17 @@ static bool precedes(const struct column *column, struct top_item later, struct 
     return order < 0;
 }
 
+/* Returns whether the total is full, and its last item comes before all later ones. */
+static bool beats_all(const struct column *column, leat_bytes items, leat_bytes later)
+{
+    struct top_item last = {{0}};
+    int64_t count = 0;
+    for (; items.size > 0; count++) {
+        last = top_take(&items);
+    }
+    return count == column->constant && !precedes(column, top_take(&later), last);
+}
+
 /* It writes to new memory, so a view of the items before stays valid. */
 leat_status top_add(const struct call *call, const struct total *later)
 {
@@ -135,6 +146,9 @@ leat_status top_add(const struct call *call, const struct total *later)
     }
     if (total->text.size == 0 && (column->function->traits & TIES) == 0) {
         total_append(call->ctx, total, later->text); /* Only ties can exceed a lowered limit. */
+        return LEAT_OK;
+    }
+    if ((column->function->traits & TIES) == 0 && beats_all(column, total->text, later->text)) {
         return LEAT_OK;
     }
     leat_bytes rests[] = {total->text, later->text};

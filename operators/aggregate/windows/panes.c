@@ -4,11 +4,14 @@
  */
 #include "pane_times.h"
 
-#include "aggregate/equality.h"
 #include "aggregate/functions/ranks.h"
+#include "aggregate/merged.h"
+#include "aggregate/old_rows.h"
+#include "base/scratch.h"
 #include "base/try.h"
 #include "pane_closing.h"
 #include "pane_merge.h"
+#include "record/extensions/flags.h"
 
 #include <string.h>
 
@@ -112,14 +115,11 @@ static leat_status add_records(const struct windows *windows, leat_context *ctx,
     return status;
 }
 
-/* Forwards what a record has changed. `before` is the first column's text without the record. */
+/* Forwards what a record has changed. */
 static leat_status update(const struct windows *windows, leat_context *ctx,
                           const leat_record *record, int64_t start, struct total *totals,
-                          leat_bytes before, bool begins)
+                          bool begins)
 {
-    if (windows->columns.ranking != NULL) {
-        return ranks_update(&windows->columns, ctx, *record, totals, before);
-    }
     if (windows->kind == WINDOW_HOPPING) {
         return update_windows(windows, ctx, record, start, begins);
     }
@@ -145,13 +145,11 @@ static leat_status add_to_pane(const struct windows *windows, leat_context *ctx,
 {
     const leat_record record = arrivals_next(arrivals);
     struct total *totals = totals_none(ctx, &windows->columns);
-    bool timed = windows->kind != WINDOW_NONE, late = false;
-    leat_store *store = timed ? windows->panes : windows->store;
-    leat_bytes key =
-        timed ? pane_key(ctx, pane_time(start), record.key) : windows_key(ctx, record.key, 0);
+    bool late = false;
+    leat_bytes key = pane_key(ctx, pane_time(start), record.key);
     leat_bytes stored;
-    leat_status status = leat_get(store, key, &stored);
-    if (status == LEAT_NOT_FOUND && timed) {
+    leat_status status = leat_get(windows->panes, key, &stored);
+    if (status == LEAT_NOT_FOUND) {
         status = begin_pane(windows, ctx, record.key, start, &stored, &late);
     }
     if (status == LEAT_NOT_FOUND && late) {
@@ -162,20 +160,14 @@ static leat_status add_to_pane(const struct windows *windows, leat_context *ctx,
     if (status == LEAT_OK) {
         status = windows_add(windows, ctx, stored, totals);
     }
-    leat_bytes before = totals->text;
     if (status == LEAT_OK || begins) {
         status = add_records(windows, ctx, arrivals, start, totals);
     }
-    if (status == LEAT_OK && windows->update && windows->columns.ranking != NULL &&
-        before.size == totals->text.size &&
-        (before.size == 0 || equality_compare(before, totals->text) == 0)) {
-        return LEAT_OK; /* Most records change no rank. */
-    }
     if (status == LEAT_OK) {
-        status = leat_put(store, key, windows_value(windows, ctx, 0, totals));
+        status = leat_put(windows->panes, key, windows_value(windows, ctx, 0, totals));
     }
     return status == LEAT_OK && windows->update
-               ? update(windows, ctx, &record, start, totals, before, begins)
+               ? update(windows, ctx, &record, start, totals, begins)
                : status;
 }
 
@@ -194,11 +186,53 @@ static leat_status find_open_pane(const struct windows *windows, leat_context *c
     return LEAT_OK;
 }
 
+static bool is_same(leat_bytes one, leat_bytes other)
+{
+    return one.size == other.size && (one.size == 0 || memcmp(one.data, other.data, one.size) == 0);
+}
+
+static leat_status add_without_window(const struct windows *windows, leat_context *ctx,
+                                      struct arrivals *arrivals)
+{
+    const struct columns *columns = &windows->columns;
+    const leat_record record = arrivals_next(arrivals);
+    struct total *totals = totals_none(ctx, columns);
+    leat_bytes key = windows_key(ctx, record.key, 0), stored = {0};
+    leat_status status = leat_get(windows->store, key, &stored);
+    bool begins = status == LEAT_NOT_FOUND;
+    TRY(begins ? LEAT_OK : status == LEAT_OK ? windows_add(windows, ctx, stored, totals) : status);
+    if (windows->held != NULL && windows->entries != NULL && !begins) {
+        stored = scratch_copy(ctx, stored.data, stored.size); /* A write ends the view. */
+    }
+    leat_bytes ranks = totals->text;
+    TRY(arrivals->kind == PARTIALS_MERGED
+            ? merged_take(windows, ctx, arrivals, totals)
+            : windows_add_record(windows, ctx, arrivals, pane_time(0), totals));
+    if (columns->ranking != NULL && is_same(ranks, totals->text)) {
+        return LEAT_OK; /* Most records change no rank. */
+    }
+    leat_bytes value = windows_value(windows, ctx, 0, totals);
+    if (windows->held != NULL) {
+        /* `having` may also read the timestamp and the headers. */
+        if (windows->results == NULL && is_same(value, stored)) {
+            return LEAT_OK;
+        }
+        TRY(old_rows_report(windows, ctx, record.key, stored));
+    }
+    TRY(leat_put(windows->store, key, value));
+    if ((record.flags & RECORD_WITHOUT_RESULT) != 0) {
+        return LEAT_OK;
+    }
+    return columns->ranking != NULL
+               ? ranks_update(columns, windows->held, ctx, record, totals, ranks)
+               : windows_forward(windows, ctx, record, 0, 0, totals, begins);
+}
+
 leat_status pane_process(const struct windows *windows, leat_context *ctx,
                          struct arrivals *arrivals)
 {
     if (windows->kind == WINDOW_NONE) {
-        return add_to_pane(windows, ctx, arrivals, 0);
+        return add_without_window(windows, ctx, arrivals);
     }
     int64_t start = pane_start(windows, arrivals->time), now = leat_stream_time(ctx);
     int64_t first_end = pane_instant(windows, pane_plus(windows, start, windows->advance));

@@ -18,6 +18,7 @@
 #include "aggregate/entries.h"
 #include "aggregate/parameters.h"
 #include "aggregate/results.h"
+#include "record/extensions/emit.h"
 
 /** The store `windows` gets these formats with its first pane, or its first short sliding window. */
 enum { WINDOWS_FORMAT_PANES = 1, WINDOWS_FORMAT_SHORT = 2 };
@@ -41,6 +42,7 @@ struct windows {
     struct closing *closing; /* The same. */
     struct results *results; /* The owner opens them, and windows_close closes them. */
     struct steps *steps;     /* The owner sets this. */
+    const struct leat_held_results *held; /* The same. It is NULL unless results are held. */
 };
 
 /** False: the parameters ask for a running count or sum in decimal text. */

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Old rows: tells the host what the readers have of a key, so that it can drop a result that has not
+ * changed (record/extensions/emit.h). The row is computed from the state before the key's first
+ * change in a transaction. Where that is not possible, the next result counts as changed.
+ */
+#ifndef LEAT_AGGREGATE_OLD_ROWS_H
+#define LEAT_AGGREGATE_OLD_ROWS_H
+
+#include "aggregate/windows/windows.h"
+
+/** Call this before the state of a key changes, if `windows->held` is set. `stored` is the key's
+ *  value in the store, or null. Ranks have rows of their own: see functions/ranks.h. */
+leat_status old_rows_report(const struct windows *windows, leat_context *ctx, leat_bytes key,
+                            leat_bytes stored);
+
+#endif
