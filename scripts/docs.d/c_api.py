@@ -109,7 +109,8 @@ def run_doxygen(root: Path) -> dict[str, Element]:
     with tempfile.TemporaryDirectory() as folder:
         settings = (root / "scripts/docs.d/Doxyfile").read_text(encoding="utf-8") + f'XML_OUTPUT = "{folder}"\n'
         subprocess.run(["doxygen", "-"], input=settings, text=True, cwd=root, check=True)
-        return {found.attrib["id"]: found for file in sorted(Path(folder).glob("*.xml")) for found in parse(file).iter("compounddef")}
+        files = sorted(Path(folder).glob("*.xml"))
+        return {found.attrib["id"]: found for file in files for found in parse(file).iter("compounddef")}
 
 
 def api_pages(root: Path) -> dict[str, str]:

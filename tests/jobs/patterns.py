@@ -101,7 +101,8 @@ class Sinks(PatternCase):
         self.job.create_topics()
         self.job.create_topics("to.a", "to.b", "other", "t-x-changelog", partitions=3)
         wrong = {None: "gave NULL", "other": "does not match", "to.c": "does not exist", "to.in": "that a source reads",
-                 "t-x-changelog": "is an internal topic", "to.a\0": "is not the name of a topic", "to./": "is not the name of a topic"}
+                 "t-x-changelog": "is an internal topic", "to.a\0": "is not the name of a topic",
+                 "to./": "is not the name of a topic"}
         self.job.produce("to.in", [{"key": "k", "value": {"name": name}, "headers": [{"name": "h", "value": "v"}]}
                                    for name in ["to.b", *wrong, "to.a", "to.b"]])
         self.job.run()

@@ -98,7 +98,8 @@ class InChromium(unittest.TestCase):
     def search(self, words, page):
         self.browser.value(f"{DIALOG}.querySelector('input').select()")
         self.browser.call("Input.insertText", text=words)
-        self.wait(f"[...{DIALOG}.querySelectorAll('a')].slice(0, 5).some(link => link.href.startsWith('{(SITE / page).as_uri()}'))")
+        best = f"[...{DIALOG}.querySelectorAll('a')].slice(0, 5)"
+        self.wait(f"{best}.some(link => link.href.startsWith('{(SITE / page).as_uri()}'))")
 
     def test_pages_fit_the_screen_and_the_search_finds_them(self):
         with Browser() as self.browser:
