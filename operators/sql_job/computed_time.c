@@ -3,17 +3,18 @@
  * Evaluates the computed time column of a source (record/extensions/sql_time.h). A node would be
  * too late for that: partitions are merged, and watermarks advance, by the time of the source.
  *
- * An evaluator serves one thread at a time. A thread takes one from its slot and puts it back, and
- * creates one if another thread has emptied that slot.
+ * An evaluator serves one thread at a time: a thread takes it out of its slot, and puts it back
+ * afterwards. It creates one only if all are in use.
  */
 #include "record/extensions/sql_time.h"
 #include "sql_base/statement.h"
 
+#include <pthread.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { SLOT_COUNT = 256 };
+enum { SLOT_COUNT = 251 }; /* It is a prime, since the ids of threads are aligned addresses. */
 
 struct evaluator {
     leat_host_object context; /* It is first, since the calls of the host get its address. */
@@ -153,25 +154,40 @@ static bool evaluator_run(struct evaluator *evaluator, const leat_record *record
 
 /* ---- The extension ---- */
 
-static unsigned slot_of_thread(void)
+/* Each thread begins its search at its own slot, so threads seldom contend. A _Thread_local would
+   be simpler, but LeakSanitizer may crash on that of a plugin. */
+static size_t slot_of_thread(void)
 {
-    static atomic_uint thread_count;
-    static _Thread_local unsigned number;
-    if (number == 0) {
-        number = atomic_fetch_add(&thread_count, 1) + 1;
+    return (uintptr_t)pthread_self() % SLOT_COUNT;
+}
+
+/* Returns NULL if no evaluator is free. */
+static struct evaluator *take_evaluator(struct computed_time *time)
+{
+    struct evaluator *evaluator = NULL;
+    for (size_t i = 0, first = slot_of_thread(); evaluator == NULL && i < SLOT_COUNT; i++) {
+        evaluator = atomic_exchange(&time->slots[(first + i) % SLOT_COUNT], NULL);
     }
-    return number % SLOT_COUNT;
+    return evaluator;
+}
+
+/* An evaluator that was in the slot moves on to the next one. Takes NULL. */
+static void put_evaluator(struct computed_time *time, struct evaluator *evaluator)
+{
+    for (size_t i = 0, first = slot_of_thread(); evaluator != NULL && i < SLOT_COUNT; i++) {
+        evaluator = atomic_exchange(&time->slots[(first + i) % SLOT_COUNT], evaluator);
+    }
+    evaluator_destroy(evaluator);
 }
 
 static bool compute(struct leat_sql_time *calls, const leat_record *record, int64_t *us,
                     struct leat_sql_time_error *error)
 {
     struct computed_time *time = (struct computed_time *)calls;
-    unsigned slot = slot_of_thread();
-    struct evaluator *evaluator = atomic_exchange(&time->slots[slot], NULL);
+    struct evaluator *evaluator = take_evaluator(time);
     evaluator = evaluator != NULL ? evaluator : evaluator_create(time, error);
     bool has_time = evaluator != NULL && evaluator_run(evaluator, record, us, error);
-    evaluator_destroy(atomic_exchange(&time->slots[slot], evaluator));
+    put_evaluator(time, evaluator);
     return has_time;
 }
 
@@ -200,6 +216,6 @@ struct leat_sql_time *leat_sql_time_open_1(const char *sql, int64_t pattern_step
         free(time);
         return NULL;
     }
-    atomic_store(&time->slots[slot_of_thread()], evaluator);
+    put_evaluator(time, evaluator);
     return &time->calls;
 }
