@@ -43,7 +43,7 @@ class Columns(harness.TestCase):
             "sum(price * qty) / sum(qty) / 5 * 17": 103,
             "count(item) / count(*) > 0.5": True,
             "sum(qty) / 2": 8.5,
-            "sum(qty) / 0": None,
+            "sum(qty) / nullif(count(*) - 3, 0)": None,
             "max(sum(qty), 20)": 20,
             "shop || ': ' || count(*)": "Ulm: 3",
             "sum(price) * 1000 / (window_end - window_start) * 3600": 85,
@@ -53,6 +53,10 @@ class Columns(harness.TestCase):
             "json_array_length(set(qty))": 2,
             "2 * sum((SELECT max(value) FROM json_each(json_array(qty, 5))))": 38,
         })
+
+    def test_a_division_by_0_gives_null_and_one_warning(self):
+        log = self.run_with(["sum(qty) / 0 AS c"], SALES)
+        self.assertEqual((self.results(), log.count("a division by 0 gives NULL")), (['{"c":null}'] * 3, 1))
 
     def test_names_of_other_engines(self):
         self.check({

@@ -114,6 +114,21 @@ static unsigned kinds_of_results(struct node *node)
     return kinds;
 }
 
+/* Flink's to_timestamp_ltz also takes a pattern, where Leat's takes only a precision. */
+static void refuse_time_pattern(struct tree *tree, const struct node *call)
+{
+    if (call->site.function != NULL || call->count < 2 || !node_calls(call, "to_timestamp_ltz")) {
+        return;
+    }
+    const struct node *second = call->children[1];
+    if (second->type == NODE_LITERAL && second->value.kind == KIND_TEXT &&
+        strpbrk(second->value.text.data, "yYMdH") != NULL) {
+        tree_refuse(tree, call->token.at,
+                    "to_timestamp_ltz takes a number and a precision, and no pattern",
+                    "write parse_timestamp(text, pattern, 'UTC'), or name another zone there");
+    }
+}
+
 static void infer_call(struct tree *tree, struct node *node)
 {
     /* current_timestamp is a text without an offset, which would pass for the zone's local time. */
@@ -122,6 +137,7 @@ static void infer_call(struct tree *tree, struct node *node)
         node->name = "now";
         node->count = 0;
     }
+    refuse_time_pattern(tree, node);
     int count = node->count - node_count(node, NODE_CLAUSE);
     /* The parser has found a user's function already. */
     const struct sql_function *function =

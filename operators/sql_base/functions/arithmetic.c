@@ -31,6 +31,7 @@ static struct sql_value remainder_of(struct sql_call *call, const struct sql_val
                       "is cut to a whole number first; write mod(a, b) to keep the fraction");
     }
     if (y == 0) {
+        sql_call_warn_of_zero(call);
         return (struct sql_value){KIND_NULL};
     }
     int64_t remainder = y == -1 ? 0 : x % y;
@@ -38,10 +39,11 @@ static struct sql_value remainder_of(struct sql_call *call, const struct sql_val
                                                         : sql_integer(remainder);
 }
 
-static struct sql_value quotient_of(int symbol, const struct sql_value *a,
+static struct sql_value quotient_of(struct sql_call *call, int symbol, const struct sql_value *a,
                                     const struct sql_value *b)
 {
     if (sql_double(b) == 0) {
+        sql_call_warn_of_zero(call);
         return (struct sql_value){KIND_NULL};
     }
     bool whole = a->kind != KIND_REAL && b->kind != KIND_REAL && b->integer != 0 &&
@@ -71,7 +73,7 @@ static inline struct sql_value of_numbers(struct sql_call *call, int symbol,
         }
         return result;
     }
-    return symbol == '%' ? remainder_of(call, a, b) : quotient_of(symbol, a, b);
+    return symbol == '%' ? remainder_of(call, a, b) : quotient_of(call, symbol, a, b);
 }
 
 /* ---- Times. These functions replace `a` by the result, or return false for a mismatch. ---- */
@@ -98,9 +100,10 @@ static bool add_days(struct sql_call *call, int symbol, struct sql_value *a, dou
     return true;
 }
 
-static bool scale_interval(int symbol, struct sql_value *a, double number)
+static bool scale_interval(struct sql_call *call, int symbol, struct sql_value *a, double number)
 {
     if (symbol != '*' && number == 0) {
+        sql_call_warn_of_zero(call);
         a->kind = KIND_NULL;
         return true;
     }
@@ -112,7 +115,7 @@ static bool of_times(struct sql_call *call, int symbol, struct sql_value *a,
 {
     if (symbol != '+' && symbol != '-') {
         return symbol != '%' && a->kind == KIND_INTERVAL && sql_is(b, KINDS_NUMBER) &&
-               scale_interval(symbol, a, sql_double(b));
+               scale_interval(call, symbol, a, sql_double(b));
     }
     if (b->kind == KIND_INTERVAL) {
         return add_interval(call, symbol, a, b->interval);

@@ -30,6 +30,11 @@ bool sql_call_fail(struct sql_call *call, const char *format, ...)
     return sql_fail(call->context, "in %s, %s", sql_quote(call->site->text).text, message);
 }
 
+static const char *note_on_key(const struct sql_site *site)
+{
+    return strcmp(site->label, "by") == 0 ? ". A change of by needs a reset" : "";
+}
+
 void sql_call_warn(struct sql_call *call, const struct sql_value *value, const char *problem)
 {
     const struct database_row *row = call->context->row;
@@ -47,8 +52,24 @@ void sql_call_warn(struct sql_call *call, const struct sql_value *value, const c
     char id[512];
     (void)snprintf(id, sizeof id, "sql:%.300s:%s", site->label, sql.text);
     leat_warn_once(row->ctx, id, "%s: in %s, %s %s%s", site->label, sql.text,
-                   sql_describe(value).text, problem,
-                   strcmp(site->label, "by") == 0 ? ". A change of by needs a reset" : "");
+                   sql_describe(value).text, problem, note_on_key(site));
+}
+
+void sql_call_warn_of_zero(struct sql_call *call)
+{
+    const struct database_row *row = call->context->row;
+    struct sql_site *site = call->site;
+    if (row->record == NULL || site->warned_of_zero) {
+        return;
+    }
+    site->warned_of_zero = true;
+    struct sql_quotation sql = sql_quote(site->text);
+    char id[512];
+    (void)snprintf(id, sizeof id, "zero:%.300s:%s", site->label, sql.text);
+    leat_warn_once(
+        row->ctx, id,
+        "%s: in %s, a division by 0 gives NULL; if that is meant, divide by nullif(x, 0)%s",
+        site->label, sql.text, note_on_key(site));
 }
 
 bool sql_call_mismatch(struct sql_call *call, const struct sql_value *value, const char *problem)

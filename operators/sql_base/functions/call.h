@@ -87,7 +87,7 @@ struct sql_site {
     leat_bytes text; /* This is the SQL as the user wrote it. */
     const struct sql_function *function;
     const char *name; /* The function was called by this name, in lower case. */
-    bool lenient, warned;
+    bool lenient, warned, warned_of_zero;
     bool makes_key;      /* Its result may be stored in a key, whose bytes must not change. */
     bool gives_interval; /* It subtracts, and an interval is expected of it even for two dates. */
     enum sql_unit unit;
@@ -128,6 +128,8 @@ void sql_call_warn(struct sql_call *call, const struct sql_value *value, const c
 /** Reports a mismatch in the same words. A lenient site warns and returns true, and the caller
  *  then gives SQLite's result. Any other site fails the record and returns false. */
 bool sql_call_mismatch(struct sql_call *call, const struct sql_value *value, const char *problem);
+/** Warns once for the site that a division by 0 has given NULL. That is no mismatch. */
+void sql_call_warn_of_zero(struct sql_call *call);
 /** Has SQLite compute the result of these `call->count` values, in about 1,200 instructions. `form`
  *  is an expression such as "?1 LIKE ?2", or NULL for the function of the site's name. A site
  *  passes the same form each time. */

@@ -120,6 +120,7 @@ static bool call_mod(struct sql_call *call)
 {
     const struct sql_value *a = &call->arguments[0], *b = &call->arguments[1];
     if (sql_double(b) == 0) {
+        sql_call_warn_of_zero(call);
         return true;
     }
     if (a->kind != KIND_REAL && b->kind != KIND_REAL) {
@@ -138,6 +139,7 @@ static bool call_div(struct sql_call *call)
 {
     const struct sql_value *a = &call->arguments[0], *b = &call->arguments[1];
     if (sql_double(b) == 0) {
+        sql_call_warn_of_zero(call);
         return true;
     }
     if (a->kind != KIND_REAL && b->kind != KIND_REAL &&
