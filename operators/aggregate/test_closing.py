@@ -59,6 +59,23 @@ class Closing(harness.TestCase):
         self.job.run("--close-windows")
         self.assertEqual(self.results(), [(end, key) for end in ENDS for key in KEYS])
 
+    def test_a_lower_grace_reports_each_window_once(self):
+        """The timers of the later windows then come before those of the earlier ones."""
+        params = {"window": "hopping", "size": "30ms", "advance": "10ms"}
+        runs = {"100ms": [105, 115, 125], "0ms": [126, 135, 165, 205, 215, 245, 400]}
+        for grace, times in runs.items():
+            self.job.write({
+                "application": "closing", "broker": {"kind": "local", "directory": "data"}, "sources": {"in": {"topic": "in"}},
+                "operators": {"counts": {"use": "aggregate", "from": "in", "params": {**params, "grace": grace}}},
+                "sinks": {"out": {"topic": "out", "from": "counts"}}})
+            if grace == "100ms":
+                self.job.create_topics()
+            self.job.produce("in", [{"key": "k", "value": {}, "timestamp_ms": ms} for ms in times])
+            self.job.run()
+        rows = [json.loads(record["value"]) for record in self.job.consume("out")]
+        counts = {end: sum(end - 30 <= ms < end for times in runs.values() for ms in times) for end in range(110, 400, 10)}
+        self.assertEqual([(row["window_end"], row["count"]) for row in rows], [item for item in counts.items() if item[1]])
+
     def test_a_higher_grace_shows_no_closed_window_again(self):
         """Such a window has lost its first panes, so its count would be too low."""
         params = {"window": "hopping", "size": "30ms", "advance": "10ms", "emit": "update"}
