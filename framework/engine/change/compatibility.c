@@ -556,19 +556,69 @@ static void check_tables(const struct check *check)
     }
 }
 
-/* ---- State that no longer answers its query in SQL ---- */
+/* ---- A node that returns ---- */
 
-/* Returns whether the job has read records that lead to the node. With `while_removed`, only a file
- * without the node counts. */
-static bool has_read_input(const struct check *check, uint32_t node, bool while_removed)
+/* Returns whether the job has read records before this offset that lead to the node. */
+static bool has_fed(const struct check *check, const struct committed_offset *committed,
+                    uint32_t node)
 {
     const struct graph *graph = check->graph;
+    return committed->topic != GRAPH_NONE && committed->metadata.known &&
+           committed->offset->offset > 0 &&
+           graph_reaches(graph, graph->topics[committed->topic].node, node, GRAPH_ANYWHERE);
+}
+
+/* Returns whether the last file that ran has read an input of the node, but has not run the node. */
+static bool was_left_out(const struct check *check, uint32_t node)
+{
+    uint32_t hash = check->graph->nodes[node].name_hash;
+    bool has_read = false;
     FOR_EACH_COMMITTED (committed, check) {
-        if (committed->topic != GRAPH_NONE && committed->metadata.known &&
-            committed->offset->offset > 0 &&
-            (!while_removed || metadata_find(committed->offset->metadata, METADATA_REMOVED,
-                                             graph->nodes[node].name_hash, -1) >= 0) &&
-            graph_reaches(graph, graph->topics[committed->topic].node, node, GRAPH_ANYWHERE)) {
+        const char *text = committed->offset->metadata;
+        if (shape_is_later(check->current, committed->metadata.shape)) {
+            continue;
+        }
+        if (metadata_find(text, METADATA_STATE, hash, -1) >= 0 &&
+            metadata_find(text, METADATA_UNUSED, hash, 0) == 0) {
+            return false;
+        }
+        has_read |= has_fed(check, committed, node);
+    }
+    return has_read && !check->incomplete && !check->compatibility->same_shape;
+}
+
+/* Takes the text. */
+static void add_warning(struct compatibility *compatibility, char *text)
+{
+    size_t size = (compatibility->warning_count + 1) * sizeof *compatibility->warnings;
+    compatibility->warnings = (char **)memory_resize((void *)compatibility->warnings, size);
+    compatibility->warnings[compatibility->warning_count++] = text;
+}
+
+/* Warns of each node that goes on with the state from before its removal. In a job in SQL, the
+   verdict `stale` has told that already. */
+static void check_returns(const struct check *check)
+{
+    struct compatibility *compatibility = check->compatibility;
+    for (size_t i = 0; i < compatibility->change_count; i++) {
+        const struct node_change *change = &compatibility->changes[i];
+        if (change->verdict >= VERDICT_KEPT && change->verdict < VERDICT_STALE &&
+            was_left_out(check, graph_find(check->graph, change->node))) {
+            add_warning(compatibility,
+                        memory_format("node \"%s\": it goes on with its old state, and has missed "
+                                      "the records that were read while the file lacked it, so its "
+                                      "results may be too low; to compute them again, " RECOMPUTE,
+                                      change->node));
+        }
+    }
+}
+
+/* ---- State that no longer answers its query in SQL ---- */
+
+static bool has_read_input(const struct check *check, uint32_t node)
+{
+    FOR_EACH_COMMITTED (committed, check) {
+        if (has_fed(check, committed, node)) {
             return true;
         }
     }
@@ -609,7 +659,7 @@ static void check_stored_rows(const struct check *check, const struct sql_depend
     bool has_state = change->verdict >= VERDICT_KEPT;
     enum staleness staleness = compare_query(check, dependent, has_state, &text);
     check->compatibility->lacks_queries |= has_state && !is_query_recorded(check, dependent);
-    if (has_state && has_read_input(check, index, true)) {
+    if (has_state && was_left_out(check, index)) {
         raise_verdict(change, VERDICT_STALE,
                       "it has missed the records that were read while the file lacked it; to "
                       "compute all rows again, " RECOMPUTE);
@@ -655,13 +705,11 @@ static void check_written_rows(const struct check *check, const struct sql_depen
     }
     AUTO(buffer_finish) struct buffer text = {0};
     if (compare_query(check, view, true, &text) > STALE_APPENDED) {
-        compatibility->warnings = (char **)memory_resize((void *)compatibility->warnings,
-                                                         (compatibility->warning_count + 1) *
-                                                             sizeof *compatibility->warnings);
-        compatibility->warnings[compatibility->warning_count++] =
+        add_warning(
+            compatibility,
             memory_format("view \"%s\": %s, so each row that it has written stays stale until that "
                           "row changes; to write all rows again, " RECOMPUTE,
-                          view->name, buffer_text(&text));
+                          view->name, buffer_text(&text)));
     }
 }
 
@@ -673,7 +721,7 @@ static void check_queries(const struct check *check)
         for (const struct sql_dependent *dependent = sql_first_dependent(graph->config->sql);
              dependent != NULL; dependent = dependent->next) {
             uint32_t index = graph_find(graph, dependent->name);
-            if (index == GRAPH_NONE || !has_read_input(check, index, false)) {
+            if (index == GRAPH_NONE || !has_read_input(check, index)) {
                 continue;
             }
             const struct graph_node *node = &graph->nodes[index];
@@ -735,6 +783,7 @@ static enum status check_nodes(struct check *check, const struct topic_facts *to
     check_tables(check);
     merge_parts(check->compatibility);
     check_queries(check);
+    check_returns(check);
     check->compatibility->made = true;
     return STATUS_OK;
 }

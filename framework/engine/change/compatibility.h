@@ -26,7 +26,7 @@ struct node_change {
 struct compatibility {
     struct node_change *changes; /* The file's stateful nodes, and then those that are gone. */
     size_t change_count;
-    char **warnings; /* These are on the rows that views have written with another query. */
+    char **warnings; /* These are on nodes that return, and on stale rows that views wrote. */
     size_t warning_count;
     bool lacks_queries; /* Some state of a job in SQL has no record of the query that made it. */
     bool made;          /* The check has run to its end. */

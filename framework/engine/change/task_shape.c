@@ -271,6 +271,13 @@ enum status task_shape_store_layouts(struct assigned_task *assigned, struct erro
     return STATUS_OK;
 }
 
+/* Returns whether the entry describes state that a removed node has left. */
+static bool is_unused(const struct task *task, struct node_entry entry)
+{
+    return entry.has_state &&
+           shape_find_node(task->program->graph, task->sub, entry.name_hash) == NULL;
+}
+
 /* Appends the entries of the task's nodes, and of removed nodes that left state. */
 static enum status write_entries(struct assigned_task *assigned, char *metadata, bool *fits,
                                  struct error *error)
@@ -285,8 +292,7 @@ static enum status write_entries(struct assigned_task *assigned, char *metadata,
         }
     }
     for (size_t i = 0; i < own->entry_count && *fits; i++) {
-        if (own->entries[i].has_state &&
-            shape_find_node(own->env->graph, task->sub, own->entries[i].name_hash) == NULL) {
+        if (is_unused(task, own->entries[i])) {
             *fits = shape_add_entry(metadata, own->entries[i]);
         }
     }
@@ -330,6 +336,12 @@ bool task_shape_write_details(struct assigned_task *assigned, char metadata[BROK
     size_t size = strlen(metadata);
     for (size_t i = 0; i < task->instance_count; i++) {
         keyed_build_write(&task->instances[i], metadata);
+    }
+    /* The marks give only a warning, so they leave room for the entries that follow. */
+    for (size_t i = 0; i < own->entry_count; i++) {
+        if (is_unused(task, own->entries[i]) && strlen(metadata) < BROKER_METADATA_SIZE / 2) {
+            (void)metadata_add(metadata, METADATA_UNUSED, own->entries[i].name_hash, 1);
+        }
     }
     if (own->dependencies == NULL || assigned->override.replacing) {
         set_dependencies(assigned, "");
