@@ -17,7 +17,7 @@ add_executable(topology
     command_config.c command_help.c command_line.c commands.c main.c new.c progress_bar.c stop.c topic_lists.c
         version.c
     admin/admin_progress.c admin/export.c admin/import.c admin/lag.c admin/reset.c admin/verify.c admin/when.c
-    check/check.c check/compile.c check/describe.c check/operators.c check/schema.c check/schema_plugins.c
+    check/check.c check/strict.c check/compile.c check/describe.c check/operators.c check/schema.c check/schema_plugins.c
     resume/child.c resume/file_position.c resume/from_command.c resume/from_files.c resume/loader.c resume/resume.c
         resume/rotated_name.c resume/succession.c
     run/outlets.c run/run.c

@@ -2,6 +2,7 @@
 #include "outlet/positions.h"
 
 #include "base/bytes.h"
+#include "base/log.h"
 #include "base/try.h"
 #include "policy/continuation.h"
 #include "policy/start.h"
@@ -175,9 +176,20 @@ static enum status store_first(struct positions *positions, const leat_position 
     const struct sink *sink = positions->sink;
     const struct partition_reader reader = {none->topic, none->partition,
                                             added ? NULL : sink->source, sink->config->name};
-    int64_t offset = 0;
-    TRY(start_offset(&reader, sink->options.broker, &offset, error));
-    return store(positions, none, offset, error);
+    int64_t first = 0, end = 0, offset = 0;
+    TRY(broker_log_range(sink->options.broker, none->topic, none->partition, &first, &end, error));
+    TRY(start_in_range(&reader, first, end, &offset, error));
+    TRY(store(positions, none, offset, error));
+    /* Nothing tells a new sink from one that has lost its position, so this is no warning. */
+    if (!added && sink->source != NULL && first < end) {
+        log_info("outlet",
+                 "no position in topic %s partition %" PRId32
+                 ", as the sink is new or renamed, or its offsets have expired: by \"start\" it %s "
+                 "the records before offset %" PRId64 " sink=%s",
+                 none->topic, none->partition, offset == end ? "skips" : "also writes", end,
+                 sink->config->name);
+    }
+    return STATUS_OK;
 }
 
 /* Stores a first position for each partition of the topic. Partition 0 comes last, so its position

@@ -23,6 +23,7 @@
 
 #include "base/lmdb_check.h"
 #include "state/store.h"
+#include "state/store_limits.h"
 
 #include <lmdb.h>
 
@@ -31,8 +32,8 @@
 
 enum {
     LMDB_SEGMENT = 400,
-    LMDB_TABLES = 768, /* LMDB databases in one environment, without the levels */
-    LMDB_RESERVED = 2, /* so many of those are Leat's own */
+    LMDB_RESERVED = 2, /* The store needs so many LMDB databases for itself. */
+    LMDB_TABLES = STORE_TABLE_LIMIT + LMDB_RESERVED, /* All databases, without the levels. */
     LMDB_LEVELS = 5,
     LMDB_MARK = 0x01
 };

@@ -15,6 +15,7 @@
 #include "base/try.h"
 #include "plugin/collisions.h"
 #include "record/extensions/notes.h"
+#include "state/store_limits.h"
 #include "task/dry_run.h"
 #include "task/input_end.h"
 #include "task/keyed/keyed.h"
@@ -380,6 +381,29 @@ enum status program_adopt(struct config *config, const leat_operator *descriptor
     return program_make(config, descriptor, program, error);
 }
 
+/* The error has the place of the first node whose stores do not fit. */
+static enum status check_store_count(const struct program *program,
+                                     const struct graph_sub_topology *sub, struct error *error)
+{
+    enum { LIMIT = STORE_TABLE_LIMIT - OWN_TABLES };
+    const struct graph_node *first = NULL;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < sub->node_count; i++) {
+        const struct graph_node *node = &program->graph->nodes[sub->nodes[i]];
+        if (node->kind == GRAPH_OPERATOR && program->plugins[node->config_index] != NULL) {
+            count += program->plugins[node->config_index]->store_count;
+            first = first == NULL && count > LIMIT ? node : first;
+        }
+    }
+    return first == NULL
+               ? STATUS_OK
+               : place_error(
+                     first->place, error,
+                     "the nodes of sub-topology \"%s\" have %u stores, and the limit is %d; move "
+                     "some of them to another job, or give them \"by\" and sinks of their own",
+                     sub->name, count, LIMIT);
+}
+
 enum status program_check(const struct program *program, struct error *error)
 {
     const struct config *config = program->config;
@@ -388,6 +412,11 @@ enum status program_check(const struct program *program, struct error *error)
         if (program->parameters[i] != NULL && !config_part_is_half(config->operators[i].part)) {
             TRY(error_collect(config->mistakes, dry_run_check(program, i, error), error));
         }
+    }
+    const struct graph *graph = program->graph;
+    for (uint32_t i = 0; graph != NULL && i < graph->sub_topology_count; i++) {
+        enum status status = check_store_count(program, &graph->sub_topologies[i], error);
+        TRY(error_collect(config->mistakes, status, error));
     }
     return STATUS_OK;
 }

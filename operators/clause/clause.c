@@ -9,6 +9,7 @@
 #include "list_key.h"
 #include "lost_keys.h"
 #include "record/extensions/fields.h"
+#include "record/extensions/notes.h"
 #include "record/extensions/partials.h"
 #include "record/extensions/parts.h"
 #include "sql_base/expressions.h"
@@ -231,6 +232,7 @@ static leat_status clause_init(leat_context *ctx, void **self)
     bool sets_key =
         (clause->by_count > 0 && !clause->group_header && !keeps_same_key(clause, ctx)) ||
         clause->select.names_key;
+    leat_declare_flags(ctx, clause->select.computes_key ? NODE_COMPUTES_KEY : 0);
     leat_declare_output(ctx, 0, sets_key ? 0 : LEAT_PORT_KEEPS_KEY, 0);
     *self = clause;
     return LEAT_OK;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* sql: runs one SELECT for each record and forwards its rows. See README.md. */
 #include "record/extensions/fields.h"
+#include "record/extensions/notes.h"
 #include "record/extensions/parts.h"
 #include "sql_base/statement.h"
 
@@ -41,6 +42,7 @@ static void declare_ports(const struct sql *sql, leat_context *ctx)
 {
     uint32_t table = sql->table ? LEAT_PORT_TABLE : 0;
     leat_declare_input(ctx, 0, table, INT64_MAX);
+    leat_declare_flags(ctx, sql->select.computes_key ? NODE_COMPUTES_KEY : 0);
     leat_declare_output(ctx, OUT, table | (sql->select.names_key ? 0 : LEAT_PORT_KEEPS_KEY), 0);
     leat_declare_output(ctx, REST, LEAT_PORT_KEEPS_KEY, 0);
     statement_declare_fields(&sql->select, ctx);

@@ -54,6 +54,7 @@ struct statement {
     bool spreads;
     bool writes_group;            /* An item of `by` becomes a field, with the kind that it has. */
     bool names_key, assigns_time; /* These columns are not just those of `record.*`. */
+    bool computes_key;            /* Its column `key` is not the record's key. */
     bool one_row;                 /* Its owner sets this to make a second row fail the record. */
     unsigned uses;                /* These are flags of `enum uses`. */
     bool *reads_field;            /* The index is the number of a field. */

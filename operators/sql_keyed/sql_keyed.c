@@ -9,6 +9,7 @@
  */
 #include "base/stored.h"
 #include "base/try.h"
+#include "record/extensions/notes.h"
 #include "record/extensions/store_format.h"
 #include "record/extensions/timer_roles.h"
 #include "sql_base/statement.h"
@@ -106,6 +107,8 @@ static leat_status keyed_init(leat_context *ctx, void **self)
     statement_declare_time_column(&keyed->select, ctx, false);
     statement_declare_time_column(&keyed->end, ctx, true);
     bool sets_key = keyed->select.names_key || keyed->end.names_key;
+    leat_declare_flags(
+        ctx, keyed->select.computes_key || keyed->end.computes_key ? NODE_COMPUTES_KEY : 0);
     leat_declare_input(ctx, 0, LEAT_PORT_NEEDS_ORDER, -1);
     leat_declare_output(ctx, 0,
                         (sets_key ? 0 : LEAT_PORT_KEEPS_KEY) |

@@ -79,6 +79,7 @@ CASES = [
          {"top": {"repartitions": {"r": {"from": "a", "partition": "all"}}}, "n": node(DECLARING, "r", ANY_KEY)}),
     setting("small_batches", '"by": "key" on "h"', {"k": keyed("a"), "h": node("http_lookup", "k", LOOKUP)}, "h", by="key"),
     setting("small_batches", "its sorter releases", {"h": node(PREPARING, ["a", "b"], order="time")}, "h", by="key"),
+    setting("new_key", '"by": "key" on "n"', REKEYED | {"n": count("k")}, "n", by="key"),
     setting("looped_table", 'the other inputs "by"', {"j": lookup("a", HISTORY, by={"right": "key"})}, "j", by=BOTH),
     Case("idle_advance", '"idle_advance"', {"top": IDLE, "w": window("a", by="x")}, {"top": None}),
     setting("quiet_partition", '"by": "key" on "w"', {"w": window("a")}, "w", by="key"),

@@ -64,14 +64,14 @@ class PlanCase(harness.TestCase):
     def extra_grace(self, name):
         return self.described()[name]["extra_grace_ms"]
 
-    def expect(self, warnings=(), notes=()):
+    def expect(self, warnings=(), notes=(), repeatable=False):
         """Each warning and note has a pattern, and there are no others."""
         found = json.loads(self.job.call("check", "--json").stdout)
         for kind, patterns in (("warnings", warnings), ("notes", notes)):
             self.assertEqual(len(found[kind]), len(patterns), found)
             for line, pattern in zip(found[kind], patterns, strict=True):
                 self.assertRegex(line, pattern)
-        self.assertEqual(found["repeatable"], not warnings and not notes)
+        self.assertEqual(found["repeatable"], repeatable or not (warnings or notes))
 
 
 class Order(PlanCase):
@@ -257,9 +257,11 @@ class Tables(PlanCase):
         for between in sql("a"), node("filter", "a", {"field": "x"}):
             self.define(between=between, n=count("between", by="team", table=True))
             self.expect(['"between": .*"n".*deleted rows stay.*"table": true.*"where"'])
-        for between in sql("a", table=True), sql("a", table=False), sql("a", REKEY):
+        for between in sql("a", table=True), sql("a", table=False):
             self.define(between=between, n=count("between", table=True))
             self.expect()
+        self.define(between=sql("a", REKEY), n=count("between", table=True))
+        self.expect(['"between" sets a new key'], repeatable=True)
         self.define(events=sql("a"), n=count("events"), j=join("join_tables", "n", "b"))
         self.expect()
 

@@ -6,6 +6,7 @@
 #include "admin/import/parts.h"
 
 #include "admin/export/outputs.h"
+#include "base/log.h"
 #include "base/text.h"
 
 #include <string.h>
@@ -33,12 +34,18 @@ void rewind_count(struct import *import)
     }
 }
 
-static enum status check_records(const struct import *import, struct error *error)
+static int64_t count_repeated(const struct import *import)
 {
     int64_t count = import->former_count;
     for (uint32_t t = 0; t < import->admin.program->graph->topic_count; t++) {
         count += import->inputs[t].repeated_count;
     }
+    return count;
+}
+
+static enum status check_records(const struct import *import, struct error *error)
+{
+    int64_t count = count_repeated(import);
     if (count == 0) {
         return STATUS_OK;
     }
@@ -173,9 +180,25 @@ static enum status check_own_state(const struct import *import, struct authors a
                      graph->config->application);
 }
 
+/* An unchanged file writes each of those rows again, so this is no warning. */
+static void log_kept_rows(const struct import *import)
+{
+    const struct program *program = import->admin.program;
+    for (uint32_t n = 0; count_repeated(import) > 0 && n < program->graph->node_count; n++) {
+        if (program->plan->nodes[n].rows != PLAN_NO_ROWS) {
+            log_info("import",
+                     "sink \"%s\" keeps the rows that it has got since the export, until their "
+                     "keys get another result; if a changed file no longer gives those results, "
+                     "repair the rows with the output of topology state FILE scan NODE",
+                     program->graph->nodes[n].name);
+        }
+    }
+}
+
 enum status rewind_check(const struct import *import, struct error *error)
 {
     if (import->options.rewind) {
+        log_kept_rows(import);
         return STATUS_OK;
     }
     const struct authors authors = find_authors(import);

@@ -10,6 +10,7 @@
 #include "base/bytes.h"
 #include "base/wording.h"
 #include "cli/check/describe.h"
+#include "cli/check/strict.h"
 #include "cli/cli.h"
 #include "cli/topic_lists.h"
 #include "record/extensions/notes.h"
@@ -86,16 +87,6 @@ static void print_json(json_t *object, const struct compatibility *compatibility
     command_print_json(object);
 }
 
-/* Counts the messages that --strict lets pass, so that scripts for earlier releases go on. */
-static size_t count_passing(const struct plan *plan)
-{
-    size_t count = 0;
-    for (size_t i = 0; i < plan->finding_count; i++) {
-        count += plan->findings[i].passes_strict;
-    }
-    return count;
-}
-
 static size_t count_repeatable(const struct plan *plan)
 {
     size_t count = 0;
@@ -114,9 +105,9 @@ static void print_unchecked(json_t *unchecked)
     }
 }
 
-/* `warnings` has those of --online, and gets the others. Returns whether these pass --strict. */
-static bool print_good(const struct command_line *line, const struct program *program,
-                       json_t *warnings, json_t *unchecked,
+/* `warnings` has those of --online, and gets the others. `failures` are those of --strict. */
+static void print_good(const struct command_line *line, const struct program *program,
+                       json_t *warnings, json_t *unchecked, json_t *failures,
                        const struct compatibility *compatibility)
 {
     ensure(program != NULL);
@@ -155,7 +146,6 @@ static bool print_good(const struct command_line *line, const struct program *pr
     warnings_each(program->warnings, count_advice, &advice);
     size_t messages = json_array_size(warnings) + json_array_size(notes) - online_count - advice;
     bool repeatable = messages == count_repeatable(program->plan);
-    bool passes = messages == count_passing(program->plan);
     if (!command_json(line)) {
         json_decref(notes);
         (void)printf("%s: good: application %s, %zu nodes, %zu sub-topolog%s%s%s\n", config->file,
@@ -166,16 +156,17 @@ static bool print_good(const struct command_line *line, const struct program *pr
                          : ", topics as they must be");
         print_unchecked(unchecked);
         print_changes(compatibility, true);
-        return passes;
+        strict_print_failures(failures);
+        return;
     }
-    print_json(json_pack("{s:o, s:b, s:s, s:I, s:I, s:I, s:b, s:O, s:o, s:b, s:O*}", "file",
+    print_json(json_pack("{s:o, s:b, s:s, s:I, s:I, s:I, s:b, s:O, s:o, s:b, s:O*, s:O*}", "file",
                          describe_text(config->file), "good", 1, "application", config->application,
                          "nodes", (json_int_t)nodes, "sub_topologies", (json_int_t)parts, "outlets",
                          (json_int_t)outlets, "online", (int)online, "warnings", warnings, "notes",
                          notes, "repeatable", (int)repeatable, "not_checked",
-                         json_object_size(unchecked) > 0 ? unchecked : NULL),
+                         json_object_size(unchecked) > 0 ? unchecked : NULL, "fails_strict",
+                         json_array_size(failures) > 0 ? failures : NULL),
                compatibility);
-    return passes;
 }
 
 /* One error and the line that it stands on. */
@@ -328,17 +319,18 @@ static int run_check(const struct command_line *line)
     } else if (status != STATUS_OK) {
         code = print_failure(line, &error, &compatibility);
     } else {
-        bool clean_online = json_array_size(warnings) == 0;
+        json_t *failures = json_array();
+        if (command_flag(line, "strict")) {
+            (void)json_array_extend(failures, warnings);
+            strict_add_failures(program, failures);
+        }
         (void)json_array_extend(warnings, hints);
         for (size_t i = 0; i < compatibility.warning_count; i++) {
             (void)json_array_append_new(warnings, describe_text(compatibility.warnings[i]));
         }
-        bool clean = print_good(line, program, warnings, unchecked, &compatibility) && clean_online;
-        code = !clean && command_flag(line, "strict") ? EXIT_USAGE : EXIT_DONE;
-        if (code == EXIT_USAGE && !command_json(line)) {
-            (void)fflush(stdout);
-            (void)fputs("topology: --strict fails, because of a message above\n", stderr);
-        }
+        print_good(line, program, warnings, unchecked, failures, &compatibility);
+        code = json_array_size(failures) > 0 ? EXIT_USAGE : EXIT_DONE;
+        json_decref(failures);
     }
     compatibility_finish(&compatibility);
     json_decref(unchecked);

@@ -441,7 +441,35 @@ static enum status print_pages(struct view *view, struct reader *reader, const s
     return STATUS_OK;
 }
 
-/* A name that is no readable node gets the answer of an unknown store. */
+/* Returns whether a job in SQL has a view of this name, and lists its readable nodes. */
+static bool find_sql_view(const struct graph *graph, const char *name, struct buffer *nodes)
+{
+    bool found = false;
+    for (uint32_t i = 0; i < graph->node_count; i++) {
+        const struct graph_node *node = &graph->nodes[i];
+        if (node->place->view != NULL && strcasecmp(node->place->view, name) == 0) {
+            found = true;
+            if (node->readable) {
+                buffer_format(nodes, "%s%s", nodes->size == 0 ? "" : ", ", node->name);
+            }
+        }
+    }
+    return found;
+}
+
+static int no_such_node(struct view *view, const struct graph *graph)
+{
+    AUTO(buffer_finish) struct buffer nodes = {0};
+    if (!find_sql_view(graph, view->table, &nodes)) {
+        return no_such_store(view);
+    }
+    return command_usage(
+        view->line, "%s is a view, whose rows are not stored; give it a sink, and read that%s%s",
+        view->table,
+        nodes.size == 0 ? "" : ". To see the state that they are computed from, name its node: ",
+        buffer_text(&nodes));
+}
+
 static int run_reader(struct view *view, struct config *config)
 {
     struct error error = {0};
@@ -453,7 +481,7 @@ static int run_reader(struct view *view, struct config *config)
     int code = EXIT_DONE;
     uint32_t node = graph_find(program->graph, view->table);
     if (node == GRAPH_NONE || !program->graph->nodes[node].readable) {
-        code = no_such_store(view);
+        code = no_such_node(view, program->graph);
     } else if ((view->flags & STORE_REVERSE) != 0) {
         code = command_usage(view->line, "--reverse needs NODE/STORE; a node is read in key order");
     } else {

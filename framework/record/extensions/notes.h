@@ -16,6 +16,9 @@ enum { NODE_SENDS_REQUESTS = 1 << 28 };
 /** Another such flag. The node needs its records in order, but not those of one timestamp. */
 enum { NODE_IGNORES_TIES = 1 << 27 };
 
+/** Another such flag. The node's SQL computes a new key, as `c AS key` does. */
+enum { NODE_COMPUTES_KEY = 1 << 26 };
+
 /** The id of a warning begins with this if the job may be right, and `check --strict` of a release
  *  passed it. */
 #define WARNING_PASSES_STRICT "advice:"

@@ -48,6 +48,8 @@ void findings_on_fields(struct planning *planning);
 void findings_on_kept_fields(struct planning *planning);
 /** plan/changed_kinds.c */
 void findings_on_changed_kinds(struct planning *planning);
+/** plan/new_keys.c */
+void findings_on_new_keys(struct planning *planning);
 /** plan/zones.c */
 void findings_on_zones(struct planning *planning);
 /** plan/table_routes.c */

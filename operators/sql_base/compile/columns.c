@@ -226,6 +226,7 @@ static void count_roles(struct statement *statement)
         statement->spreads |= role == COLUMN_SPREAD;
         statement->names_key |=
             role == COLUMN_KEY && (column->table == NULL || !is_part(column, PART_KEY));
+        statement->computes_key |= role == COLUMN_KEY && !is_part(column, PART_KEY);
         statement->assigns_time |= role == COLUMN_TIMESTAMP && !is_part(column, PART_TIMESTAMP);
     }
 }

@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/check/strict.h"
+
+#include "base/try.h"
+#include "cli/check/describe.h"
+#include "record/extensions/notes.h"
+#include "record/utf8.h"
+
+#include <stdio.h>
+#include <string.h>
+
+enum { SHOWN_SIZE = 50 }; /* So many bytes follow the name of the node or topic. */
+
+struct search {
+    const struct program *program;
+    json_t *failures;
+};
+
+/* `node` is NULL for a note on the whole job. */
+static void add_failure(json_t *failures, const char *node, const char *text)
+{
+    AUTO_FREE char *line =
+        node == NULL ? memory_text(text) : memory_format("node \"%s\": %s", node, text);
+    (void)json_array_append_new(failures, describe_message(line));
+}
+
+static void add_warning(void *opaque, const char *node, const char *id, const char *text)
+{
+    const struct search *search = opaque;
+    const struct plan *plan = search->program->plan;
+    bool passes = strncmp(id, WARNING_PASSES_STRICT, strlen(WARNING_PASSES_STRICT)) == 0;
+    for (size_t i = 0; i < plan->finding_count && !passes; i++) {
+        const struct plan_finding *finding = &plan->findings[i];
+        passes = finding->passes_strict && finding->level != PLAN_NOTE &&
+                 strcmp(finding->id, id) == 0 &&
+                 strcmp(search->program->graph->nodes[finding->node].name, node) == 0;
+    }
+    if (!passes) {
+        add_failure(search->failures, node, text);
+    }
+}
+
+void strict_add_failures(const struct program *program, json_t *failures)
+{
+    warnings_each(program->warnings, add_warning, &(struct search){program, failures});
+    for (size_t i = 0; i < program->plan->finding_count; i++) {
+        const struct plan_finding *note = &program->plan->findings[i];
+        if (note->level == PLAN_NOTE && !note->passes_strict) {
+            add_failure(failures,
+                        note->node == GRAPH_NONE ? NULL : program->graph->nodes[note->node].name,
+                        note->text);
+        }
+    }
+}
+
+void strict_print_failures(const json_t *failures)
+{
+    (void)fflush(stdout);
+    for (size_t i = 0; i < json_array_size(failures); i++) {
+        const char *text = json_string_value(json_array_get(failures, i));
+        size_t name_size = strcspn(text, ":");
+        size_t most = SHOWN_SIZE + (text[name_size] == 0 ? 0 : name_size);
+        size_t size = leat_utf8_prefix(text, strnlen(text, most));
+        (void)fprintf(stderr, "topology: --strict fails, because of: %.*s%s\n", (int)size, text,
+                      text[size] == 0 ? "" : "...");
+    }
+}
