@@ -72,7 +72,11 @@ static enum status remove_ended_members(struct positions *positions, struct cloc
     }
     AUTO_FREE const char **topics =
         (const char **)memory_allocate(positions->count * sizeof *topics);
-    struct consumer_options options = {.group = positions->group, .topics = topics};
+    struct consumer_options options = {
+        .group = positions->group,
+        .topics = topics,
+        .offers_roundrobin = positions->config->broker.sticky &&
+                             strcmp(positions->group, positions->config->application) == 0};
     for (size_t i = 0; i < positions->count; i++) {
         if (positions->items[i].partition == 0) {
             topics[options.topic_count++] = positions->items[i].topic->name;

@@ -7,7 +7,7 @@ leat_room(engine
             change/dependencies.c change/keyed_build.c change/later_import.c change/shape_wait.c change/task_shape.c
         keys/key_guard.c keys/key_watch.c
         packs/packer.c packs/peers.c
-        placement/policy.c placement/table.c
+        placement/placement.c placement/policy.c placement/table.c placement/topic.c placement/writer.c
         recovery/chosen_offset.c recovery/cleanup.c recovery/fence.c recovery/file_change.c recovery/follower.c
             recovery/local_store.c recovery/reconcile.c recovery/recovery.c recovery/replacement.c recovery/restore.c
             recovery/lost_state.c recovery/standby.c recovery/warm_up.c

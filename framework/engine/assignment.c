@@ -12,7 +12,7 @@ struct assignment {
     struct environment *env;
     struct consumer *consumer;
     enum membership membership;
-    bool stale;
+    bool stale, resumed;
     struct assigned_task *tasks;
     int counts[TASK_STATE_COUNT];
 };
@@ -46,6 +46,7 @@ void assignment_set_membership(struct assignment *assignment, enum membership me
     };
     ensure(membership == MEMBERSHIP_NONE || (legal[assignment->membership] & TO(membership)));
     assignment->membership = membership;
+    assignment->resumed &= membership != MEMBERSHIP_NONE;
     if (membership != MEMBERSHIP_REVOKED && membership != MEMBERSHIP_LOST) {
         assignment->stale = membership == MEMBERSHIP_OFFERED;
     }
@@ -53,17 +54,23 @@ void assignment_set_membership(struct assignment *assignment, enum membership me
                        membership == MEMBERSHIP_OWNED ? THREAD_RUNNING : THREAD_WAITING);
 }
 
+char *assignment_member_name(const struct assignment *assignment)
+{
+    const struct environment *env = assignment->env;
+    return memory_format("%s-%" PRIu32, env->config->instance, env->options.index);
+}
+
 /* A static member (KIP-345) that restarts gets its partitions back without a rebalance. */
-enum status assignment_join(struct assignment *assignment, struct error *error)
+enum status assignment_join(struct assignment *assignment, const char *placement_topic,
+                            bool offers_roundrobin, struct error *error)
 {
     const struct environment *env = assignment->env;
     consumer_close(assignment->consumer);
     assignment->consumer = NULL;
     assignment_set_membership(assignment, MEMBERSHIP_NONE);
 
-    AUTO_FREE const char **topics = memory_allocate(env->graph->topic_count * sizeof *topics);
-    AUTO_FREE char *instance_id =
-        memory_format("%s-%" PRIu32, env->config->instance, env->options.index);
+    AUTO_FREE const char **topics = memory_allocate((env->graph->topic_count + 1) * sizeof *topics);
+    AUTO_FREE char *instance_id = assignment_member_name(assignment);
     const struct config *config = env->config;
     AUTO_FREE char *member_file = member_file_path(config->state.directory, config->application,
                                                    config->application, instance_id);
@@ -72,6 +79,7 @@ enum status assignment_join(struct assignment *assignment, struct error *error)
         .member_file = config->broker.static_membership ? member_file : NULL,
         .instance_id = env->config->broker.static_membership ? instance_id : NULL,
         .topics = topics,
+        .offers_roundrobin = offers_roundrobin,
     };
     for (uint32_t s = 0; s < env->graph->sub_topology_count; s++) {
         const struct graph_sub_topology *sub = &env->graph->sub_topologies[s];
@@ -79,6 +87,9 @@ enum status assignment_join(struct assignment *assignment, struct error *error)
             topics[options.topic_count++] = env->graph->topics[sub->inputs[i]].name;
             options.partition_count += env->options.topics[sub->inputs[i]].partition_count;
         }
+    }
+    if (placement_topic != NULL) {
+        topics[options.topic_count++] = placement_topic;
     }
     return consumer_open(env->broker, &options, &assignment->consumer, error);
 }
@@ -131,6 +142,20 @@ enum status assignment_release(struct assignment *assignment, struct error *erro
     TRY(consumer_unassign(assignment->consumer, error));
     assignment_set_membership(assignment, MEMBERSHIP_NONE);
     return STATUS_OK;
+}
+
+bool assignment_resume(struct assignment *assignment)
+{
+    if (consumer_resume(assignment->consumer)) {
+        assignment_set_membership(assignment, MEMBERSHIP_OFFERED);
+        assignment->resumed = true;
+    }
+    return assignment->resumed;
+}
+
+bool assignment_is_resumed(const struct assignment *assignment)
+{
+    return assignment->resumed;
 }
 
 void assignment_mark_stale(struct assignment *assignment)

@@ -87,8 +87,12 @@ void assignment_destroy(struct assignment *assignment);
 
 /* ---- Membership ---- */
 
-/** Opens a consumer, in place of the present one, and subscribes to all input topics. */
-enum status assignment_join(struct assignment *assignment, struct error *error);
+/** Returns the name that the worker has as a static member. The caller frees it. */
+char *assignment_member_name(const struct assignment *assignment);
+/** Opens a consumer, in place of the present one, and subscribes to all input topics, and to
+ * `placement_topic` unless that is NULL. */
+enum status assignment_join(struct assignment *assignment, const char *placement_topic,
+                            bool offers_roundrobin, struct error *error);
 /** The same with a plain reader, which has no group: for a follower. */
 enum status assignment_read(struct assignment *assignment, struct error *error);
 /** Closes the consumer so that even a static member leaves. No task may hold a record. */
@@ -108,6 +112,10 @@ enum status assignment_accept(struct assignment *assignment,
                               struct error *error);
 /** Answers a revocation or a loss. After a failure it must be called again. */
 enum status assignment_release(struct assignment *assignment, struct error *error);
+/** Offers the revoked generation again while the group's rebalance lasts (A7), if the consumer can.
+ * The assignment is then *resumed* until the membership becomes MEMBERSHIP_NONE. */
+bool assignment_resume(struct assignment *assignment);
+bool assignment_is_resumed(const struct assignment *assignment);
 /** The assignment is *stale* while the consumer does not read what the tasks need. */
 void assignment_mark_stale(struct assignment *assignment);
 bool assignment_is_stale(const struct assignment *assignment);

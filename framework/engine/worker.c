@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "engine/change/growth.h"
 #include "engine/pause.h"
+#include "engine/placement/placement.h"
 #include "engine/process.h"
 #include "engine/recovery/recovery.h"
 #include "engine/recovery/warm_up.h"
@@ -25,6 +26,7 @@
 enum {
     POLL_US = 100000, /* the longest wait, so the stop flag is read this often */
     ADVANCE_US = 1000,
+    RESUME_US = 1000000, /* after a revocation (A7) */
     END_CHECK_US = 20000,
     PURGE_US = 30000000,
     PURGE_STEP_US = 500000,
@@ -51,7 +53,9 @@ struct worker {
     struct process *process;
     const enum process_urge *urge;
     struct recovery *recovery;
-    struct consumer *consumer; /* the assignment's */
+    struct placement *placement;
+    struct placement_outcome placed; /* in the last generation */
+    struct consumer *consumer;       /* the assignment's */
 
     bool joined;     /* the group has sent an assignment at least once */
     bool poll_first; /* recovery has failed, perhaps by a rebalance that only a poll reveals */
@@ -59,6 +63,7 @@ struct worker {
     struct group_progress progress;
     bool done; /* with until_end: the group has reached the end */
     int64_t advanced_us, purged_us, end_checked_us, warned_us;
+    int64_t resume_us;                 /* when the revoked generation is resumed; 0: never */
     int64_t count_timers_us;           /* when the open timers are to be counted again */
     uint32_t interruptions;            /* The consumer had so many when no log was in doubt. */
     int64_t logs_due_us, logs_wait_us; /* See LOGS_US. */
@@ -72,16 +77,63 @@ struct worker {
 
 /* ---- Rebalances ---- */
 
+/* Starts the tasks once it is known which ones this generation gives to the worker (A3). */
+static enum status await_placement(struct worker *worker, struct error *error)
+{
+    struct placement_outcome *placed = &worker->placed;
+    TRY(placement_step(worker->placement, placed, error));
+    if (placed->action == PLACEMENT_RUN) {
+        TRY(recovery_assign(worker->recovery, placed->partitions, placed->partition_count, error));
+        log_info("group", "assigned partitions=%zu", placed->partition_count);
+    }
+    return STATUS_OK;
+}
+
+/* A7. The coordinator accepts the revoked generation until the last member has joined or has timed
+   out. To the group, this worker is one that has not noticed the rebalance yet. */
+static enum status resume_generation(struct worker *worker, struct error *error)
+{
+    const struct placement_outcome *placed = &worker->placed;
+    worker->resume_us = 0;
+    if (placed->partition_count == 0 || !assignment_resume(worker->assignment)) {
+        return STATUS_OK;
+    }
+    log_info("group", "the rebalance waits for another member, so the tasks go on meanwhile");
+    return recovery_assign(worker->recovery, placed->partitions, placed->partition_count, error);
+}
+
+/* The resumed generation is over, so its open transaction cannot commit. A store that fails here
+   is opened again with its task. Returns STATUS_REOPEN if the producer must be replaced. */
+static enum status end_resumed_generation(struct worker *worker)
+{
+    struct error ignored;
+    enum status aborted = STATUS_OK;
+    if (transaction_is_open(worker->transaction) ||
+        transaction_flush_stores(worker->transaction, true, &ignored) != STATUS_OK) {
+        aborted = transaction_abort(worker->transaction);
+        recovery_restart(worker->recovery);
+    }
+    recovery_suspend(worker->recovery);
+    assignment_set_membership(worker->assignment, MEMBERSHIP_NONE);
+    return aborted;
+}
+
 static enum status on_assigned(struct worker *worker, const struct consumer_event *event,
                                struct error *error)
 {
+    enum status aborted =
+        assignment_is_resumed(worker->assignment) ? end_resumed_generation(worker) : STATUS_OK;
+    worker->resume_us = 0;
+    worker->placed = (struct placement_outcome){PLACEMENT_WAIT};
     worker->joined = true;
     transaction_note_rebalance(worker->transaction);
     recorder_add(worker->env->recorder, COUNTER_REBALANCES, 1);
     assignment_set_membership(worker->assignment, MEMBERSHIP_OFFERED);
-    TRY(recovery_assign(worker->recovery, event->partitions, event->partition_count, error));
-    log_info("group", "assigned partitions=%zu", event->partition_count);
-    return STATUS_OK;
+    placement_begin(worker->placement, event);
+    if (aborted == STATUS_REOPEN) {
+        TRY(transaction_open_producer(worker->transaction, error));
+    }
+    return await_placement(worker, error);
 }
 
 /* The group waits for the answer, so the generation is still valid for a last commit (rule 11).
@@ -94,6 +146,9 @@ static enum status on_revoked(struct worker *worker, struct error *error)
     enum status status = assignment_release(worker->assignment, error);
     if (status == STATUS_OK) {
         log_info("group", "revoked");
+        worker->resume_us =
+            placement_follows_tables(worker->placement) ? worker->env->now_us + RESUME_US : 0;
+        placement_cancel(worker->placement);
     } else {
         env_sleep(worker->env, 20);
     }
@@ -105,6 +160,7 @@ static enum status on_lost(struct worker *worker, struct error *error)
 {
     enum status aborted = transaction_abort(worker->transaction);
     recovery_close_tasks(worker->recovery);
+    placement_cancel(worker->placement);
     transaction_shorten(worker->transaction); /* A long one may have delayed the poll (rule 10). */
     log_warn("group", "the assignment was lost");
     if (aborted == STATUS_REOPEN) {
@@ -297,7 +353,8 @@ static enum status on_idle(struct worker *worker, struct error *error)
        lasts a session timeout. The end is a fact about the whole group, so nobody waits for
        that. */
     if (env->options.ended != NULL && atomic_load(env->options.ended) &&
-        assignment_membership(worker->assignment) == MEMBERSHIP_NONE) {
+        (assignment_membership(worker->assignment) == MEMBERSHIP_NONE ||
+         placement_is_pending(worker->placement))) {
         worker->done = true;
         return open_timers_count_last(env, worker->assignment, true, error);
     }
@@ -331,9 +388,13 @@ static enum status on_idle(struct worker *worker, struct error *error)
 static enum status turn(struct worker *worker, struct error *error)
 {
     const struct environment *env = worker->env;
+    if (worker->resume_us != 0 && env->now_us >= worker->resume_us) {
+        TRY(resume_generation(worker, error));
+    }
     if (!worker->poll_first && assignment_needs_recovery(worker->assignment)) {
         worker->poll_first = true;
-        TRY(recovery_step(worker->recovery, error));
+        TRY(placement_is_pending(worker->placement) ? await_placement(worker, error)
+                                                    : recovery_step(worker->recovery, error));
     }
     worker->poll_first = false;
     bool idle = false;
@@ -360,7 +421,7 @@ static enum status turn(struct worker *worker, struct error *error)
 static enum status open_client(struct worker *worker, bool consumer, struct error *error)
 {
     for (;;) {
-        enum status status = consumer ? assignment_join(worker->assignment, error)
+        enum status status = consumer ? placement_join(worker->placement, error)
                                       : transaction_open_producer(worker->transaction, error);
         worker->consumer = assignment_consumer(worker->assignment);
         worker->interruptions = 0;
@@ -370,6 +431,25 @@ static enum status open_client(struct worker *worker, bool consumer, struct erro
         log_warn("recovery", "%s", error->text);
         env_sleep(worker->env, 500);
     }
+}
+
+static enum status join_again(struct worker *worker, struct error *error)
+{
+    struct environment *env = worker->env;
+    recovery_close_tasks(worker->recovery);
+    if (worker->placed.action == PLACEMENT_REJOIN) {
+        assignment_leave(worker->assignment);
+        worker->consumer = NULL;
+    }
+    env_tick(env);
+    int64_t until_us = env->now_us + worker->placed.absence_ms * 1000;
+    worker->placed = (struct placement_outcome){PLACEMENT_WAIT};
+    while (env->now_us < until_us && !env_stop(env)) {
+        (void)meters_turn_to(env->meters, BUSY_IDLE);
+        env_sleep(env, POLL_US / 1000);
+        recorder_heartbeat(env->recorder, env->now_us);
+    }
+    return env_stop(env) ? STATUS_OK : open_client(worker, true, error);
 }
 
 static bool has_store_to_mend(const struct worker *worker)
@@ -484,6 +564,10 @@ static enum status recover(struct worker *worker, struct error *error)
         transaction_shorten(worker->transaction);
     }
     recovery_restart(worker->recovery);
+    if (code == ERROR_NOT_OWNER && assignment_is_resumed(worker->assignment)) {
+        recovery_suspend(worker->recovery); /* The join has ended, so each claim would fail too. */
+        assignment_set_membership(worker->assignment, MEMBERSHIP_NONE);
+    }
     back_off(worker, code);
     if (code == ERROR_FENCED_INSTANCE) {
         recovery_close_tasks(worker->recovery);
@@ -515,6 +599,11 @@ static enum status run(struct worker *worker, struct error *error)
         if (status != STATUS_OK) {
             TRY(recover(worker, error));
             pending = assignment_membership(worker->assignment);
+        }
+        if (worker->placed.action == PLACEMENT_SUBSCRIBE ||
+            worker->placed.action == PLACEMENT_REJOIN) {
+            TRY(join_again(worker, error));
+            pending = MEMBERSHIP_NONE;
         }
     }
     return STATUS_OK;
@@ -548,6 +637,7 @@ enum status worker_run(const struct worker_options *options, struct error *error
     struct environment *env = env_create(options);
     env_tick(env);
     struct worker worker = {.env = env, .assignment = assignment_create(env)};
+    worker.placement = placement_create(env, worker.assignment);
     worker.inputs = inputs_create(env, worker.assignment);
     worker.watermarks = watermarks_create(env, worker.assignment);
     worker.failures = failures_create(env);
@@ -585,6 +675,7 @@ enum status worker_run(const struct worker_options *options, struct error *error
     if (options->leaves != NULL && atomic_load(options->leaves)) {
         assignment_leave(worker.assignment);
     }
+    placement_destroy(worker.placement);
     assignment_destroy(worker.assignment);
     process_destroy(worker.process);
     transaction_destroy(worker.transaction);

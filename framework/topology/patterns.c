@@ -153,7 +153,8 @@ static bool is_internal(const struct config *config, const char *name)
     return strncmp(name, "__", 2) == 0 || config_is_stand_in(config, name) ||
            (strncmp(name, config->application, size) == 0 && name[size] == '-' &&
             (ends_with(name + size, "-repartition") || ends_with(name + size, "-changelog") ||
-             strcmp(name + size, PAUSE_TOPIC_SUFFIX) == 0));
+             strcmp(name + size, PAUSE_TOPIC_SUFFIX) == 0 ||
+             (config->broker.sticky && strcmp(name + size, PLACEMENT_TOPIC_SUFFIX) == 0)));
 }
 
 static bool lists(const struct config_source *source, const char *name)

@@ -26,7 +26,8 @@ if(TARGET leat_engine AND TARGET leat_topology AND TARGET leat_plugin AND TARGET
     add_executable(simulate simulate.c history_writer.c rollout.c scenario.c scenario_setup.c scenario_life.c epilogue.c epilogue_reset.c sim_lmdb.c sim_registry.c sim_remote.c marks.c oracle.c judge.c judge_state.c
         judge_lookup.c judge_order.c judge_wall.c judge_windows.c chain.c chain_blocks.c chain_front.c chain_lookup.c chain_order.c
         chain_prepare.c chain_wall.c chain_windows.c scenario_windows.c scenario_intents.c scenario_outlets.c scenario_restores.c scenario_standby.c judge_outlets.c
-        job.c job_case.c job_world.c drawn_job.c drawn_plan.c drawn_judge.c changed_log.c live_export.c moved_job.c workers.c)
+        job.c job_case.c job_world.c drawn_job.c drawn_plan.c drawn_judge.c changed_log.c live_export.c moved_job.c workers.c
+        placed_job.c sim_placement.c)
     foreach(plugin drawn_plugin lookup_plugin)
         add_library(${plugin} MODULE ${plugin}.c)
         target_link_libraries(${plugin} PRIVATE leat::json leat_flags)
@@ -52,9 +53,10 @@ if(TARGET leat_engine AND TARGET leat_topology AND TARGET leat_plugin AND TARGET
         add_test(NAME simulate_more COMMAND simulate --seeds 7..400)
         add_test(NAME simulate_twice COMMAND simulate --twice 1..20)
         add_test(NAME simulate_rollout COMMAND simulate --seeds 24..24)
+        add_test(NAME simulate_sticky COMMAND simulate --seeds 22..25 --assignment random)
         # An import deletes a topic while an assignment with it is on the way.
         add_test(NAME simulate_import COMMAND simulate --seeds 207..207)
-        set_tests_properties(simulate simulate_rollout simulate_import simulate_more simulate_twice
+        set_tests_properties(simulate simulate_rollout simulate_import simulate_sticky simulate_more simulate_twice
             PROPERTIES LABELS simulation TIMEOUT 900 ENVIRONMENT "ASAN_OPTIONS=abort_on_error=1:detect_leaks=1")
         leat_prove_only(simulate_more)
         set_property(TEST simulate_twice APPEND PROPERTY LABELS history)

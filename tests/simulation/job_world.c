@@ -5,6 +5,8 @@
 #include "engine/change/shape_wait.h"
 #include "engine/offset_metadata.h"
 #include "engine/pause.h"
+#include "sim_placement.h"
+#include "topology/patterns.h"
 #include "workers.h"
 
 #include <stdio.h>
@@ -90,6 +92,9 @@ static bool run_process(struct instance *instance)
     struct job_world *job = world->options.context;
     struct job_process *process = &job->processes[instance->index];
     instance->broker = sim_broker_open(world->cluster, &world->options.settings);
+    if (process->view != VIEW_TRUE) {
+        sim_broker_set_view(instance->broker, process->view);
+    }
     atomic_store(&process->stop, job->stopping);
     const struct shape_wait wait = {.program = process->program,
                                     .broker = instance->broker,
@@ -103,6 +108,8 @@ static bool run_process(struct instance *instance)
                                      .threads = world_threads(instance),
                                      .stop = &process->stop,
                                      .ended = &ended,
+                                     .revise_table =
+                                         job->places_at_random ? sim_placement_shuffle : NULL,
                                      .interrupts_always = world->options.seed % 3 == 0,
                                      .until_end = job->until_end,
                                      .close_windows = job->close_windows};
@@ -186,10 +193,12 @@ static void load_program(struct job_world *job, const struct instance *instance,
                          const struct job_world_options *options)
 {
     struct job_process *process = &job->processes[instance->index];
-    json_t *broker =
-        json_pack("{s:s, s:s, s:i, s:i, s:s}", "kind", "local", "directory", "none",
-                  "session_timeout", SCENARIO_SESSION_MS, "transaction_timeout",
-                  transaction_ms(options), "membership", options->dynamic ? "dynamic" : "static");
+    json_t *broker = json_pack(
+        "{s:s, s:s, s:i, s:i, s:s, s:s}", "kind", "local", "directory", "none", "session_timeout",
+        SCENARIO_SESSION_MS, "transaction_timeout", transaction_ms(options), "membership",
+        options->dynamic ? "dynamic" : "static", "assignment",
+        options->assignment != NULL ? options->assignment
+                                    : sim_placement_key(job->world->options.seed));
     json_auto_t *file =
         json_pack("{s:s, s:s, s:i, s:o, s:{s:s}, s:[s, s]}", "application", "app", "instance",
                   instance->name, "workers", options->workers, "broker", broker, "state",
@@ -199,6 +208,8 @@ static void load_program(struct job_world *job, const struct instance *instance,
     AUTO_FREE char *text = json_dumps(file, 0);
     struct error error;
     if (config_parse(text, strlen(text), options->name, NULL, &process->config, &error) !=
+            STATUS_OK ||
+        patterns_expand(process->config, options->topics, options->topic_count, &error) !=
             STATUS_OK ||
         program_load(process->config, &process->program, &error) != STATUS_OK) {
         (void)fprintf(stderr, "%s\n", error.text);
@@ -222,6 +233,9 @@ static void take_log(void *opaque, const char *line)
     if (strstr(line, "has waited a minute") != NULL) {
         job_world_fail(job, "a sorter has reached the limit of its wait");
     }
+    if (strstr(line, "component=group") != NULL) {
+        marks_note(&job->verdict.marks, line);
+    }
     if (job->read_log != NULL) {
         job->read_log(job->owner, line);
     }
@@ -244,6 +258,9 @@ void job_world_init(struct job_world *job, const struct job_world_options *optio
         .context = job,
         .verbose = options->verbose};
     job->world = world_create(&world);
+    if (options->assignment != NULL || sim_placement_is_sticky(options->seed)) {
+        sim_placement_attach(job->world->cluster);
+    }
     log_set_sink(take_log, job);
     sim_store_attach(job->world->sim, &(struct sim_disk_faults){.slow = 10});
     for (uint32_t i = 0; i < options->instance_count; i++) {
@@ -261,6 +278,8 @@ void job_world_finish(struct job_world *job, struct verdict *verdict)
     if (job_world_has_failed(job)) {
         *verdict = job->verdict;
         verdict->statistics = *sim_cluster_statistics(job->world->cluster);
+    } else {
+        marks_add(&verdict->marks, &(struct marks){0}, &job->verdict.marks);
     }
     verdict->hash ^= sim_trace_hash(job->world->sim);
     verdict->virtual_ms += sim_now_us(job->world->sim) / 1000;

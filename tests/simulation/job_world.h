@@ -15,6 +15,7 @@ struct job_process {
     struct config *config;
     struct program *program;
     int64_t shape_version; /* It is that of its last start. */
+    enum sim_topic_view view;
     atomic_int stop;
 };
 
@@ -27,8 +28,9 @@ struct job_world {
     bool stopping;      /* An instance that ends does not start again. */
     /* An instance may refuse to run because of an import, and does not start again then. */
     bool ends_at_import;
-    bool watches_pauses; /* An instance obeys a live export. It must not run with `until_end`. */
-    void *owner;         /* The conditions of job_world_wait may use this. */
+    bool watches_pauses;   /* An instance obeys a live export. It must not run with `until_end`. */
+    bool places_at_random; /* This holds whatever sim_placement.h chooses. */
+    void *owner;           /* The conditions of job_world_wait may use this. */
     void (*read_log)(void *owner, const char *line); /* It may be NULL. */
     struct verdict verdict;
 };
@@ -40,7 +42,10 @@ struct job_world_options {
     const char *directory; /* It must outlive the world. */
     uint32_t instance_count;
     int workers;
-    bool dynamic;               /* The group's membership is dynamic. */
+    bool dynamic;              /* The group's membership is dynamic. */
+    const char *assignment;    /* NULL: sim_placement.h chooses it. */
+    const char *const *topics; /* The patterns of sources are matched against these. */
+    size_t topic_count;
     int transaction_timeout_ms; /* 0 stands for 5 s. */
     struct world_faults faults;
     bool verbose;

@@ -4,6 +4,7 @@
 #include "base/hash.h"
 #include "base/log.h"
 #include "engine/change/shape_wait.h"
+#include "sim_placement.h"
 #include "sim_remote.h"
 #include "workers.h"
 
@@ -93,14 +94,15 @@ static void load_file(struct rollout *rollout, uint32_t index, enum file file, b
     AUTO_FREE char *text = memory_format(
         "{\"application\": \"app\", \"instance\": \"%s\", \"workers\": %u, \"broker\": {\"kind\": "
         "\"local\", \"directory\": \"none\", \"session_timeout\": %d, \"transaction_timeout\": "
-        "5000, \"membership\": \"%s\"}, \"state\": {\"directory\": \"%s\"}, \"sources\": {\"%s\": "
+        "5000, \"membership\": \"%s\", \"assignment\": \"%s\"}, \"state\": {\"directory\": "
+        "\"%s\"}, \"sources\": {\"%s\": "
         "{\"topic\": \"in\"%s}%s}, \"clusters\": {\"shop\": {\"directory\": \"none\"}}, "
         "\"repartitions\": {%s}, \"operators\": {\"chain\": {\"use\": "
         "\"chain\", \"from\": [\"in\"%s]}}, \"sinks\": {\"out\": {\"topic\": \"out\", \"from\": "
         "\"chain\"}}}",
         rollout->world->instances[index].name, rollout->workers, (int)SCENARIO_SESSION_MS,
-        dynamic ? "dynamic" : "static", rollout->world->options.directory,
-        file == FILE_REGROUPED ? "in_all" : "in",
+        dynamic ? "dynamic" : "static", sim_placement_key(rollout->world->options.seed),
+        rollout->world->options.directory, file == FILE_REGROUPED ? "in_all" : "in",
         rollout->remote != NULL ? ", \"cluster\": \"shop\"" : "",
         wide ? ", \"more\": {\"topic\": \"more\"}" : "", file == FILE_REGROUPED ? regroup : "",
         wide ? ", \"more\"" : "");
@@ -426,6 +428,9 @@ static void set_up(struct rollout *rollout, uint64_t seed, const char *directory
     rollout->workers = 1 + (uint32_t)random_below(&random, WORKERS_LIMIT);
     rollout->partitions = (int32_t)(options.instance_count * rollout->workers);
     struct world *world = rollout->world = world_create(&options);
+    if (sim_placement_is_sticky(seed)) {
+        sim_placement_attach(world->cluster);
+    }
     log_set_sink(take_log, rollout);
     sim_store_attach(world->sim, &(struct sim_disk_faults){0});
     if (remote) {

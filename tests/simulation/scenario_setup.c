@@ -5,6 +5,7 @@
  */
 #include "scenario.h"
 #include "sim_cluster.h"
+#include "sim_placement.h"
 #include "sim_registry.h"
 
 #include "sim_store.h"
@@ -92,7 +93,8 @@ static char *topology_text(struct scenario *scenario, const char *instance)
         &text,
         "{\"application\": \"app\", \"instance\": \"%s\", \"broker\": {\"kind\": \"local\", "
         "\"directory\": \"none\", \"session_timeout\": %d, \"transaction_timeout\": %d, "
-        "\"membership\": \"%s\"}, \"callback_timeout\": %d, \"state\": {\"directory\": "
+        "\"membership\": \"%s\", \"assignment\": \"%s\"}, \"callback_timeout\": %d, \"state\": "
+        "{\"directory\": "
         "\"%s\", %s\"durability\": \"%s\", \"standby\": \"%s\"}, \"workers\": %u, \"commit\": "
         "{\"interval\": %d, \"records\": %d}, "
         "\"on_error\": \"%s\", \"dead_letter\": \"dead\", "
@@ -100,9 +102,9 @@ static char *topology_text(struct scenario *scenario, const char *instance)
         "\"sources\": {\"in\": {\"format\": \"%s\", \"topics\": [\"in\"%s], "
         "\"on_offset_lost\": \"%s\"%s}%s}, ",
         instance, (int)SCENARIO_SESSION_MS, (int)scenario->transaction_ms,
-        scenario->static_membership ? "static" : "dynamic", (int)SCENARIO_CALLBACK_MS,
-        scenario->directory, one_in(scenario, 4) ? "\"flush_interval\": 300, " : "",
-        scenario->fast ? "fast" : "durable",
+        scenario->static_membership ? "static" : "dynamic", sim_placement_key(scenario->seed),
+        (int)SCENARIO_CALLBACK_MS, scenario->directory,
+        one_in(scenario, 4) ? "\"flush_interval\": 300, " : "", scenario->fast ? "fast" : "durable",
         standby_in(scenario->seed, (uint32_t)(*instance - 'a')) ? "all" : "none", scenario->workers,
         commit_interval_ms(scenario), one_in(scenario, 2) ? 10 : 1000,
         scenario->letters ? "dead_letter" : "skip",
@@ -553,6 +555,10 @@ static void make_topics(const struct scenario *scenario)
     }
     if (scenario->topology != TOPOLOGY_COPY && !is_regrouped(scenario)) {
         sim_topic_make(cluster, "app-in-changelog", scenario->partitions, true);
+    }
+    if (sim_placement_is_sticky(scenario->seed)) {
+        sim_placement_attach(cluster);
+        sim_topic_make(cluster, SIM_PLACEMENT_TOPIC, PLACEMENT_PARTITIONS, false);
     }
     if (is_regrouped(scenario)) {
         sim_topic_make(cluster, "app-by_key-repartition", scenario->regrouped, false);

@@ -235,9 +235,14 @@ static struct sim_cluster *cluster_of(struct broker *broker)
 static enum status get_topic(struct broker *broker, const char *name, struct broker_topic *facts,
                              struct error *error)
 {
-    enum status status = sim_request(handle_of(broker), "topic_get", error);
-    if (status != STATUS_OK) {
-        return status;
+    enum sim_topic_view view =
+        strcmp(name, SIM_PLACEMENT_TOPIC) == 0 ? handle_of(broker)->view : VIEW_TRUE;
+    if (view == VIEW_ABSENT) {
+        return STATUS_NOT_FOUND;
+    }
+    TRY(sim_request(handle_of(broker), "topic_get", error));
+    if (view == VIEW_DENIED) {
+        return error_set(error, STATUS_FATAL, ERROR_DENIED, "%s may not be described", name);
     }
     struct sim_topic *topic = sim_topic_find(cluster_of(broker), name);
     if (topic == NULL) {
@@ -489,20 +494,29 @@ static enum status get_members(struct broker *broker, const char *group, struct 
     struct sim_cluster *cluster = cluster_of(broker);
     TRY(sim_request(handle_of(broker), "group", error));
     const struct sim_group *found = sim_group_get(cluster, group);
-    struct broker_member *all = arena_take(arena, found->member_count * sizeof *all);
-    for (size_t i = 0; i < found->member_count; i++) {
-        const struct sim_member *member = &found->members[i];
-        size_t assigned = found->preparing ? 0 : member->assigned_count;
+    bool stale =
+        cluster->faults.stale_group > 0 && sim_chance(cluster->sim, cluster->faults.stale_group);
+    bool stable = stale || !found->preparing;
+    bool roundrobin = stale ? found->former_roundrobin : found->roundrobin;
+    enum broker_protocol vote = roundrobin ? BROKER_PROTOCOL_ROUNDROBIN : BROKER_PROTOCOL_RANGE;
+    *count = stale ? found->former_count : found->member_count;
+    struct broker_member *all = arena_take(arena, *count * sizeof *all);
+    for (size_t i = 0; i < *count; i++) {
+        const struct sim_member *member = stale ? &found->former_members[i] : &found->members[i];
+        size_t assigned = stable ? member->assigned_count : 0;
         struct broker_partition *partitions = arena_take(arena, assigned * sizeof *partitions);
         for (size_t p = 0; p < assigned; p++) {
             partitions[p] = (struct broker_partition){copy_text(arena, member->assigned[p].topic),
                                                       member->assigned[p].partition};
         }
-        all[i] =
-            (struct broker_member){copy_text(arena, member->instance), partitions, assigned, true};
+        all[i] = (struct broker_member){copy_text(arena, member->instance),
+                                        partitions,
+                                        assigned,
+                                        true,
+                                        copy_text(arena, member->id),
+                                        stable ? vote : BROKER_PROTOCOL_UNKNOWN};
     }
     *members = all;
-    *count = found->member_count;
     sim_wait_us(cluster->sim, sim_latency_us(cluster));
     return STATUS_OK;
 }
@@ -643,11 +657,17 @@ struct broker *sim_broker_open(struct sim_cluster *cluster, const struct broker_
     handle->broker.ops = &operations;
     handle->gap_us = sim_chance(cluster->sim, 5000) ? 5000 : 0;
     handle->cluster = cluster;
+    handle->view = cluster->check_offset == NULL ? VIEW_ABSENT : VIEW_TRUE; /* sim_placement.h */
     handle->session_us = settings->session_timeout_ms * 1000;
     handle->transaction_us = settings->transaction_timeout_ms * 1000;
     handle->callback_us = settings->callback_timeout_ms * 1000;
     ensure(handle->session_us > 0 && handle->transaction_us > 0 && handle->callback_us > 0);
     return &handle->broker;
+}
+
+void sim_broker_set_view(struct broker *broker, enum sim_topic_view view)
+{
+    handle_of(broker)->view = view;
 }
 
 void sim_broker_drop(struct broker *broker)

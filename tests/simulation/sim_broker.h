@@ -8,7 +8,7 @@
  *  - Offsets of a transaction are pending in the group until their own marker: stable fetches wait.
  *  - Coordinators keep epochs per transactional id: init aborts the open transaction and fences; a
  *    transaction that is too old is aborted by a scan and its owner fenced.
- *  - Groups have generations, static and dynamic members, eager range assignment, sessions. A stale
+ *  - Groups have generations, static and dynamic members, a vote, eager assignment, sessions. A stale
  *    generation is refused; who owns a partition is not checked.
  *  - A static member that returns keeps its partitions, even if it has other topics now.
  *  - Requests may be slow, lost, unanswered, or arrive late, after their sender gave up
@@ -22,7 +22,16 @@
 #include "broker/broker.h"
 #include "sim.h"
 
+#define SIM_PLACEMENT_TOPIC "app-placement"
+
 struct sim_cluster;
+
+/** What a process is told when it asks for the placement topic. */
+enum sim_topic_view {
+    VIEW_TRUE,
+    VIEW_DENIED,
+    VIEW_ABSENT /* With `range`, the process then acts as a release without placement. */
+};
 
 /** What may go wrong; all zero = nothing does. Rates are per 10,000 requests. */
 struct sim_faults {
@@ -31,6 +40,8 @@ struct sim_faults {
     uint32_t late_init;   /* an InitProducerId arrives a second time, later */
     uint32_t refused;     /* a produce fails for good */
     uint32_t late_join;   /* A member joins again only after the group has gone on without it. */
+    uint32_t stale_group; /* DescribeGroups shows the generation before. */
+    uint32_t torn_table;  /* OffsetFetch has the first part of the placement table before. */
     int64_t late_ms;      /* how late at most */
     int64_t marker_ms;    /* how long a marker may take at most */
     int64_t fence_ms;     /* mean time between transactions that the coordinator gives up early; 0 =
@@ -61,6 +72,7 @@ const struct sim_statistics *sim_cluster_statistics(const struct sim_cluster *cl
 /** One process's view of the cluster. `settings` gives the time-outs; the handle belongs to the
  * running fiber's process. */
 struct broker *sim_broker_open(struct sim_cluster *cluster, const struct broker_settings *settings);
+void sim_broker_set_view(struct broker *broker, enum sim_topic_view view);
 /** The process died: its consumers and producers are gone without a word, requests under way may
  *  still arrive. Takes NULL. */
 void sim_broker_drop(struct broker *broker);
@@ -118,6 +130,8 @@ void sim_group_set_offset(struct sim_cluster *cluster, const char *group, const 
 /** From now on, the tasks of these partitions (one bit each) seem to be of a release that publishes
  *  no holds: a fetch of watermarks gets their offsets without the entries `d`. */
 void sim_hide_holds(struct sim_cluster *cluster, uint32_t partitions);
+/** Deletes a group without members, and commits the offsets of its inputs again, as a tool would. */
+void sim_group_recreate(struct sim_cluster *cluster, const char *group);
 /** All members must rejoin. */
 void sim_group_rebalance(struct sim_cluster *cluster, const char *group);
 /** No transaction is open or waits for its markers. */

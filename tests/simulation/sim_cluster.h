@@ -163,6 +163,7 @@ struct sim_member {
     size_t assigned_count;
     int64_t seen_us, session_us, rebalance_us;
     bool joined; /* in the round under way */
+    bool offers_roundrobin;
 };
 
 struct sim_group {
@@ -177,6 +178,13 @@ struct sim_group {
     size_t member_count;
     struct sim_offset *offsets;
     size_t offset_count;
+    bool roundrobin;    /* The last round has voted for it. */
+    size_t assigned_to; /* It had so many members. */
+    /* The faults `stale_group` and `torn_table` show these. */
+    struct sim_member *former_members;
+    size_t former_count;
+    bool former_roundrobin;
+    struct broker_offset former_part;
 };
 
 struct sim_consumer;
@@ -216,6 +224,7 @@ struct sim_handle {
     int64_t session_us, transaction_us, callback_us, gap_us;
     enum sim_cut cut;
     int64_t cut_until_us;
+    enum sim_topic_view view;
 };
 
 /** The cut that the handle suffers now. */
@@ -257,6 +266,7 @@ struct sim_metadata {
 /** False: nothing is owned as far as the client knows. */
 bool sim_consumer_metadata(struct consumer *consumer, struct sim_metadata *metadata);
 const char *sim_consumer_instance(const struct sim_consumer *consumer);
+bool sim_consumer_offers_roundrobin(const struct sim_consumer *consumer);
 const char *sim_consumer_member(const struct sim_consumer *consumer);
 void sim_consumer_topics(const struct sim_consumer *consumer, char ***topics, size_t *count);
 const struct sim_client *sim_consumer_client(const struct sim_consumer *consumer);
@@ -309,6 +319,11 @@ struct sim_cluster {
     size_t client_count;
     uint64_t client_number, serial;
     uint32_t without_holds; /* See sim_hide_holds. */
+    bool votes_late;    /* As on Kafka 2.5.0, a static member that returns causes no new vote. */
+    size_t table_limit; /* Longer metadata of the placement topic are refused, unless it is 0. */
+    /* May be NULL. It sees each offset that a group accepts in a transaction. */
+    void (*check_offset)(struct sim_group *group, const struct sim_metadata *sender,
+                         const struct broker_offset *offset);
     /* May be NULL. Returns true if it has written the value that consumers get of the record. */
     bool (*rewrite)(const char *topic, const struct sim_record *record, struct buffer *value);
 };

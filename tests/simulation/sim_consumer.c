@@ -147,6 +147,9 @@ static bool tell(struct sim_consumer *self, struct consumer_event *event)
     self->awaiting = self->queued;
     self->queued = CONSUMER_NOTHING;
     event->kind = self->awaiting;
+    event->generation = self->generation;
+    event->member_id = self->member;
+    self->may_resume = self->resumed = false;
     event->partitions = self->partitions;
     event->partition_count = event->kind == CONSUMER_ASSIGNED ? self->partition_count : 0;
     sim_note(self->client.sim, "%s: event %s, %zu partitions", self->instance,
@@ -301,6 +304,7 @@ static enum status sim_unassign(struct consumer *consumer, struct error *error)
     struct sim_consumer *self = sim_consumer_of(consumer);
     sim_enter(self->client.cluster, "unassign");
     self->slot_count = 0;
+    self->may_resume = self->awaiting == CONSUMER_REVOKED && !self->lost;
     self->owned = false;
     self->lost = false;
     if (self->awaiting == CONSUMER_REVOKED || self->awaiting == CONSUMER_LOST) {
@@ -308,6 +312,13 @@ static enum status sim_unassign(struct consumer *consumer, struct error *error)
         sim_member_rejoin(self);
     }
     return STATUS_OK;
+}
+
+static bool sim_resume(struct consumer *consumer)
+{
+    struct sim_consumer *self = sim_consumer_of(consumer);
+    self->resumed = self->may_resume;
+    return self->resumed;
 }
 
 static enum status sim_pause_slot(struct consumer *consumer, uint32_t number, bool paused,
@@ -365,6 +376,12 @@ static enum status sim_committed(struct consumer *consumer, struct broker_offset
         offsets[i].offset = found->offset;
         memcpy(offsets[i].metadata, found->metadata, sizeof offsets[i].metadata);
         sim_trace(sim, (uint64_t)found->offset);
+    }
+    if (cluster->faults.torn_table > 0 && count > 0 &&
+        strcmp(offsets->topic, SIM_PLACEMENT_TOPIC) == 0 &&
+        sim_chance(sim, cluster->faults.torn_table)) {
+        offsets->offset = group->former_part.offset;
+        memcpy(offsets->metadata, group->former_part.metadata, sizeof offsets->metadata);
     }
     sim_wait_us(sim, sim_latency_us(cluster)); /* the answer is old when it is here */
     sim_point(sim);
@@ -453,13 +470,13 @@ static enum status sim_commit(struct consumer *consumer, const struct broker_off
 static bool sim_owns(struct consumer *consumer)
 {
     struct sim_consumer *self = sim_consumer_of(consumer);
-    return self->owned && !self->lost && !self->fenced;
+    return (self->owned || self->resumed) && !self->lost && !self->fenced;
 }
 
 bool sim_consumer_may_take_over(struct sim_client *client)
 {
     struct sim_consumer *self = sim_consumer_of_client(client);
-    return self->group[0] == '\0' || sim_owns(&self->consumer);
+    return self->group[0] == '\0' || (sim_owns(&self->consumer) && !self->resumed);
 }
 
 static void consumer_free(struct sim_consumer *self)
@@ -514,6 +531,7 @@ static const struct consumer_ops operations = {
     .owns = sim_owns,
     .close = sim_close,
     .leave = sim_leave,
+    .resume = sim_resume,
 };
 
 enum status sim_consumer_open(struct broker *broker, const struct consumer_options *options,
@@ -525,6 +543,7 @@ enum status sim_consumer_open(struct broker *broker, const struct consumer_optio
     struct sim_consumer *self = memory_allocate(sizeof *self);
     self->consumer.ops = &operations;
     self->uncommitted = options->uncommitted;
+    self->offers_roundrobin = options->offers_roundrobin;
     snprintf(self->group, sizeof self->group, "%s", options->group == NULL ? "" : options->group);
     snprintf(self->instance, sizeof self->instance, "%s",
              options->instance_id == NULL ? "" : options->instance_id);

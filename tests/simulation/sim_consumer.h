@@ -24,7 +24,8 @@ struct sim_slot {
 struct sim_consumer {
     struct consumer consumer;
     struct sim_client client;
-    bool uncommitted, fenced, owned, lost;
+    bool uncommitted, fenced, owned, lost, offers_roundrobin;
+    bool may_resume, resumed; /* See consumer_resume. */
     char group[SIM_NAME_SIZE], instance[SIM_NAME_SIZE], member[SIM_NAME_SIZE];
     char **topics;
     size_t topic_count;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The coordinator of groups: classic protocol, eager range assignment, static and dynamic members,
+ * The coordinator of groups: classic protocol, eager assignment by range or roundrobin, static and dynamic members,
  * committed and pending offsets. The generation moves only when every member that is known has
  * joined again or was given up.
  */
@@ -44,8 +44,17 @@ static void member_finish(struct sim_member *member)
     free(member->assigned);
 }
 
+static void free_former_members(struct sim_group *group)
+{
+    for (size_t i = 0; i < group->former_count; i++) {
+        free(group->former_members[i].assigned);
+    }
+    free(group->former_members);
+}
+
 void sim_group_free(struct sim_group *group)
 {
+    free_former_members(group);
     for (size_t i = 0; i < group->member_count; i++) {
         member_finish(&group->members[i]);
     }
@@ -79,11 +88,29 @@ static struct sim_member *find_instance(struct sim_group *group, const char *ins
     return NULL;
 }
 
+/* Keeps what DescribeGroups shows of a generation that is about to end. */
+static void keep_former_members(struct sim_group *group)
+{
+    free_former_members(group);
+    group->former_members = memory_allocate(group->member_count * sizeof *group->members);
+    group->former_count = group->member_count;
+    group->former_roundrobin = group->roundrobin;
+    for (size_t i = 0; i < group->member_count; i++) {
+        struct sim_member *former = &group->former_members[i];
+        *former = group->members[i];
+        former->assigned =
+            former->assigned_count == 0
+                ? NULL
+                : memory_copy(former->assigned, former->assigned_count * sizeof *former->assigned);
+    }
+}
+
 static void begin_round(struct sim_group *group)
 {
     if (group->preparing) {
         return;
     }
+    keep_former_members(group);
     group->preparing = true;
     group->round_us = sim_now_us(group->cluster->sim);
     group->cluster->statistics.rebalances++;
@@ -97,11 +124,11 @@ static void begin_round(struct sim_group *group)
 static void remove_member(struct sim_group *group, struct sim_member *member)
 {
     sim_note(group->cluster->sim, "broker: member %s of %s is gone", member->id, group->name);
+    begin_round(group);
     member_finish(member);
     size_t at = (size_t)(member - group->members);
     memmove(member, member + 1, (group->member_count - at - 1) * sizeof *member);
     group->member_count--;
-    begin_round(group);
 }
 
 static int by_name(const void *a, const void *b)
@@ -123,6 +150,15 @@ static bool subscribes(const struct sim_member *member, const char *topic)
     return false;
 }
 
+static void give(struct sim_member *member, const char *topic, int32_t partition)
+{
+    member->assigned =
+        memory_resize(member->assigned, (member->assigned_count + 1) * sizeof *member->assigned);
+    struct sim_place *given = &member->assigned[member->assigned_count++];
+    *given = (struct sim_place){.partition = partition};
+    (void)snprintf(given->topic, sizeof given->topic, "%s", topic);
+}
+
 /* Range: of each topic a contiguous part, the same order of members for every topic. */
 static void give_range(struct sim_group *group, size_t place, const char *topic)
 {
@@ -142,18 +178,47 @@ static void give_range(struct sim_group *group, size_t place, const char *topic)
     int64_t mine = share + (rank < extra ? 1 : 0);
     struct sim_member *member = &group->members[place];
     for (int64_t i = 0; i < mine; i++) {
-        member->assigned = memory_resize(member->assigned,
-                                         (member->assigned_count + 1) * sizeof *member->assigned);
-        struct sim_place *given = &member->assigned[member->assigned_count++];
-        *given = (struct sim_place){.partition = (int32_t)(first + i)};
-        (void)snprintf(given->topic, sizeof given->topic, "%s", topic);
+        give(member, topic, (int32_t)(first + i));
     }
+}
+
+/* Roundrobin: the partitions of all topics are dealt out in turn. */
+static void give_turns(struct sim_group *group, size_t place)
+{
+    size_t turn = group->rotation;
+    for (size_t t = 0; t < group->cluster->topic_count; t++) {
+        const char *topic = group->cluster->topics[t]->name;
+        for (int32_t p = 0; p < sim_partition_count(group->cluster, topic); p++) {
+            size_t at = 0;
+            bool found = false;
+            for (size_t left = group->member_count; left > 0 && !found; left--) {
+                at = turn++ % group->member_count;
+                found = subscribes(&group->members[at], topic);
+            }
+            if (found && at == place) {
+                give(&group->members[at], topic, p);
+            }
+        }
+    }
+}
+
+static bool votes_roundrobin(const struct sim_group *group)
+{
+    bool all = true;
+    for (size_t i = 0; i < group->member_count; i++) {
+        all = all && group->members[i].offers_roundrobin;
+    }
+    return all;
 }
 
 static void assign(struct sim_group *group, size_t place)
 {
     struct sim_member *member = &group->members[place];
     member->assigned_count = 0;
+    if (group->roundrobin) {
+        give_turns(group, place);
+        return;
+    }
     for (size_t i = 0; i < member->topic_count; i++) {
         if (sim_topic_find(group->cluster, member->topics[i]) != NULL) {
             give_range(group, place, member->topics[i]);
@@ -203,6 +268,8 @@ static void finish_round(struct sim_group *group)
 {
     group->preparing = false;
     group->generation++;
+    group->roundrobin = votes_roundrobin(group);
+    group->assigned_to = group->member_count;
     struct sim *sim = group->cluster->sim;
     qsort(group->members, group->member_count, sizeof *group->members, by_name);
     if (group->cluster->faults.shuffle && group->member_count > 0) {
@@ -233,12 +300,12 @@ static void set_topics(struct sim_member *member, const struct sim_consumer *con
 
 static struct sim_member *add_member(struct sim_group *group, const char *instance)
 {
+    begin_round(group);
     group->members =
         memory_resize(group->members, (group->member_count + 1) * sizeof *group->members);
     struct sim_member *member = &group->members[group->member_count++];
     memset(member, 0, sizeof *member);
     snprintf(member->instance, sizeof member->instance, "%s", instance);
-    begin_round(group);
     return member;
 }
 
@@ -267,7 +334,9 @@ enum answer sim_group_join(struct sim_group *group, struct sim_consumer *consume
     member->rebalance_us = client->handle->callback_us;
     set_topics(member, consumer);
     sim_note(client->sim, "broker: %s joins %s as %s", instance, group->name, member->id);
-    if (replaced && !group->preparing) {
+    member->offers_roundrobin = sim_consumer_offers_roundrobin(consumer);
+    bool keeps_vote = group->cluster->votes_late || votes_roundrobin(group) == group->roundrobin;
+    if (replaced && keeps_vote && !group->preparing) {
         /* It keeps its share and the generation, even with other topics (KAFKA-12759). */
         answer_join(group, (size_t)(member - group->members));
         return ANSWER_OK;
@@ -439,6 +508,15 @@ void sim_group_forget_topic(struct sim_group *group, const char *topic)
     }
 }
 
+void sim_group_recreate(struct sim_cluster *cluster, const char *name)
+{
+    struct sim_group *group = sim_group_get(cluster, name);
+    ensure(group->member_count == 0);
+    sim_group_forget_topic(group, SIM_PLACEMENT_TOPIC);
+    group->former_part = (struct broker_offset){.offset = BROKER_NO_OFFSET};
+    group->generation = 0;
+}
+
 void sim_group_mark(struct sim_group *group, struct sim_transaction *owner, bool commit)
 {
     for (size_t i = 0; i < group->offset_count; i++) {
@@ -449,6 +527,10 @@ void sim_group_mark(struct sim_group *group, struct sim_transaction *owner, bool
             if (pending->owner != owner) {
                 place->pending[kept++] = *pending;
             } else if (commit && !pending->overridden) {
+                if (place->partition == 0 && strcmp(place->topic, SIM_PLACEMENT_TOPIC) == 0) {
+                    group->former_part.offset = place->offset;
+                    memcpy(group->former_part.metadata, place->metadata, sizeof place->metadata);
+                }
                 place->offset = pending->offset;
                 memcpy(place->metadata, pending->metadata, sizeof place->metadata);
             }

@@ -31,6 +31,11 @@ const char *sim_consumer_instance(const struct sim_consumer *consumer)
     return consumer->instance;
 }
 
+bool sim_consumer_offers_roundrobin(const struct sim_consumer *consumer)
+{
+    return consumer->offers_roundrobin;
+}
+
 const char *sim_consumer_member(const struct sim_consumer *consumer)
 {
     return consumer->member;
@@ -51,7 +56,7 @@ bool sim_consumer_metadata(struct consumer *consumer, struct sim_metadata *metad
 {
     struct sim_consumer *self = sim_consumer_of(consumer);
     *metadata = self->taken;
-    return self->owned && !self->lost && !self->fenced;
+    return (self->owned || self->resumed) && !self->lost && !self->fenced;
 }
 
 /* ---- The group, in the background ---- */

@@ -35,6 +35,9 @@ static enum answer apply_offsets(const struct offset_commit *commit)
         return ANSWER_NOT_OWNER;
     }
     for (size_t i = 0; i < commit->count; i++) {
+        if (commit->cluster->check_offset != NULL) {
+            commit->cluster->check_offset(group, &commit->metadata, &commit->offsets[i]);
+        }
         sim_group_put_pending(group, transaction, &commit->offsets[i]);
     }
     return ANSWER_OK;
@@ -132,6 +135,10 @@ enum status sim_producer_send_offsets(struct producer *producer, struct consumer
                                    .count = count};
     if (!sim_consumer_metadata(consumer, &commit.metadata)) {
         return error_set(error, STATUS_ABORT, ERROR_NOT_OWNER, "the assignment was lost");
+    }
+    if (cluster->table_limit > 0 && strcmp(offsets->topic, SIM_PLACEMENT_TOPIC) == 0 &&
+        strlen(offsets->metadata) > cluster->table_limit) {
+        return error_set(error, STATUS_ABORT, ERROR_LIMIT, "the offset metadata are too large");
     }
     enum status status = add_group(self, commit.metadata.group, error);
     if (status != STATUS_OK) {

@@ -16,8 +16,10 @@
 #include "job.h"
 #include "live_export.h"
 #include "moved_job.h"
+#include "placed_job.h"
 #include "rollout.h"
 #include "scenario.h"
+#include "sim_placement.h"
 
 #include <errno.h>
 #include <ftw.h>
@@ -156,6 +158,9 @@ static void run_seed(uint64_t seed, const char *directory, enum scenario_store s
     }
     if (live_export_has_seed(seed) && history == NULL && verdict->failure[0] == '\0') {
         live_export_run(seed, directory, verbose, verdict);
+    }
+    if (placed_job_has_seed(seed) && history == NULL && verdict->failure[0] == '\0') {
+        placed_job_run(seed, directory, verbose, verdict);
     }
     if (drawn_job_has_seed(seed) && history == NULL && verdict->failure[0] == '\0') {
         drawn_job_run(seed, directory, verbose, verdict);
@@ -296,8 +301,8 @@ static void finish_child(struct run *run, struct child *child)
     }
     if (!answered || verdict.failure[0] != '\0') {
         static const char *const stores[] = {"", " --store memory", " --store lmdb"};
-        printf("  replay: %s --seed %" PRIu64 "%s --verbose\n", run->program, child->seed,
-               stores[run->store]);
+        printf("  replay: %s --seed %" PRIu64 "%s --assignment %s --verbose\n", run->program,
+               child->seed, stores[run->store], sim_placement_name(child->seed));
     }
     fflush(stdout);
 }
@@ -369,7 +374,9 @@ static _Noreturn void usage(void)
     fputs("usage: simulate --seed N [--verbose] [--history FILE]\n"
           "       simulate --seeds A..B [--parallel N] [--seconds S] [--all] [--first]\n"
           "       simulate --twice A..B\n"
-          "       with --store memory|lmdb: that one in every seed\n",
+          "       with --store memory|lmdb: that one in every seed\n"
+          "       with --assignment range|sticky|random: likewise; random is sticky with any "
+          "owners\n",
           stderr);
     exit(2);
 }
@@ -411,6 +418,10 @@ static void read_option(struct run *run, const char *name, const char *value)
         run->history = value;
     } else if (strcmp(name, "--store") == 0) {
         run->store = read_store(value);
+    } else if (strcmp(name, "--assignment") == 0) {
+        if (!sim_placement_force(value)) {
+            usage();
+        }
     } else if (strcmp(name, "--parallel") == 0) {
         run->parallel = read_number(value);
     } else if (strcmp(name, "--seconds") == 0) {

@@ -86,8 +86,8 @@ static enum status list_real_topics(const struct sample *sample, struct config *
 {
     struct config_source *source = &config->sources[index];
     AUTO(topic_names_finish) struct topic_names names = {0};
-    TRY(topic_names_await(sample->broker, settings_connect_timeout(sample->real, SETTINGS_READ),
-                          &names, error));
+    TRY(topic_names_await(sample->broker, sample->real,
+                          settings_connect_timeout(sample->real, SETTINGS_READ), &names, error));
     for (size_t i = 0; i < names.count; i++) {
         if (patterns_source_reads(config, source, names.items[i]) &&
             !is_taken(config, source, names.items[i])) {

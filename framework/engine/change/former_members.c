@@ -10,6 +10,7 @@
 #include "engine/change/former_members.h"
 
 #include "base/log.h"
+#include "engine/placement/topic.h"
 
 #include <stdlib.h>
 
@@ -50,6 +51,9 @@ void former_members_evict(struct broker *broker, struct clock *clock,
     for (size_t i = 0; i < count; i++) {
         struct error ignored;
         options.instance_id = members[i].instance;
+        if (members[i].protocol != BROKER_PROTOCOL_UNKNOWN) { /* A new vote would move tasks. */
+            options.offers_roundrobin = members[i].protocol == BROKER_PROTOCOL_ROUNDROBIN;
+        }
         done[i] = consumer_open(broker, &options, &consumers[i], &ignored) != STATUS_OK;
         consumers[i] = done[i] ? NULL : consumers[i];
     }
@@ -74,7 +78,10 @@ static void evict_own(const struct former_members *former, const struct graph_ou
     const struct graph *graph = former->graph;
     AUTO_FREE const char **names =
         (const char **)memory_allocate(graph->topic_count * sizeof *names);
-    struct consumer_options options = {.group = group_of(graph, sink), .topics = names};
+    struct consumer_options options = {.group = group_of(graph, sink),
+                                       .topics = names,
+                                       .offers_roundrobin =
+                                           sink == NULL && graph->config->broker.sticky};
     for (uint32_t t = 0; t < graph->topic_count; t++) {
         if (subscribes_to(graph, sink, t) && !former->topics->items[t].missing) {
             names[options.topic_count++] = graph->topics[t].name;
@@ -112,6 +119,15 @@ static bool holds_lost_partition(const struct broker_member *members, size_t cou
     return false;
 }
 
+/* Returns whether the generation has no writer (A1), or may have lost its table with the topic. */
+static bool lacks_table(const struct former_members *former, const struct broker_member *members,
+                        size_t count)
+{
+    AUTO_FREE char *topic = placement_topic_name(former->graph->config);
+    return (former->topics->created_placement && count > 0) ||
+           broker_members_lack(members, count, topic, 0);
+}
+
 /* Returns whether the assigned partitions differ from those that the topics have. A group in a
    rebalance shows no assignment, and will assign all partitions anyway. */
 static bool has_stale_assignment(const struct former_members *former,
@@ -128,7 +144,7 @@ static bool has_stale_assignment(const struct former_members *former,
             return true;
         }
     }
-    return false;
+    return sink == NULL && graph->config->broker.sticky && lacks_table(former, members, count);
 }
 
 /* Removes this instance's former members if the group's assignment is out of date. */

@@ -119,6 +119,10 @@ enum status fence_take_over(struct fence *fence, const struct assigned_task *ass
                             struct blockage *blockage, struct error *error)
 {
     struct environment *env = fence->env;
+    /* A resumed generation (A7) may be over already, and the blocker be the task's next owner. */
+    if (assignment_is_resumed(fence->assignment)) {
+        return STATUS_OK;
+    }
     if (!assignment_is_owned(fence->assignment)) {
         return STATUS_OK;
     }

@@ -162,3 +162,20 @@ enum status internal_topic_create(struct internal_topic *wanted, struct broker *
     }
     return status != STATUS_OK && error->code == ERROR_TOPIC_EXISTS ? STATUS_OK : status;
 }
+
+enum status internal_topic_create_empty(const struct config *config, struct broker *broker,
+                                        const char *name, int32_t partitions, struct error *error)
+{
+    const struct config_properties *own = &config->internal_topics.properties;
+    AUTO_FREE struct broker_property *properties = memory_allocate(own->count * sizeof *properties);
+    for (size_t i = 0; i < own->count; i++) {
+        properties[i] = (struct broker_property){own->items[i].name, own->items[i].value.text};
+    }
+    enum status status =
+        broker_topic_create(broker, name, partitions, config->internal_topics.replication_factor,
+                            properties, own->count, error);
+    if (status == STATUS_OK) {
+        log_info("topics", "created topic=%s partitions=%" PRId32, name, partitions);
+    }
+    return status != STATUS_OK && error->code == ERROR_TOPIC_EXISTS ? STATUS_OK : status;
+}

@@ -26,6 +26,9 @@ struct internal_topic {
 /** It is no error if the topic exists. */
 enum status internal_topic_create(struct internal_topic *wanted, struct broker *broker,
                                   struct error *error);
+/** The same for a topic that holds no records, and so gets only the settings of the file. */
+enum status internal_topic_create_empty(const struct config *config, struct broker *broker,
+                                        const char *name, int32_t partitions, struct error *error);
 /** Returns the value that `internal_topics.properties` gives a setting, or NULL. */
 const char *internal_topic_setting(const struct config *config, const char *name);
 /** Returns whether Leat chooses this value by itself. */

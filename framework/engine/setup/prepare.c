@@ -5,6 +5,7 @@
 #include "engine/change/groupings.h"
 #include "engine/change/growth.h"
 #include "engine/offset_metadata.h"
+#include "engine/placement/topic.h"
 #include "engine/recovery/lost_state.h"
 #include "engine/setup/partitioners.h"
 #include "engine/setup/retention.h"
@@ -772,6 +773,7 @@ static enum status check_all(const struct survey *survey, enum continue_from fro
 {
     enum status status = check_topics(survey, error);
     TRY(status == STATUS_FATAL ? blame_import(survey, error) : status);
+    TRY(placement_topic_check(survey->graph, survey->broker, error));
     TRY(read_group(survey, error));
     return from == CONTINUE_NOTHING ? check_resets(survey, error) : STATUS_OK;
 }
@@ -831,5 +833,5 @@ enum status prepare_create(const struct program *program, struct broker *broker,
             TRY(read_ends(&survey, t, error));
         }
     }
-    return STATUS_OK;
+    return placement_topic_create(survey.graph, broker, &topics->created_placement, error);
 }

@@ -15,6 +15,7 @@ struct prepared_topics {
     struct topic_facts *items; /* by index of graph->topics */
     size_t count;
     bool begun, offsets_lost; /* see worker_options */
+    bool created_placement;   /* prepare_create has found no placement topic. */
     struct compatibility compatibility;
 };
 

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/setup/stand_ins.h"
 
-#include "base/log.h"
 #include "broker/joined.h"
+#include "engine/setup/internal_topic.h"
 #include "record/topic_name.h"
-
-#include <inttypes.h>
 
 enum status remote_topic_missing(const struct config_remote_topic *topic, struct error *error)
 {
@@ -49,24 +47,6 @@ enum status stand_ins_check_offsets(const struct graph *graph, struct broker *br
     return STATUS_OK;
 }
 
-/* A stand-in holds no records, so it needs no settings but those that the cluster demands. */
-static enum status create(const struct config *config, struct broker *broker, const char *name,
-                          int32_t partitions, struct error *error)
-{
-    const struct config_properties *own = &config->internal_topics.properties;
-    AUTO_FREE struct broker_property *properties = memory_allocate(own->count * sizeof *properties);
-    for (size_t i = 0; i < own->count; i++) {
-        properties[i] = (struct broker_property){own->items[i].name, own->items[i].value.text};
-    }
-    enum status status =
-        broker_topic_create(broker, name, partitions, config->internal_topics.replication_factor,
-                            properties, own->count, error);
-    if (status == STATUS_OK) {
-        log_info("topics", "created topic=%s partitions=%" PRId32, name, partitions);
-    }
-    return status != STATUS_OK && error->code == ERROR_TOPIC_EXISTS ? STATUS_OK : status;
-}
-
 static enum status survey(const struct config *config, struct broker *broker, bool creates,
                           struct error *error)
 {
@@ -77,7 +57,8 @@ static enum status survey(const struct config *config, struct broker *broker, bo
         TRY(status == STATUS_NOT_FOUND ? remote_topic_missing(topic, error) : status);
         status = joined_check_count(broker, topic->name, found.partition_count, error);
         if (status == STATUS_NOT_FOUND) {
-            status = creates ? create(config, broker, topic->stand_in, found.partition_count, error)
+            status = creates ? internal_topic_create_empty(config, broker, topic->stand_in,
+                                                           found.partition_count, error)
                              : STATUS_OK;
         }
         TRY(status);

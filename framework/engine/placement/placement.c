@@ -1,0 +1,385 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/placement/placement.h"
+
+#include "base/log.h"
+#include "engine/placement/topic.h"
+#include "engine/placement/writer.h"
+
+#include <inttypes.h>
+
+enum {
+    FETCH_LEAST_MS = 100, /* The timeout of a fetch and the pause after it grow with the wait. */
+    FETCH_MOST_MS = 1000,
+    PAUSE_LEAST_US = 10000,
+    PAUSE_MOST_US = 200000,
+    WRITER_CHECK_US = 2000000,
+    ABSENCE_LEAST_MS = 500,
+    ABSENCE_MOST_MS = 16000
+};
+
+struct placement {
+    struct environment *env;
+    struct assignment *assignment;
+    char *topic;
+    char *static_name; /* It is NULL for a dynamic member. */
+    bool follows_tables, offers_roundrobin;
+    int64_t absence_ms; /* It doubles with each rejoin, until the worker runs again. */
+
+    /* The rest belongs to the present generation. */
+    struct arena arena;
+    struct group_share share;
+    struct table_writer *writer; /* It is NULL unless this worker has yet to write the table. */
+    bool pending, answered, checked_writer;
+    int64_t began_us, next_step_us;
+};
+
+struct placement *placement_create(struct environment *env, struct assignment *assignment)
+{
+    const struct config *config = env->config;
+    struct placement *placement = memory_allocate(sizeof *placement);
+    placement->env = env;
+    placement->assignment = assignment;
+    placement->topic = placement_topic_name(config);
+    placement->static_name =
+        config->broker.static_membership ? assignment_member_name(assignment) : NULL;
+    placement->follows_tables = placement->offers_roundrobin = config->broker.sticky;
+    return placement;
+}
+
+void placement_destroy(struct placement *placement)
+{
+    placement_cancel(placement);
+    arena_finish(&placement->arena);
+    free(placement->static_name);
+    free(placement->topic);
+    free(placement);
+}
+
+/* ---- Events ---- */
+
+enum status placement_join(struct placement *placement, struct error *error)
+{
+    const struct environment *env = placement->env;
+    placement_cancel(placement);
+    if (!placement->follows_tables) { /* After an error, the assignment asks again. */
+        placement->follows_tables =
+            placement_topic_find(env->config, env->broker, error) == PLACEMENT_TOPIC_PRESENT;
+    }
+    return assignment_join(placement->assignment,
+                           placement->follows_tables ? placement->topic : NULL,
+                           placement->offers_roundrobin, error);
+}
+
+bool placement_follows_tables(const struct placement *placement)
+{
+    return placement->follows_tables;
+}
+
+static const char *copy_text(struct placement *placement, const char *text)
+{
+    return arena_copy(&placement->arena, text, strlen(text) + 1);
+}
+
+void placement_begin(struct placement *placement, const struct consumer_event *event)
+{
+    ensure(!placement->pending);
+    arena_reset(&placement->arena);
+    struct broker_partition *partitions =
+        arena_take(&placement->arena, event->partition_count * sizeof *partitions);
+    bool writes = false;
+    for (size_t p = 0; p < event->partition_count; p++) {
+        partitions[p] = event->partitions[p];
+        partitions[p].topic = copy_text(placement, partitions[p].topic);
+        writes |= partitions[p].partition == 0 &&
+                  strcmp(partitions[p].topic, placement->topic) == 0; /* A1 */
+    }
+    placement->share = (struct group_share){event->generation, placement->static_name, partitions,
+                                            event->partition_count};
+    if (placement->static_name == NULL) {
+        placement->share.name = copy_text(placement, event->member_id);
+    }
+    if (placement->follows_tables && writes) {
+        placement->writer =
+            table_writer_create(placement->env, placement->assignment, &placement->share);
+    }
+    placement->pending = true;
+    placement->answered = placement->checked_writer = false;
+    placement->began_us = placement->next_step_us = placement->env->now_us;
+}
+
+bool placement_is_pending(const struct placement *placement)
+{
+    return placement->pending;
+}
+
+static void stop_writing(struct placement *placement)
+{
+    table_writer_destroy(placement->writer);
+    placement->writer = NULL;
+}
+
+void placement_cancel(struct placement *placement)
+{
+    stop_writing(placement);
+    placement->pending = false;
+}
+
+/* ---- Outcomes ---- */
+
+static struct placement_outcome run_share(const struct placement *placement)
+{
+    return (struct placement_outcome){PLACEMENT_RUN, placement->share.partitions,
+                                      placement->share.partition_count};
+}
+
+/* A5. The cause may last, as with two versions of a file. The others then work while this worker
+   stays away. */
+static struct placement_outcome rejoin(struct placement *placement, const char *reason)
+{
+    int64_t absence_ms = placement->absence_ms;
+    placement->absence_ms = smaller(larger(2 * absence_ms, ABSENCE_LEAST_MS), ABSENCE_MOST_MS);
+    log_warn("group", "leaving generation %" PRId32 " to join again: %s",
+             placement->share.generation, reason);
+    return (struct placement_outcome){PLACEMENT_REJOIN, .absence_ms = absence_ms};
+}
+
+/* Returns a topic on which the table and this worker disagree, or NULL. Each partition that the
+   group knows is in the share of some worker, so none is left out unnoticed. */
+static const char *find_other_input(const struct placement *placement,
+                                    const struct placement_table *table)
+{
+    const struct graph *graph = placement->env->graph;
+    for (size_t p = 0; p < placement->share.partition_count; p++) {
+        const struct broker_partition *held = &placement->share.partitions[p];
+        if (graph_find_input(graph, held->topic) != GRAPH_NONE &&
+            placement_table_task(table, held->topic, held->partition) == NULL) {
+            return held->topic;
+        }
+    }
+    for (uint32_t s = 0; s < graph->sub_topology_count; s++) {
+        const struct graph_sub_topology *sub = &graph->sub_topologies[s];
+        const struct placement_sub_topology *listed =
+            placement_table_sub_topology(table, sub->name);
+        for (uint32_t i = 0; i < sub->input_count; i++) {
+            const char *topic = graph->topics[sub->inputs[i]].name;
+            if (listed == NULL || listed->task_count == 0 ||
+                placement_table_task(table, topic, 0) != listed->tasks) {
+                return topic;
+            }
+        }
+    }
+    return NULL;
+}
+
+static struct placement_outcome run_owned(struct placement *placement,
+                                          const struct placement_table *table, int32_t self)
+{
+    const struct graph *graph = placement->env->graph;
+    const char *other = find_other_input(placement, table);
+    AUTO(buffer_finish) struct buffer list = {0};
+    for (int32_t s = 0; s < table->sub_topology_count; s++) {
+        const struct placement_sub_topology *sub = &table->sub_topologies[s];
+        for (int32_t t = 0; t < sub->topic_count && other == NULL; t++) {
+            uint32_t input = graph_find_input(graph, sub->topics[t].name);
+            other = input == GRAPH_NONE ? sub->topics[t].name : NULL;
+            for (int32_t p = 0; p < sub->topics[t].partition_count && other == NULL; p++) {
+                const struct broker_partition owned = {graph->topics[input].name, p};
+                if (sub->tasks[p].owner == self) {
+                    buffer_append(&list, &owned, sizeof owned);
+                }
+            }
+        }
+    }
+    if (other != NULL) {
+        AUTO_FREE char *reason =
+            memory_format("the placement table and this file differ in topic %s. If that repeats, "
+                          "give all instances the same file",
+                          other);
+        return rejoin(placement, reason);
+    }
+    return (struct placement_outcome){
+        PLACEMENT_RUN, list.size == 0 ? NULL : arena_copy(&placement->arena, list.data, list.size),
+        list.size / sizeof(struct broker_partition)};
+}
+
+/* A3, for the committed table of this worker's generation. */
+static struct placement_outcome adopt_table(struct placement *placement,
+                                            const struct placement_table *table)
+{
+    if (table->kind == PLACEMENT_NOTHING) {
+        placement->offers_roundrobin = false;
+        return rejoin(
+            placement,
+            "the placement table is too large, so broker.assignment is \"range\" until all "
+            "instances are restarted. Use fewer partitions or workers, or shorter names");
+    }
+    int32_t self = placement_table_member(table, placement->share.name);
+    bool is_listed = self != PLACEMENT_NOBODY && table->members[self].present;
+    if (!is_listed && table->member_count > 0) { /* Ranges that did not fit list no members. */
+        return rejoin(placement, "the placement table lacks this worker");
+    }
+    return table->kind == PLACEMENT_RANGES ? run_share(placement)
+                                           : run_owned(placement, table, self);
+}
+
+/* ---- A step ---- */
+
+/* The consumer takes the generation with its first answer, and may report no revocation before. */
+static enum status answer_group(struct placement *placement, struct error *error)
+{
+    if (!placement->answered) {
+        TRY(consumer_assign(assignment_consumer(placement->assignment), NULL, 0, error));
+        placement->answered = true;
+    }
+    return STATUS_OK;
+}
+
+/* A static member may inherit its share from one that offered `roundrobin`, and nobody may run such
+   a share. Only the absence of the topic or the vote itself rules that out. A job that may not see
+   the topic may still describe its group, so it needs no further right. */
+static enum status step_without_table(struct placement *placement,
+                                      struct placement_outcome *outcome, struct error *error)
+{
+    const struct environment *env = placement->env;
+    enum placement_topic_state state = placement_topic_find(env->config, env->broker, error);
+    if (state == PLACEMENT_TOPIC_ABSENT) {
+        *outcome = run_share(placement);
+        return STATUS_OK;
+    }
+    if (state == PLACEMENT_TOPIC_PRESENT) {
+        log_info("group", "subscribing to the placement topic=%s", placement->topic);
+        placement->follows_tables = true;
+        outcome->action = PLACEMENT_SUBSCRIBE;
+        return STATUS_OK;
+    }
+    AUTO(arena_finish) struct arena arena = {0};
+    const struct broker_member *members = NULL;
+    size_t count = 0;
+    TRY(answer_group(placement, error));
+    TRY(broker_group(env->broker, env->config->application, &arena, &members, &count, error));
+    enum broker_protocol vote = group_share_vote(&placement->share, members, count);
+    if (vote == BROKER_PROTOCOL_RANGE) {
+        *outcome = run_share(placement);
+    } else if (vote == BROKER_PROTOCOL_ROUNDROBIN) {
+        *outcome =
+            rejoin(placement, "the group has not noticed that broker.assignment is \"range\"");
+    }
+    return STATUS_OK;
+}
+
+/* A generation that began before anybody had subscribed to the topic has no writer. */
+static enum status check_writer(struct placement *placement, struct placement_outcome *outcome,
+                                struct error *error)
+{
+    const struct environment *env = placement->env;
+    if (placement->checked_writer || env->now_us - placement->began_us < WRITER_CHECK_US) {
+        return STATUS_OK;
+    }
+    AUTO(arena_finish) struct arena arena = {0};
+    const struct broker_member *members = NULL;
+    size_t count = 0;
+    TRY(broker_group(env->broker, env->config->application, &arena, &members, &count, error));
+    placement->checked_writer = true;
+    if (broker_members_lack(members, count, placement->topic, 0)) {
+        *outcome = rejoin(placement, "no member was chosen to write the placement table");
+    }
+    return STATUS_OK;
+}
+
+/* One part shows that a generation has its table, even if the other parts were fetched too early. */
+static bool names_generation(const struct broker_offset *parts, int32_t generation)
+{
+    bool named = false;
+    for (int32_t p = 0; p < PLACEMENT_PARTITIONS; p++) {
+        named |= parts[p].offset == generation;
+    }
+    return named;
+}
+
+/* A2 and A3. The fetch is stable, so no earlier writer can still commit a table (I4). The writer too
+   runs only what it has read back. */
+static enum status step_with_table(struct placement *placement, struct placement_outcome *outcome,
+                                   struct error *error)
+{
+    const struct environment *env = placement->env;
+    TRY(answer_group(placement, error));
+    if (placement->share.generation < 0) {
+        return error_set(error, STATUS_RETRY, ERROR_OTHER, "the consumer tells no generation");
+    }
+    AUTO_FREE struct broker_offset *parts = placement_offsets_create(placement->topic);
+    int64_t timeout_ms =
+        smaller(FETCH_LEAST_MS + (env->now_us - placement->began_us) / 2000, FETCH_MOST_MS);
+    enum status status = consumer_committed(assignment_consumer(placement->assignment), parts,
+                                            PLACEMENT_PARTITIONS, timeout_ms, error);
+    if (status == STATUS_RETRY && placement->writer != NULL) {
+        const struct error blocked = *error;
+        TRY(table_writer_fence(placement->writer, error));
+        *error = blocked;
+    }
+    TRY(status);
+    AUTO(placement_table_finish) struct placement_table table = {0};
+    enum placement_decoded decoded = placement_table_decode(&table, parts);
+    if (table.generation != placement->share.generation) {
+        bool writes =
+            placement->writer != NULL && !names_generation(parts, placement->share.generation);
+        return writes ? table_writer_commit(placement->writer, &table, error)
+                      : check_writer(placement, outcome, error);
+    }
+    if (decoded == PLACEMENT_UNKNOWN_FORMAT) {
+        return error_set(error, STATUS_FATAL, ERROR_CONFIG,
+                         "a later release has written the placement table in the offsets of topic "
+                         "%s, in a format that this one cannot read: upgrade this instance",
+                         placement->topic);
+    }
+    *outcome = decoded == PLACEMENT_DECODED ? adopt_table(placement, &table)
+                                            : rejoin(placement, "the placement table is damaged");
+    return STATUS_OK;
+}
+
+/* `trouble` is the error of the last step, or NULL. */
+static struct placement_outcome wait_or_rejoin(struct placement *placement, const char *trouble)
+{
+    struct environment *env = placement->env;
+    env_tick(env);
+    int64_t waited_us = env->now_us - placement->began_us;
+    placement->next_step_us = env->now_us + smaller(PAUSE_LEAST_US + waited_us / 8, PAUSE_MOST_US);
+    if (!placement->follows_tables ||
+        waited_us < 2 * env->config->broker.session_timeout_ms * 1000) {
+        return (struct placement_outcome){PLACEMENT_WAIT};
+    }
+    AUTO_FREE char *reason =
+        memory_format("no placement table has come within two session timeouts%s%s",
+                      trouble == NULL ? "" : ": ", trouble == NULL ? "" : trouble);
+    return rejoin(placement, reason);
+}
+
+enum status placement_step(struct placement *placement, struct placement_outcome *outcome,
+                           struct error *error)
+{
+    ensure(placement->pending);
+    *outcome = (struct placement_outcome){PLACEMENT_WAIT};
+    if (placement->env->now_us < placement->next_step_us) {
+        return STATUS_OK;
+    }
+    enum status status = placement->follows_tables ? step_with_table(placement, outcome, error)
+                                                   : step_without_table(placement, outcome, error);
+    if (status != STATUS_OK) {
+        if (status == STATUS_FATAL || status == STATUS_BAD_CONFIG || error->code == ERROR_DENIED) {
+            return status;
+        }
+        log_debug("group", "waiting for the placement: %s", error->text);
+        if (error->code == ERROR_NOT_OWNER) {
+            stop_writing(placement);
+        }
+    }
+    if (outcome->action == PLACEMENT_WAIT) {
+        *outcome = wait_or_rejoin(placement, status == STATUS_OK ? NULL : error->text);
+    }
+    if (outcome->action == PLACEMENT_RUN) {
+        placement->absence_ms = 0;
+    }
+    if (outcome->action != PLACEMENT_WAIT) {
+        placement_cancel(placement);
+    }
+    return STATUS_OK;
+}

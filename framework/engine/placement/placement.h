@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Placement: which partitions a worker may run in a generation of its group (A1 to A5 of
+ * docs/internals/protocol.md).
+ *
+ * In a job without a placement topic (topic.h), they are those that the group has assigned. With
+ * that topic, the worker *follows tables*: it runs only what the committed table of its own
+ * generation gives it (table.h), and waits until one worker has written that table (writer.h).
+ */
+#ifndef LEAT_ENGINE_PLACEMENT_PLACEMENT_H
+#define LEAT_ENGINE_PLACEMENT_PLACEMENT_H
+
+#include "engine/assignment.h"
+
+enum placement_action {
+    PLACEMENT_WAIT,
+    PLACEMENT_RUN,
+    PLACEMENT_SUBSCRIBE, /* The worker joins again without leaving, since the topic has appeared. */
+    PLACEMENT_REJOIN     /* It leaves first, which forces a new generation. */
+};
+
+struct placement_outcome {
+    enum placement_action action;
+    /* PLACEMENT_RUN: these are valid until the next placement_begin. */
+    const struct broker_partition *partitions;
+    size_t partition_count;
+    int64_t absence_ms; /* PLACEMENT_REJOIN: the worker stays out of the group for so long. */
+};
+
+struct placement;
+
+struct placement *placement_create(struct environment *env, struct assignment *assignment);
+void placement_destroy(struct placement *placement);
+
+/** Calls assignment_join with the subscription and the protocols that the worker needs. */
+enum status placement_join(struct placement *placement, struct error *error);
+bool placement_follows_tables(const struct placement *placement);
+
+/** Takes CONSUMER_ASSIGNED. The placement is then *pending* until it has an outcome. */
+void placement_begin(struct placement *placement, const struct consumer_event *event);
+bool placement_is_pending(const struct placement *placement);
+/** Looks for the outcome of a pending placement. It fails only with errors that end the run. */
+enum status placement_step(struct placement *placement, struct placement_outcome *outcome,
+                           struct error *error);
+/** Ends a pending placement, after a revocation or a loss. */
+void placement_cancel(struct placement *placement);
+
+#endif

@@ -1,0 +1,204 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/placement/writer.h"
+
+#include "base/log.h"
+#include "engine/placement/policy.h"
+#include "engine/placement/topic.h"
+
+#include <inttypes.h>
+
+enum { FENCE_MS = 100, END_MS = 3000 };
+
+struct table_writer {
+    struct environment *env;
+    struct assignment *assignment;
+    const struct group_share *share;
+    struct producer *producer; /* It is NULL between two attempts. */
+    bool refused_size;         /* The broker takes less metadata than the table has. */
+};
+
+struct description {
+    const struct broker_member *members;
+    size_t count;
+};
+
+struct table_writer *table_writer_create(struct environment *env, struct assignment *assignment,
+                                         const struct group_share *share)
+{
+    struct table_writer *writer = memory_allocate(sizeof *writer);
+    *writer = (struct table_writer){.env = env, .assignment = assignment, .share = share};
+    return writer;
+}
+
+static void close_producer(struct table_writer *writer)
+{
+    producer_close(writer->producer);
+    writer->producer = NULL;
+}
+
+void table_writer_destroy(struct table_writer *writer)
+{
+    if (writer != NULL) {
+        close_producer(writer);
+        free(writer);
+    }
+}
+
+/* ---- The next table ---- */
+
+static const char *name_of(const struct broker_member *member)
+{
+    return member->instance[0] != '\0' ? member->instance : member->id;
+}
+
+/* A4. A description names no generation. One of a later generation does no harm, since the commit
+   then fails. But a deposed coordinator may describe an earlier one, with another vote. */
+enum broker_protocol group_share_vote(const struct group_share *share,
+                                      const struct broker_member *members, size_t count)
+{
+    for (size_t m = 0; m < count; m++) {
+        const struct broker_member *member = &members[m];
+        bool same = strcmp(name_of(member), share->name) == 0 &&
+                    member->partition_count == share->partition_count;
+        for (size_t p = 0; same && p < share->partition_count; p++) {
+            same = !broker_members_lack(member, 1, share->partitions[p].topic,
+                                        share->partitions[p].partition);
+        }
+        if (same) {
+            return member->protocol;
+        }
+    }
+    return BROKER_PROTOCOL_UNKNOWN;
+}
+
+void placement_add_tasks(struct placement_table *table, const struct graph *graph,
+                         const int32_t *counts)
+{
+    AUTO_FREE struct placement_topic *topics = memory_allocate(graph->topic_count * sizeof *topics);
+    for (uint32_t s = 0; s < graph->sub_topology_count; s++) {
+        const struct graph_sub_topology *sub = &graph->sub_topologies[s];
+        for (uint32_t i = 0; i < sub->input_count; i++) {
+            topics[i] = (struct placement_topic){graph->topics[sub->inputs[i]].name,
+                                                 counts[sub->inputs[i]]};
+        }
+        placement_table_add_sub_topology(table, sub->name, sub->stateful, topics,
+                                         (int32_t)sub->input_count);
+    }
+}
+
+/* The partitions are those that the group has assigned, since a topic may have grown in this run. */
+static void add_members_and_tasks(struct placement_table *table, const struct graph *graph,
+                                  struct description group)
+{
+    AUTO_FREE const char **names = (const char **)memory_allocate(group.count * sizeof *names);
+    AUTO_FREE int32_t *counts = memory_allocate(graph->topic_count * sizeof *counts);
+    for (size_t m = 0; m < group.count; m++) {
+        names[m] = name_of(&group.members[m]);
+        for (size_t p = 0; p < group.members[m].partition_count; p++) {
+            const struct broker_partition *held = &group.members[m].partitions[p];
+            uint32_t topic = graph_find_input(graph, held->topic);
+            if (topic != GRAPH_NONE) {
+                counts[topic] = (int32_t)larger(counts[topic], held->partition + 1);
+            }
+        }
+    }
+    placement_table_set_members(table, names, group.count);
+    placement_add_tasks(table, graph, counts);
+}
+
+/* The ranges become the homes, so a balanced job moves nothing when the vote changes. */
+static void record_ranges(struct placement_table *table, struct description group)
+{
+    table->kind = PLACEMENT_RANGES;
+    for (size_t m = 0; m < group.count; m++) {
+        int32_t member = placement_table_member(table, name_of(&group.members[m]));
+        for (size_t p = 0; p < group.members[m].partition_count; p++) {
+            const struct broker_partition *held = &group.members[m].partitions[p];
+            struct placement_task *task = placement_table_task(table, held->topic, held->partition);
+            if (task != NULL) {
+                task->owner = task->home = member;
+            }
+        }
+    }
+}
+
+static void propose(const struct table_writer *writer, const struct placement_table *previous,
+                    struct description group, struct broker_offset *offsets)
+{
+    struct environment *env = writer->env;
+    AUTO(placement_table_finish)
+    struct placement_table table = {.generation = writer->share->generation};
+    add_members_and_tasks(&table, env->graph, group);
+    bool places = group.members[0].protocol == BROKER_PROTOCOL_ROUNDROBIN;
+    if (places) {
+        placement_decide(&table, previous, env->config->state.standby ? INT32_MAX : 0);
+    } else {
+        record_ranges(&table, group);
+    }
+    if (places && env->options.revise_table != NULL) {
+        env->options.revise_table(&table, &env->random);
+    }
+    if (writer->refused_size || !placement_table_encode(&table, offsets)) {
+        const struct placement_table empty = {
+            .generation = table.generation, .kind = places ? PLACEMENT_NOTHING : PLACEMENT_RANGES};
+        ensure(placement_table_encode(&empty, offsets));
+    }
+}
+
+/* ---- The commit ---- */
+
+enum status table_writer_fence(struct table_writer *writer, struct error *error)
+{
+    if (!assignment_is_owned(writer->assignment)) { /* It would fence its successor (rule 13). */
+        return error_set(error, STATUS_ABORT, ERROR_NOT_OWNER, "the assignment was lost");
+    }
+    if (writer->producer == NULL) {
+        AUTO_FREE char *id = memory_format("%s/placement", writer->env->config->application);
+        TRY(producer_open(writer->env->broker, id, &writer->producer, error));
+    }
+    enum status status = producer_ready(writer->producer, FENCE_MS, error);
+    if (status != STATUS_OK && status != STATUS_RETRY) {
+        close_producer(writer);
+    }
+    return status;
+}
+
+/* The coordinator refuses the offsets unless the share's generation is the present one (step 4).
+   The next producer ends the transaction of a failed attempt. */
+static enum status commit_offsets(const struct table_writer *writer,
+                                  const struct broker_offset *offsets, struct error *error)
+{
+    TRY(producer_begin(writer->producer, error));
+    TRY(producer_send_offsets(writer->producer, assignment_consumer(writer->assignment), offsets,
+                              PLACEMENT_PARTITIONS, error));
+    return producer_commit(writer->producer, END_MS, error);
+}
+
+enum status table_writer_commit(struct table_writer *writer, const struct placement_table *previous,
+                                struct error *error)
+{
+    const struct environment *env = writer->env;
+    AUTO(arena_finish) struct arena arena = {0};
+    struct description group = {0};
+    TRY(table_writer_fence(writer, error));
+    TRY(broker_group(env->broker, env->config->application, &arena, &group.members, &group.count,
+                     error));
+    if (group_share_vote(writer->share, group.members, group.count) == BROKER_PROTOCOL_UNKNOWN) {
+        return error_set(error, STATUS_RETRY, ERROR_OTHER,
+                         "the description of the group does not show this generation");
+    }
+    AUTO_FREE char *topic = placement_topic_name(env->config);
+    AUTO_FREE struct broker_offset *offsets = placement_offsets_create(topic);
+    propose(writer, previous, group, offsets);
+    enum status status = commit_offsets(writer, offsets, error);
+    close_producer(writer);
+    if (status == STATUS_OK) {
+        log_info("group", "wrote the placement table generation=%" PRId32 " members=%zu",
+                 writer->share->generation, group.count);
+    } else if (error->code == ERROR_LIMIT && !writer->refused_size) {
+        writer->refused_size = true;
+        log_warn("group", "the broker refuses the placement table: %s", error->text);
+        return error_set(error, STATUS_RETRY, ERROR_OTHER, "the table was too large");
+    }
+    return status;
+}

@@ -1,0 +1,268 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "placed_job.h"
+
+#include "job_world.h"
+#include "sim_cluster.h"
+#include "sim_placement.h"
+
+enum { KEY_COUNT = 12, DEPLOYMENTS = 14, FEED_US = 300000, SMALL_TABLE_SIZE = 40 };
+
+/* The pattern matches the last one only after it has been created. */
+static const char *const topics[] = {"in", "in2", "in3"};
+
+struct placed_job {
+    struct job_world base;
+    struct job_world_options options;
+    struct random random;
+    bool feeds;
+    int64_t fed[KEY_COUNT], counted[KEY_COUNT];
+};
+
+static struct placed_job *job_of(const struct world *world)
+{
+    return ((struct job_world *)world->options.context)->owner;
+}
+
+static int32_t draw(struct placed_job *job, int64_t bound)
+{
+    return (int32_t)random_below(&job->random, (uint64_t)bound);
+}
+
+static json_t *make_topology(int partitions)
+{
+    return json_pack("{s:{s:{s:s}}, s:{s:{s:s, s:s, s:s, s:i, s:{s:[s]}}}, s:{s:{s:s, s:s}}}",
+                     "sources", "in", "pattern", "in.*", "operators", "totals", "use", "aggregate",
+                     "from", "in", "by", "shop", "partitions", partitions, "params", "columns",
+                     "count(*) AS n", "sinks", "out", "topic", "out", "from", "totals");
+}
+
+/* ---- Input and results ---- */
+
+/* Each partition gets a record, so the counts are complete only if every task runs. */
+static void feed(struct placed_job *job)
+{
+    struct world *world = job->base.world;
+    for (size_t t = 0; t < job->options.topic_count; t++) {
+        for (int32_t p = 0; p < sim_partition_count(world->cluster, topics[t]); p++) {
+            int key = draw(job, KEY_COUNT);
+            AUTO_FREE char *value = memory_format("{\"shop\": \"%c\"}", 'a' + key);
+            (void)sim_append(world->cluster, topics[t], p, (struct bytes){0}, bytes_of(value),
+                             sim_wall_ms(world->sim));
+            job->fed[key] += 1;
+        }
+    }
+}
+
+static void keep_feeding(void *self, uint64_t number)
+{
+    struct placed_job *job = self;
+    struct sim *sim = job->base.world->sim;
+    if (job->feeds) {
+        feed(job);
+        sim_at(sim, sim_now_us(sim) + 1 + draw(job, FEED_US), keep_feeding, job, number);
+    }
+}
+
+static bool judge_result(void *self, const struct broker_record *record)
+{
+    struct placed_job *job = self;
+    int key = *(const char *)record->key.data - 'a';
+    ensure(key >= 0 && key < KEY_COUNT);
+    json_auto_t *value = json_loadb(record->value.data, record->value.size, 0, NULL);
+    if (json_integer_value(json_object_get(value, "n")) != ++job->counted[key] ||
+        job->counted[key] > job->fed[key]) {
+        job_world_fail(&job->base, "a count has a gap or a repeat");
+    }
+    return true;
+}
+
+static bool count_result(void *count, const struct broker_record *record)
+{
+    (void)record;
+    *(int64_t *)count += 1;
+    return true;
+}
+
+static bool has_failed(struct world *world)
+{
+    return job_world_has_failed(world->options.context);
+}
+
+static bool has_all_results(struct world *world)
+{
+    int64_t surplus = 0;
+    sim_read_committed(world->cluster, "out", 0, count_result, &surplus);
+    for (int key = 0; key < KEY_COUNT; key++) {
+        surplus -= job_of(world)->fed[key];
+    }
+    return surplus >= 0 || has_failed(world);
+}
+
+static void expect_results(struct placed_job *job, const char *failure)
+{
+    feed(job);
+    if (!job_world_wait(&job->base, has_all_results)) {
+        job_world_fail(&job->base, failure);
+    }
+    memset(job->counted, 0, sizeof job->counted);
+    sim_read_committed(job->base.world->cluster, "out", 0, judge_result, job);
+}
+
+/* ---- The phases ---- */
+
+static void deploy(struct placed_job *job, uint32_t index, bool sticky)
+{
+    struct world *world = job->base.world;
+    /* A release without placement is safe only if the coordinator votes again at its return. */
+    int32_t views = world->cluster->votes_late ? VIEW_DENIED + 1 : VIEW_ABSENT + 1;
+    enum sim_topic_view view = sticky ? VIEW_TRUE : (enum sim_topic_view)draw(job, views);
+    world_retire(&world->instances[index]);
+    job->options.assignment = sticky ? "sticky" : "range";
+    job->base.processes[index].view = view;
+    job_world_reload(&job->base, index, &job->options);
+    sim_note(world->sim, "---- %s gets %s with view %d", world->instances[index].name,
+             job->options.assignment, (int)view);
+    world_revive(&world->instances[index]);
+}
+
+static void deploy_in_turns(struct placed_job *job, bool sticky)
+{
+    for (uint32_t i = 0; i < job->options.instance_count; i++) {
+        deploy(job, i, sticky);
+        (void)world_run(job->base.world, 1 + draw(job, 2000), has_failed);
+    }
+}
+
+static void deploy_at_random(struct placed_job *job)
+{
+    struct world *world = job->base.world;
+    for (int left = DEPLOYMENTS; left > 0 && !has_failed(world); left--) {
+        (void)world_run(world, 1 + draw(job, 5000), has_failed);
+        if (draw(job, DEPLOYMENTS) == 0) {
+            sim_topic_grow(world->cluster, "in", sim_partition_count(world->cluster, "in") + 1);
+            sim_group_rebalance(world->cluster, "app");
+        }
+        deploy(job, (uint32_t)draw(job, job->options.instance_count), draw(job, 6) > 0);
+    }
+}
+
+static bool is_group_empty(struct world *world)
+{
+    return sim_group_get(world->cluster, "app")->member_count == 0 &&
+           sim_cluster_settled(world->cluster);
+}
+
+static void delete_group(struct placed_job *job)
+{
+    struct world *world = job->base.world;
+    for (uint32_t i = 0; i < job->options.instance_count; i++) {
+        world_retire(&world->instances[i]);
+    }
+    ensure(job_world_wait(&job->base, is_group_empty));
+    sim_group_recreate(world->cluster, "app");
+}
+
+/* A later release writes the table of the next generation. Returns whether an instance stops. */
+static bool has_met_later_format(struct world *world)
+{
+    int64_t next = sim_group_get(world->cluster, "app")->generation + 1;
+    for (int32_t p = 0; p < PLACEMENT_PARTITIONS; p++) {
+        sim_group_set_offset(world->cluster, "app", SIM_PLACEMENT_TOPIC, p, next, "placement 99 ");
+    }
+    sim_group_rebalance(world->cluster, "app");
+    return world_run(world, INT64_C(4) * SCENARIO_SESSION_MS, has_failed);
+}
+
+static void expect_stop_at_later_format(struct placed_job *job)
+{
+    char *failure = job->base.verdict.failure;
+    struct world *world = job->base.world;
+    if (world_run(world, INT64_C(3) * SCENARIO_SESSION_MS, has_failed)) {
+        return;
+    }
+    if (has_met_later_format(world) && strstr(failure, "a later release has written") != NULL) {
+        failure[0] = '\0';
+    } else {
+        job_world_fail(&job->base, "a table of an unknown format stops nobody");
+    }
+}
+
+static void run_phases(struct placed_job *job)
+{
+    struct world *world = job->base.world;
+    world_start(world);
+    job->feeds = true;
+    keep_feeding(job, 0);
+    deploy_at_random(job);
+    world_heal(world);
+    job->feeds = false;
+    expect_results(job, "no progress in a calm group");
+    int32_t change = draw(job, 5);
+    if (change == 0) {
+        sim_topic_make(world->cluster, topics[job->options.topic_count++], 1 + draw(job, 4), false);
+    } else if (change == 1) {
+        delete_group(job);
+    } else if (change == 2) {
+        world->cluster->table_limit = SMALL_TABLE_SIZE;
+        sim_group_rebalance(world->cluster, "app");
+    }
+    deploy_in_turns(job, true);
+    expect_results(job, "no progress after the change to sticky");
+    if (change == 3) {
+        expect_stop_at_later_format(job);
+        return;
+    }
+    deploy_in_turns(job, false);
+    expect_results(job, "no progress after the change to range");
+    job_world_stop(&job->base);
+    job_world_await_end(&job->base);
+}
+
+static void set_up_cluster(struct placed_job *job)
+{
+    struct sim_cluster *cluster = job->base.world->cluster;
+    cluster->votes_late = draw(job, 3) == 0;
+    cluster->faults.shuffle = draw(job, 2) == 0;
+    cluster->faults.marker_ms = draw(job, 2) == 0 ? 2000 : 100;
+    cluster->faults.rebalance_ms = draw(job, 2) == 0 ? 4000 : 0;
+    cluster->faults.stale_group = draw(job, 2) == 0 ? 3000 : 0;
+    cluster->faults.torn_table = draw(job, 2) == 0 ? 3000 : 0;
+    cluster->faults.late_init = draw(job, 4) == 0 ? 500 : 0;
+    sim_topic_make(cluster, topics[0], 1 + draw(job, 4), false);
+    sim_topic_make(cluster, topics[1], 1 + draw(job, 4), false);
+    sim_topic_make(cluster, "out", 1, false);
+}
+
+void placed_job_run(uint64_t seed, const char *directory, bool verbose, struct verdict *verdict)
+{
+    static const char *const aims[] = {"group", "committed", "send_offsets", "commit"};
+    struct placed_job job = {0};
+    random_init(&job.random, seed);
+    AUTO_FREE char *own_directory = memory_format("%s/placed", directory);
+    json_auto_t *topology = make_topology(1 + draw(&job, 5));
+    job.options = (struct job_world_options){.seed = seed,
+                                             .name = "placed",
+                                             .topology = topology,
+                                             .directory = own_directory,
+                                             .topics = topics,
+                                             .topic_count = 2,
+                                             .faults = {.points = 20000,
+                                                        .crash = 2,
+                                                        .pause = 3,
+                                                        .stop = 1,
+                                                        .pause_ms = 9000,
+                                                        .restart_ms = 4000,
+                                                        .aim_chance = 100},
+                                             .verbose = verbose};
+    job.options.instance_count = 2 + (uint32_t)draw(&job, 3);
+    job.options.workers = 1 + draw(&job, 2);
+    job.options.dynamic = draw(&job, 4) == 0;
+    job.options.assignment = draw(&job, 2) == 0 ? "range" : "sticky";
+    job.options.faults.aim = aims[draw(&job, sizeof aims / sizeof *aims)];
+    job_world_init(&job.base, &job.options);
+    job.base.owner = &job;
+    job.base.places_at_random = draw(&job, 2) == 0;
+    set_up_cluster(&job);
+    run_phases(&job);
+    job_world_finish(&job.base, verdict);
+}
