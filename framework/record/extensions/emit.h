@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The calls for "emit": "commit" (docs/internals/partials.md). They are extensions, and no part of
+ * The calls for "emit": "commit" (docs/internals/protocol.md). They are extensions, and no part of
  * the ABI. leat_extension returns each only to the nodes for which the plan has chosen it.
  */
 #ifndef LEAT_RECORD_EMIT_H
