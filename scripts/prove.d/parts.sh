@@ -99,7 +99,7 @@ each_test kafka 'on a real Kafka' '_(random_jobs|rollout_more|queries|operations
 libraries() {
     local with=(scripts/prove.d/with-libraries "$1" "$2") name=librdkafka-$1 what="librdkafka $1 and LMDB $2" test
     local run=("${with[@]}" "${ctest[@]}" --test-dir build/dev)
-    local core='^(kafka_(shortcuts|restarts|recreated|replaced|contract|quiet|refused_settings)|kills_kafka|shortcuts)$'
+    local core='^(kafka_(shortcuts|assignment|restarts|recreated|replaced|contract|quiet|refused_settings)|kills_kafka|shortcuts)$'
     local left_out='_(upgrade.*|packs|newer_library|hangs|example_.*|random_jobs|rollout_more|queries)$'
     part "$name/core" dev "$what" "${run[@]}" -R "$core"
     local product=framework/broker/kafka

@@ -6,6 +6,8 @@ endforeach()
 add_executable(broker_tool broker_tool.c)
 target_link_libraries(broker_tool PRIVATE leat_flags leat_broker)
 set_target_properties(broker_tool PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests")
+leat_add_script_test(engine_assignment LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/assignment.py" Topic Instances)
+leat_add_script_test(engine_assignment_changes LABEL engine prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/assignment.py" Changes)
 leat_add_script_test(engine_reset_losses LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/reset_losses.py")
 leat_add_script_test(engine_backups LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/backups.py"
     UnreadRecords UnwrittenResults UnfinishedBatch)

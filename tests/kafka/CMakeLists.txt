@@ -126,10 +126,13 @@ foreach(name mirrors lost_state)
         COMMAND env "LEAT_TEST_KAFKA=127.0.0.1:${kafka_port}" "${PROJECT_SOURCE_DIR}/tests/jobs/${name}.py")
     leat_needs_fixture(kafka_${name} kafka)
 endforeach()
-foreach(name mirror_maker restricted_import)
+foreach(name mirror_maker restricted_import restricted_placement)
     leat_add_script_test(kafka_${name} LABEL kafka prove TIMEOUT 900 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/${name}.py")
 endforeach()
 leat_add_script_test(kafka_moving_job LABEL kafka prove TIMEOUT 1200 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/moving_job.py")
+leat_add_script_test(kafka_assignment LABEL kafka prove TIMEOUT 900
+    COMMAND env "LEAT_TEST_KAFKA=127.0.0.1:${kafka_port}" "${PROJECT_SOURCE_DIR}/tests/jobs/assignment.py")
+leat_needs_fixture(kafka_assignment kafka)
 
 # A rolling upgrade from the real program of release 0.2.0.
 set(old_build "${PROJECT_SOURCE_DIR}/build/releases/9a006e8")

@@ -126,10 +126,18 @@ void placement_cancel(struct placement *placement)
 
 /* ---- Outcomes ---- */
 
-static struct placement_outcome run_share(const struct placement *placement)
+static struct placement_outcome run_share(struct placement *placement)
 {
-    return (struct placement_outcome){PLACEMENT_RUN, placement->share.partitions,
-                                      placement->share.partition_count};
+    const struct group_share *share = &placement->share;
+    struct broker_partition *inputs =
+        arena_take(&placement->arena, share->partition_count * sizeof *inputs);
+    size_t count = 0;
+    for (size_t p = 0; p < share->partition_count; p++) {
+        if (graph_find_input(placement->env->graph, share->partitions[p].topic) != GRAPH_NONE) {
+            inputs[count++] = share->partitions[p];
+        }
+    }
+    return (struct placement_outcome){PLACEMENT_RUN, inputs, count};
 }
 
 /* A5. The cause may last, as with two versions of a file. The others then work while this worker

@@ -57,6 +57,18 @@ enum placement_topic_state placement_topic_find(const struct config *config, str
     return PLACEMENT_TOPIC_PRESENT;
 }
 
+/* If another instance has been faster, the topic exists before the brokers know of it. */
+static enum status create(const struct config *config, struct broker *broker, const char *name,
+                          struct error *error)
+{
+    TRY(internal_topic_create_empty(config, broker, name, PLACEMENT_PARTITIONS, error));
+    if (placement_topic_find(config, broker, error) == PLACEMENT_TOPIC_PRESENT) {
+        return STATUS_OK;
+    }
+    return error_set(error, STATUS_RETRY, ERROR_NO_TOPIC,
+                     "internal topic %s was created but is not there", name);
+}
+
 /* It creates the topic unless `created` is NULL. */
 static enum status survey(const struct graph *graph, struct broker *broker, bool *created,
                           struct error *error)
@@ -77,16 +89,16 @@ static enum status survey(const struct graph *graph, struct broker *broker, bool
     bool failed = state == PLACEMENT_TOPIC_UNKNOWN;
     if (state == PLACEMENT_TOPIC_ABSENT && created != NULL) {
         *created = true;
-        failed = internal_topic_create_empty(config, broker, name, PLACEMENT_PARTITIONS, error) !=
-                 STATUS_OK;
+        failed = create(config, broker, name, error) != STATUS_OK;
     }
-    if (failed && error->status != STATUS_RETRY) {
+    /* A node may not know yet of a topic that another node has just shown. */
+    if (failed && error->status != STATUS_RETRY && error->code != ERROR_NO_TOPIC) {
         return error_prefix(error,
                             "broker.assignment \"sticky\" needs topic %s: have it created with %d "
                             "partitions and let this user read it, or use \"range\"",
                             name, PLACEMENT_PARTITIONS);
     }
-    return failed ? STATUS_RETRY : STATUS_OK;
+    return failed ? (error->status = STATUS_RETRY) : STATUS_OK;
 }
 
 enum status placement_topic_check(const struct graph *graph, struct broker *broker,
