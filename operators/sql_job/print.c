@@ -106,6 +106,17 @@ static void add(struct printer *printer, const char *text, bool glued)
     printer->glues = false;
 }
 
+/* In lower case, ARRAY[7] would be an item of a field. The text of other arrays is a stored format. */
+static bool begins_array_of_one_index(struct token token, struct token next)
+{
+    if (!token_is(token, "array") || *next.at != '[') {
+        return false;
+    }
+    const struct token item = token_read(next.at + 1, true);
+    return strspn(item.at, "0123456789") == (size_t)item.size &&
+           *token_read(item.at + item.size, true).at == ']';
+}
+
 /* Returns the end of the token. `previous` is the end of the one before. */
 static const char *print_token(struct printer *printer, struct token token, const char *previous)
 {
@@ -118,7 +129,8 @@ static const char *print_token(struct printer *printer, struct token token, cons
     bool after_dot = printer->text.size > 0 && printer->text.data[printer->text.size - 1] == '.';
     bool names_field = after_dot || token_is(next, ":= :") || next.kind == TOKEN_PARAMETER;
     bool is_word = token.kind == TOKEN_NAME && token_first_step(token).quote == 0 && !names_field;
-    add(printer, is_word ? text_in_lower_case(printer->tree, text) : text,
+    text = is_word ? text_in_lower_case(printer->tree, text) : text;
+    add(printer, is_word && begins_array_of_one_index(token, next) ? "ARRAY" : text,
         token_is(token, ", ) ] :: .") || (*token.at == '[' && token.at == previous));
     printer->glues = token_is(token, "( [ :: .") || (is_word && token_is(token, "array")) ||
                      (is_word && token_is(next, "(") && !token_is_reserved(token));
