@@ -1,9 +1,7 @@
-CREATE SOURCE events (Person JSON, Auction JSON, Bid JSON);
-CREATE OPERATOR auction (id BIGINT, category BIGINT, expires BIGINT, date_time BIGINT,
-    WATERMARK FOR date_time AS date_time - INTERVAL '5' SECOND)
-  WITH (use = 'sql', from = 'events', params.select = 'SELECT Auction AS value FROM record WHERE Auction IS NOT NULL');
-CREATE OPERATOR bid (auction BIGINT, price BIGINT, date_time BIGINT, WATERMARK FOR date_time AS date_time - INTERVAL '5' SECOND)
-  WITH (use = 'sql', from = 'events', params.select = 'SELECT Bid AS value FROM record WHERE Bid IS NOT NULL');
+CREATE SOURCE events (Auction ROW<id BIGINT, category BIGINT, expires BIGINT>, Bid ROW<auction BIGINT, price BIGINT>,
+  date_time BIGINT METADATA FROM 'timestamp', WATERMARK FOR date_time AS date_time - INTERVAL '5' SECOND);
+CREATE VIEW auction AS SELECT Auction.id, Auction.category, Auction.expires, date_time FROM events WHERE Auction.id IS NOT NULL;
+CREATE VIEW bid AS SELECT Bid.auction, Bid.price, date_time FROM events WHERE Bid.auction IS NOT NULL;
 CREATE VIEW result AS
   SELECT category, sum(final) / count(*) AS average
   FROM (SELECT id, category, max(price) AS final

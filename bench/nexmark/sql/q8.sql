@@ -1,8 +1,7 @@
-CREATE SOURCE events (Person JSON, Auction JSON, Bid JSON);
-CREATE OPERATOR person (id BIGINT, name TEXT, date_time BIGINT, WATERMARK FOR date_time AS date_time - INTERVAL '5' SECOND)
-  WITH (use = 'sql', from = 'events', params.select = 'SELECT Person AS value FROM record WHERE Person IS NOT NULL');
-CREATE OPERATOR auction (seller BIGINT, date_time BIGINT, WATERMARK FOR date_time AS date_time - INTERVAL '5' SECOND)
-  WITH (use = 'sql', from = 'events', params.select = 'SELECT Auction AS value FROM record WHERE Auction IS NOT NULL');
+CREATE SOURCE events (Person ROW<id BIGINT, name TEXT>, Auction ROW<seller BIGINT>,
+  date_time BIGINT METADATA FROM 'timestamp', WATERMARK FOR date_time AS date_time - INTERVAL '5' SECOND);
+CREATE VIEW person AS SELECT Person.id, Person.name, date_time FROM events WHERE Person.id IS NOT NULL;
+CREATE VIEW auction AS SELECT Auction.seller, date_time FROM events WHERE Auction.seller IS NOT NULL;
 CREATE VIEW result AS
   SELECT DISTINCT id, name, p.date_time / 10000 * 10000 AS starttime
   FROM person p JOIN auction a
