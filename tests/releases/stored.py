@@ -14,6 +14,7 @@ import sqlite3
 
 import grouped
 import ordered
+import ranked
 import typed
 from harness import objects, text_of, wait_until
 from recomputed import (ADVANCE, END, GAP, GRACE, KEYS, NEAR, SIZE, START, Record, columns, distinct, newest, pairs, sessions,
@@ -61,6 +62,7 @@ def make_topology():
     grouped.add_nodes(topology)
     ordered.add_nodes(topology)
     typed.add_nodes(topology)
+    ranked.add_nodes(topology)
     return topology
 
 
@@ -93,6 +95,7 @@ def make_input():
     grouped.add_input(add)
     ordered.add_input(add)
     typed.add_input(add)
+    ranked.add_input(add)
     return parts
 
 
@@ -106,7 +109,7 @@ def recompute(parts, abi):
     groups = [record._replace(key=record.value["group"]) for record in events]
     counts = [(key, len(records)) for key, records in so_far(events)]
     unchanged = [(record.key, record.value) for record in events]
-    return grouped.recompute(topics) | ordered.recompute(topics) | typed.recompute(topics) | {
+    return grouped.recompute(topics) | ordered.recompute(topics) | typed.recompute(topics) | ranked.recompute(topics) | {
         "any": unchanged, "direct": unchanged, "count": counts, "computed": counts, "probe": counts,
         "sum": [(key, {"outputs": len(records), "last": columns(records)["sum"]})
                 for key, records in dict(so_far(groups)).items()],
@@ -164,6 +167,8 @@ def read_output(job, name):
     if name in ("direct", "computed"):
         return [(key, parse(value)) for key, value in query(job, "SELECT key, value FROM written WHERE sink = ?", name)]
     results = grouped.comparable(name, [as_record(record) for record in job.consume(name)])
+    if name in ranked.FINAL_ROWS:
+        return [(key, row) for key, row in dict(results).items() if row is not None]
     if name == "sum":  # The order in which two tasks feed a sum is open, and so are the sums on the way.
         outputs = collections.Counter(key for key, _ in results)
         results = [(key, {"outputs": outputs[key], "last": last}) for key, last in dict(results).items()]
@@ -174,7 +179,7 @@ def run_and_kill(job, part, count):
     """The sales come last, and get as far as their repartitions. Behind those the run sticks in a query without end."""
     def all_wait():
         waiting = {lag["node"] for lag in objects(job.call("lag", "--json").stdout) if lag["lag"] > 0}
-        return "sales" not in waiting and waiting >= {f"{node}_by" for node in grouped.WAITING}
+        return "sales" not in waiting and waiting >= {f"{node}_by" for node in grouped.WAITING + ranked.WAITING}
 
     feed(job, {topic: records for topic, records in part.items() if topic != "sales"})
     # Each step is slow, since a query fails after 100 million of them.
@@ -224,7 +229,8 @@ def check(release, ending, keep_state=True, imports=False):
         log = job.run()
         # The input leaves windows and the probes' timers open, with or without an upgrade.
         harmless = (" level=info ", " are still open", " is still open", 'timers of node "probe" have not fired',
-                    'timer of node "probe" has not fired', 'timers of node "keyed" have not fired')
+                    'timer of node "probe" has not fired', 'timers of node "keyed" have not fired',
+                    'timers of node "ranged" have not fired')
         assert all(any(text in line for text in harmless) for line in log.splitlines()), f"the upgrade warns:\n{log}"
         restored = any(" restored records=" in line and " records=0 " not in line for line in log.splitlines())
         assert keep_state or restored, f"nothing was restored from the changelogs:\n{log}"
