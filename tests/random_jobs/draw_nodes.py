@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """The kinds of nodes that jobs are made of. Each function takes the `Drawing`, and returns a node and the flow of its results."""
+import copy
 import dataclasses
 from dataclasses import replace
 
 import draw_sql
 from data import DAY_MS
+from oracle_aggregate import SLIDING_FAILURE
 
 
 @dataclasses.dataclass(frozen=True)
@@ -124,6 +126,21 @@ PERCENTILES = [("median({})", NUMBERS, "number"), ("percentile({}, 0.95)", NUMBE
                ("percentile({}, 0.3)", NUMBERS, "number")]
 
 
+def forked(drawing):
+    """A drawing with random numbers of its own, so that the rest of a seed does not depend on what it draws."""
+    fork = copy.copy(drawing)
+    fork.random = copy.copy(drawing.random)
+    fork.random.seed(fork.random.random())
+    return fork
+
+
+def distinct_counts(drawing, flow):
+    """Columns that share their entries."""
+    field = draw_sql.field(drawing, flow, *SCALARS)
+    return [f"count(DISTINCT {field}) FILTER (WHERE {draw_sql.condition(drawing, flow)}) AS d{i}"
+            for i in range(drawing.random.choice((0, 0, 0, 2, 3)) if field else 0)]
+
+
 def add_columns(drawing, node, flow, choices):
     """Returns the fields that the columns give."""
     columns, fields = ["count(*) AS records"], {"records": "integer"}
@@ -134,6 +151,8 @@ def add_columns(drawing, node, flow, choices):
             condition = f" FILTER (WHERE {draw_sql.condition(drawing, flow)})" if drawing.chance(0.15) else ""
             columns.append(f"{text.format(argument)}{condition} AS c{i}")
             fields[f"c{i}"] = kind or flow.fields[field]
+    if any("count(DISTINCT" in text for text, *_ in choices):
+        columns += distinct_counts(forked(drawing), flow)
     node["params"]["columns"] = columns
     return fields
 
@@ -206,8 +225,13 @@ def sliding(drawing):
     waits_ms = grace_ms(drawing, flow)
     params["grace"] = ms(waits_ms)
     delay_ms = max(flow.delay_ms, waits_ms)
-    return node, replace(flow, fields=add_columns(drawing, node, flow, SUMS + EXTREMES + LISTS), disorder_ms=0,
-                         delay_ms=delay_ms, in_time_order=delay_ms == 0)
+    fields = add_columns(drawing, node, flow, SUMS + EXTREMES + LISTS)
+    fork = forked(forked(drawing))
+    if fork.chance(0.6):  # With such a text, a window becomes long after a few records.
+        params["columns"].append(f"max_text('{'p' * fork.random.choice((150, 350, 700))}') AS wide")
+    if "by" in node and fork.chance(0.3):
+        node["having"] = failing(fork, node, SLIDING_FAILURE, "1")
+    return node, replace(flow, fields=fields, disorder_ms=0, delay_ms=delay_ms, in_time_order=delay_ms == 0)
 
 
 def running_totals(drawing):

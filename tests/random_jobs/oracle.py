@@ -204,7 +204,8 @@ class Oracle:
         for plugin in pulled_plugins(self.job, name):
             self.compute(plugin, is_pulled=True)
         sides = ("left", "right") if isinstance(node["from"], dict) else (None,)
-        params = node["params"] | {"x-behind-end": self.is_behind_end(node), "x-started": "x-started" in node}
+        params = node["params"] | {"x-behind-end": self.is_behind_end(node), "x-started": "x-started" in node,
+                                   "x-having": node.get("having", "")}
         if node["use"] in IN_C:
             clock = clock_of(self.job, name, is_pulled)
             params |= {"x-lag": node.get("x-lag", 0), "x-clock": clock, "x-window-end": self.last_window_end(node, clock),

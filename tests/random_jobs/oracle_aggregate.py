@@ -14,6 +14,7 @@ from expressions import evaluate, holds, split
 from results import Record, Table, Undetermined, by_key, in_order, milliseconds
 
 LIST_LIMIT = 1000
+SLIDING_FAILURE = "timestamp % 7 = 3"  # A `having` may fail on this condition. The record then counts in no later window.
 RANKS = ("row_number", "rank")
 COLUMN = re.compile(r"(\w+)\((DISTINCT )?(.*?)\)(?: FILTER \(WHERE (.*)\))? AS (\w+)")
 Column = collections.namedtuple("Column", "function arguments condition name")
@@ -180,8 +181,9 @@ def results_of(params, key, records):
                 for value in values_of(columns, records, params.get("table"))]
     if params["window"] == "sliding":
         records, size = in_order(records), milliseconds(params["size"])
+        kept = [None if SLIDING_FAILURE in params["x-having"] and holds(SLIDING_FAILURE, one) else one for one in records]
         return [record._replace(value=value) for i, record in enumerate(records) for value in
-                values_of(columns, [one for one in records[:i + 1] if one.timestamp > record.timestamp - size], True)]
+                values_of(columns, [*(one for one in kept[:i] if one and one.timestamp > record.timestamp - size), record], True)]
     return [Record(f"{key}@{start}" if params.get("window_key") else key,
                    {"window_start": start, "window_end": end} | value, end - 1)
             for (start, end), group in windows(params, records).items() for value in values_of(columns, group)]

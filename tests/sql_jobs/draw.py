@@ -11,6 +11,7 @@ import duckdb
 import producers
 import queries
 import rankings
+import row_fields
 import sources
 import upserts
 import windows
@@ -46,6 +47,8 @@ class Job:
             self.add(self.draw_standard_view, "standard_dialect")
         if "further_aggregates" in constructs if constructs else seed % 5 in (1, 2):
             self.add(aggregates.further_aggregates, "further_aggregates")
+        if "row_fields" in constructs if constructs else seed % 4 == 1:
+            row_fields.add_joins(self, values, seed)
         self.is_standard |= any(map(producers.may_stay_local, self.sources))
         self.database.close()
         self.views = self.relations[len(self.sources):]
@@ -60,8 +63,8 @@ class Job:
     def draw_standard_view(self, query):
         return dialect.draw_view(self.chance, query.pick(lambda relation: relation.query is None))
 
-    def add(self, draw, construct):
-        query = queries.Query(self)
+    def add(self, draw, construct, query_class=queries.Query):
+        query = query_class(self)
         try:
             view = draw(query)
         except queries.Unfit:
