@@ -3,7 +3,7 @@
 #include "record/extensions/fields.h"
 #include "record/extensions/notes.h"
 #include "record/extensions/parts.h"
-#include "sql_base/statement.h"
+#include "sql_base/kept_fields.h"
 
 #include <stdlib.h>
 
@@ -18,6 +18,7 @@ struct sql {
 static void sql_close(void *self)
 {
     struct sql *sql = self;
+    kept_fields_free(&sql->select);
     statement_finish(&sql->select);
     database_close(&sql->database);
     free(sql);
@@ -26,6 +27,7 @@ static void sql_close(void *self)
 static leat_status prepare(struct sql *sql, leat_context *ctx)
 {
     leat_status status = statement_prepare(&sql->select, &sql->database, ctx, "select");
+    status = status == LEAT_OK ? kept_fields_read(&sql->select, ctx) : status;
     if (status != LEAT_OK || !sql->table) {
         return status;
     }
@@ -109,6 +111,8 @@ static const leat_param params[] = {
      "one SELECT of SQLite over the table record; each row becomes a record"},
     {"table", LEAT_PARAM_BOOL, "false",
      "the input is a table: a tombstone passes, and a record that gives no row gives a tombstone"},
+    {"keep", LEAT_PARAM_LIST, "",
+     "paths in the result; each object on such a path keeps only the listed fields"},
     {0},
 };
 

@@ -184,6 +184,14 @@ static bool read_result(struct database *database, struct compiled *item, leat_b
         !statement_check_key(statement, 0, value)) {
         return false;
     }
+    /* A ranking in SQL stores the whole value, whose fields it has scanned already. */
+    const leat_bytes whole = database->row.record->value;
+    if (value->kind == KIND_DOCUMENT && value->text.data == whole.data &&
+        value->text.size == whole.size &&
+        record_fields_is_compact_object(database->fields, whole)) {
+        *result = whole;
+        return true;
+    }
     if (value->kind == KIND_DOCUMENT && !sql_open_document(context, value)) {
         return false;
     }

@@ -15,7 +15,7 @@ enum { STEP_LIMIT = 200 };
 /* As in other operators, a member whose name is the whole text of the path comes first. */
 struct field {
     enum field_source source;
-    const struct leat_json_pick *path, *member;
+    struct leat_json_pick *path, *member;
 };
 
 enum watch_kind { WATCH_MISSING, WATCH_HIDDEN, WATCH_INDEX };
@@ -153,6 +153,16 @@ const char *record_fields_name(const struct record_fields *fields, leat_context 
     return scratch_copy(ctx, name.data, name.size).data;
 }
 
+struct leat_json_pick *record_fields_pick(struct record_fields *fields, int field)
+{
+    return fields->fields[field].path;
+}
+
+struct leat_picks *record_fields_picks(struct record_fields *fields, int field)
+{
+    return &fields->sources[fields->fields[field].source].own;
+}
+
 void record_fields_begin_group(struct record_fields *fields, size_t group)
 {
     fields->group = UINT64_C(1) << group % 64;
@@ -256,6 +266,14 @@ const char *record_fields_read(struct record_fields *fields, int field, leat_byt
     }
     *found = find(source, wanted);
     return NULL;
+}
+
+bool record_fields_is_compact_object(struct record_fields *fields, leat_bytes value)
+{
+    struct source *source = &fields->sources[FIELD_OF_VALUE];
+    const char *text = value.data;
+    return value.size > 0 && text[0] == '{' && text[value.size - 1] == '}' &&
+           scan(fields, source, value) && !source->last->root.spaced;
 }
 
 /* ---- Warning. These functions return whether the matter is settled. ---- */

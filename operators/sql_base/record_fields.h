@@ -34,6 +34,9 @@ int record_fields_add(struct record_fields *fields, enum field_source source, co
 enum field_source record_fields_source(const struct record_fields *fields, int field);
 /** The name by which the field was added. It is in scratch memory. */
 const char *record_fields_name(const struct record_fields *fields, leat_context *ctx, int field);
+/** The pick of the field's path, and the tree that has it. In init, picks may be added below. */
+struct leat_json_pick *record_fields_pick(struct record_fields *fields, int field);
+struct leat_picks *record_fields_picks(struct record_fields *fields, int field);
 /** The warnings that are asked for from now on belong to this group. At first it is 0. */
 void record_fields_begin_group(struct record_fields *fields, size_t group);
 /** Says that the records are the node's own results, so a field of its input does not count. */
@@ -58,5 +61,7 @@ void record_fields_observe(struct record_fields *fields, leat_context *ctx,
  *  Returns NULL, or a message if the text is no JSON. */
 const char *record_fields_read(struct record_fields *fields, int field, leat_bytes text,
                                const struct leat_json_pick **found);
+/** Whether the record's value is a JSON object without spaces. It uses the scan of the fields. */
+bool record_fields_is_compact_object(struct record_fields *fields, leat_bytes value);
 
 #endif

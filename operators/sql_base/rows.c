@@ -3,6 +3,7 @@
 #include "base/unchanged.h"
 #include "checks.h"
 #include "functions/arguments.h"
+#include "kept_fields.h"
 #include "spread.h"
 #include "statement.h"
 
@@ -143,11 +144,10 @@ static inline bool copy_cast_field(struct statement *statement, const struct nod
     return is_unchanged;
 }
 
-static inline bool add_member(struct statement *statement, int index)
+static inline bool add_value(struct statement *statement, int index)
 {
     const struct result_column *column = &statement->columns[index];
     struct database *database = statement->database;
-    json_text_add(&statement->json, column->before.data, column->before.size);
     /* An outer join or an aggregate function may give a row without the record. */
     if (column->field < 0 || (statement->running != NULL &&
                               sqlite3_column_type(statement->running, index) == SQLITE_NULL)) {
@@ -160,6 +160,21 @@ static inline bool add_member(struct statement *statement, int index)
     }
     json_text_add(&statement->json, "null", strlen("null"));
     return wrong == NULL || sql_fail(&database->context, "%s", wrong);
+}
+
+static inline bool add_member(struct statement *statement, int index)
+{
+    const struct result_column *column = &statement->columns[index];
+    json_text_add(&statement->json, column->before.data, column->before.size);
+    size_t start = statement->json.size;
+    if (column->kept != NULL && kept_fields_copy(statement, column->kept)) {
+        return true;
+    }
+    bool read = add_value(statement, index);
+    if (column->kept != NULL && read) {
+        kept_fields_trim(statement, column->kept, start);
+    }
+    return read;
 }
 
 /* Leaves out a field that is a gap, but still fails if the statement needs that field. */

@@ -34,6 +34,7 @@ struct result_column {
     enum carries carries;
     unsigned key_forms; /* See checks_form_of_key. */
     struct node *node;
+    struct kept_fields *kept; /* See kept_fields.h. It may be NULL. */
     struct sql_site site;
 };
 

@@ -4,7 +4,7 @@ add_library(operators_sql_job OBJECT compiler.c declared_rows.c document.c dry_r
     over.c parse_queries.c parse_statements.c print.c ranks.c relation.c select.c spellings.c statements.c
     table_joins.c table_keys.c types.c window_joins.c)
 target_sources(operators_sql_job PRIVATE dependencies.c dialect.c foreign_syntax.c keys.c lineage.c messages.c nested.c precision.c
-    sinks.c updates.c zones.c)
+    row_fields.c sinks.c updates.c zones.c)
 target_sources(operators_sql_job PRIVATE parse_windows.c window_rows.c windows.c)
 target_sources(operators_sql_job PRIVATE limits.c parse_over.c top_n.c)
 set_target_properties(operators_sql_job PROPERTIES POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden)
@@ -14,7 +14,7 @@ leat_add_operator(sql_job $<TARGET_OBJECTS:operators_sql_job>)
 set_target_properties(sql_job PROPERTIES LINKER_LANGUAGE C)
 target_link_libraries(sql_job PRIVATE operators_sql)
 if(LEAT_TESTS)
-    foreach(test advice aggregates carried columns dialect edits keys messages queries rankings refusals rows sinks stale types zones)
+    foreach(test advice aggregates carried row_fields columns dialect edits keys messages queries rankings refusals rows sinks stale types zones)
         leat_add_script_test(sql_job_${test} LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_${test}.py")
     endforeach()
     leat_add_script_test(sql_job_windows LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_windows.py")

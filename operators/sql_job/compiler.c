@@ -10,6 +10,7 @@
 #include "foreign_syntax.h"
 #include "lineage.h"
 #include "record/sql_lexer.h"
+#include "row_fields.h"
 #include "select.h"
 #include "sinks.h"
 #include "statements.h"
@@ -229,6 +230,7 @@ static void print_file(struct tree *tree, void *argument)
 {
     struct compiler *compiler = argument;
     updates_warn_of_streams(&compiler->job);
+    row_fields_trim(&compiler->job);
     dependencies_report(&compiler->job);
     updates_apply_emit(&compiler->job);
     document_print(tree, &compiler->job.root, compiler->host);

@@ -10,6 +10,7 @@
 #include "join.h"
 #include "lineage.h"
 #include "messages.h"
+#include "row_fields.h"
 #include "windows.h"
 
 #include <string.h>
@@ -21,6 +22,7 @@ struct dependency {
     struct leat_sql_dependency shown;
     /* The dependency counts only if the job reads this column. If NULL, it always counts. */
     const struct lineage *column;
+    const struct column *nested; /* This is a stored column that may have fields, or NULL. */
 };
 
 struct dependent {
@@ -30,6 +32,8 @@ struct dependent {
     const char *at;
     LIST(struct dependency) dependencies;
 };
+
+static const struct lineage unread;
 
 static const struct entry *find_operator(const struct job *job, const char *name)
 {
@@ -102,6 +106,9 @@ static void add_column(struct job *job, struct column *column, bool lasts)
                                         tree_format(job->tree, "column \"%s\"", column->name));
     dependency->column = column->lineage;
     dependency->shown.lasts = lasts;
+    if (column->type->kind == TYPE_JSON) {
+        dependency->nested = columns_copy(job, (struct columns){column, 1}).items;
+    }
 }
 
 static uint32_t read_expression(const struct scope *scope, const struct node *node)
@@ -201,6 +208,7 @@ void dependencies_of_distinct(struct selection *selection, const struct entry *n
         relation->rows.hash =
             lineage_mix(relation->rows.hash, lineage_read(relation->columns.items[i].lineage));
     }
+    row_fields_note_whole(job, relation->columns);
 }
 
 /* ---- OVER ---- */
@@ -332,6 +340,9 @@ void dependencies_of_over(struct selection *selection)
                 add_column(job, column, step >= LAST);
             }
         }
+        if (step == RANKS) { /* The text of the rows decides a tie. */
+            row_fields_note_whole(job, relation->columns);
+        }
     }
 }
 
@@ -345,6 +356,7 @@ void dependencies_of_limit(struct selection *selection, uint32_t order)
     for (int i = 0; i < selection->results.count; i++) {
         add_column(job, &relation->columns.items[i], true);
     }
+    row_fields_note_whole(job, relation->columns);
     relation->rows.hash = lineage_mix(relation->rows.hash, order);
 }
 
@@ -378,6 +390,10 @@ static uint32_t add_key(const struct join *join, bool is_stored)
     for (int i = 0; i < join->equalities.count; i++) {
         const struct equality *equality = &join->equalities.items[i];
         const struct node *left = equality->left_node, *right = equality->right_node;
+        if (left == NULL) {
+            row_fields_note_use(job, equality->left_column->lineage, "");
+            row_fields_note_use(job, equality->right_column->lineage, "");
+        }
         sum += left == NULL
                    ? lineage_mix(lineage_read(equality->left_column->lineage),
                                  lineage_read(equality->right_column->lineage))
@@ -487,6 +503,7 @@ void dependencies_of_join(struct join *join, const struct entry *node)
             ->shown.may_be_appended = true;
     }
     uint32_t partners = lineage_mix(add_key(join, !is_lookup) + has_history, join->right.rows.hash);
+    row_fields_note_join(join->result.columns);
     add_joined_columns(join, is_lookup, partners);
     uint32_t terms = read_other_terms(join);
     if (!join->right.is_table) {
@@ -540,6 +557,46 @@ static void add_operator(struct job *job, const struct definition *definition)
     }
 }
 
+/* A part of a stored column has the value 1 if it is whole, and 0 if it is trimmed (row_fields.h).
+ * To save room, the fields of a whole part are listed only if they are read. */
+static void add_part(struct job *job, struct dependent *dependent, struct dependency outer,
+                     const struct type *type, const char *steps)
+{
+    const struct column *column = outer.nested;
+    bool is_trimmed = row_fields_are_trimmed(job, column->lineage, steps);
+    struct dependency *part = add_to(
+        job, dependent, tree_format(job->tree, "part %s%s", column->path, steps), !is_trimmed,
+        tree_format(job->tree, "%s \"%s%s\"",
+                    steps[0] == 0 || type->fields.count > 0 ? "the use of undeclared fields in"
+                                                            : "field",
+                    column->name, steps));
+    part->shown.comparison = LEAT_SQL_AT_MOST;
+    part->shown.lasts = outer.shown.lasts;
+    part->shown.is_part = true;
+    part->shown.outer_id = outer.shown.id;
+    part->column = row_fields_are_used(column->lineage, steps, type->fields.count == 0)
+                       ? column->lineage
+                       : &unread;
+    outer.shown.id = part->shown.id;
+    for (int i = 0; i < type->fields.count; i++) {
+        const struct row_field *field = &type->fields.items[i];
+        const char *inner = tree_format(job->tree, "%s%s", steps, path_step(job, field->name));
+        if (is_trimmed || row_fields_are_used(column->lineage, inner, true)) {
+            add_part(job, dependent, outer, field->type, inner);
+        }
+    }
+}
+
+static void add_parts(struct job *job, struct dependent *dependent)
+{
+    for (int i = 0; i < dependent->dependencies.count; i++) {
+        const struct dependency column = dependent->dependencies.items[i];
+        if (column.nested != NULL) {
+            add_part(job, dependent, column, column.nested->type, "");
+        }
+    }
+}
+
 static bool has_ttl(const struct entry *node)
 {
     const struct entry *ttl = entry_find(entry_find(node, "params"), "ttl");
@@ -576,7 +633,6 @@ static void report_node(struct job *job, const struct dependent *dependent)
 /* An edit of any view may change the zone in which all nodes get these times. */
 static void add_zone(struct job *job, struct dependent *dependent, struct other_times others)
 {
-    static const struct lineage unread;
     struct dependency *zone = add_to(job, dependent, "zone", others.are_local,
                                      "the zone of the times beside the time column (local or UTC)");
     zone->shown.may_be_appended = true;
@@ -598,6 +654,7 @@ void dependencies_report(struct job *job)
         if (job->zones != NULL) {
             add_zone(job, &job->dependents.items[i], others);
         }
+        add_parts(job, &job->dependents.items[i]);
         report_node(job, &job->dependents.items[i]);
     }
 }

@@ -114,8 +114,9 @@ static struct relation read_relation(struct selection *selection, const struct t
             return read_with(selection, table, scope);
         }
     }
-    struct relation relation =
-        declared_columns_derive(job, job_find(job, table->name, table->name_at));
+    struct definition *definition = job_find(job, table->name, table->name_at);
+    struct relation relation = declared_columns_derive(job, definition);
+    definition->is_queried = true;
     relation.late_node = NULL;
     return relation;
 }
@@ -129,7 +130,11 @@ static struct relation read_table(struct selection *selection, const struct tabl
     struct relation relation = read_relation(selection, table);
     relation.columns = columns_copy(selection->job, relation.columns);
     for (int i = 0; i < relation.columns.count; i++) {
-        relation.columns.items[i].table = name_of(table);
+        struct column *column = &relation.columns.items[i];
+        column->table = name_of(table);
+        if (column->type->fields.count > 0) { /* Each reader may need other parts of a ROW. */
+            column->lineage = lineage_of_column(selection->job, column);
+        }
     }
     const struct select *select = selection->select;
     if (select->tables.count > 1 || (calls_of_select(selection->job, select) & CALLS_OVER) != 0 ||

@@ -5,6 +5,7 @@
 #include "declared_rows.h"
 #include "dialect.h"
 #include "record/sql_lexer.h"
+#include "row_fields.h"
 
 #include <string.h>
 
@@ -76,11 +77,13 @@ static uint32_t add_node(const struct scope *scope, struct lineage *result, cons
 {
     const struct column *column = scope_column(scope, node);
     if (column != NULL) {
+        row_fields_note_use(scope->job, column->lineage, "");
         return add_column(scope->job, result, column);
     }
     uint32_t hash = 0;
     if (node->type == NODE_NAME && !names_is_boolean(node)) {
         const struct reference field = names_require(scope->job, scope->columns, node);
+        row_fields_note_use(scope->job, field.column->lineage, field.steps);
         hash = add_type(stored_hash(add_column(scope->job, result, field.column), field.steps),
                         field.type);
     } else if (node->type == NODE_COMPARE && node->operation == OUTCOME_EQUAL) {
@@ -108,6 +111,7 @@ struct lineage *lineage_of_column(struct job *job, const struct column *column)
 {
     struct lineage *lineage = tree_allocate(job->tree, sizeof *lineage);
     lineage->hash = add_column(job, lineage, column);
+    lineage->is_copy = true;
     return lineage;
 }
 
@@ -282,6 +286,9 @@ void lineage_unite(struct job *job, struct relation *all, const struct relation 
         both->hash =
             lineage_mix(both->hash, all->rows.hash) +
             lineage_mix(add_column(job, both, &branch->columns.items[i]), branch->rows.hash);
+        if (all->columns.items[i].type->fields.count == 0) { /* Different ROWs have become JSON. */
+            row_fields_note_use(job, both, "");
+        }
         all->columns.items[i].lineage = both;
     }
     all->rows.hash = lineage_mix(all->rows.hash, 0) + lineage_mix(branch->rows.hash, 0);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "narrow.h"
 
+#include "row_fields.h"
+
 #include <string.h>
 
 static void add_result(struct job *job, struct text *results, const char *sql, const char *name)
@@ -9,13 +11,28 @@ static void add_result(struct job *job, struct text *results, const char *sql, c
                 result_sql(job, sql, name));
 }
 
-static void add_node(struct selection *selection, struct relation *relation,
-                     const struct text *results)
+static struct entry *add_node(struct selection *selection, struct relation *relation,
+                              const struct text *results)
 {
-    (void)relation_select(selection->job, relation, selection_name_helper(selection, "columns"),
-                          results->size == 0 ? "'{}' AS value" : text_string(results), "",
-                          selection->select->at);
     relation->has_other_fields = false;
+    return relation_select(selection->job, relation, selection_name_helper(selection, "columns"),
+                           results->size == 0 ? "'{}' AS value" : text_string(results), "",
+                           selection->select->at);
+}
+
+/* A declared column that this query does not have under one name counts with all its readers. */
+static void note_writer(struct job *job, struct entry *node, struct columns declared,
+                        struct columns own)
+{
+    for (int i = 0; i < declared.count; i++) {
+        struct column column = declared.items[i];
+        for (int j = 0, found = 0; j < own.count; j++) {
+            if (own.items[j].path != NULL && strcmp(own.items[j].path, column.path) == 0) {
+                column.lineage = found++ == 0 ? own.items[j].lineage : declared.items[i].lineage;
+            }
+        }
+        row_fields_note_writer(job, node, &column);
+    }
 }
 
 void narrow_to_declared(struct selection *selection, struct relation *relation)
@@ -33,7 +50,7 @@ void narrow_to_declared(struct selection *selection, struct relation *relation)
                    column->name);
     }
     if (relation->time_node == NULL) {
-        add_node(selection, relation, &results);
+        note_writer(job, add_node(selection, relation, &results), declared, relation->columns);
         return;
     }
     /* Only queries read this node, so it may drop the fields for all of them. */
@@ -45,6 +62,7 @@ void narrow_to_declared(struct selection *selection, struct relation *relation)
     }
     (void)entry_set_text(job->tree, entry_find(relation->time_node, "params"), "select",
                          tree_format(job->tree, "SELECT %s FROM record", text_string(&results)));
+    note_writer(job, relation->time_node, declared, (struct columns){0});
     relation->has_other_fields = false;
 }
 
@@ -131,5 +149,5 @@ void narrow_to_used(struct selection *selection, struct relation *relation, stru
             add_used(job, &results, &relation->declared.items[i], references);
         }
     }
-    add_node(selection, relation, &results);
+    (void)add_node(selection, relation, &results);
 }

@@ -45,11 +45,20 @@ struct zoned {
     bool is_converted; /* The user has chosen its zone, as with convert_tz. */
 };
 
+/** What becomes of the fields of a value. It belongs to row_fields.c. */
+struct row_use {
+    struct names used, trimmed;
+    bool is_joined;
+    bool has_upstream; /* `trimmed` includes what is trimmed upstream. */
+};
+
 /** What a value is computed from (lineage.h). */
 struct lineage {
     uint32_t hash;
     bool is_read; /* A condition, a node with state or an output needs the value. */
     LIST(struct lineage *) inputs;
+    bool is_copy; /* The value is that of an input, unchanged. */
+    struct row_use row;
     struct zoned zoned;
     struct entry *source; /* The value is the time column of this source, or this is NULL. */
     bool is_truncated;    /* precision.c has found a node that ignores its microseconds. */
@@ -122,6 +131,7 @@ struct relation {
 struct definition {
     const struct job_statement *statement;
     bool is_compiled, has_failed;
+    bool is_queried; /* A FROM reads it. */
     bool is_derived; /* Its relation has passed the node of declared_columns_derive. */
     struct relation relation;
     const char *output; /* Sinks and operators read this node. It is NULL until one does. */
@@ -142,7 +152,8 @@ struct job {
     const char *view;       /* This is the view that is being compiled, or NULL. */
     struct names generated; /* These are the operators that the compiler has made. */
     LIST(struct timed_node) timed_nodes;
-    LIST(struct dependent) dependents; /* These belong to dependencies.c. */
+    LIST(struct dependent) dependents;   /* These belong to dependencies.c. */
+    LIST(struct row_writer) row_writers; /* These belong to row_fields.c. */
     const struct leat_user_functions *functions;
     struct dry_run *dry_run; /* It is NULL until an expression needs it. */
     struct zones *zones;     /* Private to zones.c. It is NULL if no source has a zone. */
@@ -150,6 +161,7 @@ struct job {
     struct leat_sql_job *host;
     bool emits_at_commit; /* The job has SET emit = 'commit'. */
     bool has_dead_letters;
+    bool reads_port_of_view;       /* A sink or an operator reads an output such as VIEW.late. */
     bool has_dialect, is_standard; /* SET dialect gives these. */
     bool follows_error; /* The refusal comes from an earlier one, so it is not reported. */
 };

@@ -3,6 +3,7 @@
 
 #include "lineage.h"
 #include "precision.h"
+#include "row_fields.h"
 #include "windows.h"
 
 #include <string.h>
@@ -198,8 +199,11 @@ static void project(struct selection *selection, const char *name)
                                         : lineage_of_expression(&scope, result->expression);
         *list_add(job->tree, columns) = column;
     }
-    (void)relation_select(job, &selection->relation, name, text_string(&sql), "",
-                          selection->select->at);
+    struct entry *node = relation_select(job, &selection->relation, name, text_string(&sql), "",
+                                         selection->select->at);
+    for (int i = 0; i < columns.count; i++) {
+        row_fields_note_writer(job, node, &columns.items[i]);
+    }
     selection->relation.columns = columns;
     selection->relation.has_other_fields = false;
     selection->is_grouped = false;

@@ -206,6 +206,7 @@ static const char *output_of(struct job *job, const char *name, const char *port
     if (port == NULL) {
         return definition->output;
     }
+    job->reads_port_of_view |= is_view;
     if (is_view && strncmp(port, "late", strlen("late")) == 0 && relation->late_node != NULL) {
         return tree_format(job->tree, "%s.%s", relation->late_node, port);
     }

@@ -41,10 +41,30 @@ bool dependencies_are_recorded(const struct sql_dependent *node, const char *met
     return has_entry(metadata, &summary);
 }
 
-static enum staleness compare_item(const struct leat_sql_dependency *item, const char *metadata)
+/* The nearest outer part that was recorded decides. If there is none, the column itself is new. */
+static bool is_within_whole_part(const struct sql_dependent *node,
+                                 const struct leat_sql_dependency *item, const char *metadata)
+{
+    enum { WHOLE_AND_NOT_STALE = 2 };
+    for (const struct leat_sql_dependency *outer = item; outer > node->items;) {
+        outer--;
+        if (outer->is_part && outer->id == item->outer_id) {
+            int64_t number = metadata_find(metadata, METADATA_DEPENDENCY, outer->id, -1);
+            return number < 0 ? is_within_whole_part(node, outer, metadata)
+                              : number == WHOLE_AND_NOT_STALE;
+        }
+    }
+    return true;
+}
+
+static enum staleness compare_item(const struct sql_dependent *node,
+                                   const struct leat_sql_dependency *item, const char *metadata)
 {
     int64_t number = metadata_find(metadata, METADATA_DEPENDENCY, item->id, -1),
             stored = number / 2;
+    if (number < 0 && item->is_part && is_within_whole_part(node, item, metadata)) {
+        return STALE_NOT;
+    }
     if (number < 0) {
         return item->may_be_appended ? STALE_APPENDED : STALE_MISSING;
     }
@@ -71,10 +91,10 @@ enum staleness dependencies_compare(const struct sql_dependent *node, const char
     for (size_t m = 0; m < count; m++) {
         bool has_details = has_entry(metadata[m], &node->items[0]);
         for (size_t i = 0; has_details && i < node->count; i++) {
-            enum staleness own = compare_item(&node->items[i], metadata[m]);
+            enum staleness own = compare_item(node, &node->items[i], metadata[m]);
             found[i] = own > found[i] ? own : found[i];
         }
-        if (!has_details && compare_item(&summary, metadata[m]) == STALE_CHANGED) {
+        if (!has_details && compare_item(node, &summary, metadata[m]) == STALE_CHANGED) {
             found[node->count] = STALE_CHANGED;
         }
     }
@@ -117,7 +137,7 @@ char *dependencies_make_entries(const struct graph *graph, const struct graph_su
             const struct leat_sql_dependency *item = &node->items[i];
             append_entry(&details, *item,
                          has_state && item->lasts &&
-                             compare_item(item, committed) >= STALE_EARLIER);
+                             compare_item(node, item, committed) >= STALE_EARLIER);
         }
     }
     return memory_format("%s%s", buffer_text(&summaries), buffer_text(&details));

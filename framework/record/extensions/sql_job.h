@@ -26,6 +26,10 @@ struct leat_sql_dependency {
     bool lasts;           /* The state that depends on it never expires. */
     bool chooses_rows;    /* With another value, an empty node might have had state. */
     bool may_be_appended; /* State from before it was there is not stale. */
+    /* It says whether a part of a column is stored whole, and lies within an earlier dependency.
+     * State without it is not stale if it has an outer part whole. */
+    bool is_part;
+    uint32_t outer_id;
 };
 
 /** A term of the ORDER BY of a final SELECT. */

@@ -661,13 +661,16 @@ const char *leat_json_pick(leat_bytes text, struct leat_json_pick *root,
     scan.number = ++root->scan;
     scan.layouts = layouts;
     const char *start = scan_space(&scan, text.data, scan.end);
+    const char *behind = NULL;
     if (layouts != NULL && is_at(start, scan.end, '{') && json_layouts_begin_scan(layouts)) {
         const struct open_object object = {start, 1, root};
-        return scan_finish(&scan, text, pick_by_layout(&scan, &object, &layouts->first), at);
+        behind = pick_by_layout(&scan, &object, &layouts->first);
+    } else if (is_at(start, scan.end, '{') || is_at(start, scan.end, '[')) {
+        behind = pick_below(&scan, start, 1, root);
+    } else {
+        behind = scan_value(&scan, start, scan.end, 0);
     }
-    const char *behind = is_at(start, scan.end, '{') || is_at(start, scan.end, '[')
-                             ? pick_below(&scan, start, 1, root)
-                             : scan_value(&scan, start, scan.end, 0);
+    root->spaced = scan.space > start;
     return scan_finish(&scan, text, behind, at);
 }
 
