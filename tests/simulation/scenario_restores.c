@@ -2,18 +2,19 @@
 /*
  * Restores across a rebalance (A6). A suspended restore gets a new target only if its worker misses
  * a whole generation, which chance seldom brings about. So in some seeds a rebalance begins just as
- * a restore has read its changelog, and the instance then stands still for longer than its session.
+ * a build has read its changelog, and the instance then stands still for longer than its session.
  */
 #include "scenario.h"
 
-enum { CHANCE = 5000, MOST_INTERRUPTIONS = 4 };
+enum { MOST_INTERRUPTIONS = 4 };
 
 /* The broker's operations have no context, and a seed has a process of its own. */
 static struct {
     struct world *world;
     const struct broker_ops *broker;
     const struct consumer_ops *consumer;
-    const struct consumer *victim;
+    const struct consumer *builder, *victim;
+    uint32_t build_slot;
     int interruptions;
 } plain;
 
@@ -22,8 +23,13 @@ static enum status poll_restore(struct consumer *consumer, uint32_t slot, int64_
 {
     struct world *world = plain.world;
     TRY(plain.consumer->poll_restore(consumer, slot, timeout_ms, event, error));
-    if (event->kind == CONSUMER_END && !world->healed && plain.interruptions < MOST_INTERRUPTIONS &&
-        sim_chance(world->sim, CHANCE)) {
+    if (event->kind == CONSUMER_RECORD && event->record.offset == 0) {
+        plain.builder = consumer;
+        plain.build_slot = slot;
+    }
+    if (event->kind == CONSUMER_END && consumer == plain.builder && slot == plain.build_slot &&
+        !world->healed && plain.interruptions < MOST_INTERRUPTIONS) {
+        plain.builder = NULL;
         plain.interruptions += 1;
         plain.victim = consumer;
         sim_group_rebalance(world->cluster, "app");
@@ -61,7 +67,7 @@ static enum status open_consumer(struct broker *broker, const struct consumer_op
     static struct consumer_ops watched;
     TRY(plain.broker->consumer_open(broker, options, consumer, error));
     if (options->group != NULL && strcmp(options->group, "app") == 0) {
-        plain.victim = NULL; /* The new consumer may have the address of a dead victim. */
+        plain.builder = plain.victim = NULL; /* The new one may have a dead one's address. */
         plain.consumer = (*consumer)->ops;
         watched = *plain.consumer;
         watched.poll_restore = poll_restore;
@@ -76,7 +82,7 @@ void scenario_interrupt_restores(struct instance *instance)
 {
     static struct broker_ops watched;
     uint64_t seed = instance->world->options.seed;
-    if (seed % 7 == 5 && !standby_in(seed, 0)) {
+    if (seed % 7 == 5 && instance->world->options.instance_count > 1 && !standby_in(seed, 0)) {
         plain.world = instance->world;
         plain.broker = instance->broker->ops;
         watched = *plain.broker;
