@@ -6,6 +6,7 @@
 #include "base/try.h"
 #include "broker/pack.h"
 #include "engine/offset_metadata.h"
+#include "engine/placement/topic.h"
 #include "engine/setup/stand_ins.h"
 
 #include <stdio.h>
@@ -172,12 +173,39 @@ static const struct broker_member *reader_of(const struct broker_member *members
     return NULL;
 }
 
+static const struct broker_member *owner_of(const struct broker_member *members, size_t count,
+                                            const struct placement_table *table,
+                                            const struct position *position)
+{
+    const struct placement_task *task =
+        placement_table_task(table, position->topic->name, position->partition);
+    for (size_t m = 0; m < count && task != NULL && table->kind == PLACEMENT_OWNERS; m++) {
+        const char *name = members[m].instance[0] != 0 ? members[m].instance : members[m].id;
+        if (name != NULL && strcmp(name, table->members[task->owner].name) == 0) {
+            return &members[m];
+        }
+    }
+    return NULL;
+}
+
+/* Then nobody runs what the group has assigned, and the placement table names the owners. */
+static bool is_sticky(const struct broker_member *members, size_t count)
+{
+    return count > 0 && members[0].protocol == BROKER_PROTOCOL_ROUNDROBIN;
+}
+
 enum status positions_members(struct positions *positions, struct error *error)
 {
     TRY(broker_group(positions->broker, positions->group, &positions->arena, &positions->members,
                      &positions->member_count, error));
     const struct broker_member *members = positions->members;
     size_t count = positions->member_count;
+    AUTO(placement_table_finish) struct placement_table table = {0};
+    if (is_sticky(members, count)) {
+        enum status status =
+            placement_table_fetch(positions->broker, positions->config, &table, error);
+        TRY(status == STATUS_NOT_FOUND ? STATUS_OK : status);
+    }
     for (size_t i = 0; i < positions->count; i++) {
         struct position *position = &positions->items[i];
         if (strcmp(position->group, i == 0 ? positions->group : positions->items[i - 1].group) !=
@@ -185,7 +213,9 @@ enum status positions_members(struct positions *positions, struct error *error)
             TRY(broker_group(positions->broker, position->group, &positions->arena, &members,
                              &count, error));
         }
-        const struct broker_member *reader = reader_of(members, count, position);
+        const struct broker_member *reader = is_sticky(members, count)
+                                                 ? owner_of(members, count, &table, position)
+                                                 : reader_of(members, count, position);
         const char *name = reader == NULL ? NULL : name_of(positions, reader);
         position->instance = reader == NULL ? NULL : name != NULL ? name : position->committer;
     }

@@ -310,6 +310,33 @@ static bool has_header(const struct broker_record *record, const char *name)
     return found;
 }
 
+/* Each owner numbers its commits on from the state that it has restored, so two owners at one time
+   use a number twice. */
+static void check_owner(struct verify_task *task, const struct commit_marker *marker)
+{
+    if (task->had_two_owners || task->audit.markers == 0 ||
+        marker->sequence > task->audit.sequence) {
+        return;
+    }
+    const struct verify_marker *kept = &task->markers[marker->sequence % CHANGELOG_MARKERS];
+    if (kept->sequence != marker->sequence) {
+        kept = &task->markers[task->audit.sequence % CHANGELOG_MARKERS];
+    }
+    struct commit_marker other;
+    struct error ignored;
+    task->had_two_owners = marker_decode((struct bytes){kept->value.data, kept->value.size},
+                                         &task->task->arena, &other, &ignored) == STATUS_OK &&
+                           strcmp(other.transactional_id, marker->transactional_id) != 0;
+    if (task->had_two_owners) {
+        add_difference(task,
+                       "the task had two owners: %s committed transaction %" PRIu64
+                       " after %s had committed transaction %" PRIu64
+                       ", so results may have been written twice",
+                       marker->transactional_id, marker->sequence, other.transactional_id,
+                       other.sequence);
+    }
+}
+
 static void take_marker(struct verify_task *task, const struct broker_record *record)
 {
     struct error error;
@@ -321,6 +348,7 @@ static void take_marker(struct verify_task *task, const struct broker_record *re
         return;
     }
     bool next = audit->sequence + 1 == marker.sequence;
+    check_owner(task, &marker);
     audit_marker(audit, record->offset, &marker);
     if (!audit->torn && next && task->unmarked > marker.record_count) {
         audit->torn =

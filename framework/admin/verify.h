@@ -63,6 +63,7 @@ struct verify_task {
     struct arena arena; /* holds the decoded commit markers */
 
     struct audit audit;
+    bool had_two_owners;
     uint64_t newest;          /* the largest sequence that was read; 0: none */
     uint64_t newest_at_fetch; /* `newest` when the offsets were fetched */
     uint64_t unmarked;        /* records after the last commit marker */

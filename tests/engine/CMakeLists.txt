@@ -43,7 +43,7 @@ foreach(part stores timers units slow graph restart lost formats letters inputs)
     add_dependencies(test_engine_${part} topology engine_script engine_pure engine_newer
         aggregate distinct extract filter split)
 endforeach()
-leat_add_test(engine_verify LABEL engine LINK test_support leat_broker leat_state)
+leat_add_test(engine_verify LABEL engine LINK test_support leat_engine)
 add_dependencies(test_engine_verify topology engine_script aggregate)
 if(NOT LEAT_SANITIZE) # a sanitizer tells of these signals itself
     leat_add_test(engine_crash LABEL engine LINK test_support leat_broker)

@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "broker/local/log.h"
 #include "broker/local/opening.h"
+#include "engine/stores/changelog.h"
 #include "engine_run.h"
 #include "state/store.h"
 #include "tests/unit/support/test_folder.h"
@@ -205,6 +206,23 @@ Test(engine_verify, finds_a_transaction_that_is_there_twice)
     consumer_close(consumer);
     expect_damage("changelog " CHANGELOG
                   " partition 0: commit marker 2 at offset 14 follows commit marker 6");
+}
+
+Test(engine_verify, finds_a_task_that_had_two_owners)
+{
+    work();
+    const struct commit_marker marker = {.application = "t",
+                                         .transactional_id = "t/b/1",
+                                         .sequence = 6,
+                                         .offsets = &(struct marker_offset){"in", 0, 5},
+                                         .offset_count = 1};
+    AUTO(buffer_finish) struct buffer key = {0};
+    AUTO(buffer_finish) struct buffer value = {0};
+    marker_key(&key, marker.sequence);
+    marker_encode(&value, &marker);
+    write_changelog((struct bytes){key.data, key.size}, (struct bytes){value.data, value.size});
+    expect_damage("the task had two owners: t/b/1 committed transaction 6 after t/a/0 had "
+                  "committed transaction 6, so results may have been written twice");
 }
 
 Test(engine_verify, finds_what_others_wrote_to_the_changelog)
