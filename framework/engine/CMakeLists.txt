@@ -7,10 +7,10 @@ leat_room(engine
             change/dependencies.c change/keyed_build.c change/later_import.c change/shape_wait.c change/task_shape.c
         keys/key_guard.c keys/key_watch.c
         packs/packer.c packs/peers.c
-        placement/placement.c placement/policy.c placement/table.c placement/topic.c placement/writer.c
+        placement/placement.c placement/idle.c placement/policy.c placement/table.c placement/topic.c placement/writer.c
         recovery/chosen_offset.c recovery/cleanup.c recovery/fence.c recovery/file_change.c recovery/follower.c
             recovery/local_store.c recovery/reconcile.c recovery/recovery.c recovery/replacement.c recovery/restore.c
-            recovery/lost_state.c recovery/standby.c recovery/warm_up.c
+            recovery/copy_choice.c recovery/lost_state.c recovery/standby.c recovery/warm_up.c
         setup/partitioners.c setup/past_sources.c setup/prepare.c setup/retention.c setup/settings.c setup/stand_ins.c
             setup/internal_topic.c
         stores/audit.c stores/changelog.c stores/checkpoint.c stores/flush_delay.c stores/open_stores.c

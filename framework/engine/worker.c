@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "engine/change/growth.h"
 #include "engine/pause.h"
+#include "engine/placement/idle.h"
 #include "engine/placement/placement.h"
 #include "engine/process.h"
 #include "engine/recovery/recovery.h"
@@ -57,7 +58,8 @@ struct worker {
     struct placement_outcome placed; /* in the last generation */
     struct consumer *consumer;       /* the assignment's */
 
-    bool joined;     /* the group has sent an assignment at least once */
+    bool joined; /* the group has sent an assignment at least once */
+    bool warned_idle;
     bool poll_first; /* recovery has failed, perhaps by a rebalance that only a poll reveals */
     bool drained;    /* the last poll has found nothing */
     struct group_progress progress;
@@ -85,6 +87,9 @@ static enum status await_placement(struct worker *worker, struct error *error)
     if (placed->action == PLACEMENT_RUN) {
         TRY(recovery_assign(worker->recovery, placed->partitions, placed->partition_count, error));
         log_info("group", "assigned partitions=%zu", placed->partition_count);
+        worker->warned_idle =
+            worker->warned_idle ||
+            placement_warn_if_idle(worker->env, placed->partitions, placed->partition_count);
     }
     return STATUS_OK;
 }

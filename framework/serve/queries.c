@@ -208,28 +208,33 @@ static enum status read_parts(struct query *query, struct error *error)
     return lacks && !found ? STATUS_NOT_FOUND : STATUS_OK;
 }
 
-static bool is_assigned(const struct view *view, uint32_t sub_topology, int32_t partition)
+static bool is_here(const struct view *view, uint32_t sub_topology, int32_t partition)
 {
     for (size_t i = 0; i < view->task_count; i++) {
         if (view->tasks[i].sub_topology == sub_topology && view->tasks[i].partition == partition) {
             return true;
         }
     }
+    for (size_t i = 0; i < view->copy_count; i++) {
+        if (view->copies[i].sub_topology == sub_topology &&
+            view->copies[i].partition == partition) {
+            return true;
+        }
+    }
     return false;
 }
 
-/* Waiting helps unless the group has given a needed task to another instance. */
+/* Waiting helps unless a needed task runs on another instance, and has no copy here. */
 static unsigned refuse_missing(struct query *query, struct buffer *body)
 {
     bool elsewhere = false;
-    if (!query->queries->config->state.standby) {
+    if (query->queries->config->state.standby != CONFIG_STANDBY_ALL) {
         struct view view;
         view_take(&view, query->queries->watch);
         for (size_t i = 0; i < query->part_count && view.member; i++) {
             struct part *part = &query->parts[i];
-            part->missing =
-                part->missing &&
-                !is_assigned(&view, query->readable->node->sub_topology, part->partition);
+            part->missing = part->missing &&
+                            !is_here(&view, query->readable->node->sub_topology, part->partition);
             elsewhere = elsewhere || part->missing;
         }
         view_finish(&view);

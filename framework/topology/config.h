@@ -274,6 +274,8 @@ struct config_sink {
     enum config_on_error on_error; /* its own or the file's */
 };
 
+enum { CONFIG_STANDBY_ALL = INT32_MAX };
+
 struct config {
     struct arena *arena;         /* It holds all that the config points to. */
     struct error_list *mistakes; /* see config_load; NULL = there is none */
@@ -293,7 +295,7 @@ struct config {
         int64_t flush_interval_ms;
         bool flush_interval_given;
         int64_t cleanup_delay_ms;
-        bool standby; /* "all" */
+        int32_t standby; /* copies of each task, or CONFIG_STANDBY_ALL */
     } state;
     const char **operator_directories;
     size_t operator_directory_count;

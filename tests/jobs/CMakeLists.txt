@@ -36,6 +36,7 @@ leat_add_script_test(engine_quiet LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_D
 leat_add_script_test(engine_packs LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/packs.py" Backlog Lag)
 leat_add_script_test(engine_https_settings LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/https_settings.py")
 leat_add_script_test(engine_zone_names LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/zone_names.py")
+leat_add_script_test(engine_instances LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/instances.py")
 leat_add_script_test(engine_cleanup LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/cleanup.py")
 leat_add_script_test(engine_wide LABEL engine prove timed COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/wide.py")
 leat_add_script_test(engine_changes LABEL engine COMMAND env LEAT_EVERY=3 "${CMAKE_CURRENT_SOURCE_DIR}/changes.py")

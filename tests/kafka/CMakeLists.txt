@@ -69,6 +69,9 @@ leat_add_script_test(kafka_refused_settings LABEL kafka COMMAND "${CMAKE_CURRENT
 leat_add_script_test(kafka_standby LABEL kafka prove
     COMMAND env "LEAT_TEST_KAFKA=127.0.0.1:${kafka_port}" "${PROJECT_SOURCE_DIR}/tests/jobs/standby.py")
 leat_needs_fixture(kafka_standby kafka)
+leat_add_script_test(kafka_instances LABEL kafka prove
+    COMMAND env "LEAT_TEST_KAFKA=127.0.0.1:${kafka_port}" "${PROJECT_SOURCE_DIR}/tests/jobs/instances.py")
+leat_needs_fixture(kafka_instances kafka)
 
 leat_add_script_test(kafka_quiet LABEL kafka prove
     COMMAND env "LEAT_TEST_KAFKA=127.0.0.1:${kafka_port}" "${PROJECT_SOURCE_DIR}/tests/jobs/quiet.py" Requests)

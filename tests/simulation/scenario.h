@@ -211,20 +211,22 @@ void epilogue_intents(struct scenario *scenario, uint32_t one);
 
 /** Whether it keeps copies. In some seeds only the second does not, as during a rollout. */
 bool standby_in(uint64_t seed, uint32_t instance);
+/** The JSON of its state.standby, which is mostly a number where the job allows one. */
+const char *standby_value(const struct scenario *scenario, uint32_t instance);
 /** Gives the workers' `options` a standby, and starts the thread that samples the ages. Does
  * nothing for a process that has no followers. */
 void scenario_start_standby(struct instance *instance, struct worker_options *options);
 /** After all threads of the process have ended. */
 void scenario_end_standby(const struct worker_options *options);
+/** When a process has ended in any way. */
+void scenario_judge_copies(struct instance *instance);
+/** Is given each line of the log, in the fiber that writes it. */
+void scenario_watch_standby(struct scenario *scenario, const char *line);
 
 /* ---- scenario_restores.c ---- */
 
 /** Call it once in a life, before the workers start. */
 void scenario_interrupt_restores(struct instance *instance);
-/** When a process has ended in any way. */
-void scenario_judge_copies(struct instance *instance);
-/** Is given each line of the log, in the fiber that writes it. */
-void scenario_watch_standby(struct scenario *scenario, const char *line);
 
 /* ---- scenario_life.c ---- */
 

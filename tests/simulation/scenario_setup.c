@@ -95,7 +95,7 @@ static char *topology_text(struct scenario *scenario, const char *instance)
         "\"directory\": \"none\", \"session_timeout\": %d, \"transaction_timeout\": %d, "
         "\"membership\": \"%s\", \"assignment\": \"%s\"}, \"callback_timeout\": %d, \"state\": "
         "{\"directory\": "
-        "\"%s\", %s\"durability\": \"%s\", \"standby\": \"%s\"}, \"workers\": %u, \"commit\": "
+        "\"%s\", %s\"durability\": \"%s\", \"standby\": %s}, \"workers\": %u, \"commit\": "
         "{\"interval\": %d, \"records\": %d}, "
         "\"on_error\": \"%s\", \"dead_letter\": \"dead\", "
         "\"registry\": {\"url\": \"https://registry.invalid\"}, "
@@ -105,7 +105,7 @@ static char *topology_text(struct scenario *scenario, const char *instance)
         scenario->static_membership ? "static" : "dynamic", sim_placement_key(scenario->seed),
         (int)SCENARIO_CALLBACK_MS, scenario->directory,
         one_in(scenario, 4) ? "\"flush_interval\": 300, " : "", scenario->fast ? "fast" : "durable",
-        standby_in(scenario->seed, (uint32_t)(*instance - 'a')) ? "all" : "none", scenario->workers,
+        standby_value(scenario, (uint32_t)(*instance - 'a')), scenario->workers,
         commit_interval_ms(scenario), one_in(scenario, 2) ? 10 : 1000,
         scenario->letters ? "dead_letter" : "skip",
         sim_registry_in(scenario->seed) ? "avro" : "raw", scenario->joined ? ", \"in2\"" : "",

@@ -5,6 +5,7 @@
  * copies, and a follower leaves a kept store alone.
  */
 #include "judge.h"
+#include "sim_placement.h"
 
 #include "engine/recovery/standby.h"
 #include "engine/stores/changelog.h"
@@ -37,6 +38,16 @@ bool standby_in(uint64_t seed, uint32_t instance)
     /* The other choices that depend on the seed alone take its remainders. */
     uint64_t mixed = seed * UINT64_C(0x9e3779b97f4a7c15) >> 61;
     return mixed >= 4 && (mixed != 7 || instance != 1);
+}
+
+const char *standby_value(const struct scenario *scenario, uint32_t instance)
+{
+    static const char *const values[] = {"\"all\"", "1", "1", "1", "2"};
+    if (!standby_in(scenario->seed, instance)) {
+        return "\"none\"";
+    }
+    bool takes_number = scenario->static_membership && sim_placement_is_sticky(scenario->seed);
+    return values[takes_number ? scenario->seed / 7 % 5 : 0];
 }
 
 static struct scenario *scenario_of(const struct instance *instance)
@@ -82,7 +93,8 @@ static void judge_join(const struct warm_up *self)
                           sub_of(self, &tasks[i])->name, tasks[i].partition);
         int64_t checkpoint = 0;
         bool sound = sim_store_read(directory, "", find_checkpoint, &checkpoint);
-        if (sound && checkpoint < self->needed[i]) {
+        bool kept = atomic_load(&tasks[i].kept_from_us) != COPY_NOT_KEPT;
+        if (kept && sound && checkpoint < self->needed[i]) {
             scenario_fail(scenario,
                           "a cold instance joins: %s is at offset %" PRId64 ", and %" PRId64
                           " was committed before it started",

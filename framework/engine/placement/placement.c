@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "engine/placement/topic.h"
 #include "engine/placement/writer.h"
+#include "engine/recovery/copy_choice.h"
 
 #include <inttypes.h>
 
@@ -226,6 +227,7 @@ static struct placement_outcome adopt_table(struct placement *placement,
     if (!is_listed && table->member_count > 0) { /* Ranges that did not fit list no members. */
         return rejoin(placement, "the placement table lacks this worker");
     }
+    copy_choice_adopt(placement->env, table);
     return table->kind == PLACEMENT_RANGES ? run_share(placement)
                                            : run_owned(placement, table, self);
 }

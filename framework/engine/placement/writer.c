@@ -131,7 +131,7 @@ static void propose(const struct table_writer *writer, const struct placement_ta
     add_members_and_tasks(&table, env->graph, group);
     bool places = group.members[0].protocol == BROKER_PROTOCOL_ROUNDROBIN;
     if (places) {
-        placement_decide(&table, previous, env->config->state.standby ? INT32_MAX : 0);
+        placement_decide(&table, previous, env->config->state.standby);
     } else {
         record_ranges(&table, group);
     }

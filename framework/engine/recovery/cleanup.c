@@ -31,8 +31,9 @@ struct candidate {
 /* What the broker shows of a task. */
 struct other_copies {
     char owner[BROKER_METADATA_SIZE]; /* the instance that has committed last */
-    int64_t start, end;               /* of the changelog */
-    uint64_t sequence;                /* of its last commit marker; 0: it has none */
+    char owner_id[TRANSACTIONAL_ID_SIZE];
+    int64_t start, end; /* of the changelog */
+    uint64_t sequence;  /* of its last commit marker; 0: it has none */
     uint8_t incarnation[16];
     bool is_imported;
 };
@@ -58,6 +59,7 @@ static enum status find_owner(const struct worker_options *options, const struct
         return STATUS_NOT_FOUND;
     }
     metadata_instance(&metadata, copies->owner);
+    memcpy(copies->owner_id, metadata.id, sizeof copies->owner_id);
     return strcmp(copies->owner, config->instance) == 0 ? STATUS_NOT_FOUND : STATUS_OK;
 }
 
@@ -136,7 +138,11 @@ static const char *find_doubt(const struct commit_marker *marker, const struct o
         return copies->sequence > 0 && copies->is_imported ? NULL
                                                            : "its changelog was lost or replaced";
     }
-    return marker->sequence < copies->sequence ? NULL : "its changelog is not ahead of it";
+    /* A former standby copy of an idle task has the owner's last commit. */
+    bool is_copy = marker->sequence == copies->sequence &&
+                   strcmp(marker->transactional_id, copies->owner_id) == 0;
+    return marker->sequence < copies->sequence || is_copy ? NULL
+                                                          : "its changelog is not ahead of it";
 }
 
 /* A store without a checkpoint holds no state. One that cannot be read is left to the user. */

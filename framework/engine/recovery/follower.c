@@ -28,6 +28,7 @@ struct copy {
     int64_t wanted_us;       /* since when a worker waits for it; 0: none does */
     unsigned failures;       /* since the follower took the task; a full map is none */
     unsigned returns;        /* of the task, when it was left out */
+    unsigned closed_returns; /* the same, when drop_copy last closed its store */
 };
 
 struct follower {
@@ -146,7 +147,30 @@ static enum status hand_over(struct follower *follower, struct copy *copy, struc
     return STATUS_OK;
 }
 
-/* Gives up the tasks that a worker wants, and takes the others. */
+/* A store that was handed over and not taken is closed too. */
+static void close_copy(struct follower *follower, struct copy *copy)
+{
+    if (copy->assigned == NULL) {
+        create_copy(follower, copy);
+    }
+    local_store_receive(copy->store);
+    destroy_copy(follower, copy, false);
+}
+
+/* Closes the store of a task that this instance does not keep, so that cleanup.c can remove it. */
+static enum status drop_copy(struct follower *follower, struct copy *copy, struct error *error)
+{
+    unsigned returns = atomic_load(&copy->shared->returns);
+    if (copy->assigned != NULL || returns != copy->closed_returns) {
+        TRY(commit_copy(follower, copy, error));
+        close_copy(follower, copy);
+        copy->closed_returns = returns;
+        env_tick(follower->env);
+    }
+    return STATUS_OK;
+}
+
+/* Gives up the tasks that a worker wants, and takes the others that this instance keeps. */
 static enum status adjust(struct follower *follower, struct error *error)
 {
     follower->version = standby_version(follower->standby);
@@ -158,6 +182,10 @@ static enum status adjust(struct follower *follower, struct error *error)
             continue;
         }
         copy->wanted_us = 0;
+        if (follower->env->now_us < atomic_load(&shared->kept_from_us)) {
+            TRY(drop_copy(follower, copy, error));
+            continue;
+        }
         if (atomic_load(&shared->state) == COPY_LEFT_OUT &&
             atomic_load(&shared->returns) != copy->returns) {
             atomic_store(&shared->state, COPY_TRIED);
@@ -400,17 +428,12 @@ static enum status run(struct follower *follower, struct error *error)
     return STATUS_OK;
 }
 
-/* A store that was handed over and not taken is closed here too. */
 static void close_copies(struct follower *follower)
 {
     FOR_EACH_COPY(copy, follower)
     {
         standby_retire(follower->standby, copy->shared);
-        if (copy->assigned == NULL) {
-            create_copy(follower, copy);
-        }
-        local_store_receive(copy->store);
-        destroy_copy(follower, copy, false);
+        close_copy(follower, copy);
     }
 }
 

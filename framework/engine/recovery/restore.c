@@ -676,10 +676,7 @@ static void read_ahead(struct restore *restore, int64_t until_us)
         bool warming = restore->follows && !standby_may_join(standby);
         int64_t writes = warming ? INT64_MAX : assigned->changelog->target - restore->first;
         int64_t from = restore->ahead;
-        size_t stores = 1;
-        if (warming) {
-            (void)standby_tasks(standby, &stores);
-        }
+        size_t stores = warming ? (size_t)larger((int64_t)standby_kept_count(standby), 1) : 1;
         restore->ahead = store_read_ahead(assigned->task->store, writes, stores, from);
         if (restore->ahead != STORE_READ_AHEAD_DONE) {
             env_tick(restore->env);

@@ -32,6 +32,8 @@ struct standby *standby_create(const struct graph *graph, struct open_stores *st
     standby->hatches = memory_allocate((count + 1) * sizeof *standby->hatches);
     for (uint32_t s = 0; s < graph->sub_topology_count; s++) {
         for (int32_t p = 0; p < open_stores_partitions(stores, s); p++) {
+            atomic_init(&standby->tasks[standby->count].kept_from_us,
+                        graph->config->state.standby == CONFIG_STANDBY_ALL ? 0 : COPY_NOT_KEPT);
             standby->tasks[standby->count].sub_topology = s;
             standby->tasks[standby->count++].partition = p;
         }
@@ -58,6 +60,15 @@ struct standby_task *standby_tasks(struct standby *standby, size_t *count)
 {
     *count = standby->count;
     return standby->tasks;
+}
+
+size_t standby_kept_count(struct standby *standby)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < standby->count; i++) {
+        count += atomic_load(&standby->tasks[i].kept_from_us) != COPY_NOT_KEPT;
+    }
+    return count;
 }
 
 struct standby_task *standby_find(struct standby *standby, uint32_t sub_topology, int32_t partition)

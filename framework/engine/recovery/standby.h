@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Standby: what the workers and the followers of one process share (state.standby "all").
+ * Standby: what the workers and the followers of one process share (state.standby).
  *
  *   copy       the store of a task that does not run here. A follower keeps it up to date
  *              (follower.h). To the protocol it is a store that is behind (I2).
@@ -23,6 +23,8 @@ enum copy_state {
     COPY_LEFT_OUT /* see RESTORE_LEFT_OUT */
 };
 
+#define COPY_NOT_KEPT INT64_MAX
+
 struct handed_store {
     struct directory *directory; /* NULL: there is none */
     struct store *store;
@@ -35,6 +37,8 @@ struct standby_task {
     /* standby.c */
     atomic_int wanted;   /* by so many workers */
     atomic_uint returns; /* how often a worker has given it up */
+    /* copy_choice.c */
+    atomic_llong kept_from_us; /* when this instance begins to keep a copy, or COPY_NOT_KEPT */
     /* follower.c */
     atomic_int state;   /* enum copy_state */
     atomic_llong next;  /* the offset of its changelog that is read next */
@@ -50,6 +54,8 @@ void standby_destroy(struct standby *standby);
 
 /** All stateful tasks, by sub-topology and partition. */
 struct standby_task *standby_tasks(struct standby *standby, size_t *count);
+/** How many of them this instance runs or keeps a copy of. */
+size_t standby_kept_count(struct standby *standby);
 /** NULL for a task without state, and if `standby` is NULL. */
 struct standby_task *standby_find(struct standby *standby, uint32_t sub_topology,
                                   int32_t partition);

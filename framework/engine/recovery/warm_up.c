@@ -2,6 +2,7 @@
 #include "engine/recovery/warm_up.h"
 
 #include "base/log.h"
+#include "engine/recovery/copy_choice.h"
 #include "engine/recovery/standby.h"
 #include "engine/stores/open_stores.h"
 
@@ -63,14 +64,14 @@ static struct warmth measure(const struct environment *env)
     struct standby_task *tasks = standby_tasks(env->options.standby, &count);
     for (struct standby_task *task = tasks; task < tasks + count; task++) {
         int state = atomic_load(&task->state);
-        if (state == COPY_LEFT_OUT) {
+        all.built += atomic_load(&task->built);
+        if (state == COPY_LEFT_OUT || atomic_load(&task->kept_from_us) == COPY_NOT_KEPT) {
             continue;
         }
         struct open_store store;
         open_stores_find(env->options.stores, task->sub_topology, task->partition, &store);
         all.tried = all.tried && state != COPY_UNTRIED;
         all.warm = all.warm && store.age_ms != OPEN_STORES_NO_AGE && store.age_ms <= WARM_MS;
-        all.built += atomic_load(&task->built);
         all.lag = store.stable_end < 0 || all.lag == INT64_MAX
                       ? INT64_MAX
                       : all.lag + larger(store.stable_end - atomic_load(&task->next), 0);
@@ -78,7 +79,7 @@ static struct warmth measure(const struct environment *env)
     return all;
 }
 
-/* Even a lone instance lets its followers begin the builds, since these outlast a rebalance. */
+/* Even a lone instance lets its followers begin the builds, since these need not wait for the group. */
 static void decide(struct environment *env)
 {
     int64_t began_us = env->now_us;
@@ -86,12 +87,15 @@ static void decide(struct environment *env)
     int64_t ask_us = began_us;
     struct warmth best = {.lag = INT64_MAX};
     bool alone = false;
+    bool chosen = false;
     while (!env_stop(env)) {
         if (!alone && env->now_us >= ask_us) {
+            chosen = copy_choice_guess(env) || chosen;
             alone = is_alone(env);
             ask_us = env->now_us + ASK_US;
         }
         struct warmth now = measure(env);
+        now.warm = now.warm && chosen;
         if (now.warm || (alone && now.tried)) {
             log_info("standby", "joining the group: %s ms=%" PRId64,
                      now.warm ? "all copies are warm" : "no other instance is in it",

@@ -24,7 +24,7 @@ static const struct config_choice broker_kinds[] = {
 static const struct config_choice memberships[] = {{"static", true}, {"dynamic", false}, {0}};
 static const struct config_choice assignments[] = {{"range", false}, {"sticky", true}, {0}};
 static const struct config_choice durabilities[] = {{"durable", false}, {"fast", true}, {0}};
-static const struct config_choice standbys[] = {{"none", false}, {"all", true}, {0}};
+static const struct config_choice standbys[] = {{"none", 0}, {"all", CONFIG_STANDBY_ALL}, {0}};
 static const struct config_choice starts[] = {{"earliest", CONFIG_START_EARLIEST},
                                               {"latest", CONFIG_START_LATEST},
                                               {"stop", CONFIG_START_STOP},
@@ -190,10 +190,13 @@ static const struct config_key state_keys[] = {
     {.name = "standby",
      .type = KEY_CHOICE,
      .choices = standbys,
+     .minimum = 0,
+     .maximum = 100,
      .default_text = "none",
      MEMBER(struct config, state.standby),
-     .summary = "all: this instance keeps a copy of every task that it does not run, so tasks move "
-                "without a restore. Its disk then holds all state of the job"},
+     .summary = "copies of each task on other instances, so that tasks move without a restore. "
+                "With all, each disk holds all state of the job. A number needs the sticky "
+                "assignment and static membership"},
     {.name = "cleanup_delay",
      .type = KEY_DURATION,
      .default_text = "1h",

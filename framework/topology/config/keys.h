@@ -26,7 +26,7 @@ enum config_key_type {
     KEY_DURATION,   /* int64_t ms */
     KEY_SIZE,       /* int64_t bytes */
     KEY_BOOLEAN,    /* bool */
-    KEY_CHOICE,     /* one of `choices`; bool or enum */
+    KEY_CHOICE,     /* one of `choices`, or with a `maximum` a number; bool, enum or int32_t */
     KEY_CLAUSE,     /* struct config_clauses; see `takes_list` and `takes_ports` */
     KEY_ORDER,      /* struct config_order; a duration is at most `maximum` */
     KEY_TOPIC,      /* one topic, into const char ** and count */

@@ -58,10 +58,12 @@ static void print_scalar(const struct printer *printer, const char *path,
         }
     } else if (key->type == KEY_CHOICE) {
         const struct config_choice *choice = key->choices;
-        while (choice->number != number_of(printer->base, key)) {
+        while (choice->name != NULL && choice->number != number_of(printer->base, key)) {
             choice++;
         }
-        value = choice->name;
+        config_key_format(KEY_INTEGER, number_of(printer->base, key), text, sizeof text);
+        number = choice->name == NULL;
+        value = number ? text : choice->name;
     } else {
         config_key_format(key->type, number_of(printer->base, key), text, sizeof text);
     }

@@ -157,6 +157,18 @@ static enum status read_choice(const struct config_reader *reader, const struct 
                                  count == 0 ? "" : " or ", choice->name);
         names[count++] = choice->name;
     }
+    if (key->maximum > 0) {
+        struct config_key numeric = *key;
+        int64_t number = 0;
+        numeric.type = KEY_INTEGER;
+        if (parse_number(reader, node, &numeric, &number, error) == STATUS_OK) {
+            write_number(key, base, number);
+            return STATUS_OK;
+        }
+        (void)snprintf(listed + used, sizeof listed - used,
+                       " or a whole number from %" PRId64 " to %" PRId64, key->minimum,
+                       key->maximum);
+    }
     return config_node_error(
         reader, node, error, "expected %s, found %s%s", listed,
         config_node_found(reader->arena, node),

@@ -424,13 +424,28 @@ static enum status check_dead_letter(const struct config_reader *reader,
                                    owner);
 }
 
+/* Copies are placed by the placement table, and by the names of the instances in it. */
+static enum status check_standby(const struct config_reader *reader, const struct config *config,
+                                 struct error *error)
+{
+    bool is_number = config->state.standby > 0 && config->state.standby != CONFIG_STANDBY_ALL;
+    if (!is_number || (config->broker.sticky && config->broker.static_membership)) {
+        return STATUS_OK;
+    }
+    return config_node_error(reader, find(reader, "state", "standby"), error,
+                             "a number of copies needs %s: set that, or use \"all\" here",
+                             config->broker.sticky ? "broker.membership \"static\""
+                                                   : "broker.assignment \"sticky\"");
+}
+
 enum status config_check_rules(const struct config_reader *reader, struct config *config,
                                struct error *error)
 {
     static enum status (*const rules[])(const struct config_reader *reader,
                                         const struct config *config, struct error *error) = {
-        check_times,        config_check_brokers, check_topics,       check_outputs,
-        check_partitioners, check_dead_letter,    config_check_token, config_check_subjects};
+        check_times,        config_check_brokers,  check_topics,
+        check_outputs,      check_partitioners,    check_dead_letter,
+        config_check_token, config_check_subjects, check_standby};
     enum status status = check_names(reader, config, error);
     status = status == STATUS_OK ? check_sources(reader, error) : status;
     status = status == STATUS_OK ? config_check_sinks(reader, config, error) : status;

@@ -109,7 +109,13 @@ static json_t *choice_schema(const struct config_key *key)
     }
     json_t *object = json_object();
     put(object, "enum", names);
-    return or_variable(object);
+    json_t *schema = or_variable(object);
+    if (key->maximum > 0) {
+        add(json_object_get(schema, "anyOf"),
+            json_pack("{s:s, s:I, s:I}", "type", "integer", "minimum", (json_int_t)key->minimum,
+                      "maximum", (json_int_t)key->maximum));
+    }
+    return schema;
 }
 
 static json_t *entries_schema(const struct config_key *key)

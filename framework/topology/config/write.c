@@ -15,7 +15,8 @@ static void write_text(struct buffer *json, const struct config_node *node,
 {
     const char *text = node->text;
     if (node->loose &&
-        (type == KEY_INTEGER || type == KEY_SIZE || type == KEY_BOOLEAN || type == KEY_PARAMS) &&
+        (type == KEY_INTEGER || type == KEY_SIZE || type == KEY_BOOLEAN || type == KEY_CHOICE ||
+         type == KEY_PARAMS) &&
         (strcmp(text, "true") == 0 || strcmp(text, "false") == 0 ||
          leat_json_is_number((leat_bytes){text, strlen(text)}))) {
         buffer_append_text(json, text);

@@ -221,6 +221,10 @@ static void manual_values(const struct config_key *key, char *text, size_t size)
             used += (size_t)snprintf(text + used, size - used, "%s`%s`", used == 0 ? "" : ", ",
                                      choice->name);
         }
+        if (key->maximum > 0) {
+            (void)snprintf(text + used, size - used, ", %d to %d", (int)key->minimum,
+                           (int)key->maximum);
+        }
     } else if (key->type == KEY_INTEGER || key->type == KEY_DURATION || key->type == KEY_SIZE) {
         config_key_format(key->type, key->minimum, from, sizeof from);
         config_key_format(key->type, key->maximum, to, sizeof to);
