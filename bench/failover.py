@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""`bench/run failover`: how long partitions pause when instances with standby copies come and go."""
+"""The series `pauses` of `bench/run failover`: how long partitions pause when instances with standby copies come and go."""
 
 import http.client
 import itertools
@@ -29,7 +29,7 @@ class Group:
         self.bench, self.broker = bench, broker
         self.name = bench.fresh(f"failover-{system}")
         self.source, self.sink = f"{self.name}-input", f"{self.name}-output"
-        self.standby = False
+        self.settings: dict[str, object] = {}
         self.running: dict[str, Process] = {}
         self.started: list[Process] = []
 
@@ -70,17 +70,24 @@ class Group:
             self.start(instance, empty=empty)
             self.settle()
 
+    def create_topics(self, partitions: int) -> None:
+        self.broker.create(self.source, partitions)
+        self.broker.create(self.sink, partitions)
+
+    def remove(self) -> None:
+        for instance in list(self.running):
+            self.end(instance, signal.SIGKILL)
+        for directory in self.bench.work.glob(self.directory("*").name):
+            shutil.rmtree(directory)
+        self.broker.delete(self.source)
+        self.broker.delete(self.sink)
+
     def fill(self, keys: int) -> None:
-        self.broker.create(self.source, PARTITIONS)
-        self.broker.create(self.sink, PARTITIONS)
         self.broker.call("fill", self.source, "--records", keys, "--keys", 1000 * keys)  # Hardly any key comes twice.
         watch = self.broker.watch(self.source, self.name, self.bench.log(self.bench.fresh("watch")), keys, 200, LIMIT_S)
-        for instance in NAMES:
-            self.start(instance)
         self.wait(watch.poll, "the state is filled")
         if timeline(watch)[-1][1] < keys:
             raise Failure(f"{self.name} has not counted {keys} keys within {LIMIT_S} s")
-        self.settle()
 
     def replays(self) -> list[list[int]]:
         """For each process so far, the records that its workers have replayed for each task."""
@@ -96,8 +103,8 @@ class Leat(Group):
         return int(self.bench.options.port) + 10 + NAMES.index(instance)
 
     def launch(self, instance: str) -> Process:
-        settings = {"instance": instance, "state.directory": self.directory(instance), "http": self.port(instance),
-                    "state.standby": "all" if self.standby else "none", "broker.session_timeout": f"{SESSION_S}s"}
+        settings = {"instance": instance, "state.directory": self.directory(instance), "broker.session_timeout": f"{SESSION_S}s",
+                    **({"http": self.port(instance)} if instance in NAMES else {}), **self.settings}
         process: Process = self.bench.ours("count", self.broker, self.name, self.source, self.sink, settings, until_end=False)
         return process
 
@@ -118,35 +125,46 @@ class Streams(Group):
     def launch(self, instance: str) -> Process:
         jars = ROOT / "build/peers"
         return Process(["java", "-Xmx512m", "-cp", f"{jars}/classes:{jars}/dependency/*", "Failover", self.broker.address,
-                        self.source, self.sink, self.name, self.directory(instance), 100, instance, int(self.standby)],
-                       self.bench.log(self.bench.fresh(self.name)))
+                        self.source, self.sink, self.name, self.directory(instance), 100, instance,
+                        int("state.standby" in self.settings)], self.bench.log(self.bench.fresh(self.name)))
 
     def tasks(self, instance: str) -> int:
         return int(["0", *re.findall(r"running tasks=(\d+)", self.running[instance].log.read_text(errors="replace"))][-1])
 
 
-def observe(group: Group, title: str, event: Callable[[], object]) -> dict[str, Any]:
-    """Runs the event under a load whose results are checked. The load has keys of its own, which count from 1."""
-    bench, broker, rate = group.bench, group.broker, group.bench.options.rate
+def start_probe(group: Group, rate: int) -> Process:
+    """Starts a load whose results are checked. It has keys of its own, which count from 1."""
+    bench, broker = group.bench, group.broker
     log = bench.log(bench.fresh("probe"))
     probe = Process([broker.load, "probe", "--broker", broker.place, "--topic", group.source, "--output", group.sink,
                      "--rate", rate, "--warm-up", WARM_UP_S, "--seconds", LIMIT_S, "--keys", rate * KEY_RETURNS_S,
                      "--seed", bench.count], log)
     time.sleep(WARM_UP_S + 1)
+    return probe
+
+
+def end_probe(group: Group, probe: Process) -> dict[str, Any]:
+    probe.child.terminate()
+    probe.wait(LIMIT_S)
+    found: dict[str, Any] = json.loads(probe.log.read_text().strip().splitlines()[-1])
+    group.bench.exact = group.bench.exact and found["exact"]
+    return found
+
+
+def observe(group: Group, title: str, event: Callable[[], object]) -> dict[str, Any]:
+    rate = group.bench.options.rate
+    probe = start_probe(group, rate)
     known, cpu, began = group.replays(), group.cpu(), now()
     event()
     group.settle()
     time.sleep(CALM_S)
     seconds = now() - began
     cores = (group.cpu() - cpu) / seconds
-    probe.child.terminate()
-    probe.wait(LIMIT_S)
-    found = json.loads(log.read_text().strip().splitlines()[-1])
+    found = end_probe(group, probe)
     replays = [count for before, counts in itertools.zip_longest(known, group.replays(), fillvalue=list[int]())
                for count in counts[len(before):]]
     row = {"pause_s": found["max_ms"] / 1e3, "replayed_s": max(replays, default=0) / (rate / PARTITIONS),
            "p99_ms": found["p99_ms"], "cores": cores, "seconds": seconds - CALM_S, "exact": found["exact"]}
-    bench.exact = bench.exact and found["exact"]
     print(f"# {group.name}, {title}: {row}", flush=True)
     return row
 
@@ -168,17 +186,16 @@ def run_events(group: Group) -> dict[str, dict[str, Any]]:
         "SIGKILL, back with an empty disk": kill_and_return,
         "SIGKILL, for good": lambda: group.end("c", signal.SIGKILL),
     }
+    group.create_topics(PARTITIONS)
+    for instance in NAMES:
+        group.start(instance)
     group.fill(group.bench.options.keys)
+    group.settle()
     rows = {"no event, without standby": observe(group, "no event, without standby", rest)}
-    group.standby = True
+    group.settings["state.standby"] = "all"
     group.roll()
     rows |= {title: observe(group, title, event) for title, event in events.items()}
-    for instance in list(group.running):
-        group.end(instance)
-    for instance in NAMES:
-        shutil.rmtree(group.directory(instance), ignore_errors=True)
-    group.broker.delete(group.source)
-    group.broker.delete(group.sink)
+    group.remove()
     return rows
 
 

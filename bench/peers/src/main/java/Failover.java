@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+import java.util.List;
 import java.util.Properties;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.common.TopicPartition;
@@ -8,7 +9,7 @@ import org.apache.kafka.streams.StreamsConfig;
 import org.apache.kafka.streams.errors.StreamsException;
 import org.apache.kafka.streams.processor.StateRestoreListener;
 
-/** One instance of the count, with standby replicas. It prints its tasks and its restores for failover.py. */
+/** One instance of the count, with standby replicas. It prints its tasks and its restores for failover.py and moves.py. */
 public class Failover implements StateRestoreListener {
     private static final long CAUGHT_UP_RECORDS = 10000; // the default of acceptable.recovery.lag
 
@@ -49,9 +50,15 @@ public class Failover implements StateRestoreListener {
         Runtime.getRuntime().addShutdownHook(new Thread(() ->
                 streams.close(CloseOptions.groupMembershipOperation(CloseOptions.GroupMembershipOperation.LEAVE_GROUP))));
         streams.start();
+        List<String> printed = List.of();
         while (streams.state().isRunningOrRebalancing()) {
-            int tasks = streams.metadataForLocalThreads().stream().mapToInt(thread -> thread.activeTasks().size()).sum();
-            System.out.println("running tasks=" + (isReady(streams) ? tasks : 0));
+            List<String> tasks = !isReady(streams) ? List.of() : streams.metadataForLocalThreads().stream()
+                    .flatMap(thread -> thread.activeTasks().stream()).map(task -> task.taskId().toString()).sorted().toList();
+            if (!tasks.equals(printed)) {
+                System.out.println("group assigned, running tasks=" + tasks.size());
+                tasks.forEach(task -> System.out.println("task running task=" + task));
+                printed = tasks;
+            }
             Thread.sleep(200);
         }
     }
