@@ -9,3 +9,4 @@ endforeach()
 target_compile_definitions(live_other_visits PRIVATE OTHER_STRUCT)
 
 leat_add_script_test(live LABEL live prove TIMEOUT 1200 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/live.py")
+leat_add_script_test(live_scaling LABEL live prove TIMEOUT 1500 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/scaling.py")
