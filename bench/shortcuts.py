@@ -8,9 +8,10 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from measure import command
+from measure import command, memory_mib
 
 Figures = dict[str, float]
+STORE_COUNT = 48
 QUIET_S = 5  # A consumer takes so long to start, and to find that it is idle.
 
 
@@ -38,10 +39,25 @@ def idle(bench: Any) -> Figures:
     return {"requests/s": requests / bench.options.seconds}
 
 
+def stores(bench: Any) -> Figures:
+    """The memory of a restarted count with many partitions, without its mapped files."""
+    broker, name = bench.broker("local"), bench.fresh("stores")
+    broker.create(name, partitions=STORE_COUNT)
+    broker.create(f"{name}-output", partitions=STORE_COUNT)
+    broker.call("fill", name, "--records", 1000, "--keys", 1000)
+    bench.ours("count", broker, name, name, f"{name}-output", {}).expect(60)
+    process = bench.ours("count", broker, name, name, f"{name}-output", {}, until_end=False)
+    time.sleep(bench.options.seconds)
+    resident = memory_mib(process.pid, "RssAnon")
+    process.kill(15)
+    return {"MiB": resident}
+
+
 WORKLOADS: dict[Callable[[Any], Figures], list[str]] = {
     drain: ["header_check", "record_pool", "send_wait", "all"],
     live: ["fetch_hold", "backoff_guess", "timer_sleep", "all"],
     idle: ["idle_fetch"],
+    stores: ["store_memory"],
 }
 
 
