@@ -228,6 +228,13 @@ bool arguments_read_origin(const struct arguments *arguments)
     return false;
 }
 
+bool arguments_read_key_only(const struct arguments *arguments, size_t index)
+{
+    const struct argument *argument = &arguments->list[index];
+    return argument->kind != ARGUMENT_FIELD &&
+           expressions_read_key_only(arguments->expressions, argument->expression);
+}
+
 /* ---- For a record ---- */
 
 static void take_json(leat_json_field *field, leat_bytes json)

@@ -41,6 +41,8 @@ leat_status arguments_compile(struct arguments *arguments, leat_context *ctx);
 /** Whether an argument reads `topic`, `partition` or `offset` of the record, which a repartition
  *  changes. Takes NULL. */
 bool arguments_read_origin(const struct arguments *arguments);
+/** Whether the argument is an expression that reads nothing but the key. */
+bool arguments_read_key_only(const struct arguments *arguments, size_t index);
 
 /** Sets the record. Where there is a field, the value must be an object, or null if `nullable`. */
 leat_status arguments_bind(struct arguments *arguments, leat_context *ctx,

@@ -121,7 +121,8 @@ struct column {
     struct list_cache *list_cache; /* It may be NULL. */
     /* A release accepted the column, and read its argument as the name of a field. */
     bool released;
-    bool hidden; /* It is a call in a formula (formulas.h), and results do not show it. */
+    bool hidden;         /* It is a call in a formula (formulas.h), and results do not show it. */
+    bool repeats_number; /* It reads the same number as the column before it. */
     bool is_fallback, has_fallback;
     bool of_row;               /* Its argument is a row, as in count(DISTINCT (a, b)). */
     bool keeps_null;           /* An argument that is absent or null counts, as null. */

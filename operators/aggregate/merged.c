@@ -5,9 +5,10 @@
 #include "base/try.h"
 #include "functions/sorted.h"
 
+#include <stdlib.h>
+
 enum {
     MASK_BITS = 64,        /* A mask has one bit for each column with DISTINCT. */
-    VALUE_LIMIT = 1024,    /* The store takes a distinct value of this size under any merged key. */
     GROUP_LIMIT = 1 << 16, /* A group is sent when its texts and values have this size. */
     FIRST_SLOTS = 8,
     VARINT_LIMIT = 10
@@ -46,19 +47,53 @@ bool merged_takes(const struct columns *columns)
     return count <= MASK_BITS;
 }
 
-size_t merged_group_size(const struct columns *columns)
+static bool is_constant(const struct column *column)
 {
-    return sizeof(struct merged_group) + columns->count * sizeof(struct total);
+    return (column->function->traits & (BY_TIME | UPPER)) == BY_TIME &&
+           column->filter.text == NULL && column->time.text == NULL &&
+           (column->names_group ||
+            arguments_read_key_only(column->arguments, column->argument.index));
 }
 
-bool merged_takes_values(const struct columns *columns, const struct total *one)
+leat_status merger_init(struct merger *merger, leat_context *ctx)
 {
-    for (size_t i = 0; (columns->traits & IN_ENTRIES) != 0 && i < columns->count; i++) {
-        if (one[i].text.size > VALUE_LIMIT && columns->column[i].in_entries) {
-            return false;
+    const struct columns *columns = &merger->windows->columns;
+    struct columns *plain = &merger->plain;
+    plain->column = calloc(columns->count + 1, sizeof *plain->column);
+    merger->indexes = calloc(columns->count + 1, sizeof *merger->indexes);
+    if (plain->column == NULL || merger->indexes == NULL) {
+        return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
+    }
+    for (size_t i = 0; i < columns->count; i++) {
+        if (i < MASK_BITS && is_constant(&columns->column[i])) {
+            merger->constants |= UINT64_C(1) << plain->count;
+        }
+        if (!columns->column[i].in_entries) {
+            merger->indexes[plain->count] = i;
+            plain->column[plain->count++] = columns->column[i];
         }
     }
-    return true;
+    merger->group_size = sizeof(struct merged_group) + plain->count * sizeof(struct total);
+    return LEAT_OK;
+}
+
+void merger_finish(struct merger *merger)
+{
+    free(merger->plain.column);
+    free(merger->indexes);
+}
+
+uint64_t merged_settled_columns(const struct merger *merger, const struct merged_group *group,
+                                int64_t timestamp_ms)
+{
+    uint64_t settled = 0;
+    for (uint64_t rest = merger->constants; rest != 0; rest &= rest - 1) {
+        int i = __builtin_ctzll(rest);
+        if (group->totals[i].text.size > 0 && group->totals[i].time <= timestamp_ms) {
+            settled |= UINT64_C(1) << merger->indexes[i];
+        }
+    }
+    return settled;
 }
 
 /* ---- Distinct values ---- */
@@ -193,12 +228,11 @@ static leat_header *copy_headers(const struct merger *merger, leat_context *ctx,
     return headers;
 }
 
-leat_status merged_add(const struct merger *merger, leat_context *ctx, const leat_record *record,
-                       const struct total *one, int64_t amount)
+leat_status merged_add(const struct merger *merger, leat_context *ctx, struct merged_group *group,
+                       const leat_record *record, const struct total *one, int64_t amount)
 {
     const struct columns *columns = &merger->windows->columns;
-    struct merged_group *group = merger->buffer->group(ctx, record->key);
-    merger->buffer->save(ctx, group, merged_group_size(columns));
+    merger->buffer->save(ctx, group, merger->group_size);
     group->timestamp_ms = record->timestamp_ms;
     group->header_count = record->header_count;
     group->headers = record->header_count == 0 ? NULL : copy_headers(merger, ctx, record);
@@ -207,14 +241,17 @@ leat_status merged_add(const struct merger *merger, leat_context *ctx, const lea
         add_values(merger, ctx, &group->values, one);
     }
     size_t size = group->values.size;
-    for (size_t i = 0; i < columns->count; i++) {
-        if (!columns->column[i].in_entries) {
-            TRY(add_total(merger, &(struct call){ctx, &columns->column[i], &group->totals[i]},
-                          &one[i]));
+    for (size_t i = 0; i < merger->plain.count; i++) {
+        struct column *column = &columns->column[merger->indexes[i]];
+        const struct total *added = &one[merger->indexes[i]];
+        if (column->parts == PART_COUNT) {
+            group->totals[i].count += added->count;
+        } else if (added->set || added->count > 0 || added->text.size > 0) {
+            TRY(add_total(merger, &(struct call){ctx, column, &group->totals[i]}, added));
             size += group->totals[i].text.size;
         }
     }
-    return size < GROUP_LIMIT ? LEAT_OK : merged_send(merger, ctx, record->key, group);
+    return size < GROUP_LIMIT ? LEAT_OK : merged_flush(merger, ctx, record->key, group);
 }
 
 /* ---- The record ---- */
@@ -241,11 +278,12 @@ static bool take_varint(leat_bytes *rest, uint64_t *number)
     return false;
 }
 
-static leat_bytes write_group(const struct windows *windows, leat_context *ctx,
+static leat_bytes write_group(const struct merger *merger, leat_context *ctx,
                               const struct merged_group *group)
 {
+    const struct windows *windows = merger->windows;
     const struct value_set *set = &group->values;
-    leat_bytes totals = arrivals_write(ctx, PARTIALS_MERGED, windows->hash, &windows->columns,
+    leat_bytes totals = arrivals_write(ctx, PARTIALS_MERGED, windows->hash, &merger->plain,
                                        group->timestamp_ms, group->totals);
     if (windows->columns.count > 0 && set->count == 0) {
         return totals;
@@ -262,19 +300,24 @@ static leat_bytes write_group(const struct windows *windows, leat_context *ctx,
 }
 
 leat_status merged_send(const struct merger *merger, leat_context *ctx, leat_bytes key,
-                        void *memory)
+                        const struct merged_group *group)
 {
-    struct merged_group *group = memory;
     if (group->timestamp_ms == 0) {
         return LEAT_OK;
     }
-    const leat_record record = {key, write_group(merger->windows, ctx, group),
-                                .headers = group->headers, .header_count = group->header_count,
+    const leat_record record = {key, write_group(merger, ctx, group), .headers = group->headers,
+                                .header_count = group->header_count,
                                 .timestamp_ms = group->timestamp_ms};
-    size_t size = merged_group_size(&merger->windows->columns);
-    merger->buffer->save(ctx, group, size);
-    memset(group, 0, size);
     return leat_forward(ctx, 0, &record);
+}
+
+leat_status merged_flush(const struct merger *merger, leat_context *ctx, leat_bytes key,
+                         struct merged_group *group)
+{
+    TRY(merged_send(merger, ctx, key, group));
+    merger->buffer->save(ctx, group, merger->group_size);
+    memset(group, 0, merger->group_size);
+    return LEAT_OK;
 }
 
 /* Takes the next distinct value, as the totals of a record that has nothing else. */
@@ -309,10 +352,9 @@ leat_status merged_take(const struct windows *windows, leat_context *ctx, struct
 {
     const struct columns *columns = &windows->columns;
     const struct entries entries = windows_entries(windows, ctx, arrivals->record->key);
-    struct total *one = memset(windows->one, 0, columns->count * sizeof *one);
+    struct total *one = windows->one;
     arrivals->more = false;
-    TRY(totals_load(ctx, columns, arrivals->width, &arrivals->items, one));
-    TRY(totals_add(ctx, columns, totals, one));
+    TRY(totals_add_merged(ctx, columns, arrivals->width, totals, &arrivals->items));
     while (arrivals->items.size > 0) {
         if (!take_value(columns, &arrivals->items, one)) {
             return leat_fail(ctx, LEAT_ERR_FATAL,

@@ -14,22 +14,36 @@ bool merged_takes(const struct columns *columns);
 
 /* ---- Before the repartition ---- */
 
+/** What one key has merged. It lies in the merge buffer. */
+struct merged_group;
+
 struct merger {
     const struct leat_merge_buffer *buffer;
     const struct windows *windows; /* It has no columns for a running count or sum. */
+    /* A group has totals only for the columns without DISTINCT. These are copies of those columns
+     * for totals_store, and their indexes. */
+    struct columns plain;
+    size_t *indexes;
+    uint64_t
+        constants; /* Each bit is a plain column that has one value for all records of a key. */
+    size_t group_size;
 };
 
-/** Returns the size of a group in the merge buffer. */
-size_t merged_group_size(const struct columns *columns);
-/** Whether the distinct values of a record are short enough to be merged. */
-bool merged_takes_values(const struct columns *columns, const struct total *one);
+/** In init, with `buffer` and `windows` set. Finish the merger also after a failure. */
+leat_status merger_init(struct merger *merger, leat_context *ctx);
+void merger_finish(struct merger *merger);
+/** Returns a bit for each column that a record of this time cannot change, and need not read. */
+uint64_t merged_settled_columns(const struct merger *merger, const struct merged_group *group,
+                                int64_t timestamp_ms);
 /** Adds a record with the totals `one`, or `amount` to a running count or sum. A group that has
- *  become large is forwarded. */
-leat_status merged_add(const struct merger *merger, leat_context *ctx, const leat_record *record,
-                       const struct total *one, int64_t amount);
-/** Forwards what the group has merged, if anything, and empties it. */
+ *  become large is flushed. */
+leat_status merged_add(const struct merger *merger, leat_context *ctx, struct merged_group *group,
+                       const leat_record *record, const struct total *one, int64_t amount);
+/** Both forward what the group has merged, if anything. The second also empties the group. */
 leat_status merged_send(const struct merger *merger, leat_context *ctx, leat_bytes key,
-                        void *memory);
+                        const struct merged_group *group);
+leat_status merged_flush(const struct merger *merger, leat_context *ctx, leat_bytes key,
+                         struct merged_group *group);
 
 /* ---- After the repartition ---- */
 

@@ -15,6 +15,7 @@
 #include <stdlib.h>
 
 enum {
+    DISTINCT_LIMIT = 1024, /* The store takes a distinct value of this size under a merged key. */
     COMBINED_LIMIT = 4096, /* The most bytes of a key, and of the partials of one record. */
     ITEM_LIMIT = 1000,     /* The most items of a list. */
     /* The most bytes of an item. A full list then takes half of the largest stored value. */
@@ -33,6 +34,7 @@ static void combine_close(void *self)
 {
     struct combine *combine = self;
     windows_close(&combine->windows);
+    merger_finish(&combine->merger);
     free(combine->leaders);
     free(combine);
 }
@@ -100,13 +102,15 @@ static leat_status send_group(void *self, leat_context *ctx, leat_bytes key, voi
     return merged_send(&combine->merger, ctx, key, group);
 }
 
-static void open_merger(struct combine *combine, leat_context *ctx)
+static leat_status open_merger(struct combine *combine, leat_context *ctx)
 {
-    combine->merger = (struct merger){leat_extension(ctx, LEAT_MERGE_BUFFER), &combine->windows};
-    if (combine->merger.buffer != NULL) {
-        combine->merger.buffer->declare(ctx, merged_group_size(&combine->windows.columns),
-                                        send_group);
+    struct merger *merger = &combine->merger;
+    *merger = (struct merger){leat_extension(ctx, LEAT_MERGE_BUFFER), &combine->windows};
+    if (merger->buffer != NULL) {
+        TRY(merger_init(merger, ctx));
+        merger->buffer->declare(ctx, merger->group_size, send_group);
     }
+    return LEAT_OK;
 }
 
 static leat_status combine_init(leat_context *ctx, void **self)
@@ -118,47 +122,48 @@ static leat_status combine_init(leat_context *ctx, void **self)
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
     }
     leat_status status = windows_are_used(ctx) ? windows_plan(ctx, &combine->windows) : LEAT_OK;
+    status = status == LEAT_OK ? open_merger(combine, ctx) : status;
     if (status != LEAT_OK) {
         combine_close(combine);
         return status;
     }
     combine->is_running_sum = strcmp(leat_param_string(ctx, "function"), "sum") == 0;
     combine->windows.hash = combine->is_running_sum ? RUNNING_SUM_HASH : combine->windows.hash;
-    open_merger(combine, ctx);
     combine->kind = choose_kind(combine);
     open_leaders(combine, ctx);
     *self = combine;
     return LEAT_OK;
 }
 
-/* It takes 2^40 numbers below this limit to overflow a sum. */
-static bool has_huge_value(const struct columns *columns, const struct total *totals)
-{
-    const decimal limit = (decimal)1 << 86;
-    for (size_t i = 0; i < columns->count; i++) {
-        if (totals[i].number > limit || totals[i].number < -limit ||
-            totals[i].text.size > TEXT_LIMIT) {
-            return true;
-        }
-    }
-    return false;
-}
+enum fit { FITS, GOES_WHOLE, IS_HUGE };
 
-/* Only the node can tell whether such a text stands among numbers, and then its record fails. */
-static bool has_text_for_number(const struct columns *columns, const struct total *totals)
+/* It takes 2^40 numbers below 2^86 to overflow a sum. Only the node can tell whether the text of a
+ * min or max stands among numbers, and then its record fails. */
+static enum fit check_totals(const struct columns *columns, const struct total *totals)
 {
+    const int64_t high_limit = INT64_C(1) << (86 - 64);
+    enum fit fit = FITS;
     for (size_t i = 0; i < columns->count; i++) {
+        int64_t high = (int64_t)(totals[i].number >> 64);
+        size_t size = totals[i].text.size;
+        if (high == 0 && size == 0) {
+            continue;
+        }
+        if (high >= high_limit || high < -high_limit || size > TEXT_LIMIT) {
+            return IS_HUGE;
+        }
         const struct column *column = &columns->column[i];
-        if (totals[i].text.size > 0 && (column->parts & PART_TEXT) == 0 && !column->in_entries) {
-            return true;
+        if (column->in_entries ? size > DISTINCT_LIMIT
+                               : size > 0 && (column->parts & PART_TEXT) == 0) {
+            fit = GOES_WHOLE;
         }
     }
-    return false;
+    return fit;
 }
 
 /* Returns the totals of the record, or NULL if it goes whole. */
 static inline struct total *read_totals(struct combine *combine, leat_context *ctx,
-                                        const leat_record *record)
+                                        uint64_t skipped, const leat_record *record)
 {
     const struct windows *windows = &combine->windows;
     const struct columns *columns = &windows->columns;
@@ -168,15 +173,16 @@ static inline struct total *read_totals(struct combine *combine, leat_context *c
         return NULL;
     }
     struct total *totals = totals_none(ctx, columns);
-    if (columns->count > 0 && totals_read(ctx, columns, record, totals) != LEAT_OK) {
+    if (columns->count > 0 &&
+        totals_read_except(ctx, columns, skipped, record, totals) != LEAT_OK) {
         return NULL;
     }
-    if (has_huge_value(columns, totals)) {
+    enum fit fit = check_totals(columns, totals);
+    if (fit == IS_HUGE) {
         /* Now any record may overflow a sum or a stored value, and it must fail alone. */
         combine->kind = PARTIALS_NONE;
-        return NULL;
     }
-    return has_text_for_number(columns, totals) ? NULL : totals;
+    return fit == FITS ? totals : NULL;
 }
 
 /* A running sum merges small whole numbers. After a large one, any record may overflow it. */
@@ -197,16 +203,18 @@ static bool read_amount(struct combine *combine, leat_bytes value, int64_t *amou
 static leat_status merge(struct combine *combine, leat_context *ctx, const leat_record *record)
 {
     const struct merger *merger = &combine->merger;
-    const struct total *totals = read_totals(combine, ctx, record);
+    if (record->key.size == 0) {
+        return leat_forward(ctx, 0, record);
+    }
+    struct merged_group *group = merger->buffer->group(ctx, record->key);
+    const struct total *totals = read_totals(
+        combine, ctx, merged_settled_columns(merger, group, record->timestamp_ms), record);
     int64_t amount = 1;
     if (totals != NULL &&
-        (combine->is_running_sum ? read_amount(combine, record->value, &amount)
-                                 : merged_takes_values(&combine->windows.columns, totals))) {
-        return merged_add(merger, ctx, record, totals, amount);
+        (!combine->is_running_sum || read_amount(combine, record->value, &amount))) {
+        return merged_add(merger, ctx, group, record, totals, amount);
     }
-    if (record->key.size > 0) {
-        TRY(merged_send(merger, ctx, record->key, merger->buffer->group(ctx, record->key)));
-    }
+    TRY(merged_flush(merger, ctx, record->key, group));
     return leat_forward(ctx, 0, record);
 }
 
@@ -215,7 +223,7 @@ static leat_bytes reduce(struct combine *combine, leat_context *ctx, const leat_
 {
     const struct windows *windows = &combine->windows;
     const struct columns *columns = &windows->columns;
-    struct total *totals = read_totals(combine, ctx, record);
+    struct total *totals = read_totals(combine, ctx, 0, record);
     if (totals == NULL) {
         return (leat_bytes){0};
     }

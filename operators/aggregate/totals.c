@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "totals.h"
 
+#include "aggregate/functions/extremes.h"
 #include "aggregate/functions/lists.h"
+#include "aggregate/functions/sums.h"
 #include "base/stored.h"
 #include "base/try.h"
 #include "base/unchanged.h"
@@ -121,19 +123,46 @@ leat_status totals_refuse_null(leat_context *ctx)
                      "write \"table\": true on the node");
 }
 
-leat_status totals_read(leat_context *ctx, const struct columns *columns, const leat_record *record,
-                        struct total *totals)
+leat_status totals_read_except(leat_context *ctx, const struct columns *columns, uint64_t skipped,
+                               const leat_record *record, struct total *totals)
 {
     leat_status status = arguments_bind(columns->arguments, ctx, record, columns->by_record);
     if (status == LEAT_ERR_RECORD && record->value.data == NULL) {
         return totals_refuse_null(ctx);
     }
-    for (size_t i = 0; status == LEAT_OK && i < columns->count; i++) {
+    for (size_t i = 0; status == LEAT_OK && i < columns->count; i++, skipped >>= 1) {
         struct column *column = &columns->column[i];
+        if ((skipped & 1) != 0) {
+            continue;
+        }
+        if (column->repeats_number && totals[i - 1].set && totals[i - 1].text.size == 0) {
+            totals[i] = totals[i - 1];
+            column->had_number |= column[-1].had_number;
+            continue;
+        }
         status = column->is_fallback ? read_fallback(ctx, column, record, &totals[i])
                                      : read_column(ctx, column, record, &totals[i]);
     }
     return status;
+}
+
+static bool reads_rounded_number(const struct column *column)
+{
+    return (column->function->read == sum_read || column->function->read == extreme_read) &&
+           column->source == COLUMN_OF_ARGUMENT && column->filter.text == NULL &&
+           !column->numbers.is_exact && !column->is_fallback && !column->in_entries;
+}
+
+/* An extreme after a sum reads its argument itself, since it has warnings of its own. */
+void totals_find_repeats(struct columns *columns)
+{
+    for (size_t i = 1; i < columns->shown; i++) {
+        struct column *column = &columns->column[i];
+        column->repeats_number =
+            reads_rounded_number(column) && reads_rounded_number(column - 1) &&
+            column->argument.index == column[-1].argument.index &&
+            (column->function->read == sum_read || column[-1].function->read == extreme_read);
+    }
 }
 
 static bool is_unchanged(const struct column *column)
@@ -316,6 +345,20 @@ leat_status totals_add_stored(leat_context *ctx, const struct columns *columns, 
         status = add_column(ctx, column, &totals[i], &later);
     }
     return status;
+}
+
+leat_status totals_add_merged(leat_context *ctx, const struct columns *columns, size_t count,
+                              struct total *totals, leat_bytes *merged)
+{
+    for (size_t i = 0; i < count; i++) {
+        struct column *column = &columns->column[i];
+        if (!column->in_entries) {
+            struct total later = {0};
+            TRY(load_column(column, merged, &later) ? add_column(ctx, column, &totals[i], &later)
+                                                    : refuse_short(ctx));
+        }
+    }
+    return LEAT_OK;
 }
 
 leat_bytes totals_store_group(leat_context *ctx, const struct columns *columns,

@@ -5,12 +5,19 @@
 
 #include "columns.h"
 
+/** In init. Sets `repeats_number` of the columns. */
+void totals_find_repeats(struct columns *columns);
 /** Totals of no records. */
 struct total *totals_none(leat_context *ctx, const struct columns *columns);
 /** Sets totals of no records to those of one. They hold views of it, so they are for reading only.
- *  LEAT_ERR_RECORD: an argument is not what its function needs. */
-leat_status totals_read(leat_context *ctx, const struct columns *columns, const leat_record *record,
-                        struct total *totals);
+ *  LEAT_ERR_RECORD: an argument is not what its function needs. `skipped` has a bit for each column that stays empty. */
+leat_status totals_read_except(leat_context *ctx, const struct columns *columns, uint64_t skipped,
+                               const leat_record *record, struct total *totals);
+static inline leat_status totals_read(leat_context *ctx, const struct columns *columns,
+                                      const leat_record *record, struct total *totals)
+{
+    return totals_read_except(ctx, columns, 0, record, totals);
+}
 /** The same for a row of a table. A column that reads only unchanged large values keeps its total
  *  of `old`, the totals of the row before, unless that is NULL. */
 leat_status totals_read_row(leat_context *ctx, const struct columns *columns,
@@ -44,6 +51,9 @@ leat_status totals_load(leat_context *ctx, const struct columns *columns, size_t
 /** As totals_load and totals_add. */
 leat_status totals_add_stored(leat_context *ctx, const struct columns *columns, size_t count,
                               struct total *totals, leat_bytes stored);
+/** The same for merged partials, which lack the columns with DISTINCT. It moves on. */
+leat_status totals_add_merged(leat_context *ctx, const struct columns *columns, size_t count,
+                              struct total *totals, leat_bytes *merged);
 
 /** `head`, then the values of the columns that name the group; in scratch memory. */
 leat_bytes totals_store_group(leat_context *ctx, const struct columns *columns,

@@ -225,6 +225,7 @@ leat_status windows_plan(leat_context *ctx, struct windows *windows)
     if (windows->one == NULL || windows->bounds == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
     }
+    totals_find_repeats(&windows->columns);
     TRY(open_zone(ctx, windows));
     return make_hashes(ctx, windows);
 }
