@@ -261,6 +261,8 @@ enum status held_results_add(struct instance *instance, const leat_record *resul
     *added = (struct new_result){
         NULL, holder_of(instance), find_key(instance, result->key, &(bool){false}),
         task_copy_record(&task->arena, result), task->work->record_time.deletion};
+    added->result.topic = result->topic;
+    added->result.offset = result->offset;
     *task->held->new_tail = added;
     task->held->new_tail = &added->next;
     return STATUS_OK;
@@ -278,6 +280,8 @@ static void keep_result(struct held_results *held, const struct new_result *adde
         value.data = memcpy(key->memory, value.data, value.size);
     }
     key->result.value = value;
+    key->result.topic = added->result.topic;
+    key->result.offset = added->result.offset;
     key->result.timestamp_ms = added->result.timestamp_ms;
     key->result.header_count = added->result.header_count;
     if (added->result.header_count > 0) {
@@ -379,13 +383,14 @@ static void deliver_result(struct instance *instance, struct held_key *key)
 {
     struct task *task = instance->task;
     key->result.partition = task->partition;
-    key->result.offset = -1;
+    task->work->origin = key->result.topic == NULL ? NULL : &key->result;
     task->work->given = key->result;
     count_output(instance, 1);
     if (task_deliver(task, instance->graph_node->outputs, &key->result) == STATUS_OK &&
         may_repeat_row(instance, key)) {
         drop_repeated_rows(instance, key);
     }
+    task->work->origin = NULL;
 }
 
 enum status held_results_release(struct task *task, int64_t wall_ms, struct error *error)

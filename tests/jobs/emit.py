@@ -4,6 +4,8 @@
 import base64
 import json
 import random
+import re
+import tarfile
 import unittest
 
 import harness
@@ -46,13 +48,13 @@ def dead_letters(job):
 class Case(unittest.TestCase):
     maxDiff = 3000
 
-    def create(self, operators, emit="commit", **settings):
+    def create(self, operators, emit="commit", partitions=1, **settings):
         topology = {"application": "t", "state": {"directory": "state", "durability": "fast"},
                     "sources": {"in": {"topic": "in"}},
                     "operators": json.loads(json.dumps(operators).replace('"commit"', f'"{emit}"')),
                     "sinks": {f"to_{name}": {"topic": name, "from": name} for name in operators}, **settings}
         job = self.enterContext(harness.Job(topology))
-        job.create_topics("--set", "retention.ms=-1")
+        job.create_topics("--set", "retention.ms=-1", partitions=partitions)
         return job
 
     def in_transactions(self, operators, *transactions):
@@ -174,6 +176,21 @@ class Changes(Case):
         job.run("--set", "on_error=fail")
         self.assertEqual(rows(job), rows(self.compare(topology["operators"], given + more, on_error="skip")))
 
+    def test_two_instances_that_differ(self):
+        operators, given = {"n": aggregate(*COLUMNS, by="key", partitions=4)}, random_records(400)
+        job = self.create(operators, partitions=4)
+        logs = [job.folder / emit for emit in ("update", "commit")]
+        for log in logs:
+            with log.open("w") as stderr:
+                job.start("run", "--set", f"instance={log.name}", "--set", f"operators.n.params.emit={log.name}",
+                          "--debug", "transaction", stderr=stderr)
+            harness.wait_until(lambda log=log: "committed units" in log.read_text(), log.read_text)
+        job.produce("in", [record | {"partition": record["timestamp_ms"] % 4} for record in given])
+        right = rows(self.compare(operators, given))
+        harness.wait_until(lambda: rows(job) == right, lambda: [log.read_text() for log in logs])
+        for log in logs:
+            harness.wait_until(lambda log=log: re.search("committed units=[1-9]", log.read_text()), log.read_text)
+
     def test_an_appended_column_changes_the_row(self):
         job = self.in_transactions({"n": aggregate("max(x) AS x")}, [("a", 5)])
         job.produce("in", records(("a", 1)))
@@ -207,6 +224,21 @@ class Limits(Case):
         self.compare({"n": aggregate("count(DISTINCT u) AS n", by="key")},
                      records(*(("a", {"u": f"{number % 19000:1000}"}) for number in range(20000))))
 
+    def test_a_result_that_fails_in_a_node_with_state(self):
+        keeper = {"use": "sql_keyed", "from": "n",
+                  "params": {"state": "iif(s = 3, json('{'), s)", "select": "SELECT state AS s, record.topic AS t FROM record"}}
+        job = self.create({"n": aggregate("sum(x) AS s"), "keeper": keeper}, on_error="dead_letter", dead_letter="bad")
+        job.produce("in", records(("a", 3), ("b", 4)))
+        job.run()
+        self.assertEqual(dead_letters(job), [(1, "a", '{"s":3}')])
+        self.assertEqual(updates(job, "keeper"), [("b", {"s": 4, "t": "in"})])
+
+    def test_held_memory_counts_for_the_size_of_a_transaction(self):
+        job = self.create({"n": aggregate(*COLUMNS, by="key")}, commit={"size": "100KiB"})
+        job.produce("in", records(*((str(number), 1) for number in range(1000))))
+        self.assertLess(max(map(int, re.findall(r"committed units=(\d+)", job.run("--debug", "transaction")))), 200)
+        self.assertEqual(len(rows(job)), 1000)
+
     def test_running_sums(self):
         values = "1", "2.5", "-7", "x", None, "1e2", "+3", " 4", "0.0000000001", "9" * 28, "5"
         self.compare({"n": aggregate(by="key", params={"function": "sum"}), "count": aggregate(by="key")},
@@ -217,6 +249,39 @@ class Limits(Case):
         given = records(*((f"k{n}", n % 3) for n in range(300)), *((str(n % 3), n) for n in range(30)))
         self.compare({"left": aggregate("max(x) AS x"), "right": aggregate("sum(x) AS s"), "n": join}, given,
                      commit={"size": "2KiB"})
+
+
+class Nexmark(unittest.TestCase):
+    """What an event of the stored sample costs. The counts depend on the commits, so the transactions last a second or more."""
+
+    def run_query(self, query):
+        folder = harness.ROOT / "bench" / "nexmark"
+        topology = json.loads((folder / f"{query}.json").read_text()) | {"commit": {"interval": "4s", "min_interval": "1s"}}
+        for node in topology["operators"].values():
+            node["params"] |= {"emit": "commit"} if node["use"] == "aggregate" else {}
+        job = self.enterContext(harness.Job(topology))
+        job.create_topics("--set", "retention.ms=-1")
+        with tarfile.open(folder / "sample.tar.xz") as archive:
+            events = archive.extractfile("events.jsonl").read()
+        job.call("produce", "events", "--format", "json", given=events)
+        job.run()
+        return job, events.count(b"\n")
+
+    def assert_bytes(self, query, topic, most):
+        job, count = self.run_query(query)
+        size = sum(len(record["key"]) + len(record.get("value") or base64.b64decode(record["value_base64"]))
+                   for record in job.consume(topic))
+        self.assertTrue(0 < size <= most * count, size / count)
+
+    def test_outputs_of_q4(self):
+        job, count = self.run_query("q4")
+        self.assertTrue(0 < len(job.consume("q4")) <= 0.16 * count)
+
+    def test_repartition_of_q15(self):
+        self.assert_bytes("q15", "nexmark_q15-counts_by-repartition", 5)
+
+    def test_output_of_q19(self):
+        self.assert_bytes("q19", "q19", 200)
 
 
 if __name__ == "__main__":
