@@ -7,8 +7,8 @@
 #include "policy/errors.h"
 #include "task/task.h"
 
-/** Runs what held_results_next has found. After STATUS_OK its outputs or its dead letter are staged.
- *  After any other status the transaction must abort. */
+/** Runs what held_results_next has found. After STATUS_OK its outputs or its dead letter are
+ *  staged. After any other status the transaction must abort. */
 enum status release_run(struct environment *env, struct error_policy *policy, struct task *task,
                         struct error *error);
 

@@ -653,8 +653,8 @@ enum status transaction_add(struct transaction *transaction, const struct origin
     return STATUS_OK;
 }
 
-/* If such an output is refused, handle_refusal halves the transactions until one has a single record
-   or timer. That one has `last_tag`. */
+/* If such an output is refused, handle_refusal halves the transactions until one has a single
+   record or timer. That one has `last_tag`. */
 static enum status send_released(struct transaction *transaction,
                                  const struct assigned_task *assigned, struct error *error)
 {

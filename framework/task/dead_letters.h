@@ -30,7 +30,8 @@ void task_stage_dead_letter(struct task *task, const struct failed_work *failed)
 
 /** Returns whether the node is the repartition that carries a table's changes to an aggregate.
  *  Later changes build on earlier ones, so `on_error` may drop the results of such a record, but
- *  not its update of the state. The same holds for merged partials, which stand for many records. */
+ *  not its update of the state. The same holds for merged partials, which stand for many
+ *  records. */
 bool task_keeps_failed_record(const struct task *task, uint32_t node, const leat_record *record);
 /** Runs a failed record of such a node again, to update the state without giving a result. Returns
  *  STATUS_FATAL if a change fails again. */

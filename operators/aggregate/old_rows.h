@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Old rows: tells the host what the readers have of a key, so that it can drop a result that has not
- * changed (record/extensions/emit.h). The row is computed from the state before the key's first
+ * Old rows: tells the host what the readers have of a key, so that it can drop a result that has
+ * not changed (record/extensions/emit.h). The row is computed from the state before the key's first
  * change in a transaction. Where that is not possible, the next result counts as changed.
  */
 #ifndef LEAT_AGGREGATE_OLD_ROWS_H

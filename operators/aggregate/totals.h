@@ -10,7 +10,8 @@ void totals_find_repeats(struct columns *columns);
 /** Totals of no records. */
 struct total *totals_none(leat_context *ctx, const struct columns *columns);
 /** Sets totals of no records to those of one. They hold views of it, so they are for reading only.
- *  LEAT_ERR_RECORD: an argument is not what its function needs. `skipped` has a bit for each column that stays empty. */
+ *  LEAT_ERR_RECORD: an argument is not what its function needs. `skipped` has a bit for each column
+ *  that stays empty. */
 leat_status totals_read_except(leat_context *ctx, const struct columns *columns, uint64_t skipped,
                                const leat_record *record, struct total *totals);
 static inline leat_status totals_read(leat_context *ctx, const struct columns *columns,
