@@ -75,7 +75,7 @@ struct broker_group_offset {
     const char *metadata;
 };
 
-/** The assignment protocol that a group has voted for. It is `roundrobin` if all members offer it. */
+/** The protocol that a group has voted for. It is `roundrobin` if all members offer it. */
 enum broker_protocol {
     BROKER_PROTOCOL_UNKNOWN, /* The group is in a rebalance. */
     BROKER_PROTOCOL_RANGE,

@@ -21,7 +21,8 @@ struct topic_names {
     size_t count;
 };
 
-/** Lists all topics but the job's placement topic. The broker may take `wait_ms` to answer. Finish the list in any case. */
+/** Lists all topics but the job's placement topic. The broker may take `wait_ms` to answer.
+ *  Finish the list in any case. */
 enum status topic_names_await(struct broker *broker, const struct config *config, int64_t wait_ms,
                               struct topic_names *names, struct error *error);
 void topic_names_finish(struct topic_names *names);

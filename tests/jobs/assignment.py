@@ -85,6 +85,21 @@ class Count(harness.TestCase):
         harness.wait_until(is_settled, self.logs)
         return found
 
+    def work_during_rebalance(self):
+        """Instance a gives results while c joins, and the group waits for b."""
+        self.write("sticky")
+        self.job.create_topics(partitions=3)
+        self.start("a")
+        self.await_tasks(3)
+        self.start("b")
+        self.await_tasks(2, 1)
+        self.stop("b")
+        self.start("c")
+        harness.wait_until(lambda: "go on meanwhile" in self.log("a").split("assigned")[-1], self.logs)
+        self.send()
+        harness.wait_until(self.counts, self.logs)
+        self.assertNotIn("assigned", self.log("c"))
+
 
 class Topic(Count):
     node = {"by": "k", "partitions": 1}
@@ -98,6 +113,14 @@ class Topic(Count):
             self.assertEqual(re.findall(r"assigned\W+partitions=(\d+)", log), ["7"])
             self.assertEqual("wrote the placement table" in log, exists)
             self.assertEqual(self.placement in self.job.call("topics", "list").stdout, exists)
+
+    def test_a_job_in_sql_sets_the_key(self):
+        self.job.file = self.job.write_file("job.sql", """SET application = 'shop';
+            SET broker.assignment = 'sticky';
+            CREATE SOURCE sales (n BIGINT);
+            CREATE SINK copies FROM sales;""")
+        self.job.create_topics()
+        self.assertIn("wrote the placement table", self.job.run())
 
     def test_a_topic_of_the_user_keeps_that_name(self):
         self.inputs = [self.placement]
@@ -125,24 +148,32 @@ class Instances(Count):
         self.assert_exact()
 
     def test_tasks_go_on_while_a_rebalance_waits(self):
-        self.write("sticky")
-        self.job.create_topics(partitions=3)
-        self.start("a")
-        self.await_tasks(3)
-        self.start("b")
-        self.await_tasks(2, 1)
-        self.stop("b")
-        self.start("c")
-        harness.wait_until(lambda: "go on meanwhile" in self.log("a").split("assigned")[-1], self.logs)
-        self.send()
-        harness.wait_until(self.counts, self.logs)
-        self.assertNotIn("assigned", self.log("c"))
+        self.work_during_rebalance()
         self.start("b")
         self.send()
         self.assert_exact()
 
 
 class Changes(Count):
+    def test_a_stop_under_a_resumed_generation(self):
+        self.work_during_rebalance()
+        self.stop("a")
+        self.start("a")
+        self.start("b")
+        self.assert_exact()
+
+    def test_a_deleted_topic_stops_the_run(self):
+        self.write("sticky")
+        self.job.create_topics(partitions=2)
+        self.start("a")
+        self.await_tasks(2)
+        self.job.call("topics", "delete", self.placement)
+        self.assertEqual(self.live["a"].wait(harness.HANG_SECONDS), 1)
+        self.assertIn(self.placement, self.log("a").splitlines()[-1])
+        self.start("a")
+        self.send()
+        self.assert_exact()
+
     def test_instances_create_the_topic_at_once(self):
         self.write("sticky")
         self.job.create_topics(*self.inputs, f"{self.name}-out", partitions=4)

@@ -1,11 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "placed_job.h"
 
+#include "engine/stores/changelog.h"
 #include "job_world.h"
 #include "sim_cluster.h"
 #include "sim_placement.h"
 
 enum { KEY_COUNT = 12, DEPLOYMENTS = 14, FEED_US = 300000, SMALL_TABLE_SIZE = 40 };
+
+/* One of these follows the healing. */
+enum change {
+    CHANGE_NEW_TOPIC,
+    CHANGE_NEW_GROUP,
+    CHANGE_SMALL_TABLE,
+    CHANGE_LATER_FORMAT,
+    CHANGE_LOST_MARKER,
+    CHANGE_COUNT
+};
 
 /* The pattern matches the last one only after it has been created. */
 static const char *const topics[] = {"in", "in2", "in3"};
@@ -187,28 +198,59 @@ static void expect_stop_at_later_format(struct placed_job *job)
     }
 }
 
+/* A restore is blocked for good, and then a rebalance waits for a dead member. The broker asserts
+   that no takeover is made under the resumed generation. */
+static void block_resumed_task(struct placed_job *job)
+{
+    static const char changelog[] = "app-totals_by-changelog";
+    struct world *world = job->base.world;
+    for (int32_t p = 0; p < sim_partition_count(world->cluster, changelog); p++) {
+        sim_lose_marker(world->cluster, changelog, p, "app/gone/0", CHANGELOG_HEADER);
+    }
+    deploy_in_turns(job, true);
+    world_retire(&world->instances[0]);
+    sim_group_rebalance(world->cluster, "app");
+    (void)world_run(world, INT64_C(2) * SCENARIO_SESSION_MS, has_failed);
+}
+
+/* A tool creates the topic, so static members return to a generation without a writer. */
+static void create_topic_early(struct placed_job *job)
+{
+    struct world *world = job->base.world;
+    (void)world_run(world, SCENARIO_SESSION_MS, has_failed);
+    sim_topic_make(world->cluster, SIM_PLACEMENT_TOPIC, PLACEMENT_PARTITIONS, false);
+    deploy_in_turns(job, false);
+}
+
 static void run_phases(struct placed_job *job)
 {
     struct world *world = job->base.world;
     world_start(world);
     job->feeds = true;
     keep_feeding(job, 0);
+    if (strcmp(job->options.assignment, "range") == 0 && draw(job, 3) == 0) {
+        create_topic_early(job);
+    }
     deploy_at_random(job);
     world_heal(world);
     job->feeds = false;
     expect_results(job, "no progress in a calm group");
-    int32_t change = draw(job, 5);
-    if (change == 0) {
+    enum change change = (enum change)draw(job, CHANGE_COUNT);
+    if (change == CHANGE_NEW_TOPIC) {
         sim_topic_make(world->cluster, topics[job->options.topic_count++], 1 + draw(job, 4), false);
-    } else if (change == 1) {
+    } else if (change == CHANGE_NEW_GROUP) {
         delete_group(job);
-    } else if (change == 2) {
+    } else if (change == CHANGE_SMALL_TABLE) {
         world->cluster->table_limit = SMALL_TABLE_SIZE;
         sim_group_rebalance(world->cluster, "app");
     }
     deploy_in_turns(job, true);
     expect_results(job, "no progress after the change to sticky");
-    if (change == 3) {
+    if (change == CHANGE_LOST_MARKER) {
+        block_resumed_task(job);
+        return;
+    }
+    if (change == CHANGE_LATER_FORMAT) {
         expect_stop_at_later_format(job);
         return;
     }

@@ -8,8 +8,8 @@
  *  - Offsets of a transaction are pending in the group until their own marker: stable fetches wait.
  *  - Coordinators keep epochs per transactional id: init aborts the open transaction and fences; a
  *    transaction that is too old is aborted by a scan and its owner fenced.
- *  - Groups have generations, static and dynamic members, a vote, eager assignment, sessions. A stale
- *    generation is refused; who owns a partition is not checked.
+ *  - Groups have generations, static and dynamic members, a vote, eager assignment, sessions. A
+ *    stale generation is refused; who owns a partition is not checked.
  *  - A static member that returns keeps its partitions, even if it has other topics now.
  *  - Requests may be slow, lost, unanswered, or arrive late, after their sender gave up
  * (KAFKA-17754).
@@ -130,7 +130,7 @@ void sim_group_set_offset(struct sim_cluster *cluster, const char *group, const 
 /** From now on, the tasks of these partitions (one bit each) seem to be of a release that publishes
  *  no holds: a fetch of watermarks gets their offsets without the entries `d`. */
 void sim_hide_holds(struct sim_cluster *cluster, uint32_t partitions);
-/** Deletes a group without members, and commits the offsets of its inputs again, as a tool would. */
+/** Deletes an empty group, and commits the offsets of its inputs again, as a tool would. */
 void sim_group_recreate(struct sim_cluster *cluster, const char *group);
 /** All members must rejoin. */
 void sim_group_rebalance(struct sim_cluster *cluster, const char *group);

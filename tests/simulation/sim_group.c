@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The coordinator of groups: classic protocol, eager assignment by range or roundrobin, static and dynamic members,
- * committed and pending offsets. The generation moves only when every member that is known has
- * joined again or was given up.
+ * The coordinator of groups: classic protocol, eager assignment by range or roundrobin, static and
+ * dynamic members, committed and pending offsets. The generation moves only when every member that
+ * is known has joined again or was given up.
  */
 #include "sim_cluster.h"
 

@@ -24,7 +24,7 @@ void sim_placement_set_policy(struct worker_options *options, uint64_t seed);
 /** The random policy. */
 void sim_placement_shuffle(struct placement_table *table, struct random *random);
 
-/** Lets the cluster have a placement topic, and asserts the invariants at each commit of offsets. */
+/** Lets the cluster have a placement topic, and asserts the invariants at each commit. */
 void sim_placement_attach(struct sim_cluster *cluster);
 
 #endif

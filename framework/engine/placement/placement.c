@@ -62,9 +62,15 @@ enum status placement_join(struct placement *placement, struct error *error)
 {
     const struct environment *env = placement->env;
     placement_cancel(placement);
-    if (!placement->follows_tables) { /* After an error, the assignment asks again. */
+    if (!env->config->broker.sticky) { /* After an error, the assignment asks again. */
         placement->follows_tables =
             placement_topic_find(env->config, env->broker, error) == PLACEMENT_TOPIC_PRESENT;
+    } else if (placement->absence_ms > 0 &&
+               placement_topic_find(env->config, env->broker, error) == PLACEMENT_TOPIC_ABSENT) {
+        return error_set(
+            error, STATUS_FATAL, ERROR_NO_TOPIC,
+            "topic %s was deleted while the job ran: stop all instances, and then start them again",
+            placement->topic);
     }
     return assignment_join(placement->assignment,
                            placement->follows_tables ? placement->topic : NULL,
@@ -258,7 +264,6 @@ static enum status step_without_table(struct placement *placement,
     }
     if (state == PLACEMENT_TOPIC_PRESENT) {
         log_info("group", "subscribing to the placement topic=%s", placement->topic);
-        placement->follows_tables = true;
         outcome->action = PLACEMENT_SUBSCRIBE;
         return STATUS_OK;
     }
@@ -296,7 +301,7 @@ static enum status check_writer(struct placement *placement, struct placement_ou
     return STATUS_OK;
 }
 
-/* One part shows that a generation has its table, even if the other parts were fetched too early. */
+/* One part shows that a generation has its table, even if the others were fetched too early. */
 static bool names_generation(const struct broker_offset *parts, int32_t generation)
 {
     bool named = false;
@@ -306,8 +311,8 @@ static bool names_generation(const struct broker_offset *parts, int32_t generati
     return named;
 }
 
-/* A2 and A3. The fetch is stable, so no earlier writer can still commit a table (I4). The writer too
-   runs only what it has read back. */
+/* A2 and A3. The fetch is stable, so no earlier writer can still commit a table (I4). The writer
+   too runs only what it has read back. */
 static enum status step_with_table(struct placement *placement, struct placement_outcome *outcome,
                                    struct error *error)
 {

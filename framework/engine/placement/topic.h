@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The placement topic, <application>-placement. It stays empty: its partition 0 elects the writer of
- * the table, and the group's offsets of it hold the table (table.h).
+ * The placement topic, <application>-placement. It stays empty: its partition 0 elects the writer
+ * of the table, and the group's offsets of it hold the table (table.h).
  *
  * A user's topic may have that name. So it counts only if it has 16 partitions and has never had a
  * record.

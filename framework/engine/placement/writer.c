@@ -86,7 +86,7 @@ void placement_add_tasks(struct placement_table *table, const struct graph *grap
     }
 }
 
-/* The partitions are those that the group has assigned, since a topic may have grown in this run. */
+/* The partitions are those that the group has assigned, as a topic may have grown since. */
 static void add_members_and_tasks(struct placement_table *table, const struct graph *graph,
                                   struct description group)
 {

@@ -35,8 +35,8 @@ void table_writer_destroy(struct table_writer *writer);
 
 /** Fences the last writer. STATUS_RETRY: not yet. */
 enum status table_writer_fence(struct table_writer *writer, struct error *error);
-/** Tries to commit the table that follows `previous`. A stable fetch since the last attempt must have
- *  found no table of this generation. After a failure, only the next fetch tells the outcome. */
+/** Tries to commit the table that follows `previous`. A stable fetch since the last attempt must
+ *  have found none of this generation. After a failure, only the next fetch tells the outcome. */
 enum status table_writer_commit(struct table_writer *writer, const struct placement_table *previous,
                                 struct error *error);
 
