@@ -237,6 +237,8 @@ static void run_phases(struct placed_job *job)
     expect_results(job, "no progress in a calm group");
     enum change change = (enum change)draw(job, CHANGE_COUNT);
     if (change == CHANGE_NEW_TOPIC) {
+        /* An instance that is still paused would wake to another shape, and rightly stop. */
+        (void)world_run(world, job->options.faults.pause_ms, has_failed);
         sim_topic_make(world->cluster, topics[job->options.topic_count++], 1 + draw(job, 4), false);
     } else if (change == CHANGE_NEW_GROUP) {
         delete_group(job);

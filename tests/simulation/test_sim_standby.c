@@ -99,7 +99,7 @@ static enum status open_consumer(struct broker *broker, const struct consumer_op
 {
     static struct consumer_ops supplied;
     TRY(run.broker->consumer_open(broker, options, consumer, error));
-    if ((options->group == NULL) == run.configs[1]->state.standby) {
+    if ((options->group == NULL) == (run.configs[1]->state.standby > 0)) {
         run.consumer = (*consumer)->ops;
         supplied = *run.consumer;
         supplied.assign = assign;
