@@ -9,7 +9,6 @@
 #include "formulas.h"
 #include "parameters.h"
 #include "record/sql_lexer.h"
-#include "shared_entries.h"
 #include "sql_base/expressions.h"
 #include "syntax.h"
 
@@ -506,6 +505,28 @@ static leat_status check_precision(leat_context *ctx, const struct columns *colu
     return exact_check_count(ctx, exact);
 }
 
+/* Gives the columns of count(DISTINCT) their bits (shared_entries.h). */
+static void assign_bits(struct columns *columns)
+{
+    const struct function *distinct = functions_find("count(DISTINCT)");
+    size_t count = 0;
+    for (size_t i = 0; i < columns->count && count < COLUMNS_BIT_LIMIT; i++) {
+        const struct column *column = &columns->column[i];
+        if (column->function != distinct || column->is_fallback) {
+            continue;
+        }
+        for (size_t bit = 0; bit < count; bit++) {
+            columns->shares_entries |=
+                columns->column[columns->of_bit[bit]].argument.index == column->argument.index;
+        }
+        columns->of_bit[count++] = i;
+    }
+    columns->bit_count = count > 1 ? count : 0;
+    for (size_t bit = 0; bit < columns->bit_count; bit++) {
+        columns->column[columns->of_bit[bit]].bit = UINT64_C(1) << bit;
+    }
+}
+
 leat_status columns_open(leat_context *ctx, struct columns *columns)
 {
     size_t count = leat_param_count(ctx, "columns"), most = most_columns(ctx, count);
@@ -527,7 +548,7 @@ leat_status columns_open(leat_context *ctx, struct columns *columns)
     TRY(add_columns(ctx, columns, count));
     TRY(check_precision(ctx, columns));
     columns->shown = columns->count;
-    shared_entries_plan(columns);
+    assign_bits(columns);
     if (columns->formulas != NULL) {
         TRY(formulas_compile(columns->formulas, ctx, columns->column, columns->shown));
     }

@@ -22,7 +22,7 @@ struct columns {
     unsigned traits;           /* Each trait that one of the columns has. */
     bool by_record;            /* One of them counts records. */
     struct column *ranking;    /* The one with row_number or rank, or NULL. */
-    /* The index of the column for each bit of a mask. shared_entries.c fills these three. */
+    /* The index of the column for each bit of a mask (shared_entries.h). */
     size_t of_bit[COLUMNS_BIT_LIMIT], bit_count;
     bool shares_entries; /* Two of those columns have the same argument. */
     bool table;

@@ -112,9 +112,9 @@ static leat_status count_shared(const struct entries *entries, struct total *tot
     while (rest != 0) {
         uint64_t mask = find_equal(columns, record, rest);
         size_t first = shared_entries_column(columns, mask);
-        leat_bytes key;
-        TRY(key_of_record(entries, time, first, true, &record[first], &key));
-        TRY(shared_entries_change(entries, totals, mask, key, time, more));
+        struct shared_entry entry = {entries->ctx, entries->store, columns, .time = time};
+        TRY(key_of_record(entries, time, first, true, &record[first], &entry.key));
+        TRY(shared_entries_change(&entry, totals, mask, more));
         rest &= ~mask;
     }
     return LEAT_OK;
@@ -173,9 +173,10 @@ static leat_status move_entry(const struct entries *entries, const struct move *
                       (int64_t)held);
     }
     if (shared_entries_are_used(columns, move->totals, &time)) {
-        return shared_entries_change(entries, move->totals, mask,
-                                     retarget(key, prefix_size, time, SHARED_ENTRIES_NUMBER), time,
-                                     1);
+        const struct shared_entry entry = {entries->ctx, entries->store, columns,
+                                           retarget(key, prefix_size, time, SHARED_ENTRIES_NUMBER),
+                                           time};
+        return shared_entries_change(&entry, move->totals, mask, 1);
     }
     for (; mask != 0; mask &= mask - 1) {
         size_t i = shared_entries_column(columns, mask);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The store has the totals, then the three numbers of a sliding window and the rows of a short one, and then the carries up to
- * the last that is not 0. */
+/* The store has the totals, then the three numbers of a sliding window and the rows of a short one,
+ * and then the carries up to the last that is not 0. */
 #include "groups.h"
 
 #include "aggregate/windows/short_rows.h"

@@ -2,33 +2,11 @@
 /* An entry has its mask. Where rows are taken out again, a count for each of its bits follows. */
 #include "shared_entries.h"
 
-#include "aggregate/functions/functions.h"
 #include "base/stored.h"
 #include "base/try.h"
 #include "record/extensions/store_format.h"
 
 enum { WORD_SIZE = 8 };
-
-void shared_entries_plan(struct columns *columns)
-{
-    const struct function *distinct = functions_find("count(DISTINCT)");
-    size_t count = 0;
-    for (size_t i = 0; i < columns->count && count < COLUMNS_BIT_LIMIT; i++) {
-        const struct column *column = &columns->column[i];
-        if (column->function != distinct || column->is_fallback) {
-            continue;
-        }
-        for (size_t bit = 0; bit < count; bit++) {
-            columns->shares_entries |=
-                columns->column[columns->of_bit[bit]].argument.index == column->argument.index;
-        }
-        columns->of_bit[count++] = i;
-    }
-    columns->bit_count = count > 1 ? count : 0;
-    for (size_t bit = 0; bit < columns->bit_count; bit++) {
-        columns->column[columns->of_bit[bit]].bit = UINT64_C(1) << bit;
-    }
-}
 
 const struct total *shared_entries_find(const struct columns *columns, const struct total *totals)
 {
@@ -79,20 +57,20 @@ static unsigned char *write_counts(unsigned char *at, leat_bytes counts, uint64_
     return at;
 }
 
-leat_status shared_entries_change(const struct entries *entries, struct total *totals,
-                                  uint64_t mask, leat_bytes key, int64_t time, int more)
+leat_status shared_entries_change(const struct shared_entry *entry, struct total *totals,
+                                  uint64_t mask, int more)
 {
-    const struct columns *columns = entries->columns;
+    const struct columns *columns = entry->columns;
     leat_bytes stored = {0};
     uint64_t before = 0;
-    leat_status status = leat_get(entries->store, key, &stored);
+    leat_status status = leat_get(entry->store, entry->key, &stored);
     if (status == LEAT_OK) {
         (void)stored_take(&stored, &before, WORD_SIZE);
     } else if (status != LEAT_NOT_FOUND) {
         return status;
     }
     if (more < 0 && (mask & ~before) != 0) {
-        return columns_refuse_loss(entries->ctx);
+        return columns_refuse_loss(entry->ctx);
     }
     unsigned char value[WORD_SIZE * (1 + COLUMNS_BIT_LIMIT)], *end = value + WORD_SIZE;
     uint64_t after = columns->retracts ? before : before | mask;
@@ -102,15 +80,16 @@ leat_status shared_entries_change(const struct entries *entries, struct total *t
         return LEAT_OK;
     }
     if (shared_entries_find(columns, totals) == NULL) {
-        TRY(leat_raise_format(entries->ctx, entries->store, 1));
+        TRY(leat_raise_format(entry->ctx, entry->store, 1));
     }
     for (uint64_t rest = before ^ after; rest != 0; rest &= rest - 1) {
         struct total *total = &totals[shared_entries_column(columns, rest)];
         total->count += (uint64_t)more;
         total->shared = total->count > 0;
-        total->time = time;
+        total->time = entry->time;
     }
     stored_put(value, after, WORD_SIZE);
-    return after == 0 ? leat_remove(entries->store, key)
-                      : leat_put(entries->store, key, (leat_bytes){value, (size_t)(end - value)});
+    return after == 0
+               ? leat_remove(entry->store, entry->key)
+               : leat_put(entry->store, entry->key, (leat_bytes){value, (size_t)(end - value)});
 }

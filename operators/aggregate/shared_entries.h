@@ -12,13 +12,19 @@
 #ifndef LEAT_AGGREGATE_SHARED_ENTRIES_H
 #define LEAT_AGGREGATE_SHARED_ENTRIES_H
 
-#include "entries.h"
+#include "columns.h"
 
 /** This stands in the key of a shared entry in place of a column's number. */
 #define SHARED_ENTRIES_NUMBER UINT32_C(0x80000000)
 
-/** Gives the columns their bits. Call it when all columns have been read. */
-void shared_entries_plan(struct columns *columns);
+/** The entry of one value. */
+struct shared_entry {
+    leat_context *ctx;
+    leat_store *store;
+    const struct columns *columns;
+    leat_bytes key;
+    int64_t time; /* The time in that key. */
+};
 
 /** Returns the index of the column with the lowest bit of a mask, which is not 0. */
 static inline size_t shared_entries_column(const struct columns *columns, uint64_t mask)
@@ -34,9 +40,8 @@ uint64_t shared_entries_sum(const struct columns *columns, const struct total *t
  *  it sets `*time` to the time of those. */
 bool shared_entries_are_used(const struct columns *columns, const struct total *totals,
                              int64_t *time);
-/** Counts the value with this store key once for each column of the mask, or with `more` -1 takes
- *  it out. `time` is that in the key. */
-leat_status shared_entries_change(const struct entries *entries, struct total *totals,
-                                  uint64_t mask, leat_bytes key, int64_t time, int more);
+/** Counts the value once for each column of the mask, or with `more` -1 takes it out. */
+leat_status shared_entries_change(const struct shared_entry *entry, struct total *totals,
+                                  uint64_t mask, int more);
 
 #endif

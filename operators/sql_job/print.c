@@ -106,7 +106,7 @@ static void add(struct printer *printer, const char *text, bool glued)
     printer->glues = false;
 }
 
-/* In lower case, ARRAY[7] would be an item of a field. The text of other arrays is a stored format. */
+/* In lower case, ARRAY[7] would be an item of a field. Other arrays keep their stored spelling. */
 static bool begins_array_of_one_index(struct token token, struct token next)
 {
     if (!token_is(token, "array") || *next.at != '[') {

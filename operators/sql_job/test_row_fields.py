@@ -96,21 +96,23 @@ class RowFields(harness.TestCase):
 
 class Keep(harness.TestCase):
     def write(self, column, keep, first="*"):
-        self.job.write({"application": "keep", "sources": {"in": {"topic": "in"}}, "sinks": {"out": {"topic": "out", "from": "b"}},
+        self.job.write({"application": "keep", "sources": {"in": {"topic": "in"}},
+                        "sinks": {"out": {"topic": "out", "from": "b"}},
                         "operators": {"a": {"use": "sql", "from": "in", "params": {"select": f"SELECT {first} FROM record"}},
                                       "b": {"use": "sql", "from": "a",
                                             "params": {"select": f"SELECT {column} AS r FROM record", "keep": keep}}}})
 
     def test_each_way_to_write_a_column_keeps_the_same_fields(self):
         rows = {'{"z":1, "o": {"y":2,"x":[1, 2]},"a":1.10}': '{"a":1.10,"o":{"x":[1,2]}}', "{}": "{}", "null": "null",
-                '{"o":"\\u00e9","w":{"q":1}}': '{"o":"\\u00e9","w":{"q":1}}', '[{"z":1}]': '[{"z":1}]', '{"o":{"y":1}}': '{"o":{}}'}
+                '{"o":"\\u00e9","w":{"q":1}}': '{"o":"\\u00e9","w":{"q":1}}', '[{"z":1}]': '[{"z":1}]',
+                '{"o":{"y":1}}': '{"o":{}}'}
         for column, first in ("r", "*"), ("r::json", "r"), ("coalesce(r, NULL)", "*"):
             self.write(column, ["r.a", "r.o.x", "r.w.p", "r.w"], first)
             self.job.test([step for given, kept in rows.items()
                            for step in (harness.to("in", "k", f'{{"r":{given}}}'), harness.out("k", f'{{"r":{kept}}}'))])
 
     def test_a_wrong_path_is_refused(self):
-        for path, words in ("r", "is not a path"), ("r[0]", "is not a path"), ("r..a", "is not a path"), ("q.a", "does not begin"):
+        for path, words in *((path, "is not a path") for path in ("r", "r[0]", "r..a")), ("q.a", "does not begin"):
             self.write("r", [path])
             self.assertIn(f'keep: "{path}" {words}', self.job.check(code=2))
 

@@ -94,7 +94,8 @@ static leat_status evict_short(struct group *group, int64_t until)
     return LEAT_OK;
 }
 
-/* Takes out the records up to that time. Sets `*unfinished` if some are left for a later step (steps.h). */
+/* Takes out the records up to that time. Sets `*unfinished` if some are left for a later step
+ * (steps.h). */
 static leat_status evict_long(struct group *group, int64_t until, bool *unfinished)
 {
     const struct windows *windows = group->windows;

@@ -20,7 +20,7 @@
 #include "aggregate/results.h"
 #include "record/extensions/emit.h"
 
-/** The store `windows` gets these formats with its first pane, or its first short sliding window. */
+/** The store `windows` gets these formats with its first pane, and its first short window. */
 enum { WINDOWS_FORMAT_PANES = 1, WINDOWS_FORMAT_SHORT = 2 };
 
 struct windows {
