@@ -358,8 +358,11 @@ static void drop_repeated_rows(struct instance *instance, const struct held_key 
     leat_record old = key->result;
     old.value = key->old_row;
     struct task_output *known = NULL;
-    if (run_dry(instance, &old, &(struct dry_delivery){instance->graph_node}, &known) !=
-        STATUS_OK) {
+    /* A table keeps a change whose result fails, and a failure in any reader stops it for all. */
+    if ((instance->graph_node->emit.checks &&
+         run_dry(instance, &old, &(struct dry_delivery){0}, &known) != STATUS_OK) ||
+        run_dry(instance, &old, &(struct dry_delivery){instance->graph_node}, &known) !=
+            STATUS_OK) {
         task->work->failed = task->abort_reason != STATUS_OK;
         return; /* That row has never reached the sinks. */
     }

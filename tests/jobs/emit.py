@@ -10,8 +10,10 @@ import unittest
 
 import harness
 
-# Only the number of records, or the end of the input, ends such a transaction.
+# Only the number of records ends such a transaction.
 LONG = {"interval": "10m", "min_interval": "10m"}
+# Such a transaction takes all waiting input, however slow the machine is.
+UNTIL_IDLE = {"commit": {"interval": "10m", "min_interval": "0ms"}, "broker": {"transaction_timeout": "20m"}}
 COLUMNS = ["count(*) AS n", "sum(x) AS total", "min(x) AS low", "stddev(x) AS spread", "count(DISTINCT u) AS users",
            "count(DISTINCT u) FILTER (WHERE x > 4) AS large", "count(DISTINCT x) AS xs", "sum(DISTINCT x) AS once",
            "count(DISTINCT (u, x)) AS pairs", "last(u) AS newest", "max_by(u, x) AS best"]
@@ -122,6 +124,40 @@ class Failures(Case):
                            records(("a", 1), ("a", 2), ("a", 3), ("a", 4)), on_error="dead_letter", dead_letter="bad")
         self.assertEqual(dead_letters(job), [(2, "a", '{"x":2}'), (3, "a", '{"x":3}')])
 
+    def test_a_sink_lacks_the_row_that_has_failed_elsewhere(self):
+        def reader(column, table):
+            return {"use": "sql", "from": "n", "table": table, "params": {"select": f"SELECT {column} FROM record"}}
+
+        job = self.compare({"n": aggregate("max(x) AS x", "count(*) AS n", table=True, by="'all'"), "shown": reader("x", True),
+                            "picky": reader("iif(n = 2, json('{'), n) AS n", False)},
+                           records(("a", 1), ("b", 5), ("c", 2)), on_error="skip", commit={"records": 1})
+        self.assertEqual(rows(job, "shown"), {"all": {"x": 5}})
+        self.compare({"n": aggregate("max(x) AS x", "count(*) AS n", table=True, by="'all'", select="x",
+                                     having="iif(n = 2, json('{'), n) > 0")},
+                     records(("a", 1), ("b", 5), ("c", 2)), on_error="skip", commit={"records": 1})
+
+    def test_keys_that_expire_among_records_that_fail(self):
+        ttl = {"ttl": "8ms"}
+        self.compare({"n": aggregate(*COLUMNS, params=ttl, having="n <> 2", select="iif(total = 9, json('{'), users) AS users"),
+                      "most": aggregate("max(x) AS x", params=ttl), "ranks": aggregate("row_number(x, 2) AS x", params=ttl)},
+                     random_records(200), on_error="dead_letter", dead_letter="bad", commit={"records": 25})
+
+    def test_records_that_fail_in_sql(self):
+        found = []
+        for emit in "update", "commit":
+            job = self.enterContext(harness.Job(file="job.sql"))
+            job.write_file("job.sql", f"""SET emit = '{emit}'; SET on_error = 'dead_letter'; SET dead_letter = 'bad';
+                CREATE SOURCE s (u TEXT, x BIGINT);
+                CREATE VIEW v AS SELECT u, json(iif(sum(x) % 7 = 3, 'odd', '' || sum(x)))::bigint AS total FROM s GROUP BY u;
+                CREATE VIEW w AS SELECT * FROM (SELECT *, ROW_NUMBER() OVER (ORDER BY total, u) AS place FROM v) WHERE place < 4;
+                CREATE SINK n FROM v; CREATE SINK least FROM w;""")
+            job.create_topics("--set", "retention.ms=-1", partitions=1)
+            job.produce("s", [*records(("a", {"x": "dear"})), *random_records(100, 10)])
+            self.assertNotIn("has no effect", job.run())
+            found.append((rows(job), rows(job, "least"), dead_letters(job)))
+        self.assertEqual(found[1], found[0])
+        self.assertGreater(min(map(len, found[0])), 2)
+
 
 class Plan(Case):
     def test_readers_that_need_every_update(self):
@@ -206,7 +242,7 @@ class Changes(Case):
         self.assertEqual(rows(job), {"a": {"s": 7}})
 
     def test_keys_that_expire(self):
-        job = self.create({"n": aggregate("max(x) AS x", params={"ttl": "8ms"})}, commit={"interval": "4s", "min_interval": "2s"})
+        job = self.create({"n": aggregate("max(x) AS x", params={"ttl": "8ms"})}, **UNTIL_IDLE)
         job.produce("in", records(("a", 1), ("b", 1)))
         job.run()
         job.produce("in", records(("c", 1), start=100) + records(("a", 1), start=200))
@@ -227,10 +263,11 @@ class Limits(Case):
     def test_a_result_that_fails_in_a_node_with_state(self):
         keeper = {"use": "sql_keyed", "from": "n",
                   "params": {"state": "iif(s = 3, json('{'), s)", "select": "SELECT state AS s, record.topic AS t FROM record"}}
-        job = self.create({"n": aggregate("sum(x) AS s"), "keeper": keeper}, on_error="dead_letter", dead_letter="bad")
-        job.produce("in", records(("a", 3), ("b", 4)))
-        job.run()
-        self.assertEqual(dead_letters(job), [(1, "a", '{"s":3}')])
+        operators = {"n": aggregate("sum(x) AS s"), "keeper": keeper}
+        job = self.compare(operators, records(("a", 1), ("a", 2), ("b", 4)), on_error="dead_letter", dead_letter="bad")
+        self.assertEqual(dead_letters(job), [(2, "a", '{"x":2}')])
+        self.assertIn('a record that fails in "keeper"', job.check())
+        job = self.in_transactions(operators, [("b", 1), ("b", 3)])
         self.assertEqual(updates(job, "keeper"), [("b", {"s": 4, "t": "in"})])
 
     def test_held_memory_counts_for_the_size_of_a_transaction(self):
@@ -252,11 +289,11 @@ class Limits(Case):
 
 
 class Nexmark(unittest.TestCase):
-    """What an event of the stored sample costs. The counts depend on the commits, so the transactions last a second or more."""
+    """What an event of the stored sample costs."""
 
     def run_query(self, query):
         folder = harness.ROOT / "bench" / "nexmark"
-        topology = json.loads((folder / f"{query}.json").read_text()) | {"commit": {"interval": "4s", "min_interval": "1s"}}
+        topology = json.loads((folder / f"{query}.json").read_text()) | UNTIL_IDLE
         for node in topology["operators"].values():
             node["params"] |= {"emit": "commit"} if node["use"] == "aggregate" else {}
         job = self.enterContext(harness.Job(topology))

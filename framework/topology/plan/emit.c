@@ -104,7 +104,12 @@ static bool check_readers(struct planning *planning, uint32_t index)
         finding->passes_strict = is_sql;
         return false;
     }
-    reader = find_reader(planning, index, takes_events);
+    return true;
+}
+
+static void warn_of_event_reader(struct planning *planning, uint32_t index)
+{
+    uint32_t reader = find_reader(planning, index, takes_events);
     if (reader != GRAPH_NONE) {
         findings_add(planning, PLAN_WARNING, index, "needs_every_update",
                      "\"%s\" takes every update as an event, so with emit \"commit\" its results "
@@ -112,7 +117,6 @@ static bool check_readers(struct planning *planning, uint32_t index)
                      "that reader take a table",
                      findings_name(planning, reader), findings_name(planning, index));
     }
-    return true;
 }
 
 /* ---- Results that fail ---- */
@@ -145,15 +149,44 @@ static bool may_lose_record(const struct planning *planning, uint32_t index)
     return may;
 }
 
+/* Returns whether a dry run finds each failure that leaves a record out, and warns if not. At the
+   commit it would be too late to take the record back. The combining part never fails. */
+static bool check_failures(struct planning *planning, uint32_t index)
+{
+    const struct graph *graph = planning->graph;
+    for (uint32_t to = 0; to < graph->node_count; to++) {
+        if (to == index || !graph_reaches(graph, index, to, GRAPH_IN_TASK) ||
+            allows_dry_run(planning, to) ||
+            planning_given(planning, to)->part == CONFIG_PART_COMBINE ||
+            !(goes_on_after_failure(planning, to) || may_lose_record(planning, to))) {
+            continue;
+        }
+        struct plan_finding *finding = findings_add(
+            planning, PLAN_WARNING, index, "needs_every_update",
+            "emit \"commit\" has no effect here, since a record that fails in \"%s\" can be left "
+            "out only if that node gets every update; set on_error to \"fail\" from there on, or "
+            "emit to \"update\" on \"%s\"",
+            findings_name(planning, to), findings_name(planning, index));
+        finding->repeatable = true;
+        finding->passes_strict = graph->config->sql != NULL;
+        return false;
+    }
+    return true;
+}
+
+static bool may_lose_own_result(const struct planning *planning, uint32_t index)
+{
+    return has_part_flag(planning, index, LEAT_PARTS_RESULT_MAY_FAIL) &&
+           (goes_on_after_failure(planning, index) ||
+            planning->graph->config->on_error != CONFIG_ON_ERROR_FAIL);
+}
+
 /* A record that `on_error` leaves out must fail alone, so it cannot be merged with others. */
 static bool may_merge(const struct planning *planning, uint32_t index)
 {
     const struct graph_node *node = &planning->graph->nodes[index];
-    bool goes_on = goes_on_after_failure(planning, index) ||
-                   planning->graph->config->on_error != CONFIG_ON_ERROR_FAIL;
     return has_part_flag(planning, index, LEAT_PARTS_MERGE) && !node->waiting.sorter &&
-           !node->emit.checks &&
-           !(goes_on && has_part_flag(planning, index, LEAT_PARTS_RESULT_MAY_FAIL));
+           !node->emit.checks && !may_lose_own_result(planning, index);
 }
 
 static void mark_mirrors(struct planning *planning, const struct graph_node *holder,
@@ -179,11 +212,16 @@ void findings_on_emit(struct planning *planning)
     for (uint32_t i = 0; i < planning->graph->node_count; i++) {
         struct graph_node *node = &planning->graph->nodes[i];
         node->emit.in_dry_run = allows_dry_run(planning, i);
-        if (has_part_flag(planning, i, LEAT_PARTS_AT_COMMIT) && check_readers(planning, i)) {
+        if (has_part_flag(planning, i, LEAT_PARTS_AT_COMMIT) && check_readers(planning, i) &&
+            check_failures(planning, i)) {
+            warn_of_event_reader(planning, i);
             node->emit.holds = true;
             node->emit.checks = may_lose_record(planning, i);
             node->emit.merges = may_merge(planning, i);
-            mark_mirrors(planning, node, node->outputs);
+            /* A table keeps a change whose `having` fails, so the sinks may lack its old row. */
+            if (!has_part_flag(planning, i, LEAT_PARTS_ROWS) || !may_lose_own_result(planning, i)) {
+                mark_mirrors(planning, node, node->outputs);
+            }
         }
     }
 }
