@@ -314,6 +314,18 @@ class Tables(PlanCase):
         self.define({"a": {"timestamp": "t"}}, n=count("a", by="shop", order="time"), s=sql("n"))
         self.expect()
 
+    def test_a_sink_of_merged_updates_needs_no_order(self):
+        timed = {"a": {"timestamp": "t"}}
+        merged = node("aggregate", "a", {"columns": ["count(*) AS n"], "emit": "commit"}, by="shop")
+        self.define(timed, n=merged)
+        self.expect()
+        for emit in ("commit", "update"):
+            best = node("top_n", "n", {"order_by": ["n"], "limit": 3, "emit": emit}, by="'all'", table=True)
+            self.define(timed, n=merged, best=best)
+            self.expect()
+        self.define(timed, n=merged, other=count("a", by="shop"))
+        self.expect(notes=['"order": "time" on "other"'])
+
 
 class Notes(PlanCase):
     def test_what_operators_and_the_file_say(self):

@@ -69,6 +69,20 @@ static void check_operator(struct planning *planning, uint32_t index)
     }
 }
 
+/* With "emit": "commit" on the node or upstream, the job asks only for the final rows. A sorter
+   would not make the updates repeatable, and would prevent their merging. */
+static bool has_merged_updates(const struct planning *planning, uint32_t index)
+{
+    for (uint32_t i = 0; i < planning->graph->node_count; i++) {
+        const struct declared *declared = planning_declared(planning, i);
+        if (declared != NULL && (declared->parts & LEAT_PARTS_AT_COMMIT) != 0 &&
+            (i == index || graph_reaches(planning->graph, i, index, GRAPH_ANYWHERE))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void check_inputs(struct planning *planning, uint32_t index)
 {
     const struct graph_node *node = &planning->graph->nodes[index];
@@ -79,7 +93,8 @@ static void check_inputs(struct planning *planning, uint32_t index)
     if (planning_is_operator(planning, index)) {
         check_operator(planning, index);
     } else if (node->kind == GRAPH_SINK && flow->unstable_table_by != GRAPH_NONE &&
-               (flow->windowed || flow->timestamped)) {
+               (flow->windowed ||
+                (flow->timestamped && !has_merged_updates(planning, flow->unstable_table_by)))) {
         note_unstable(planning, index, flow);
     } else if (node->kind == GRAPH_SINK && flow->table_by != GRAPH_NONE &&
                flow_scatters_rows(flow)) {
