@@ -166,6 +166,14 @@ class Lag(Job):
         self.job.run("--set", "operators.step.on_error=skip")
         self.assertEqual(self.job.call("lag").stderr, "")
 
+    def test_one_line_names_all_repartitions(self):
+        self.load([], sql(FAILING))
+        self.define(sql(FAILING), repartitions={"r": {"from": "q"}, "q": {"from": "in"}})
+        self.job.run()
+        for name in "rq":
+            self.job.produce(f"{self.name}-{name}-repartition", numbered(1))
+        self.assertRegex(self.job.call("lag").stderr, r"\Athe LAG of (r, q|q, r) counts packs.*\n\Z")
+
     def test_not_all_is_read_while_a_repartition_has_records(self):
         self.load([], {"use": str(OPERATORS / "pure.so"), "params": {"do": "sleep 20; pass"}})
         instance = Instance(self.job, "a", "--stats-interval", "100ms")

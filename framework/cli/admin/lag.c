@@ -2,6 +2,7 @@
 /* Command lag: how far an application has read each partition, whichever instance does, running or
  * not. */
 #include "admin/positions.h"
+#include "base/bytes.h"
 #include "base/clock.h"
 #include "cli/cli.h"
 
@@ -92,6 +93,7 @@ static void fill_row(struct row *row, const struct config *config, const struct 
 static void print_notes(const struct positions *positions)
 {
     const struct graph_topic *noted = NULL;
+    struct buffer packed = {0};
     for (size_t i = 0; i < positions->count; i++) {
         const struct position *position = &positions->items[i];
         if (position->blocked > 0) {
@@ -101,13 +103,16 @@ static void print_notes(const struct positions *positions)
                           position->topic->name, position->partition, position->end);
         }
         if (counts_packs(position) && position->topic != noted) {
+            buffer_format(&packed, "%s%s", noted == NULL ? "" : ", ", position->node);
             noted = position->topic;
-            (void)fprintf(stderr,
-                          "the LAG of %s counts packs, each of which can hold thousands of "
-                          "records\n",
-                          position->node);
         }
     }
+    if (noted != NULL) {
+        (void)fprintf(stderr,
+                      "the LAG of %s counts packs, each of which can hold thousands of records\n",
+                      buffer_text(&packed));
+    }
+    buffer_finish(&packed);
 }
 
 static void print_table(const struct positions *positions, int64_t now_ms)
