@@ -288,6 +288,23 @@ class Limits(Case):
                      commit={"size": "2KiB"})
 
 
+class GoingBack(Case):
+    def test_an_import_tells_how_to_replace_the_rows_since_the_export(self):
+        job = self.create({"n": aggregate("sum(x) AS total")})
+        job.produce("in", records(("a", 5)))
+        job.run()
+        job.call("export", job.folder / "backup")
+        job.produce("in", records(("a", 7), start=2))
+        job.run()
+        job.produce("in", records(("a", -7), start=3))
+        going_back = ("import", job.folder / "backup", "--rewind")
+        every_update = ("--set", "operators.n.params.emit=update")
+        self.assertNotIn("until it has caught up", job.call(*going_back, *every_update).stderr)
+        self.assertIn('with "emit": "update" until it has caught up', job.call(*going_back, "--execute").stderr)
+        job.run(*every_update)
+        self.assertEqual(rows(job), {"a": {"total": 5}})
+
+
 class Nexmark(unittest.TestCase):
     """What an event of the stored sample costs."""
 
