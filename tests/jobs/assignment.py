@@ -11,6 +11,7 @@ import uuid
 import harness
 
 KAFKA = os.environ.get("LEAT_TEST_KAFKA")
+BROKER = {"kind": "kafka", "properties": {"bootstrap.servers": KAFKA}} if KAFKA else {}
 KEYS = [f"k{n}" for n in range(24)]
 
 
@@ -28,9 +29,8 @@ class Count(harness.TestCase):
         self.live = {}
 
     def write(self, assignment, source=None, **broker):
-        kafka = {"kind": "kafka", "properties": {"bootstrap.servers": KAFKA}} if KAFKA else {}
         self.job.write({"application": self.name, "workers": 1,
-                        "broker": {**kafka, "assignment": assignment, "session_timeout": "280s", **broker},
+                        "broker": {**BROKER, "assignment": assignment, "session_timeout": "280s", **broker},
                         "sources": {"in": source or {"topics": self.inputs}},
                         "operators": {"count": {"use": "aggregate", "from": "in", **self.node,
                                                 "params": {"columns": ["count(*) AS n"]}}},
@@ -73,7 +73,8 @@ class Count(harness.TestCase):
         return "\n".join(map(self.log, self.live))
 
     def tasks(self, instance):
-        return set(re.findall(r"(?:running|resumed)\W.*task=([\w.-]+)", self.log(instance).split("revoked")[-1]))
+        """A resumed generation ends with the next assignment, and without a revocation."""
+        return set(re.findall(r"(?:running|resumed)\W.*task=([\w.-]+)", re.split("revoked|assigned", self.log(instance))[-1]))
 
     def await_tasks(self, *counts):
         """Waits until the instances run so many tasks, in any order. Returns the tasks of each."""
@@ -114,6 +115,20 @@ class Topic(Count):
             self.assertEqual("wrote the placement table" in log, exists)
             self.assertEqual(self.placement in self.job.call("topics", "list").stdout, exists)
 
+    def test_records_of_equal_time_keep_their_order(self):
+        names = ["m", "z", "a"]
+        for assignment in "range", "sticky":
+            prefix = f"{self.name}-{assignment}"
+            self.job.write({"application": prefix, "broker": {**BROKER, "assignment": assignment},
+                            "sources": {name: {"topic": f"{prefix}-{name}", "timestamp": "t"} for name in names},
+                            "operators": {"count": {"use": "aggregate", "from": names, "params": {"function": "count"}}},
+                            "sinks": {"out": {"topic": f"{prefix}-out", "from": "count"}}})
+            self.job.create_topics(partitions=1)
+            for name in names:
+                self.job.produce(f"{prefix}-{name}", [{"key": name, "value": {"t": 1700000000000}}])
+            self.job.run()
+            self.assertEqual([record["key"] for record in self.job.consume(f"{prefix}-out")], sorted(names), assignment)
+
     def test_a_job_in_sql_sets_the_key(self):
         self.job.file = self.job.write_file("job.sql", """SET application = 'shop';
             SET broker.assignment = 'sticky';
@@ -151,6 +166,7 @@ class Instances(Count):
         self.work_during_rebalance()
         self.start("b")
         self.send()
+        self.await_tasks(1, 1, 1)
         self.assert_exact()
 
 

@@ -71,6 +71,25 @@ enum broker_protocol group_share_vote(const struct group_share *share,
     return BROKER_PROTOCOL_UNKNOWN;
 }
 
+static const char *name_in_group(const struct config *config, const char *topic)
+{
+    const struct config_remote_topic *remote = config_find_remote(config, topic);
+    return remote == NULL ? topic : remote->stand_in;
+}
+
+/* A task takes records of equal time in the order of its inputs. The group assigns topics in the
+   order of their names, so a table with another order would change results. */
+static void insert_topic(const struct config *config, struct placement_topic *topics,
+                         uint32_t count, struct placement_topic topic)
+{
+    const char *name = name_in_group(config, topic.name);
+    uint32_t at = count;
+    for (; at > 0 && strcmp(name_in_group(config, topics[at - 1].name), name) > 0; at--) {
+        topics[at] = topics[at - 1];
+    }
+    topics[at] = topic;
+}
+
 void placement_add_tasks(struct placement_table *table, const struct graph *graph,
                          const int32_t *counts)
 {
@@ -78,8 +97,9 @@ void placement_add_tasks(struct placement_table *table, const struct graph *grap
     for (uint32_t s = 0; s < graph->sub_topology_count; s++) {
         const struct graph_sub_topology *sub = &graph->sub_topologies[s];
         for (uint32_t i = 0; i < sub->input_count; i++) {
-            topics[i] = (struct placement_topic){graph->topics[sub->inputs[i]].name,
-                                                 counts[sub->inputs[i]]};
+            uint32_t input = sub->inputs[i];
+            insert_topic(graph->config, topics, i,
+                         (struct placement_topic){graph->topics[input].name, counts[input]});
         }
         placement_table_add_sub_topology(table, sub->name, sub->stateful, topics,
                                          (int32_t)sub->input_count);
