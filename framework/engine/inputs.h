@@ -150,7 +150,8 @@ size_t inputs_purge(struct inputs *inputs, size_t first);
 /* ---- Changelogs ---- */
 
 void inputs_open_changelog(struct assigned_task *assigned, int64_t from, int64_t target);
-/** The reader keeps its position, and goes on from there with the next inputs_assign after it was resumed. */
+/** The reader keeps its position, and goes on from there with the next inputs_assign after it
+ * was resumed. */
 void inputs_suspend_changelog(struct inputs *inputs, struct assigned_task *assigned);
 void inputs_resume_changelog(struct assigned_task *assigned, int64_t target);
 /** For a follower that has caught up: its changelog no longer waits for other restores. */

@@ -430,8 +430,7 @@ static enum status run_threads(struct watch *watch, const struct prepared_topics
     size_t workers = metrics_worker_count(options->metrics);
     const struct companion sampler = {open_stores_run, options->stores};
     size_t followers = program->config->state.standby && !options->until_end ? workers : 0;
-    bool cleans = program->config->state.standby != CONFIG_STANDBY_ALL && !options->until_end &&
-                  cleanup_is_needed(program->graph);
+    bool cleans = !options->until_end && cleanup_is_needed(program->graph);
     size_t engines = workers + followers + cleans;
     size_t count = engines + options->companion_count + (options->stores != NULL);
     ensure(count > 0 && (followers == 0 || options->stores != NULL));

@@ -44,7 +44,7 @@ class Trial:
         for topic in ("orders", "customer", "shop"):
             application.create_topic(topic, PARTITIONS)
         kafka.allow(application.name, "orders", ["customer", "shop"])
-        self.writer = subprocess.Popen(self.kcat("-P", "-t", "orders", "-K", "\t", "-X", "enable.idempotence=true",
+        self.writer = subprocess.Popen(self.kcat("-P", "-E", "-t", "orders", "-K", "\t", "-X", "enable.idempotence=true",
                                                  "-X", "partitioner=murmur2"), stdin=subprocess.PIPE, text=True)
 
     def close(self):

@@ -251,7 +251,7 @@ bool cleanup_is_needed(const struct graph *graph)
 {
     for (uint32_t s = 0; s < graph->sub_topology_count; s++) {
         if (graph->sub_topologies[s].stateful) {
-            return true;
+            return graph->config->state.standby != CONFIG_STANDBY_ALL;
         }
     }
     return false;

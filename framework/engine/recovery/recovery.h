@@ -50,7 +50,8 @@ enum status recovery_assign(struct recovery *recovery, const struct broker_parti
 /** After a revocation: suspends the tasks that run or restore, and closes the others. */
 void recovery_suspend(struct recovery *recovery);
 void recovery_close_tasks(struct recovery *recovery);
-/** After a failure: sends the tasks back to FETCHING, or to OPENING if their store has failed. A restore that has not failed itself is kept, since a rebalance can abort a transaction. */
+/** After a failure: sends the tasks back to FETCHING, or to OPENING if their store has failed.
+ * A restore that has not failed itself is kept, since a rebalance can abort a transaction. */
 void recovery_restart(struct recovery *recovery);
 /** Before a run ends with ERROR_MISMATCH: puts the stores back that were kept aside. */
 void recovery_give_up(struct recovery *recovery);

@@ -79,7 +79,7 @@ static struct warmth measure(const struct environment *env)
     return all;
 }
 
-/* Even a lone instance lets its followers begin the builds, since these need not wait for the group. */
+/* Even a lone instance lets its followers begin the builds, which need not wait for the group. */
 static void decide(struct environment *env)
 {
     int64_t began_us = env->now_us;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The policy over histories of instances that come and go. Each table passes through its encoding. */
+/* The policy over histories of instances that come and go. Each table is encoded and decoded. */
 #include "base/random.h"
 #include "engine/placement/policy.h"
 
@@ -213,6 +213,7 @@ Test(placement_policy, after_ranges_only_an_uneven_job_moves_tasks)
         struct job job = {.partitions = {partitions, partitions}, .workers = {4, 4}};
         describe(&job, &job.table);
         job.table.kind = PLACEMENT_RANGES;
+        ensure(job.table.sub_topologies != NULL);
         for (int t = 0; t < 2 * partitions; t++) {
             job.table.sub_topologies[t % 2].tasks[t / 2] = (struct placement_task){t / 2, t / 2};
         }
