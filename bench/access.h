@@ -12,7 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { ACCESS_PARTITIONS_MAX = 64, ACCESS_PROPERTIES_MAX = 16 };
+enum { ACCESS_PARTITIONS_MAX = 128, ACCESS_PROPERTIES_MAX = 16 };
 
 struct access_record {
     int32_t partition;
