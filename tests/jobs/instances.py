@@ -30,9 +30,14 @@ class Instances(Count):
                     and sorted(partitions(tasks)) == sorted(partitions(copies)) == list(range(PARTITIONS)))
         instances[-1].wait(holds)
 
-    def stores(self, name):
-        folder = self.job.folder / "state" / self.name / name
-        return {number for number in range(PARTITIONS) if (folder / f"in-{number}" / "data.mdb").exists()}
+    def await_only_own_stores(self, name, instance):
+        """The instance stores and answers for exactly its tasks and copies."""
+        def holds(status):
+            own, folder = partitions(status["tasks"] + status["standbys"]), self.job.folder / "state" / self.name / name
+            found = [((folder / f"in-{number}" / "data.mdb").exists(), instance.get(f"/state/count?partition={number}")[0])
+                     for number in range(PARTITIONS)]
+            return found == [(True, 200) if number in own else (False, 421) for number in range(PARTITIONS)]
+        instance.wait(holds)
 
     def test_one_copy_lets_tasks_move_without_a_rebuild(self):
         self.configure("sticky", 1, queries={"nodes": ["count"]})
@@ -45,9 +50,7 @@ class Instances(Count):
         lag = harness.objects(self.job.call("lag", "--json").stdout)
         self.assertEqual({row["partition"]: row["instance"] for row in lag}, owners)
         for name, instance in running.items():
-            instance.wait(lambda status, name=name: self.stores(name) == set(partitions(status["tasks"] + status["standbys"])))
-            answers = {number: instance.get(f"/state/count?partition={number}&limit=1")[0] for number in range(PARTITIONS)}
-            self.assertEqual(answers, {number: 200 if number in self.stores(name) else 421 for number in range(PARTITIONS)})
+            self.await_only_own_stores(name, instance)
         running["a"].stop()
         self.count_all_keys()
         for name in "bc":
