@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * An instance with an empty disk starts beside one that runs, and some of its builds go badly or are
- * interrupted. The waits last minutes, so these cases use virtual time.
+ * An instance with an empty disk starts beside one that runs, and some of its builds go badly or
+ * are interrupted. The waits last minutes, so these cases use virtual time.
  */
 #include "sim_store.h"
 #include "world.h"
