@@ -77,6 +77,11 @@ def canonical_text(text):
     return canonical(json.loads(text))
 
 
+def ranked_bids(auction):
+    """The rows of q19 in SQL, from the list that q19.json writes."""
+    return [{**bid, "rank_number": rank} for rank, bid in enumerate(auction["bids"], 1)]
+
+
 def expected_rows(file):
     rows = {query: collections.Counter() for query in QUERIES}
     for line in file.read_text().splitlines():
@@ -102,7 +107,7 @@ class Nexmark:
         self.call("produce", "q0", "side_input", "--format", "json", input=side)
 
     def file(self, query):
-        return self.folder / f"{query}.{'sql' if self.folder == SQL_FOLDER else 'json'}"
+        return self.folder / f"{query}.{'sql' if self.folder.name == 'sql' else 'json'}"
 
     def call(self, name, query, *argv, **options):
         return command(self.topology, name, self.file(query), *argv, "--broker", self.place, **options)
@@ -165,7 +170,7 @@ def check(nexmark, rows, options):
     """Runs the queries and says which are right; returns how many are wrong."""
     expected, wrong = expected_rows(rows), 0
     if options.sql:  # ROW_NUMBER gives a row for each bid, where q19.json gives a list for each auction.
-        expected["q19"] = collections.Counter(canonical(bid) for row in expected["q19"] for bid in json.loads(row)["bids"])
+        expected["q19"] = collections.Counter(canonical(bid) for row in expected["q19"] for bid in ranked_bids(json.loads(row)))
     dice = random.Random(options.seed)
     for query in options.only or QUERIES:
         nexmark.run(query, query) if options.kills == 0 else nexmark.run_killed(query, query, options.kills, dice)

@@ -16,15 +16,15 @@ CHART = ROOT / "docs/images/nexmark.svg"
 TABLE_ROWS = re.compile(r"(?:^\| q\d+ \|.*\n)+", re.MULTILINE)
 
 # These are the figures of a line of the benchmark, and those that the table keeps, in their order.
-PRINTED = ("rate", "seconds", "cpu", "broker_cpu", "peak_mib", "rows")
-COLUMNS = (("leat", "rate"), ("leat-w2", "rate"), ("flink", "rate"), ("leat", "cpu"), ("flink", "cpu"),
-           ("leat", "broker_cpu"), ("flink", "broker_cpu"), ("leat-w2", "peak_mib"), ("flink", "peak_mib"))
+PRINTED = ("rate", "interval", "cpu", "broker_cpu", "jit_percent", "peak_mib", "rows")
+COLUMNS = (("leat", "total_cpu"), ("flink", "total_cpu"), ("leat", "merged_cpu"), ("flink", "merged_cpu"),
+           ("leat", "broker_cpu"), ("flink", "broker_cpu"), ("leat", "peak_mib"), ("flink", "peak_mib"))
 
-SYSTEMS = {"leat": ("Leat, one worker", "#8bbde6"), "leat-w2": ("Leat, two workers", "#1f5f9e"), "flink": ("Flink", "#e08a2e")}
-PANELS = (("rate", "Thousand events per second", "more is better"),
-          ("cpu", "CPU seconds per million events", "with the broker; less is better"),
-          ("peak_mib", "Peak memory in MiB", "less is better"))
-LEFT, TOP, PANEL_WIDTH, LONGEST_BAR, BAR_HEIGHT, QUERY_HEIGHT = 55, 95, 255, 195, 13, 52
+SYSTEMS = {"leat": ("Leat", "#1f5f9e"), "flink": ("Flink", "#e08a2e")}
+PANELS = (("total_cpu", "Every update", "CPU s per million events, with the broker"),
+          ("merged_cpu", "Merged updates", "CPU s per million events, with the broker"),
+          ("peak_mib", "Peak memory", "MiB"))
+LEFT, TOP, PANEL_WIDTH, LONGEST_BAR, BAR_HEIGHT, QUERY_HEIGHT = 55, 95, 255, 195, 13, 36
 
 Table = dict[str, dict[tuple[str, str], float]]  # For each query, the value of each system and figure.
 
@@ -37,9 +37,12 @@ def read_output(output: str) -> Table:
     if "NOT EXACT" in output:
         raise ValueError("the systems gave different rows in this run")
     table: Table = {}
-    for query, system, numbers in re.findall(r"^(q\d+) +(\S+)((?: +[\d.]+){6})$", output, re.MULTILINE):
-        for figure, number in zip(PRINTED, numbers.split(), strict=True):
-            table.setdefault(query, {})[system, figure] = float(number)
+    for query, system, numbers in re.findall(r"^(q\d+) +(\S+)((?: +[\d.]+){7})$", output, re.MULTILINE):
+        figures = dict(zip(PRINTED, map(float, numbers.split()), strict=True))
+        total, values = figures["cpu"] + figures["broker_cpu"], table.setdefault(query, {})
+        values.update({(system, figure): value for figure, value in (figures | {"total_cpu": total}).items()})
+        # The line of merged updates comes later. A query without updates has none.
+        values[system.removesuffix("-merged"), "merged_cpu"] = total
     return table
 
 
@@ -71,20 +74,15 @@ def bar(x: float, y: float, width: float, system: str) -> str:
     return f'<rect x="{x:.0f}" y="{y:.0f}" width="{width:.1f}" height="{BAR_HEIGHT - 1}" fill="{SYSTEMS[system][1]}"/>'
 
 
-def drawn(values: dict[tuple[str, str], float], system: str, figure: str) -> float:
-    """Returns the value of a bar. That of the CPU time includes the broker's."""
-    return values[system, figure] + (values[system, "broker_cpu"] if figure == "cpu" else 0)
-
-
 def panel(table: Table, figure: str, x: int) -> list[str]:
-    """Returns the bars of one figure, on a linear scale that begins at 0."""
-    systems = [system for system, name in COLUMNS if name == figure]
-    largest = max(drawn(values, system, figure) for values in table.values() for system in systems)
+    """Returns the bars of one figure, on a linear scale that begins at 0. All CPU times share one scale."""
+    alike = [column for column in COLUMNS if column[1].endswith("cpu") == figure.endswith("cpu")]
+    largest = max(values[column] for values in table.values() for column in alike)
     parts = []
     for row, values in enumerate(table.values()):
-        top = TOP + row * QUERY_HEIGHT + (len(SYSTEMS) - len(systems)) * BAR_HEIGHT // 2
-        for place, system in enumerate(systems):
-            value = drawn(values, system, figure)
+        top = TOP + row * QUERY_HEIGHT
+        for place, system in enumerate(SYSTEMS):
+            value = values[system, figure]
             y, width = top + place * BAR_HEIGHT, value / largest * LONGEST_BAR
             parts += [bar(x, y, width, system), text(x + width + 4, y + 10, shown(figure, value), 11)]
     return parts
@@ -96,7 +94,7 @@ def draw(table: Table) -> str:
     for place, (system, (name, _)) in enumerate(SYSTEMS.items()):
         x = LEFT + place * 165
         parts += [bar(x, 15, 14, system), text(x + 20, 26, name)]
-    parts += [text(15, TOP + row * QUERY_HEIGHT + 24, query) for row, query in enumerate(table)]
+    parts += [text(15, TOP + row * QUERY_HEIGHT + 17, query) for row, query in enumerate(table)]
     for place, (figure, title, hint) in enumerate(PANELS):
         x = LEFT + place * PANEL_WIDTH
         parts += [text(x, TOP - 32, title, 15), text(x, TOP - 14, hint, 12), *panel(table, figure, x)]

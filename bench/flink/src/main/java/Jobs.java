@@ -15,15 +15,19 @@ import org.apache.flink.table.api.TableResult;
 
 /**
  * Runs Flink SQL jobs one after the other in one JVM, which thus stays warm. Each line of the input
- * is the path of a script whose last statement is an INSERT. Each line of the output is a JSON list
- * of [seconds, CPU seconds, records read], sampled from the start of that job to its last record.
+ * has the path of a script whose last statement is an INSERT, and then settings as KEY=VALUE, with
+ * tabs between them. Each line of the output is a JSON list of [seconds, CPU seconds, records read,
+ * CPU seconds of the JIT compilers, checkpoints], sampled from the start of that job to its last record.
  */
 public class Jobs {
     public static void main(String[] arguments) {
         try (Scanner scripts = new Scanner(System.in)) {
+            Compilers compilers = new Compilers();
             while (scripts.hasNextLine()) {
-                String script = Files.readString(Path.of(scripts.nextLine()));
-                System.out.println(run(submit(script, arguments[0]), Long.parseLong(arguments[1])));
+                List<String> line = List.of(scripts.nextLine().split("\t"));
+                String script = Files.readString(Path.of(line.get(0)));
+                JobClient job = submit(script, arguments[0], line.subList(1, line.size()));
+                System.out.println(run(job, Long.parseLong(arguments[1]), compilers));
             }
         } catch (Exception failure) {
             failure.printStackTrace();
@@ -32,7 +36,7 @@ public class Jobs {
         Runtime.getRuntime().halt(0);
     }
 
-    private static JobClient submit(String script, String directory) {
+    private static JobClient submit(String script, String directory, List<String> more) {
         Configuration settings = Configuration.fromMap(Map.of(
                 "parallelism.default", "2",
                 "pipeline.object-reuse", "true",
@@ -46,6 +50,10 @@ public class Jobs {
         for (String key : List.of("rest.address", "rest.bind-address", "jobmanager.rpc.address",
                 "jobmanager.bind-host", "taskmanager.host", "taskmanager.bind-host")) {
             settings.setString(key, "127.0.0.1");
+        }
+        for (String setting : more) {
+            String[] pair = setting.split("=", 2);
+            settings.setString(pair[0], pair[1]);
         }
         Progress.reset();
         TableEnvironment tables = TableEnvironment.create(settings);
@@ -65,14 +73,14 @@ public class Jobs {
         }
     }
 
-    private static List<List<Number>> run(JobClient job, long records) throws Exception {
+    private static List<List<Number>> run(JobClient job, long records, Compilers compilers) throws Exception {
         var end = job.getJobExecutionResult();
         List<List<Number>> samples = new ArrayList<>();
         await(end, () -> job.getJobStatus().join() == JobStatus.RUNNING);
         await(end, () -> {
             long read = Progress.records();
             double cpu = ProcessHandle.current().info().totalCpuDuration().orElseThrow().toNanos() / 1e9;
-            samples.add(List.of(System.nanoTime() / 1e9, cpu, read));
+            samples.add(List.of(System.nanoTime() / 1e9, cpu, read, compilers.cpuSeconds(), Progress.checkpoints()));
             return read >= records;
         });
         // One checkpoint may be under way, the second has the last results, and by the third they are committed.
