@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """train.py PROGRAM: runs the jobs from which the compiler learns which code is hot. scripts/package calls it.
 
-One job tracks random parcels with the usual operators, and `topology try` runs another on a CSV file of weighings.
+A job in JSON and one in SQL track random parcels, and `topology try` runs a third on a CSV file of weighings.
 No benchmark measures these jobs or their input.
 """
 
@@ -71,6 +71,8 @@ def main() -> None:
         call("produce", "parcels", "--format", "json", lines="".join(parcels(dice)))
         call("produce", "scans", "--format", "json", lines="".join(scans(dice)))
         call("run", "--until-end", "--close-windows")
+        in_sql = shutil.copy(Path(__file__).with_name("depots.sql"), work)
+        subprocess.run([program, "run", in_sql, "--until-end"], cwd=work, check=True)
         file = Path(work) / "weighings.csv"
         file.write_text("".join(weighings(dice)))
         subprocess.run([program, "try", Path(__file__).with_name("weighings.json"), file], stdout=subprocess.DEVNULL, check=True)
