@@ -22,6 +22,7 @@ struct job {
     int every_ms;      /* It does so at this interval. */
     const char *late;  /* The run must warn of a late change with this text. It may be NULL. */
     bool has_warned;
+    const char *suspected; /* A task without the keys may suspect this change. It may be NULL. */
 };
 
 /* ---- A run ---- */
@@ -59,13 +60,14 @@ static void start_run(struct job *job)
     job->unmatched = NULL;
     job->least_seconds = 0;
     job->every_ms = FEED_MS;
-    job->late = NULL;
+    job->late = job->suspected = NULL;
     job->has_warned = false;
     ensure(json_unpack(json_array_get(job->test.runs, job->run),
-                       "{s?o, s?o, s?b, s?b, s?b, s?i, s?i, s?s, s:o !}", "input", &input,
+                       "{s?o, s?o, s?b, s?b, s?b, s?i, s?i, s?s, s?s, s:o !}", "input", &input,
                        "unmatched", &job->unmatched, "live", &live, "continues", &continues,
                        "close_windows", &close_windows, "seconds", &job->least_seconds, "every_ms",
-                       &job->every_ms, "late", &job->late, "results", &results) == 0);
+                       &job->every_ms, "late", &job->late, "suspected", &job->suspected, "results",
+                       &results) == 0);
     job->base.until_end = !live;
     job->continues = continues;
     job->repeats = 0;
@@ -91,9 +93,10 @@ static void check_warning(void *owner, const char *line)
 {
     struct job *job = owner;
     /* A restart forgets the keys, so a task may then suspect the rows of `unmatched` too. */
-    bool suspects_unmatched =
-        strstr(line, "row \"other") != NULL && strstr(line, "if one of them has that key") != NULL;
-    if (strstr(line, "came too late for") == NULL || suspects_unmatched) {
+    bool may_suspect = strstr(line, "row \"other") != NULL ||
+                       (job->suspected != NULL && strstr(line, job->suspected) != NULL);
+    if (strstr(line, "came too late for") == NULL ||
+        (may_suspect && strstr(line, "if one of them has that key") != NULL)) {
         return;
     }
     if (job->late != NULL && strstr(line, job->late) != NULL) {
