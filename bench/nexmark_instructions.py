@@ -30,7 +30,7 @@ def count(folder: Path, query: str, events: list[bytes]) -> int:
         nexmark.create(query)
         command("valgrind", "--tool=cachegrind", "--cache-sim=no", f"--cachegrind-out-file={work / 'counts'}",
                 TOPOLOGY, "run", nexmark.file(query), "--broker", nexmark.place,
-                "--set", f"state.directory={work / 'state'}", "--until-end")
+                "--set", f"state.directory={work / 'state'}", "--set", "commit.interval=5s", "--until-end")
         return int(re.findall(r"^summary: (\d+)", (work / "counts").read_text(), re.MULTILINE)[0])
 
 
