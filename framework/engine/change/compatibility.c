@@ -568,7 +568,7 @@ static bool has_fed(const struct check *check, const struct committed_offset *co
            graph_reaches(graph, graph->topics[committed->topic].node, node, GRAPH_ANYWHERE);
 }
 
-/* Returns whether the last file that ran has read an input of the node, but has not run the node. */
+/* Returns whether the last file that ran has read an input of the node without running it. */
 static bool was_left_out(const struct check *check, uint32_t node)
 {
     uint32_t hash = check->graph->nodes[node].name_hash;
