@@ -25,14 +25,15 @@ class Gate(Tree):
     def test_the_summary_counts_what_tests_have_skipped(self):
         self.write("build/dev/Testing/Temporary/LastTest.log",
                    "1/3 Test: some\nOK (skipped=12)\n2/3 Test: whole\nOK\n3/3 Test: crash\ncrash: SKIPPED network cuts\n")
+        # Two steps run tests, and both find this log.
         left_out, _, totals = self.execute("scripts/test", "--quick").split("\n\n")[1:]
-        self.assertEqual(left_out.splitlines()[1:], ["crash: SKIPPED network cuts", "some: SKIPPED 12 of its tests"])
-        self.assertEqual(totals, "4 passed, 0 failed, 13 skipped\n")
+        self.assertEqual(left_out.splitlines()[1:], ["crash: SKIPPED network cuts", "some: SKIPPED 12 of its tests"] * 2)
+        self.assertEqual(totals, "5 passed, 0 failed, 26 skipped\n")
 
     def test_it_fails_in_the_step_whose_program_fails(self):
         for step, failing in (("style", "check-includes*"), ("ASan build", "cmake --build build/asan*"),
                               ("parts", "ctest *asan*kills|power*"), ("kills", "ctest *-L ^kills*"),
-                              ("simulation", "simulate --seeds 77..77"), ("power", "ctest *-L ^(power*"),
+                              ("simulation", "simulate --seeds 77..77 *"), ("power", "ctest *-L ^(power*"),
                               ("wrappers", "wrappers.py*"), ("lint", "check-lint*")):
             with self.subTest(step):
                 self.environment["FAILING"] = failing
