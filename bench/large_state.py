@@ -175,6 +175,7 @@ class Job:
         """Time, CPU and memory are those of the export. It shares the job's cgroup, and begins after the probe's warm-up."""
         delay_s = WARM_UP_S + 2
         with self.running(NEW_RECORDS) as (job, _):
+            self.probe(job, "probe-ids")  # A job that has just started is late by itself, while it builds its Bloom filters.
             export = self.start_move("export", "--live", delay_s=delay_s)
             probed = self.probe(job, "probe-ids", export)
         shutil.rmtree(self.exported)

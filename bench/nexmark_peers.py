@@ -25,8 +25,9 @@ JSON_JOBS = {query: json.loads((nexmark.FOLDER / f"{query}.json").read_text()) f
 TABLES = [query for query, job in JSON_JOBS.items() if job.get("x-output") == "table"]
 # Flink takes a checkpoint each second.
 SAME_INTERVAL = ("commit.interval=1s", "commit.records=10000000", "commit.size=1GiB")
-RATIOS = (("leat", "flink", "total_cpu"), ("leat-merged", "flink-merged", "total_cpu"), ("leat", "flink", "cpu"),
-          ("leat-merged", "flink-merged", "cpu"), ("leat", "flink", "peak_mib"), ("leat", "before", "total_cpu"),
+RATIOS = (("leat", "flink", "total_cpu"), ("leat-merged", "flink-merged", "total_cpu"),
+          ("leat-merged", "flink-best", "total_cpu"), ("leat", "flink", "cpu"), ("leat-merged", "flink-merged", "cpu"),
+          ("leat", "flink", "peak_mib"), ("leat", "before", "total_cpu"),
           ("json", "json-before", "total_cpu"), ("json-merged", "json-before", "total_cpu"))
 COLUMNS = {"interval": "commit s", "cpu": "CPU s/M", "broker_cpu": "broker s/M", "jit_percent": "JIT %", "peak_mib": "peak MiB"}
 WARM_UP = ("q20", "q17")
@@ -87,8 +88,9 @@ def agree(query: str, system: str, found: Rows, expected: Rows) -> bool:
         rows = [json.loads(text) for text in texts.elements()]
         if query == "q19":
             rows = [bid for row in rows for bid in (nexmark.ranked_bids(row) if "bids" in row else [row])]
-        if system == "before":  # The SQL of 0.5.0 has the rank of q19 only in its key.
-            rows = [row | {"rank_number": None} for row in rows]
+        if system == "before":  # The SQL of 0.5.0 has the rank of q19 only in its key, and 15 digits in an average.
+            rows = [{name: float(f"{value:.15g}") if name == "avg_price" else value
+                     for name, value in row.items() if name != "rank_number"} for row in rows]
         return collections.Counter(map(nexmark.canonical, rows))
     if found and found == expected:
         return True
@@ -131,7 +133,7 @@ class Comparison:
         seconds = process.ended - began
         return {"rate": leat.events / seconds, "cpu": process.cpu / leat.events * 1e6, "jit_percent": 0,
                 "interval": seconds / len(re.findall("committed units=[1-9]", process.log.read_text())),
-                "peak_mib": process.peak_mib}
+                "peak_mib": process.peak_mib, "anonymous_mib": process.anonymous_mib}
 
     def rows(self, query: str, topic: str) -> Rows:
         """Returns the texts of the results. Of a table, the newest row of each key counts."""
@@ -181,6 +183,9 @@ def print_summary(results: dict[str, Runs]) -> None:
     """A query without updates counts in both columns with the same runs."""
     both = {query: {f"{system}-merged": runs[system] for system in ("leat", "flink") if system in runs} | runs
             for query, runs in results.items()}
+    for runs in both.values():
+        if "flink" in runs:  # Mini-batches slow some queries down, and an expert would then leave them off.
+            runs["flink-best"] = min(runs["flink"], runs["flink-merged"], key=lambda measured: median(measured, "total_cpu"))
     for ratio in RATIOS:
         print_ratio(both, *ratio)
     flink = [run for runs in results.values() for system in runs if SYSTEMS[system].program == "flink" for run in runs[system]]
