@@ -74,6 +74,8 @@ ANN, BOB = {"user": "ann"}, {"user": "bob"}
 OPEN, CLOSED = {"status": "open"}, {"status": "closed"}
 
 CASES = [
+    Case("the record cache", '"emit": "commit"', {"out": node("aggregate", "in", columns="max(n) AS most", emit="commit")},
+         [to("in", "a", {"n": 2}), out("a", {"most": 2}), to("in", "a", {"n": 1})]),
     Case("`flatMap`", "[`sql`]",
          {"out": node("sql", "a", select="SELECT r.value->>'id' AS key, CASE WHEN i.value > 5 THEN 'big' ELSE i.value * 2 END "
                       "AS value FROM record r, json_each(r.value, '$.items') i WHERE i.value > 0")},
