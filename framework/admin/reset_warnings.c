@@ -265,6 +265,21 @@ static void warn_of_sinks(struct reset *reset)
     }
 }
 
+/* Such a node compares a result with its stored row, while its readers may have a later one. */
+char *reset_merged_updates_warning(const struct graph *graph)
+{
+    for (uint32_t n = 0; n < graph->node_count; n++) {
+        if (graph->nodes[n].emit.holds) {
+            return memory_format(
+                "emit \"commit\" sends nothing for a row that changes and changes back, so an "
+                "output may keep a row of an earlier run; run the job with %s until it has "
+                "caught up",
+                graph->config->sql != NULL ? "SET emit = 'update'" : "\"emit\": \"update\"");
+        }
+    }
+    return NULL;
+}
+
 void reset_warn_of_losses(struct reset *reset)
 {
     if (reset->to.sink != NULL) {
@@ -272,5 +287,9 @@ void reset_warn_of_losses(struct reset *reset)
     } else {
         warn_of_sources(reset);
         warn_of_sinks(reset);
+        AUTO_FREE char *warning = reset_merged_updates_warning(reset->positions.program->graph);
+        if (warning != NULL && reset->positions.count > 0) {
+            reset_warn(reset, "%s", warning);
+        }
     }
 }

@@ -304,6 +304,19 @@ class GoingBack(Case):
         job.run(*every_update)
         self.assertEqual(rows(job), {"a": {"total": 5}})
 
+    def test_a_reset_tells_how_to_remove_a_row_that_comes_and_goes(self):
+        job = self.create({"n": aggregate("sum(x) AS total", having="total < 10")})
+        job.produce("in", records(("a", 5)))
+        job.run()
+        self.assertEqual(rows(job), {"a": {"total": 5}})
+        job.produce("in", records(("a", 7), start=2))
+        going_back = ("reset", "--to", "beginning")
+        every_update = ("--set", "operators.n.params.emit=update")
+        self.assertNotIn("until it has caught up", job.call(*going_back, *every_update).stderr)
+        self.assertIn('with "emit": "update" until it has caught up', job.call(*going_back, "--execute").stderr)
+        job.run(*every_update)
+        self.assertEqual(rows(job), {})
+
 
 class Nexmark(unittest.TestCase):
     """What an event of the stored sample costs."""

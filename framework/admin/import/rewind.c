@@ -6,6 +6,7 @@
 #include "admin/import/parts.h"
 
 #include "admin/export/outputs.h"
+#include "admin/reset_warnings.h"
 #include "base/log.h"
 #include "base/text.h"
 
@@ -195,26 +196,14 @@ static void log_kept_rows(const struct import *import)
     }
 }
 
-/* Such a node compares a result with its imported row, while its readers may have a later one. */
-static void warn_of_merged_updates(const struct graph *graph)
-{
-    for (uint32_t n = 0; n < graph->node_count; n++) {
-        if (graph->nodes[n].emit.holds) {
-            log_warn("import",
-                     "emit \"commit\" sends nothing for a row that changes and changes back, so "
-                     "an output may keep a row from before the import; run the job with %s until "
-                     "it has caught up",
-                     graph->config->sql != NULL ? "SET emit = 'update'" : "\"emit\": \"update\"");
-            return;
-        }
-    }
-}
-
 enum status rewind_check(const struct import *import, struct error *error)
 {
     if (import->options.rewind) {
         log_kept_rows(import);
-        warn_of_merged_updates(import->admin.program->graph);
+        AUTO_FREE char *warning = reset_merged_updates_warning(import->admin.program->graph);
+        if (warning != NULL) {
+            log_warn("import", "%s", warning);
+        }
         return STATUS_OK;
     }
     const struct authors authors = find_authors(import);
