@@ -39,7 +39,7 @@ foreach(include ${releases})
     if(EXISTS "${include}/leat/keyed.h") # The same release has brought `export`.
         list(APPEND own_checks imported)
     endif()
-    foreach(check intent loaded compiled ticks split)
+    foreach(check unread intent loaded compiled ticks split)
         if(EXISTS "${include}/../${check}.tar.gz")
             list(APPEND own_checks ${check})
         endif()

@@ -4,7 +4,7 @@ import json
 import shutil
 
 from recomputed import END, KEYS, SIZE, START, Record, so_far, windows
-from stored import canonical
+from stored import canonical, query
 
 JOB = f"""
 SET instance = 'a';
@@ -17,6 +17,8 @@ CREATE VIEW shops AS SELECT DISTINCT shop FROM sales;
 CREATE VIEW steps AS SELECT id, LAG(n) OVER (PARTITION BY shop ORDER BY at) AS previous FROM sales;
 CREATE VIEW refunds AS SELECT s.id, s.n FROM sales s
   JOIN returns r ON r.id = s.id AND back BETWEEN at AND at + INTERVAL '1' MINUTE;
+CREATE VIEW best AS SELECT shop, total FROM totals ORDER BY total DESC, shop LIMIT 2;
+CREATE SINK best_out FROM best WITH (use = 'sqlite', params.file = 'sink.db', params.upsert = 'best');
 """ + "".join(f"CREATE SINK {view}_out FROM {view} WITH (topic = '{view}');\n"
               for view in ("totals", "tumbled", "shops", "steps", "refunds"))
 SALES = [{"id": second, "shop": KEYS[second * second % 7], "n": second * 37 % 101, "at": START + second * 1000}
@@ -33,6 +35,7 @@ def feed(job, early):
 def record(release):
     with release.job() as job:
         job.file = job.write_file("compiled.sql", JOB)
+        query(job, "CREATE TABLE best (shop text PRIMARY KEY, total integer)")
         job.create_topics("sales", "returns", "totals", "tumbled", "shops", "steps", "refunds", "--set", "retention.ms=-1")
         job.create_topics()
         feed(job, early=True)
@@ -56,6 +59,13 @@ def recompute():
             "refunds": [{"id": sale["id"], "n": sale["n"]} for sale in SALES[::3]]}
 
 
+def check_ranking(job):
+    """The sink must delete a row that the release has written, so it needs the stored rows of `best_out_written`."""
+    totals = sorted((-row["total"], row["shop"]) for row in recompute()["totals"])
+    found = query(job, "SELECT -total, shop FROM best ORDER BY 1, 2")
+    assert found == totals[:2], f"best has {found}"
+
+
 def check(release):
     for imports in (False, True):
         with release.job("compiled") as job:
@@ -72,3 +82,5 @@ def check(release):
                     records = {record["key"]: record for record in records}.values()
                 found = canonical(json.loads(record["value"]) for record in records)
                 assert found == canonical(rows), f"{view} has {found}"
+            if release.abi >= (0, 6):
+                check_ranking(job)

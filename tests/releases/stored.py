@@ -14,6 +14,7 @@ import sqlite3
 
 import grouped
 import ordered
+import precise
 import ranked
 import typed
 from harness import objects, text_of, wait_until
@@ -63,6 +64,7 @@ def make_topology():
     ordered.add_nodes(topology)
     typed.add_nodes(topology)
     ranked.add_nodes(topology)
+    precise.add_nodes(topology)
     return topology
 
 
@@ -96,6 +98,7 @@ def make_input():
     ordered.add_input(add)
     typed.add_input(add)
     ranked.add_input(add)
+    precise.add_input(add)
     return parts
 
 
@@ -110,6 +113,7 @@ def recompute(parts, abi):
     counts = [(key, len(records)) for key, records in so_far(events)]
     unchanged = [(record.key, record.value) for record in events]
     return grouped.recompute(topics) | ordered.recompute(topics) | typed.recompute(topics) | ranked.recompute(topics) | {
+        **precise.recompute(topics),
         "any": unchanged, "direct": unchanged, "count": counts, "computed": counts, "probe": counts,
         "sum": [(key, {"outputs": len(records), "last": columns(records)["sum"]})
                 for key, records in dict(so_far(groups)).items()],
@@ -194,8 +198,15 @@ def run_and_kill(job, part, count):
             run.kill()
 
 
+def record_unread(release, job):
+    """An export of the killed job carries the unread records of its repartitions."""
+    job.call("export", "exported")
+    assert list((job.folder / "exported").glob("*.records")), "the export has no unread records"
+    release.pack(job, "unread")
+
+
 def record(release):
-    """Writes two fixtures: after a clean stop, and after a kill that left the stores behind their changelogs."""
+    """Writes fixtures after a clean stop, after a kill that left the stores behind their changelogs, and after its export."""
     parts = make_input()
     count = len(parts[0]["events"]) + len(parts[1]["events"])
     for ending in ("stopped", "killed"):
@@ -216,6 +227,10 @@ def record(release):
             feed(job, parts[2])
             release.pack(job, ending)
             ordered.check_contents(job, ending)
+            if ending == "killed":
+                record_unread(release, job)
+            else:
+                precise.check_contents(job)
 
 
 def check(release, ending, keep_state=True, imports=False):
