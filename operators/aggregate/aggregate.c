@@ -228,9 +228,7 @@ static leat_status running_process(struct aggregate *aggregate, leat_context *ct
     leat_record out = *record;
     if (!add_whole(before, more, text, &out.value)) {
         status = add_decimal(&aggregate->numbers, ctx, before, more, text, &out.value);
-        if (status != LEAT_OK) {
-            return status;
-        }
+        TRY(arrivals->kind == PARTIALS_MERGED ? arrivals_explain_overflow(ctx, status) : status);
     }
     if (aggregate->windows.held != NULL) {
         TRY(old_rows_report(&aggregate->windows, ctx, record->key, before));

@@ -42,4 +42,17 @@ leat_status arrivals_open(struct arrivals *arrivals, leat_context *ctx, const le
 leat_status arrivals_take(struct arrivals *arrivals, leat_context *ctx,
                           const struct columns *columns, struct total *totals);
 
+/** Returns the status of adding combined or merged partials. Only an overflow makes them fail as a
+ *  record, and the message then says that they stand for many records. */
+static inline leat_status arrivals_explain_overflow(leat_context *ctx, leat_status status)
+{
+    if (status != LEAT_ERR_RECORD) {
+        return status;
+    }
+    return leat_fail(ctx, status,
+                     "a sum would have more than %d digits; this record stands for all with "
+                     "its key that one transaction sent to the repartition",
+                     LEAT_NUMBER_DIGITS);
+}
+
 #endif

@@ -33,7 +33,8 @@ enum {
     REMEMBERS = 1 << 15,     /* A value counts once, but still after an update of its row. */
     POPULATION = 1 << 16,    /* Its deviation is that of a population, and not of a sample. */
     LARGEST_BY = 1 << 17,    /* It keeps the record whose second argument is the largest. */
-    MAY_BE_EXACT = 1 << 18   /* It can keep the digits beyond `places` (exact.h). */
+    MAY_BE_EXACT = 1 << 18,  /* It can keep the digits beyond `places` (exact.h). */
+    MAY_OVERFLOW = 1 << 19   /* It keeps a sum of the records' numbers. */
 };
 
 /** What a function works on. */

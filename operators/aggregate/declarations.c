@@ -56,7 +56,11 @@ static uint32_t parts_for_emit(leat_context *ctx, const struct columns *columns)
     }
     bool merges =
         !leat_param_bool(ctx, "table") && leat_param_int(ctx, "ttl") == 0 && merged_takes(columns);
-    bool may_fail = columns->formulas != NULL || (columns->traits & (LISTS | RANKS)) == LISTS ||
+    /* No task before the repartition knows how near a stored sum is to its limit. */
+    bool may_overflow = (columns->traits & MAY_OVERFLOW) != 0 ||
+                        strcmp(leat_param_string(ctx, "function"), "sum") == 0;
+    bool may_fail = (merges && may_overflow) || columns->formulas != NULL ||
+                    (columns->traits & (LISTS | RANKS)) == LISTS ||
                     leat_param_string(ctx, "having")[0] != 0;
     return LEAT_PARTS_AT_COMMIT | (merges ? LEAT_PARTS_MERGE : 0) |
            (may_fail ? LEAT_PARTS_RESULT_MAY_FAIL : 0);

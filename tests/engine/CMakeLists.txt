@@ -4,7 +4,7 @@
 # four for the plan, one with timers, one with many results, one that looks ahead, one that renews a
 # secret, and a sink plugin that gives advice.
 
-foreach(operator advising alarms members script pure newer faulty declaring listing listing_first backdating fraud_rules multiplying natural older preparing preparing_keyed renewing)
+foreach(operator advising alarms members script pure newer faulty fickle declaring listing listing_first backdating fraud_rules multiplying natural older preparing preparing_keyed renewing)
     add_library(engine_${operator} MODULE)
     target_link_libraries(engine_${operator} PRIVATE leat::operator leat_flags)
     set_target_properties(engine_${operator} PROPERTIES PREFIX "" OUTPUT_NAME ${operator} SUFFIX ".so"
@@ -14,6 +14,7 @@ target_sources(engine_script PRIVATE script.c)
 target_sources(engine_pure PRIVATE script.c)
 target_sources(engine_newer PRIVATE script.c)
 target_sources(engine_faulty PRIVATE faulty.c)
+target_sources(engine_fickle PRIVATE fickle.c)
 target_sources(engine_alarms PRIVATE alarms.c)
 target_sources(engine_members PRIVATE members.c)
 target_sources(engine_advising PRIVATE advising.c)

@@ -17,6 +17,10 @@ UNTIL_IDLE = {"commit": {"interval": "10m", "min_interval": "0ms"}, "broker": {"
 COLUMNS = ["count(*) AS n", "sum(x) AS total", "min(x) AS low", "stddev(x) AS spread", "count(DISTINCT u) AS users",
            "count(DISTINCT u) FILTER (WHERE x > 4) AS large", "count(DISTINCT x) AS xs", "sum(DISTINCT x) AS once",
            "count(DISTINCT (u, x)) AS pairs", "last(u) AS newest", "max_by(u, x) AS best"]
+# These are merged whatever `on_error` is.
+WITHOUT_SUMS = [column for column in COLUMNS if not column.startswith(("sum", "stddev"))]
+FICKLE = str(harness.BUILD / "tests" / "engine_operators" / "fickle.so")
+LARGEST = 10**29 - 1
 
 
 def aggregate(*columns, source="in", params=None, **keys):
@@ -114,9 +118,42 @@ class Failures(Case):
         given = [*random_records(60), *records(("a", {"x": "dear"}), ("b", None), ("a", {"u": "u" * 2000}), start=100),
                  *random_records(60, 200), *records(("c", 10**29 - 10**5), ("c", 10**6), ("c", 1), start=300)]
         job = self.compare({"n": aggregate(*COLUMNS, by="key"), "ranks": aggregate("row_number(x, 3, u) AS u", by="key"),
-                            "held": aggregate("count(*) AS n"), "picky": picky}, given,
-                           on_error="dead_letter", dead_letter="bad")
+                            "merged": aggregate(*WITHOUT_SUMS, by="key"), "held": aggregate("count(*) AS n"), "picky": picky},
+                           given, on_error="dead_letter", dead_letter="bad")
         self.assertGreater(len(dead_letters(job)), 5)
+
+    def test_a_sum_that_an_earlier_run_has_filled(self):
+        sums = {f"n{number}": aggregate(call.format("(record.value)") + " AS s", "count(*) AS n", by="key")
+                for number, call in enumerate(("sum({})", "avg({})", "sum(DISTINCT {})", "stddev({})"))}
+        operators = sums | {"running": aggregate(by="key", params={"function": "sum"})}
+        job = self.create(operators, on_error="dead_letter", dead_letter="bad", **UNTIL_IDLE)
+        for values in [LARGEST - 5], [1, 9, 2]:
+            job.produce("in", records(*(("a", str(value)) for value in values)))
+            job.run()
+        self.assertEqual([letter.get("value") for letter in job.consume("bad")], ["9"] * len(operators))
+        self.assertEqual([rows(job, name)["a"]["n"] for name in sums], [3] * len(sums))
+        self.assertEqual(rows(job, "running"), {"a": LARGEST - 2})
+
+    def test_an_overflow_tells_that_its_record_was_merged(self):
+        for node in aggregate("sum((record.value)) AS s", by="key"), aggregate(by="key", params={"function": "sum"}):
+            job = self.create({"n": node}, **UNTIL_IDLE)
+            job.produce("in", records(("a", str(LARGEST - 5))))
+            job.run()
+            job.produce("in", records(("a", "1"), ("a", "9")))
+            for log in job.run(code=1), job.run("--set", "on_error=skip"):
+                self.assertIn("this record stands for all with its key", log)
+
+    def test_a_result_that_fails_only_at_the_commit(self):
+        for on_error, words, letters in ("skip", "skipped", []), ("dead_letter", "dead letter for", [(2, "fickle", '{"s":2}')]):
+            job = self.create({"n": aggregate("sum(x) AS s"), "reader": {"use": FICKLE, "from": "n", "on_error": on_error}},
+                              dead_letter="bad")
+            job.produce("in", records(("a", 1), ("fickle", 2), ("b", 3)))
+            self.assertIn(f'{words} the result of node "n" for key "fickle": node "reader": not this time', job.run())
+            job.produce("in", records(("fickle", 4)))
+            job.run("--set", "operators.n.params.emit=update")
+            for topic in "n", "reader":
+                self.assertEqual(updates(job, topic), [("a", {"s": 1}), ("b", {"s": 3}), ("fickle", {"s": 6})])
+            self.assertEqual(dead_letters(job), letters)
 
     def test_a_result_that_fails_takes_its_record_back(self):
         job = self.compare({"n": aggregate("sum(x) AS s", by="key", select="iif(s = 3, json('{'), iif(s = 4, 'four', s)) AS s"),
@@ -280,6 +317,8 @@ class Limits(Case):
         values = "1", "2.5", "-7", "x", None, "1e2", "+3", " 4", "0.0000000001", "9" * 28, "5"
         self.compare({"n": aggregate(by="key", params={"function": "sum"}), "count": aggregate(by="key")},
                      records(*(("a", value) for value in values)), on_error="dead_letter", dead_letter="bad")
+        self.compare({"n": aggregate(by="key", params={"function": "sum"})},
+                     records(*(("a", value) for value in ("1", "2.5", "-7", "1e2", "0.0000000001", "9" * 28, "5"))))
 
     def test_a_join_that_works_in_steps(self):
         join = {"use": "join_tables", "from": {"left": "left", "right": "right"}, "params": {"key": "x"}}

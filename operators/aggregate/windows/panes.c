@@ -206,7 +206,7 @@ static leat_status add_without_window(const struct windows *windows, leat_contex
     }
     leat_bytes ranks = totals->text;
     TRY(arrivals->kind == PARTIALS_MERGED
-            ? merged_take(windows, ctx, arrivals, totals)
+            ? arrivals_explain_overflow(ctx, merged_take(windows, ctx, arrivals, totals))
             : windows_add_record(windows, ctx, arrivals, pane_time(0), totals));
     if (columns->ranking != NULL && is_same(ranks, totals->text)) {
         return LEAT_OK; /* Most records change no rank. */

@@ -320,13 +320,7 @@ leat_status windows_process(const struct windows *windows, leat_context *ctx,
         status = windows->kind == WINDOW_SESSION ? session_process(windows, ctx, arrivals)
                                                  : pane_process(windows, ctx, arrivals);
     }
-    if (status == LEAT_ERR_RECORD && arrivals->kind == PARTIALS_COMBINABLE) {
-        return leat_fail(ctx, status,
-                         "a sum would have more than %d digits; this record stands for all with "
-                         "its key that one transaction sent to the repartition",
-                         LEAT_NUMBER_DIGITS);
-    }
-    return status;
+    return arrivals->kind == PARTIALS_COMBINABLE ? arrivals_explain_overflow(ctx, status) : status;
 }
 
 leat_status windows_timer(const struct windows *windows, leat_context *ctx, const leat_timer *timer)
