@@ -117,7 +117,7 @@ def regrouped(record, by, on_join):
 
 def after_clauses(node, result):
     """The result after `having` and `select`. None: it is left out."""
-    if result is FAILED:
+    if result == FAILED:
         return FAILED
     try:
         if "having" in node and not holds(node["having"], result):
@@ -178,6 +178,8 @@ class Oracle:
     def updates(self, feeds):
         """Records with the keys that a table has on the way to its final rows, as far as they are known."""
         node = self.job["topology"]["operators"].get(feeds) if isinstance(feeds, str) else None
+        if node is not None and "x-end" in node:
+            return self.input(node, None)
         if node is None or node["use"] != "aggregate" or not node["params"].get("table") or "by" not in node:
             return self.merged(feeds)
         return [regrouped(record, node["by"], False) for record in self.merged(node["from"]) if record.value is not None]
@@ -205,7 +207,7 @@ class Oracle:
             self.compute(plugin, is_pulled=True)
         sides = ("left", "right") if isinstance(node["from"], dict) else (None,)
         params = node["params"] | {"x-behind-end": self.is_behind_end(node), "x-started": "x-started" in node,
-                                   "x-having": node.get("having", "")}
+                                   "x-having": node.get("having", ""), "x-end": node.get("x-end")}
         if node["use"] in IN_C:
             clock = clock_of(self.job, name, is_pulled)
             params |= {"x-lag": node.get("x-lag", 0), "x-clock": clock, "x-window-end": self.last_window_end(node, clock),

@@ -11,7 +11,7 @@ from decimal import Decimal
 from fractions import Fraction
 
 from expressions import evaluate, holds, split
-from results import Record, Table, Undetermined, by_key, in_order, milliseconds
+from results import FAILED, Record, Table, Undetermined, by_key, in_order, milliseconds
 
 LIST_LIMIT = 1000
 SLIDING_FAILURE = "timestamp % 7 = 3"  # A `having` may fail on this condition. The record then counts in no later window.
@@ -162,23 +162,46 @@ def values_of(columns, records, of_rows=False):
     return [plain]
 
 
+def has_expired(alive, ttl_ms, now_ms):
+    step_ms = max(ttl_ms // 8, 1)
+    return not alive or now_ms >= -(-alive[-1].timestamp // step_ms) * step_ms + ttl_ms
+
+
+def lives(records, ttl_ms):
+    """For each record of a key, the records that count once it has come."""
+    alive = []
+    for record in in_order(records):
+        alive = [record] if has_expired(alive, ttl_ms, record.timestamp) else [*alive, record]
+        yield alive
+
+
 def updates_with_ttl(columns, records, ttl_ms):
     """The result of each record of a key, without the tombstones between them."""
-    step_ms, alive = max(ttl_ms // 8, 1), []
-    for record in in_order(records):
-        if alive and record.timestamp >= -(-alive[-1].timestamp // step_ms) * step_ms + ttl_ms:
-            alive = []
-        alive.append(record)
-        yield record._replace(value=values_of(columns, alive)[0])
+    return [alive[-1]._replace(value=values_of(columns, alive)[0]) for alive in lives(records, ttl_ms)]
+
+
+def rows_of(columns, key, records, is_table=False):
+    return [Record(f"{key}#{value['rank']}" if "rank" in value else key, value, None)
+            for value in values_of(columns, records, is_table)]
+
+
+def rows_with_ttl(params, columns, key, records):
+    """What is left of a key at the time "x-end". A record that fails does not keep its key alive."""
+    ttl_ms = milliseconds(params["ttl"])
+    kept = [record for record in records if not (SLIDING_FAILURE in params["x-having"] and holds(SLIDING_FAILURE, record))]
+    *_, alive = [], *lives(kept, ttl_ms)
+    rows = [] if has_expired(alive, ttl_ms, params["x-end"]) else rows_of(columns, key, alive)
+    return rows + [FAILED] * (len(records) - len(kept))
 
 
 def results_of(params, key, records):
     columns = [parse_column(text) for text in params["columns"]]
+    if params.get("x-end"):
+        return rows_with_ttl(params, columns, key, records)
     if "ttl" in params:
         return updates_with_ttl(columns, records, milliseconds(params["ttl"]))
     if "window" not in params:
-        return [Record(f"{key}#{value['rank']}" if "rank" in value else key, value, None)
-                for value in values_of(columns, records, params.get("table"))]
+        return rows_of(columns, key, records, params.get("table"))
     if params["window"] == "sliding":
         records, size = in_order(records), milliseconds(params["size"])
         kept = [None if SLIDING_FAILURE in params["x-having"] and holds(SLIDING_FAILURE, one) else one for one in records]
@@ -194,6 +217,6 @@ def aggregate(params, records):
         raise Undetermined("a null key")
     results = [result for key, group in by_key(records).items() for result in results_of(params, key, group)]
     if "window" in params or "ttl" in params:
-        return Table(results) if params.get("emit") == "update" else results
+        return Table(results) if params.get("emit") == "update" or params.get("x-end") else results
     one_each = not params.get("table") and parse_column(params["columns"][0]).function not in RANKS
     return Table(results, len(records) if one_each else None)
