@@ -49,6 +49,7 @@ class Job:
             self.add(aggregates.further_aggregates, "further_aggregates")
         if "row_fields" in constructs if constructs else seed % 4 == 1:
             row_fields.add_joins(self, values, seed)
+        self.add_last_views(values)
         self.is_standard |= any(map(producers.may_stay_local, self.sources))
         self.database.close()
         self.views = self.relations[len(self.sources):]
@@ -56,6 +57,12 @@ class Job:
         self.sources = [source for source in self.sources if source.name in read]
         named = set(re.findall(r"\w+", " ".join(view.query for view in self.views)))  # A view may also be copied.
         self.sinks = [view for view in self.views if view.name not in named or self.chance.random() < 0.7]
+
+    def add_last_views(self, _values):
+        """A subclass may add sources and views here."""
+
+    def wrong_dead_letters(self, _program, _log):
+        """Returns what is wrong with them, or None. No record of this job fails."""
 
     def new_name(self, prefix):
         return f"{prefix}{next(self.numbers)}"

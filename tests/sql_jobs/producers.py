@@ -72,6 +72,7 @@ def wrong_warning(job, log):
     """Returns what is wrong with the warnings on the sources, or None. A wrong key may stop a run before the other flaws."""
     if has_wrong_key(job):
         return None if WARNINGS["key"] in log or "their PRIMARY KEY" in log else f"no warning of the key:\n{log[-1000:]}"
+    log = re.sub("(skipped|dead letter for) .*: source .*", "", log)  # These lines report failed records.
     for source in job.sources:
         said = "".join(re.findall(f'source "{source.name}": .*', log))
         for flaw, words in WARNINGS.items():

@@ -18,6 +18,7 @@ import backups
 import draw
 import edits
 import emitting
+import failing
 import fine
 import harness
 import producers
@@ -91,6 +92,8 @@ def failure_of(job, program, way, seed, warnings):
                      for line in log.splitlines() if "warn" in line})
     if (wrong := producers.wrong_warning(job, log)) or producers.has_wrong_key(job):
         return wrong
+    if wrong := job.wrong_dead_letters(program, log):
+        return wrong
     late = [line for line in log.splitlines() if "came too late for" in line]
     rounded = set(re.findall(r'view "(v\d+)".*keeps only 15 digits in a key', log))
     for rows, view in itertools.product([found, *copies], (view for view in job.sinks if not edits.is_told(view, rounded))):
@@ -101,7 +104,7 @@ def failure_of(job, program, way, seed, warnings):
 
 def run_seed(seed, options):
     """Returns the text of a failure or None, the job's constructs, and its warnings."""
-    job, warnings = draw.Job(seed, options.constructs), {}
+    job, warnings = (failing.Job if options.failing else draw.Job)(seed, options.constructs), {}
     constructs = [view.construct for view in job.views]
     for way in options.ways if job.views else ():
         with harness.Job(file="job.sql") as program:
@@ -118,12 +121,15 @@ def run_seed(seed, options):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--seeds", required=True, help="N or FIRST..LAST")
-    parser.add_argument("--ways", nargs="*", choices=WAYS, default=list(WAYS))
+    parser.add_argument("--ways", nargs="*", choices=WAYS)
+    parser.add_argument("--failing", action="store_true", help="draw jobs with records that fail")
     parser.add_argument("--constructs", nargs="*", help="draw only these functions of queries.py")
     parser.add_argument("--parallel", type=int, default=2)
     parser.add_argument("--keep", type=pathlib.Path, help="copy the folder of each failed job into this one")
     parser.add_argument("--warnings", action="store_true", help="list the kinds of warning, each with a seed")
     options = parser.parse_args()
+    if options.ways is None:
+        options.ways = failing.WAYS if options.failing else list(WAYS)
     bounds = [int(number) for number in options.seeds.split("..")]
     seeds = range(bounds[0], bounds[-1] + 1)
     failed, drawn, warned = 0, collections.Counter(), {}
