@@ -65,6 +65,8 @@ class Sources(MirrorCase):
     def test_with_sources_nothing_is_searched_and_a_matching_partition_does_not_go_back(self):
         self.export_ten()
         self.sell([0, 2, 4, 6, *range(8, 20)], *ELSEWHERE)
+        self.assertNotIn("count twice", self.job.call("import", "monday").stdout)
+        self.assertIn("count twice", self.job.call("import", "monday", *ELSEWHERE, "--sources", "beginning").stdout)
         self.restore(*ELSEWHERE, "--sources", "beginning")
         self.assert_counted([9, *range(20)])
 

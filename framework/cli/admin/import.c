@@ -189,6 +189,22 @@ static void tell_sink(struct report *report, uint32_t index)
              json_pack("{s:s, s:I}", "node", name, "written_again", (json_int_t)repeated_count));
 }
 
+static void tell_unchecked_places(struct report *report)
+{
+    const struct graph *graph = report->graph;
+    for (uint32_t t = 0; t < graph->topic_count && graph->topics[t].role == TOPIC_SOURCE; t++) {
+        const struct import_input *input = &report->import->inputs[t];
+        if (input->exported != NULL &&
+            (input->is_given || (input->is_moved && !input->is_read_whole))) {
+            buffer_append_text(&report->text,
+                               "Leat cannot check the place that --sources gives. Unread records "
+                               "before it are skipped, and copies of read records after it count "
+                               "twice.\n");
+            return;
+        }
+    }
+}
+
 static void tell(const struct command_line *line, const struct import *import, bool executed)
 {
     const struct graph *graph = import->admin.program->graph;
@@ -216,6 +232,9 @@ static void tell(const struct command_line *line, const struct import *import, b
     }
     for (uint32_t t = 0; t < graph->topic_count; t++) {
         tell_topic(&report, t);
+    }
+    if (!executed) {
+        tell_unchecked_places(&report);
     }
     if (command_json(line)) {
         command_print_json(report.json);
