@@ -136,6 +136,10 @@ leat_add_script_test(kafka_moving_job LABEL kafka prove TIMEOUT 1200 COMMAND "${
 leat_add_script_test(kafka_assignment LABEL kafka prove TIMEOUT 900
     COMMAND env "LEAT_TEST_KAFKA=127.0.0.1:${kafka_port}" "${PROJECT_SOURCE_DIR}/tests/jobs/assignment.py")
 leat_needs_fixture(kafka_assignment kafka)
+leat_add_script_test(kafka_assignment_upgrade LABEL kafka prove TIMEOUT 1200
+    COMMAND sh -c "scripts/build-release 264f446 \"$0\" && LEAT_OLD_BUILD=$0 LEAT_TEST_KAFKA=$1 tests/jobs/assignment_upgrade.py"
+    "${PROJECT_SOURCE_DIR}/build/releases/264f446" "127.0.0.1:${kafka_port}")
+leat_needs_fixture(kafka_assignment_upgrade kafka)
 
 # A rolling upgrade from the real program of release 0.2.0.
 set(old_build "${PROJECT_SOURCE_DIR}/build/releases/9a006e8")
