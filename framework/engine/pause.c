@@ -2,7 +2,7 @@
 #include "engine/pause.h"
 
 #include "base/log.h"
-#include "topology/patterns.h"
+#include "base/optional_topics.h"
 
 #include <inttypes.h>
 

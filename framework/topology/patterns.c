@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "topology/patterns.h"
 
+#include "base/optional_topics.h"
 #include "base/try.h"
 #include "record/topic_name.h"
 #include "topology/config/read.h"

@@ -12,11 +12,6 @@
 
 #include "topology/config.h"
 
-/** The application's name and this give the pause topic (engine/pause.h). */
-#define PAUSE_TOPIC_SUFFIX "-export-pause"
-/** The same for the placement topic (engine/placement/topic.h). */
-#define PLACEMENT_TOPIC_SUFFIX "-placement"
-
 /** Whether some source has a pattern. */
 bool patterns_in_sources(const struct config *config);
 /** Whether the source names the topic, or would list it if it existed. */

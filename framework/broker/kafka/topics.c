@@ -5,19 +5,75 @@
  */
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/optional_topics.h"
 #include "base/random.h"
 #include "broker/kafka/error.h"
 #include "broker/kafka/handle.h"
 #include "broker/kafka/request.h"
 
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { ANY_NODE = -1, NODE_MS = 3000, CLUSTER_START_MS = 10000 };
+/* A node that is named may be dead, so it gets less time than others. */
+enum { ANY_NODE = -1, NODE_MS = 3000, OPTIONAL_MS = 1000, CLUSTER_START_MS = 10000 };
 
 /* ---- Facts about topics ---- */
+
+/* DescribeConfigs for a topic or a node: calls `take` for each setting that has a value. */
+static enum status describe(struct broker_kafka *broker, rd_kafka_ResourceType_t type,
+                            const char *name, int32_t node, int timeout_ms,
+                            void (*take)(void *opaque, const rd_kafka_ConfigEntry_t *entry),
+                            void *opaque, struct error *error)
+{
+    AUTO(kafka_request_finish)
+    struct kafka_request request =
+        kafka_request_begin(broker, RD_KAFKA_ADMIN_OP_DESCRIBECONFIGS, timeout_ms);
+    if (node != ANY_NODE) {
+        char words[128];
+        (void)rd_kafka_AdminOptions_set_broker(request.options, node, words, sizeof words);
+    }
+    rd_kafka_ConfigResource_t *resource = rd_kafka_ConfigResource_new(type, name);
+    rd_kafka_DescribeConfigs(broker->probe.rk, &resource, 1, request.options, request.queue);
+    rd_kafka_ConfigResource_destroy(resource);
+    TRY(kafka_request_wait(&request, name, error));
+    size_t count = 0;
+    const rd_kafka_ConfigResource_t *answer = rd_kafka_DescribeConfigs_result_resources(
+        rd_kafka_event_DescribeConfigs_result(request.answer), &count)[0];
+    ensure(count == 1);
+    const rd_kafka_ConfigEntry_t **entries = rd_kafka_ConfigResource_configs(answer, &count);
+    for (size_t i = 0; i < count; i++) {
+        if (rd_kafka_ConfigEntry_value(entries[i]) != NULL) {
+            take(opaque, entries[i]);
+        }
+    }
+    return kafka_status(error, rd_kafka_ConfigResource_error(answer),
+                        rd_kafka_ConfigResource_error_string(answer), "%s", name);
+}
+
+static void ignore_entry(void *opaque, const rd_kafka_ConfigEntry_t *entry)
+{
+    (void)opaque;
+    (void)entry;
+}
+
+/* Once it has been asked for the metadata of a missing topic, librdkafka repeats that question
+   every second, for good. DescribeConfigs leaves nothing behind, so it goes first for the topics
+   that are usually missing. After any other outcome, the metadata decide. */
+static bool lacks_optional_topic(struct broker_kafka *broker, const char *topic, int timeout_ms)
+{
+    struct error error = {0};
+    if (fnmatch("*" PAUSE_TOPIC_SUFFIX, topic, 0) != 0 &&
+        fnmatch("*" PLACEMENT_TOPIC_SUFFIX, topic, 0) != 0) {
+        return false;
+    }
+    return describe(broker, RD_KAFKA_RESOURCE_TOPIC, topic, ANY_NODE,
+                    timeout_ms < OPTIONAL_MS ? timeout_ms : OPTIONAL_MS, ignore_entry, NULL,
+                    &error) != STATUS_OK &&
+           error.code == ERROR_NO_TOPIC;
+}
 
 /* STATUS_OK with metadata of that one topic (destroy it), which may say that it does not exist. */
 static enum status ask_metadata(struct broker_kafka *broker, const char *topic, int timeout_ms,
@@ -38,6 +94,10 @@ static enum status ask_metadata(struct broker_kafka *broker, const char *topic, 
 static enum status count_partitions(struct broker_kafka *broker, const char *topic, int timeout_ms,
                                     int32_t *count, int32_t *replicas, struct error *error)
 {
+    if (lacks_optional_topic(broker, topic, timeout_ms)) {
+        *count = *replicas = 0;
+        return STATUS_NOT_FOUND;
+    }
     const struct rd_kafka_metadata *metadata = NULL;
     TRY(ask_metadata(broker, topic, timeout_ms, &metadata, error));
     ensure(metadata != NULL);
@@ -122,38 +182,6 @@ static void read_entry(void *opaque, const rd_kafka_ConfigEntry_t *entry)
     }
 }
 
-/* DescribeConfigs for a topic or a node: calls `take` for each setting that has a value. A node
-   that is named may be dead, so it gets less time. */
-static enum status describe(struct broker_kafka *broker, rd_kafka_ResourceType_t type,
-                            const char *name, int32_t node,
-                            void (*take)(void *opaque, const rd_kafka_ConfigEntry_t *entry),
-                            void *opaque, struct error *error)
-{
-    AUTO(kafka_request_finish)
-    struct kafka_request request = kafka_request_begin(
-        broker, RD_KAFKA_ADMIN_OP_DESCRIBECONFIGS, node == ANY_NODE ? KAFKA_REQUEST_MS : NODE_MS);
-    if (node != ANY_NODE) {
-        char words[128];
-        (void)rd_kafka_AdminOptions_set_broker(request.options, node, words, sizeof words);
-    }
-    rd_kafka_ConfigResource_t *resource = rd_kafka_ConfigResource_new(type, name);
-    rd_kafka_DescribeConfigs(broker->probe.rk, &resource, 1, request.options, request.queue);
-    rd_kafka_ConfigResource_destroy(resource);
-    TRY(kafka_request_wait(&request, name, error));
-    size_t count = 0;
-    const rd_kafka_ConfigResource_t *answer = rd_kafka_DescribeConfigs_result_resources(
-        rd_kafka_event_DescribeConfigs_result(request.answer), &count)[0];
-    ensure(count == 1);
-    const rd_kafka_ConfigEntry_t **entries = rd_kafka_ConfigResource_configs(answer, &count);
-    for (size_t i = 0; i < count; i++) {
-        if (rd_kafka_ConfigEntry_value(entries[i]) != NULL) {
-            take(opaque, entries[i]);
-        }
-    }
-    return kafka_status(error, rd_kafka_ConfigResource_error(answer),
-                        rd_kafka_ConfigResource_error_string(answer), "%s", name);
-}
-
 static struct kafka_limits *find_limits(struct broker_kafka *broker, const char *topic)
 {
     ensure(topic != NULL);
@@ -192,8 +220,8 @@ enum status kafka_limits_get(struct broker_kafka *broker, const char *topic, int
     struct kafka_topic_settings answer = {.topic = {.max_message_size = -1, .retention_ms = -1},
                                           .before_max_ms = INT64_MAX,
                                           .after_max_ms = INT64_MAX};
-    enum status status =
-        describe(broker, RD_KAFKA_RESOURCE_TOPIC, topic, ANY_NODE, read_entry, &answer, error);
+    enum status status = describe(broker, RD_KAFKA_RESOURCE_TOPIC, topic, ANY_NODE,
+                                  KAFKA_REQUEST_MS, read_entry, &answer, error);
     if (status == STATUS_FATAL && error->code == ERROR_DENIED) {
         /* A user who may read a topic is not always allowed to describe it. */
         if (!was_denied) {
@@ -245,8 +273,8 @@ static void visit_override(void *opaque, const rd_kafka_ConfigEntry_t *entry)
 enum status kafka_topic_settings(struct broker *base, const char *name,
                                  struct broker_setting_visitor visitor, struct error *error)
 {
-    return describe(kafka_of(base), RD_KAFKA_RESOURCE_TOPIC, name, ANY_NODE, visit_override,
-                    &visitor, error);
+    return describe(kafka_of(base), RD_KAFKA_RESOURCE_TOPIC, name, ANY_NODE, KAFKA_REQUEST_MS,
+                    visit_override, &visitor, error);
 }
 
 static int compare_names(const void *a, const void *b)
@@ -312,7 +340,8 @@ static int64_t broker_setting(struct broker_kafka *broker, int32_t node, const c
     struct error ignored;
     char id[16];
     (void)snprintf(id, sizeof id, "%" PRId32, node);
-    (void)describe(broker, RD_KAFKA_RESOURCE_BROKER, id, node, read_wanted, &wanted, &ignored);
+    (void)describe(broker, RD_KAFKA_RESOURCE_BROKER, id, node, NODE_MS, read_wanted, &wanted,
+                   &ignored);
     return wanted.value;
 }
 
@@ -421,8 +450,9 @@ static bool all_know(struct broker_kafka *broker, const struct rd_kafka_metadata
     for (int i = 0; metadata->broker_cnt > 1 && i < metadata->broker_cnt; i++) {
         struct kafka_topic_settings unused = {0};
         struct error error;
-        enum status status = describe(broker, RD_KAFKA_RESOURCE_TOPIC, metadata->topics[0].topic,
-                                      metadata->brokers[i].id, read_entry, &unused, &error);
+        enum status status =
+            describe(broker, RD_KAFKA_RESOURCE_TOPIC, metadata->topics[0].topic,
+                     metadata->brokers[i].id, NODE_MS, read_entry, &unused, &error);
         if (status != STATUS_OK && error.code == ERROR_NO_TOPIC) {
             return false;
         }

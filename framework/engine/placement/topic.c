@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/placement/topic.h"
 
+#include "base/optional_topics.h"
 #include "engine/setup/internal_topic.h"
 #include "topology/patterns.h"
 
