@@ -82,6 +82,12 @@ class Files(TryCase):
                          [["node", "in", "out"], ["in", "4", "4"], ["windows", "4", "3"], ["out", "3", "3"]])
         self.assertEqual(self.field("window_start", "in.csv", "--keep-order"), [20])
 
+    def test_a_window_over_records_without_times_names_the_missing_key(self):
+        self.define({"topic": "in"}, windows=WINDOWS)
+        self.assertIn('node "windows" sees them all at the present time; give the source "timestamp"', self.call("in.csv").stderr)
+        self.define({"topic": "in"}, totals=TOTALS)
+        self.assertNotIn("present time", self.call("in.csv").stderr)
+
     def test_the_sort_is_stable_over_all_files_and_a_tombstone_stays_last(self):
         self.define()
         lines = [{"key": "x", "value": '{"t":9}'}, {"key": "x", "value": None}, {"key": "y", "value": '{"t":2}'}]

@@ -249,6 +249,33 @@ static enum status send_record(const struct filling *filling, uint32_t topic,
     return error_prefix(error, "%s", place);
 }
 
+/* A forgotten `timestamp` puts a whole file into one window. A window in SQL must name its time. */
+static void note_missing_times(const struct filling *filling)
+{
+    const struct graph *graph = filling->job->program->graph;
+    const struct config_source *source = &filling->job->config->sources[filling->topic->node];
+    if (source->timestamp != NULL || filling->job->config->sql != NULL) {
+        return;
+    }
+    for (uint32_t i = 0; i < graph->node_count; i++) {
+        const struct graph_node *node = &graph->nodes[graph->order[i]];
+        if (!graph_reaches(graph, filling->topic->node, graph->order[i], GRAPH_AS_STREAM)) {
+            continue;
+        }
+        if (graph_has_event_timers(node) && !node->time_use.expires) {
+            log_info(
+                "try",
+                "the records of source \"%s\" have no timestamps, so node \"%s\" sees them all "
+                "at the present time; give the source \"timestamp\" with their time field",
+                source->name, graph->nodes[node->owner].name);
+            return;
+        }
+        if (node->time_use.assigns != 0) {
+            return;
+        }
+    }
+}
+
 static enum status write_topic(const struct filling *filling, struct error *error)
 {
     uint32_t topic = 0;
@@ -265,6 +292,9 @@ static enum status write_topic(const struct filling *filling, struct error *erro
         }
         TRY(time_sort_next(filling->sort, &next, error));
         struct record_input *record = &next.record;
+        if (offset == 0 && record->timestamp_ms < 0) {
+            note_missing_times(filling);
+        }
         record->timestamp_ms = record->timestamp_ms < 0 ? filling->now_ms : record->timestamp_ms;
         TRY(origins_note_input(filling->origins, filling->index, filling->first_input + next.input,
                                next.line, error));
