@@ -358,13 +358,26 @@ class Moving(Case):
 
         load(12)
         self.job.call("export", "monday")
-        self.restore(*ELSEWHERE, "--sources", "beginning")
+        self.assertNotIn("had not read", self.restore(*ELSEWHERE, "--sources", "beginning"))
         load(24, *ELSEWHERE)
         self.assert_results(11, words=ELSEWHERE)
         load(24)
         self.restore("--rewind")
         load(24)
         self.assert_results(1, 11, 11)
+
+    def test_resumed_input_that_the_job_had_not_read_is_reported_where_the_topic_lacks_it(self):
+        self.begin()
+        self.job.create_topics(*ELSEWHERE, partitions=2)
+        rows = self.job.write_file("sales.jsonl", harness.json_lines([{"shop": key, "n": 10} for key in KEYS]))
+        self.job.call("produce", self.topic("sales"), rows, "--resume", "daily-rows")
+        for name, words in ("stopped", ()), ("live", ("--live",)):
+            self.job.call("export", name, *words)
+            self.assertIn(f"had not read 12 of the records in topic {self.topic('sales')}",
+                          self.restore(*ELSEWHERE, "--sources", "beginning", directory=name))
+        self.assertNotIn("had not read", self.restore(directory="live"))
+        self.job.run()
+        self.assert_results(1, 11)
 
 
 class DatabaseSinks(Case):
@@ -474,7 +487,7 @@ class Refusals(Case):
         self.job.create_topics(partitions=2)
         self.assertIn("nothing to export", self.job.call("export", "first", code=1).stderr)
         self.begin()
-        self.assertIn("monday is not empty", self.job.call("export", "monday", code=2).stderr)
+        self.assertRegex(self.job.call("export", "monday", code=2).stderr, "monday is not empty.* holds an earlier export$")
         self.assertIn("job.json is not a directory", self.job.call("export", "job.json", code=2).stderr)
         self.write(WINDOWS)
         self.assertIn("export with the file that ran last", self.job.call("export", "first", code=1).stderr)
@@ -521,8 +534,8 @@ class RunningInstances(Case):
         harness.wait_until(lambda: len(self.job.consume(self.topic("out"))) == 24, lambda: "no results")
         waiting = [self.job.start(*words, stderr=subprocess.PIPE, text=True)
                    for words in (("export", "tuesday"), ("import", "monday", "--execute", "--rewind"))]
-        for command in waiting:
-            self.assertIn("runs as instance a: stop it first; nothing was changed", command.communicate()[1])
+        for command, end in zip(waiting, (". With --live", "\n"), strict=True):
+            self.assertIn(f"runs as instance a: stop it first; nothing was changed{end}", command.communicate()[1])
             self.assertEqual(command.returncode, 1)
         process.send_signal(signal.SIGKILL)
         process.wait()

@@ -37,6 +37,13 @@ static enum status check_directory(const char *path, bool *exists, struct error 
     if (directory != NULL) {
         (void)closedir(directory);
     }
+    AUTO_FREE char *manifest = memory_format("%s/" MANIFEST_NAME, path);
+    if (access(manifest, F_OK) == 0) {
+        return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+                         "%s is not empty; an export needs a new or empty directory, and this one "
+                         "holds an earlier export",
+                         path);
+    }
     return is_empty ? STATUS_OK
                     : error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
                                 "%s is %s; an export needs a new or empty directory. Remove what "
@@ -180,6 +187,18 @@ static enum status write_files(struct export *export, struct error *error)
     return manifest_write(manifest, export->directory, error);
 }
 
+static enum status await_stop(const struct admin *admin, struct instance_locks *locks,
+                              struct error *error)
+{
+    enum status status = empty_groups_await(admin, locks, error);
+    if (status == STATUS_OK || error->code != ERROR_NOT_OWNER) {
+        return status;
+    }
+    const struct error cause = *error;
+    return error_set(error, status, cause.code, "%s. With --live, the job may go on running",
+                     cause.text);
+}
+
 enum status export_run(struct export *export, struct error *error)
 {
     const struct admin *admin = &export->admin;
@@ -190,7 +209,7 @@ enum status export_run(struct export *export, struct error *error)
     manifest->application = admin->program->config->application;
     TRY(check_directory(export->directory, &existed, error));
     if (!export->is_live) {
-        TRY(empty_groups_await(admin, &locks, error));
+        TRY(await_stop(admin, &locks, error));
         TRY(fence_workers(admin, error));
     }
     TRY_PATIENTLY(admin, stand_ins_check_offsets(admin->program->graph, admin->broker, error));

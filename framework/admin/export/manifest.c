@@ -95,10 +95,11 @@ static json_t *pack_input(const struct exported_input *input)
         append(offsets, json_pack("{s:I, s:s, s:s}", "offset", (json_int_t)offset->offset,
                                   "metadata", offset->metadata, "log", noted.metadata));
     }
-    return json_pack("{s:s, s:s, s:s*, s:b, s:o, s:o*}", "topic", input->topic, "node", input->node,
-                     "sink", input->sink, "internal", (int)input->is_internal, "partitions",
-                     offsets, "unread",
-                     input->unread.name == NULL ? NULL : pack_file(&input->unread));
+    return json_pack("{s:s, s:s, s:s*, s:b, s:o, s:o*, s:o*}", "topic", input->topic, "node",
+                     input->node, "sink", input->sink, "internal", (int)input->is_internal,
+                     "partitions", offsets, "unread",
+                     input->unread.name == NULL ? NULL : pack_file(&input->unread), "backlog",
+                     input->backlog == 0 ? NULL : json_integer(input->backlog));
 }
 
 static json_t *pack_state(const struct exported_state *state)
@@ -239,6 +240,7 @@ static bool unpack_input(struct manifest *manifest, json_t *json, struct exporte
     input->is_internal = is_internal != 0;
     input->offsets = allocate_items(manifest, offsets, sizeof *input->offsets, &count);
     input->partition_count = (int32_t)count;
+    input->backlog = json_integer_value(json_object_get(json, "backlog"));
     json_t *unread = json_object_get(json, "unread");
     bool valid = count > 0 && (unread == NULL || unpack_file(manifest, unread, &input->unread));
     for (size_t p = 0; p < count && valid; p++) {

@@ -27,6 +27,7 @@ struct exported_input {
     int32_t partition_count;
     struct exported_offset *offsets; /* by partition */
     struct entry_file unread;        /* See unread_records.h. Its name is NULL if there are none. */
+    int64_t backlog;                 /* See resume_positions.h. */
 };
 
 struct exported_task {

@@ -2,9 +2,14 @@
 #include "admin/export/resume_positions.h"
 
 #include "admin/position_topic.h"
+#include "base/log.h"
+#include "base/text.h"
 
 #include <stdlib.h>
 #include <string.h>
+
+/* The count ends here, so that a long backlog does not hold up the export. */
+enum { BACKLOG_LIMIT = 100000 };
 
 static char *topic_of(const struct admin *admin, const char *name)
 {
@@ -31,6 +36,40 @@ static enum status write_file(struct export *export, const char *name, json_t *p
     return entry_writer_commit(&writer, error);
 }
 
+/* The key of a position begins with its topic and a space. */
+static bool has_position(json_t *positions, const char *topic)
+{
+    size_t size = strlen(topic);
+    for (void *at = json_object_iter(positions); at != NULL;
+         at = json_object_iter_next(positions, at)) {
+        const char *key = json_object_iter_key(at);
+        if (strncmp(key, topic, size) == 0 && key[size] == ' ') {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum status count_record(void *self, const struct broker_record *record, struct error *error)
+{
+    struct exported_input *input = self;
+    (void)record;
+    (void)error;
+    return ++input->backlog < BACKLOG_LIMIT ? STATUS_OK : STATUS_NOT_FOUND;
+}
+
+static enum status count_backlog(const struct export *export, struct exported_input *input,
+                                 struct error *error)
+{
+    const struct log_visitor visitor = {"counting", count_record, input, .is_passive = true};
+    input->backlog = 0;
+    for (int32_t p = 0; p < input->partition_count && input->backlog < BACKLOG_LIMIT; p++) {
+        const struct broker_position from = {input->topic, p, input->offsets[p].offset};
+        TRY(admin_read_log(&export->admin, export->reader, from, visitor, error));
+    }
+    return STATUS_OK;
+}
+
 /* A topic of another use may have such a name too. It is not compacted, or has no owner. */
 static enum status export_name(struct export *export, const char *name, struct error *error)
 {
@@ -49,9 +88,15 @@ static enum status export_name(struct export *export, const char *name, struct e
     if (position_topic_read(admin->broker, topic, patience_ms, positions, error) != STATUS_OK) {
         return error->code == ERROR_CORRUPT ? STATUS_OK : error->status;
     }
-    return json_object_get(positions, POSITION_OWNER_KEY) == NULL
-               ? STATUS_OK
-               : write_file(export, name, positions, error);
+    if (json_object_get(positions, POSITION_OWNER_KEY) == NULL) {
+        return STATUS_OK;
+    }
+    for (size_t i = 0; i < export->manifest.input_count; i++) {
+        struct exported_input *input = &export->manifest.inputs[i];
+        TRY(has_position(positions, input->topic) ? count_backlog(export, input, error)
+                                                  : STATUS_OK);
+    }
+    return write_file(export, name, positions, error);
 }
 
 enum status resume_positions_export(struct export *export, struct error *error)
@@ -114,5 +159,28 @@ enum status resume_positions_import(const struct admin *admin, const struct mani
     for (size_t i = 0; i < manifest->positions_count; i++) {
         TRY(import_name(admin, &manifest->positions[i], directory, producer, error));
     }
+    return STATUS_OK;
+}
+
+enum status resume_positions_check_backlog(const struct admin *admin,
+                                           const struct exported_input *exported, const char *topic,
+                                           int64_t offset_sum, struct error *error)
+{
+    int64_t end_sum = 0;
+    if (exported == NULL || exported->backlog <= 0) {
+        return STATUS_OK;
+    }
+    TRY(admin_sum_ends(admin, topic, &end_sum, error));
+    if (offset_sum >= 0 && end_sum - offset_sum >= exported->backlog) {
+        return STATUS_OK;
+    }
+    AUTO(buffer_finish) struct buffer count = {0};
+    buffer_append_text(&count, exported->backlog >= BACKLOG_LIMIT ? "at least " : "");
+    text_print_count(&count, exported->backlog);
+    log_warn("import",
+             "the exported job had not read %s of the records in topic %s, and produce --resume "
+             "goes on after them. They are lost unless they are copied to this broker. Export "
+             "again after run --until-end, or load all input into a new job without an import",
+             buffer_text(&count), exported->topic);
     return STATUS_OK;
 }

@@ -7,6 +7,7 @@
 #include "admin/import/parts.h"
 
 #include "admin/export/outputs.h"
+#include "admin/export/resume_positions.h"
 #include "admin/import/places.h"
 #include "admin/online_check.h"
 #include "base/log.h"
@@ -242,6 +243,11 @@ static enum status plan_source_topic(const struct import *import, const struct g
     if (present.offset != BROKER_NO_OFFSET && sink->fate == SINK_BEGINS) {
         sink->fate = SINK_KEEPS_POSITION;
     }
+    int64_t offset_sum = 0;
+    for (int32_t p = 0; input.exported != NULL && p < input.exported->partition_count; p++) {
+        offset_sum += larger(input.exported->offsets[p].offset, 0);
+    }
+    TRY(resume_positions_check_backlog(admin, input.exported, topic->name, offset_sum, error));
     if (input.exported == NULL || input.exported->offsets[0].offset == BROKER_NO_OFFSET) {
         return STATUS_OK;
     }

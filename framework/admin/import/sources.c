@@ -5,6 +5,7 @@
  */
 #include "admin/import/parts.h"
 
+#include "admin/export/resume_positions.h"
 #include "admin/import/places.h"
 #include "admin/source_use.h"
 #include "base/log.h"
@@ -234,6 +235,18 @@ static enum status check_given(const struct import *import, const struct broker_
                      given->topic, given->partition);
 }
 
+static enum status check_backlog(const struct import *import, uint32_t index, struct error *error)
+{
+    const struct import_input *input = &import->inputs[index];
+    int64_t offset_sum = 0;
+    for (int32_t p = 0; p < import_count(import, index); p++) {
+        offset_sum += input->offsets[p];
+    }
+    return resume_positions_check_backlog(&import->admin, input->exported,
+                                          import->admin.program->graph->topics[index].name,
+                                          input->is_moved ? -1 : offset_sum, error);
+}
+
 /* --sources ends the search, so a refusal comes with all places that were found. */
 enum status sources_plan(struct import *import, struct error *error)
 {
@@ -256,5 +269,9 @@ enum status sources_plan(struct import *import, struct error *error)
                  buffer_text(&found));
     }
     *error = refusal;
-    return refusal.status;
+    TRY(refusal.status);
+    for (uint32_t t = 0; t < graph->topic_count; t++) {
+        TRY(graph->topics[t].role == TOPIC_SOURCE ? check_backlog(import, t, error) : STATUS_OK);
+    }
+    return STATUS_OK;
 }
