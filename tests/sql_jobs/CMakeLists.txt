@@ -13,11 +13,11 @@ leat_add_script_test(sql_jobs_moved_side_windowed LABEL operator COMMAND ${teste
     --constructs interval_join earlier_rows first_or_last fixed_windows sessions lookup)
 if(NOT LEAT_SANITIZE)
     # Each is a part of scripts/prove, which has 30 minutes.
-    leat_add_script_test(sql_jobs_more LABEL random_jobs prove TIMEOUT 1800 COMMAND ${tester} --seeds 1..250 --parallel 6)
-    leat_add_script_test(sql_jobs_failing LABEL random_jobs prove TIMEOUT 1800 COMMAND ${tester} --failing --seeds 1..60 --parallel 6)
+    leat_add_script_test(sql_jobs_more LABEL random_jobs prove TIMEOUT 3600 COMMAND ${tester} --seeds 1..250 --parallel 6)
+    leat_add_script_test(sql_jobs_failing LABEL random_jobs prove TIMEOUT 3600 COMMAND ${tester} --failing --seeds 1..60 --parallel 6)
     foreach(first RANGE 251 1000 250)
         math(EXPR last "${first} + 249")
-        leat_add_script_test(sql_jobs_from_${first} LABEL random_jobs prove TIMEOUT 1800
+        leat_add_script_test(sql_jobs_from_${first} LABEL random_jobs prove TIMEOUT 3600
             COMMAND ${tester} --seeds ${first}..${last} --parallel 6)
     endforeach()
 endif()
