@@ -123,6 +123,22 @@ class Order(Runs):
                 self.assertRegex(log, 'because a node upstream has moved that one ahead of event time; set "order"')
                 self.assertRegex(log, '"order": "7s" would have put all records of this run in order')
 
+    def test_an_update_with_the_late_time_of_a_deletion_is_not_out_of_order(self):
+        operators = {"count": {"use": "aggregate", "from": "in", "by": "shop", "partitions": 1,
+                               "params": {"table": True, "columns": ["count(*) AS n"]}},
+                     "named": {"use": "join_tables", "from": {"left": ["shops", "stalls"], "right": "count"},
+                               "by": {"left": "key", "right": "key"}, "select": "right.n"}}
+        self.write(operators, ("in", "shops", "stalls"))
+        self.job.create_topics(partitions=2)
+        self.job.produce("shops", [event("s", 0)])
+        rows = [{"key": key, "value": {"shop": "s", "t": T + minutes * MINUTE}, "partition": partition}
+                for key, minutes, partition in (("a", 1, 0), ("b", 2, 0), ("c", 4, 1), ("d", 3, 0))]
+        rows[3]["value"]["shop"] = "other"
+        self.job.produce("in", [*rows[:2], {**event("a", 600), "value": None, "partition": 0}, *rows[2:]])
+        log = self.job.run("--set", "sources.in.timestamp=t", "--close-windows")
+        self.assertEqual({record["key"]: record["value"] for record in self.job.consume("out")}, {"s": '{"n":2}'})
+        self.assertNotIn("out of order", log)
+
     def test_a_node_that_loses_its_sorter_first_processes_what_waits(self):
         self.start([reading(2, 2), reading(1, 1)], node={"order": "1h"})
         self.job.run()

@@ -43,6 +43,7 @@ struct disorder {
     const char *id_field; /* If set, only records that also agree in it are compared. */
     struct leat_picked_field picked_id;
     bool has_leads; /* Some record had a lead, so the results of timers are compared too. */
+    bool ignores_leads;
     bool warned_out_of_order, warned_equal;
     struct last_record keys[KEYS];
 };
@@ -59,6 +60,21 @@ static bool feeds_ordered_node(const struct graph *graph, uint32_t node)
     return false;
 }
 
+/* An update that a deletion causes has the deletion's time, which may lie after the updates that
+   follow. It keeps its place, so that does not matter to a node that needs only their order. Other
+   leads come from a node that assigns timestamps. */
+static bool may_ignore_leads(const struct graph *graph, uint32_t node)
+{
+    for (uint32_t other = 0; other < graph->node_count; other++) {
+        if (graph->nodes[other].time_use.assigns != 0 &&
+            graph_reaches(graph, other, node, GRAPH_ANYWHERE)) {
+            return false;
+        }
+    }
+    return graph->nodes[node].disorder.setting == NULL && graph->nodes[node].time_use.unused &&
+           !feeds_ordered_node(graph, node);
+}
+
 struct disorder *disorder_create(const struct graph *graph, uint32_t node,
                                  struct warnings *warnings, int64_t passed_ms, const char *id_field)
 {
@@ -67,6 +83,7 @@ struct disorder *disorder_create(const struct graph *graph, uint32_t node,
     disorder->node = &graph->nodes[node];
     disorder->warnings = warnings;
     disorder->passed_ms = passed_ms;
+    disorder->ignores_leads = may_ignore_leads(graph, node);
     /* The order of equal times does not matter to timers. */
     disorder->warned_equal =
         graph->nodes[node].waiting.only_for_timers ||
@@ -257,6 +274,9 @@ bool disorder_take(struct disorder *disorder, struct leat_shared_picks *shared,
         return missed_ms >= 0 && tombstone_goes_back(disorder, record, key, time_ms, missed_ms);
     }
     now.lead_ms = sort_key_lead(key, record->timestamp_ms);
+    if (now.lead_ms > 0 && disorder->ignores_leads && missed_ms < 0) {
+        return false;
+    }
     disorder->has_leads |= now.lead_ms > 0;
     bool has_source = sort_key_source(key, &now.source);
     if (!has_source && !disorder->has_leads) {
