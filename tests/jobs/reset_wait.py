@@ -48,12 +48,19 @@ class ResetWait(harness.TestCase):
         process.kill()
         process.wait()
 
+    def run_with_both_workers(self):
+        """Returns whether both workers have joined. One can finish the input while the other still joins."""
+        for file in self.member_files():
+            file.unlink()
+        self.job.run()
+        return len(self.member_files()) == 2
+
     def reset_at_once(self, *words):
         self.assertNotIn("waiting up to", self.job.call("reset", *RESET, *words).stderr)
 
     def test_after_the_end_of_the_input_and_after_a_kill(self):
         self.define("4m")
-        self.job.run()
+        harness.wait_until(self.run_with_both_workers, lambda: "a worker has not noted its member id")
         self.reset_at_once()
         self.start_and_kill()
         self.reset_at_once()
