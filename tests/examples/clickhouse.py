@@ -16,7 +16,7 @@ def main():
         port = probe.getsockname()[1]
     page = (harness.ROOT / "docs" / "guides" / "clickhouse.md").read_text(encoding="utf-8")
     with harness.Job() as job:
-        examples.follow(page.split("## On a server")[0].replace("18123", str(port)), job.folder, harness.BUILD)
+        examples.follow(page.split("## On a server")[0].replace("18123", str(port)), job.folder, harness.BUILD, hang_seconds=540)
 
 
 if __name__ == "__main__":

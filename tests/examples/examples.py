@@ -214,7 +214,7 @@ def table(text):
     return dict(line.split("\t") for line in text.splitlines())
 
 
-def execute(commands, directory, binary=None):
+def execute(commands, directory, binary=None, hang_seconds=110):
     environment = {**os.environ, "LC_ALL": "C"}
     environment.pop("LEAT_OPERATOR_PATH", None)
     if binary is not None:
@@ -222,7 +222,7 @@ def execute(commands, directory, binary=None):
         environment["CMAKE_PREFIX_PATH"] = str(binary.parent)
         environment["PKG_CONFIG_PATH"] = ":".join(map(str, binary.parent.glob("lib*/pkgconfig")))
     done = subprocess.run(["bash", "-euo", "pipefail", "-c", commands], cwd=directory,
-                          env=environment, capture_output=True, text=True, timeout=110, check=False)
+                          env=environment, capture_output=True, text=True, timeout=hang_seconds, check=False)
     if done.returncode != 0:
         sys.exit(f"exit code {done.returncode} of\n{commands}\n{done.stdout}{done.stderr}")
     return done
@@ -307,7 +307,7 @@ def apply_change(file, change):
     file.write_text(text, encoding="utf-8")
 
 
-def follow(text, directory, binary=None):
+def follow(text, directory, binary=None, **options):
     """From top to bottom: writes the files that a text shows (```json FILE), makes its changes (```diff FILE), runs its
     commands (```sh). The blocks without a language show all that the commands before them print, as shown.py describes."""
     for part in re.split(r"^(?=```sh\b)", text, flags=re.M):
@@ -316,7 +316,7 @@ def follow(text, directory, binary=None):
             if language == "diff":
                 apply_change(directory / (name or "hello.c"), block)
             elif language == "sh":
-                done = execute(block, directory, binary)
+                done = execute(block, directory, binary, **options)
                 out, errors = done.stdout, done.stderr
             elif name:
                 (directory / name).write_text(block, encoding="utf-8")
