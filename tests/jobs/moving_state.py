@@ -435,6 +435,18 @@ class DatabaseSinks(Case):
         self.job.run()
         self.assert_rows(1, 10)
 
+    def test_resumed_input_that_a_sink_had_not_read_is_reported_where_the_topic_lacks_it(self):
+        self.begin(None, sinks={"db": self.sink("sales")})
+        self.job.create_topics(*ELSEWHERE, partitions=2)
+        self.send(1, *ELSEWHERE, second=1)  # This mirror ends before the loaded rows.
+        rows = self.job.write_file("sales.jsonl", harness.json_lines([{"shop": key, "n": 10} for key in KEYS]))
+        self.job.call("produce", self.topic("sales"), rows, "--resume", "daily-rows")
+        self.job.call("export", "tuesday")
+        self.assertIn("had not read 12 of the records", self.job.call("import", "tuesday", *ELSEWHERE, "--rewind").stderr)
+        self.assertNotIn("had not read", self.restore(directory="tuesday"))
+        self.job.run()
+        self.assert_rows(1, 10)
+
 
 class Refusals(Case):
     def test_each_damage_is_refused_with_the_name_of_the_file(self):
