@@ -40,6 +40,7 @@ def record(release):
         job.create_topics()
         feed(job, early=True)
         job.run()
+        assert job.call("state", "scan", "best_out_written/identities").stdout, "the ranking has no identities"
         job.call("export", "exported")
         release.pack(job, "compiled")
 
