@@ -204,6 +204,12 @@ leat_add_script_test(kafka_hangs LABEL kafka prove TIMEOUT 600
 leat_needs_fixture(kafka_shortcuts kafka)
 leat_needs_fixture(kafka_hangs kafka)
 
+# The gate has only Debian's librdkafka, which keeps its brokers.
+leat_add_script_test(kafka_no_brokers_newer_library LABEL kafka prove TIMEOUT 900
+    COMMAND env "LEAT_TEST_KAFKA=127.0.0.1:${kafka_port}" scripts/prove.d/with-libraries 2.14.1 0.9.35
+    "${CMAKE_CURRENT_SOURCE_DIR}/no_brokers.py")
+leat_needs_fixture(kafka_no_brokers_newer_library kafka)
+
 leat_add_script_test(kafka_restarts LABEL kafka prove TIMEOUT 900 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/restarts.py")
 leat_add_script_test(kafka_consume_restart LABEL kafka prove TIMEOUT 600 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/consume_restart.py")
 leat_add_script_test(kafka_offset_limit LABEL kafka prove TIMEOUT 600 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/offset_limit.py")

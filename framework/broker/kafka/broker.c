@@ -120,11 +120,6 @@ static const struct broker_ops kafka_ops = {
 
 /* ---- What the settings ask of librdkafka ---- */
 
-static const char *bootstrap_servers(const struct broker_kafka *broker)
-{
-    return kafka_property(broker, KAFKA_PROBE, "bootstrap.servers", "metadata.broker.list");
-}
-
 /* The mechanism in use; "" without SASL. */
 static const char *sasl_mechanism(const struct broker_kafka *broker)
 {
@@ -175,7 +170,7 @@ static enum status check_sasl(const struct broker_kafka *broker, struct error *e
 /* Builds the configuration of every role, so that a bad one shows before the run. */
 static enum status check_settings(struct broker_kafka *broker, struct error *error)
 {
-    if (bootstrap_servers(broker) == NULL) {
+    if (kafka_bootstrap_servers(broker) == NULL) {
         return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
                          "broker.properties lacks \"bootstrap.servers\" (HOST:PORT[,...])");
     }
@@ -248,7 +243,7 @@ static void set_probe_callbacks(rd_kafka_conf_t *conf)
 static enum status not_connected(const struct broker_kafka *broker, const char *trouble,
                                  struct error *error)
 {
-    const char *servers = bootstrap_servers(broker);
+    const char *servers = kafka_bootstrap_servers(broker);
     ensure(servers != NULL);
     if (broker->denied) {
         bool old =
@@ -271,7 +266,7 @@ static enum status not_connected(const struct broker_kafka *broker, const char *
 /* Asks for metadata until somebody answers. */
 static enum status wait_connected(struct broker_kafka *broker, struct error *error)
 {
-    ensure(broker->probe.rk != NULL && bootstrap_servers(broker) != NULL);
+    ensure(broker->probe.rk != NULL && kafka_bootstrap_servers(broker) != NULL);
     int64_t begun = clock_monotonic_ms(clock_system());
     bool told = false;
     for (;;) {
@@ -280,7 +275,7 @@ static enum status wait_connected(struct broker_kafka *broker, struct error *err
         if (waited >= SILENT_MS && rest > 0 && !told) {
             told = true;
             log_warn("broker", "waiting up to %g s for a broker at %s",
-                     (double)broker->connect_timeout_ms / 1000, bootstrap_servers(broker));
+                     (double)broker->connect_timeout_ms / 1000, kafka_bootstrap_servers(broker));
         }
         int64_t slice = rest < 500 ? rest : 500;
         const struct rd_kafka_metadata *metadata = NULL;

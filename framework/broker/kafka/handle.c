@@ -47,6 +47,11 @@ const char *kafka_property(const struct broker_kafka *broker, enum kafka_role ro
     return value != NULL ? value : kafka_property_find(&broker->common, name, alias);
 }
 
+const char *kafka_bootstrap_servers(const struct broker_kafka *broker)
+{
+    return kafka_property(broker, KAFKA_PROBE, "bootstrap.servers", "metadata.broker.list");
+}
+
 bool kafka_uses_oidc(const struct broker_kafka *broker)
 {
     const char *method = kafka_property_find(&broker->common, "sasl.oauthbearer.method", NULL);
@@ -442,6 +447,7 @@ static rd_kafka_resp_err_t on_response(rd_kafka_t *rk, int fd, const char *name,
         note_fetch(handle, rk, code, size, rtt);
     } else if (key == METADATA) {
         kafka_interruptions_note_metadata(&handle->interruptions);
+        kafka_rebootstrap_note_metadata(&handle->rebootstrap);
     }
     if ((key == METADATA || key == API_VERSIONS) && code == RD_KAFKA_RESP_ERR_NO_ERROR) {
         note_round_trip(handle->broker, rtt);
@@ -595,6 +601,7 @@ enum status kafka_handle_open(struct kafka_handle *handle, struct broker_kafka *
         keep_refused(conf);
         return explain_refusal(broker, role, words, error);
     }
+    kafka_rebootstrap_watch(&handle->rebootstrap, handle->rk, kafka_bootstrap_servers(broker));
     /* In librdkafka's background thread, so that no worker waits for the token's command. */
     rd_kafka_error_t *refusal =
         broker->token == NULL ? NULL : rd_kafka_sasl_background_callbacks_enable(handle->rk);
@@ -614,6 +621,7 @@ enum { DESTROY_FLAGS = RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE };
 
 void kafka_handle_close_unbounded(struct kafka_handle *handle)
 {
+    kafka_rebootstrap_unwatch(&handle->rebootstrap);
     (rd_kafka_destroy_flags)(handle->rk, DESTROY_FLAGS);
     handle->rk = NULL;
 }
@@ -621,6 +629,7 @@ void kafka_handle_close_unbounded(struct kafka_handle *handle)
 void kafka_handle_close(struct kafka_handle *handle)
 {
     if (handle->rk != NULL) {
+        kafka_rebootstrap_unwatch(&handle->rebootstrap);
         rd_kafka_destroy_flags(handle->rk, DESTROY_FLAGS);
         handle->rk = NULL;
     }

@@ -14,6 +14,7 @@
 #include "broker/kafka/library.h"
 #include "broker/kafka/login.h"
 #include "broker/kafka/properties.h"
+#include "broker/kafka/rebootstrap.h"
 #include "broker/kafka/shortcuts/fetch_queues.h"
 #include "broker/kafka/shortcuts/fetch_wait.h"
 
@@ -60,6 +61,7 @@ struct kafka_handle {
     struct kafka_fetch_queues fetch_queues;
     struct kafka_fetch_wait fetch_wait;
     struct kafka_interruptions interruptions;
+    struct kafka_rebootstrap rebootstrap;
 };
 
 struct broker_kafka {
@@ -139,6 +141,8 @@ void kafka_handle_close_unbounded(struct kafka_handle *handle);
 /** The value of a property as the user set it for `role`; NULL if it is not set. */
 const char *kafka_property(const struct broker_kafka *broker, enum kafka_role role,
                            const char *name, const char *alias);
+/** NULL if they are not set. */
+const char *kafka_bootstrap_servers(const struct broker_kafka *broker);
 
 enum {
     KAFKA_CONNECT_TRIPS = 20
