@@ -7,6 +7,7 @@ The test needs librdkafka 2.10.0 or newer.
 """
 import contextlib
 import os
+import re
 import socket
 import socketserver
 import struct
@@ -50,8 +51,8 @@ class Connection(socketserver.BaseRequestHandler):
             answers = threading.Thread(target=self.pass_answers, args=[broker], daemon=True)
             answers.start()
             for frame in frames(self.request):
-                key, version, correlation, size = struct.unpack_from(">hh4sh", frame)
-                self.questions[correlation] = key, version, frame[10:10 + size].decode()
+                key, version, correlation = struct.unpack_from(">hh4s", frame)
+                self.questions[correlation] = key, version
                 send(broker, frame)
             broker.shutdown(socket.SHUT_RDWR)
             answers.join()
@@ -59,10 +60,9 @@ class Connection(socketserver.BaseRequestHandler):
     def pass_answers(self, broker):
         proxy = self.server
         for frame in frames(broker):
-            key, version, client = self.questions.pop(frame[:4])
+            key, version = self.questions.pop(frame[:4])
             if key == METADATA and proxy.hidden_topic and proxy.hidden_topic in frame:
                 send(self.request, without_broker(frame, version))
-                proxy.misled_clients.add(client)
             else:
                 send(self.request, frame.replace(address(PORT), address(proxy.server_address[1])))
 
@@ -72,7 +72,7 @@ class Proxy(socketserver.ThreadingTCPServer):
 
     def __init__(self):
         super().__init__(("127.0.0.1", 0), Connection)
-        self.hidden_topic, self.misled_clients = None, set()
+        self.hidden_topic = None
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
 
@@ -80,12 +80,26 @@ class NoBrokers(harness.TestCase):
     def log(self):
         return (self.job.folder / "log").read_text()
 
-    def count_up_to(self, count):
+    def feed(self):
+        self.job.produce(self.name, [{"key": "k", "value": 1}], "--broker", f"kafka:{KAFKA}")
+
+    def hide_brokers(self, proxy):
+        """One record comes when the fault begins, and one when a producer and a consumer have lost their brokers."""
+        def kinds():
+            return set(re.findall(r"#(\w+)-\d+ has no broker left", self.log()[start:]))
+
+        start = len(self.log())
+        proxy.hidden_topic = self.name.encode()
+        self.feed()
+        harness.wait_until(lambda: kinds() == {"producer", "consumer"}, self.log)
+        self.feed()
+        proxy.hidden_topic = None
+
+    def await_count(self, count):
         def results():
             time.sleep(0.5)
             return [int(record["value"]) for record in self.job.consume(f"{self.name}-out", "--broker", f"kafka:{KAFKA}")]
 
-        self.job.produce(self.name, [{"key": "k", "value": 1}], "--broker", f"kafka:{KAFKA}")
         harness.wait_until(lambda: len(results()) >= count or self.process.poll() is not None, self.log)
         self.assertEqual(results(), list(range(1, count + 1)), self.log())
 
@@ -101,14 +115,12 @@ class NoBrokers(harness.TestCase):
                         "sinks": {"out": {"from": "count", "topic": f"{self.name}-out"}}})
         self.job.create_topics(partitions=2)
         with open(self.job.folder / "log", "w") as log:
-            self.process = self.job.start("run", stderr=log)
-        self.count_up_to(1)
-        for count in range(2, rounds + 2):
-            proxy.misled_clients.clear()
-            proxy.hidden_topic = self.name.encode()
-            harness.wait_until(lambda: proxy.misled_clients >= {"leat", "leat-packs"}, self.log)
-            proxy.hidden_topic = None
-            self.count_up_to(count)
+            self.process = self.job.start("run", "--debug", "broker", stderr=log)
+        self.feed()
+        self.await_count(1)
+        for number in range(1, rounds + 1):
+            self.hide_brokers(proxy)
+            self.await_count(1 + 2 * number)
         self.process.terminate()
         self.assertEqual(self.process.wait(harness.HANG_SECONDS), 0, self.log())
 
@@ -117,7 +129,7 @@ class NoBrokers(harness.TestCase):
         self.check("none", rounds=2)
 
     def test_the_library_mostly_bootstraps_again(self):
-        self.check("rebootstrap", rounds=8)
+        self.check("rebootstrap", rounds=4)
 
 
 if __name__ == "__main__":

@@ -7,7 +7,7 @@ import re
 import shutil
 import subprocess
 
-from harness import wait_until
+from harness import HANG_SECONDS, wait_until
 from recomputed import KEYS, START, Record, so_far
 from release import create
 from stored import as_record, canonical
@@ -65,7 +65,7 @@ def run_until_fired(job):
     run = job.start("run", "--log-level", "warn", stderr=subprocess.PIPE, text=True)
     wait_until(lambda: has_fired(job) or run.poll() is not None, lambda: "the clock timer does not fire")
     run.terminate()
-    log = run.communicate()[1]
+    log = run.communicate(timeout=HANG_SECONDS)[1]
     assert run.returncode == 0, log
 
 

@@ -87,7 +87,8 @@ static const struct setting defaults[] = {
     {"queue.buffering.max.kbytes", "131072", ON_PRODUCER, 0},
     {"enable.metrics.push", "false", ON_ALL, 0x020500ff},
     /* A producer that drops its brokers in an outage can lose its coordinator for good
-       (librdkafka's issue 5511). One that fails is replaced, and its successor bootstraps. */
+       (librdkafka's issue 5511). One that fails is replaced, and its successor bootstraps.
+       One that has no broker at all can only gain, so rebootstrap.h applies to it too. */
     {"metadata.recovery.strategy", "none", ON_PRODUCER, 0x020a00ff},
 };
 
@@ -447,6 +448,8 @@ static rd_kafka_resp_err_t on_response(rd_kafka_t *rk, int fd, const char *name,
         note_fetch(handle, rk, code, size, rtt);
     } else if (key == METADATA) {
         kafka_interruptions_note_metadata(&handle->interruptions);
+    }
+    if (key == METADATA && code == RD_KAFKA_RESP_ERR_NO_ERROR) {
         kafka_rebootstrap_note_metadata(&handle->rebootstrap);
     }
     if ((key == METADATA || key == API_VERSIONS) && code == RD_KAFKA_RESP_ERR_NO_ERROR) {

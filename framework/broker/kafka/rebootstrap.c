@@ -19,15 +19,14 @@ enum { CHECK_MS = 1000 };
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct kafka_rebootstrap *handles; /* The lock guards the list and its items. */
 
-/* librdkafka keeps a copy of each list that is added, so the attempts get ever rarer. Servers that
-   were added stay until one of them answers, so that delays no connection. */
+/* librdkafka keeps a copy of each list that is added, so the pause between two attempts doubles.
+   That delays no connection: only an answer drops the servers again, and it ends the pause. */
 static void check_handle(struct kafka_rebootstrap *watched)
 {
     size_t count = 0;
     free(KAFKA_UNTIMED(rd_kafka_brokers_learned_ids, watched->rk, &count));
-    if (count > 0 || !atomic_load(&watched->has_connected)) {
-        watched->empty_checks = 0;
-    } else if (__builtin_popcount(++watched->empty_checks) == 1) {
+    if (count == 0 && atomic_load(&watched->has_connected) &&
+        __builtin_popcount(atomic_fetch_add(&watched->empty_checks, 1) + 1) == 1) {
         log_debug("broker", "%s has no broker left, and bootstraps again",
                   rd_kafka_name(watched->rk));
         (void)KAFKA_UNTIMED(rd_kafka_brokers_add, watched->rk, watched->servers);
@@ -69,7 +68,6 @@ void kafka_rebootstrap_watch(struct kafka_rebootstrap *watched, rd_kafka_t *rk, 
     ensure(pthread_mutex_lock(&lock) == 0);
     watched->rk = rk;
     watched->servers = servers;
-    watched->empty_checks = 0;
     watched->next = handles;
     handles = watched;
     ensure(pthread_mutex_unlock(&lock) == 0);
@@ -78,6 +76,7 @@ void kafka_rebootstrap_watch(struct kafka_rebootstrap *watched, rd_kafka_t *rk, 
 void kafka_rebootstrap_note_metadata(struct kafka_rebootstrap *watched)
 {
     atomic_store(&watched->has_connected, true);
+    atomic_store(&watched->empty_checks, 0);
 }
 
 void kafka_rebootstrap_unwatch(struct kafka_rebootstrap *watched)

@@ -22,7 +22,7 @@ struct kafka_rebootstrap {
     rd_kafka_t *rk;
     const char *servers;
     atomic_bool has_connected; /* Until then, the handle still has its bootstrap servers. */
-    unsigned empty_checks;     /* So many checks in a row have found no broker. */
+    atomic_uint empty_checks;  /* So many checks have found no broker since the last answer. */
 };
 
 /** `servers` must last until kafka_rebootstrap_unwatch. */
