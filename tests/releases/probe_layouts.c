@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A keyed operator in two versions, whose structs differ. EARLIER selects the first. A record
- * with an empty value sets a clock timer. The fixture of changed.py holds keys of both versions, so the
- * layouts are frozen.
+ * with an empty value sets a clock timer. The fixture of changed.py holds keys of both versions,
+ * so the layouts are frozen.
  */
 #include "leat/keyed.h"
 
