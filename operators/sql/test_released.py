@@ -15,7 +15,6 @@ import random
 import re
 import subprocess
 import sys
-from decimal import Decimal
 
 from harness import BUILD
 
@@ -213,8 +212,8 @@ BUILDERS = ["json_quote(@)", "json_array(@)", "json_object('a', @)"]
 HAS_FRACTION = r"NUMERIC|REAL|\d\.\d|\de\d|(round|mod|power|sqrt|julianday)\("
 HAS_PLACES = r"(round|floor|ceil|trunc|mod)\("
 
-# `json` is the value as a result spells it. `case` is the form with its operands.
-Operand = collections.namedtuple("Operand", "sql value json case", defaults=[("", [])])
+# `json` is the value as a result spells it.
+Operand = collections.namedtuple("Operand", "sql value json")
 
 
 def is_carried(form, operands, released, result, old_plugin):
@@ -246,25 +245,6 @@ def may_lack_warning(form, result):
     return form in CHOICES and result != "failed" and float_or_none(shown(result)[0]) not in (None, value_of(result))
 
 
-def skips_warning_bound(form, operands):
-    """Returns whether the lower bound decides a BETWEEN whose upper bound warns. SQLite may compute that one beforehand."""
-    if any(skips_warning_bound(*operand.case) for operand in operands):
-        return True
-    if not form.endswith("BETWEEN @ AND @"):
-        return False
-    tested, lower, upper = (operand.sql for operand in operands)
-    (_, is_below), (warnings, _) = probe(BUILD / "operators" / "sql.so", [
-        f"SELECT iif(({tested}) < ({lower}), 1, 0) AS r FROM record", f"SELECT typeof({upper}) AS r FROM record"])
-    return value_of(is_below) == 1 and warnings != "0"
-
-
-def keeps_long_decimal(form, operands, result):
-    """Returns whether a cast gives exactly its operand, which has more than 15 digits."""
-    return (form == "CAST(@ AS NUMERIC)" and float_or_none(str(operands[0].value)) is not None
-            and Decimal(json_of(result)) == Decimal(operands[0].json.strip('"'))
-            and len(Decimal(json_of(result)).as_tuple().digits) > 15)
-
-
 def float_or_none(text):
     try:
         return float(text)
@@ -276,8 +256,6 @@ def correction(form, operands, released, result, old_plugin):
     """Returns the listed correction that explains a difference, or None."""
     if is_carried(form, operands, released, result, old_plugin):
         return "a value keeps its kind and digits"
-    if keeps_long_decimal(form, operands, result):
-        return "a DECIMAL keeps its digits"
     if isinstance(value_of(result), float) and form == "@ / @" and any(re.search(HAS_FRACTION, o.sql) for o in operands):
         return "a division of a DECIMAL"
     if form not in ARITHMETIC and any(
@@ -340,9 +318,7 @@ def run_round(cases, old_plugin, counts):
         verdict = "equal"
         is_quiet = inner_warnings == "0"
         warns_alike = (warnings == "0") == is_quiet or (is_quiet and may_lack_warning(case[0], result))
-        if result == inner == released and warnings == "0" and not is_quiet and skips_warning_bound(*case):
-            verdict = "a bound that is not needed warns in a subquery"
-        elif result != inner or not warns_alike:
+        if result != inner or not warns_alike:
             verdict = f"WRONG in a subquery: {shown(inner)} with {inner_warnings} warnings, not {warnings}"
         elif result == "refused":
             verdict = "WRONG: refused"
@@ -353,7 +329,7 @@ def run_round(cases, old_plugin, counts):
         elif result != released:
             verdict = correction(*case, released, result, old_plugin)
         elif not stops and len(text) < 200 and "COLLATE" not in text:
-            agreed.append(Operand(text, value_of(result), json_of(result), case))
+            agreed.append(Operand(text, value_of(result), json_of(result)))
         verdict = verdict or f"WRONG: released was {shown(released)}"
         counts[verdict[:5] if verdict.startswith("WRONG") else verdict] += 1
         if verdict.startswith("WRONG"):
