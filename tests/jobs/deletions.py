@@ -191,13 +191,20 @@ class Samples(Case):
         self.define(keyed(by=KEYED_BY))
         self.assertEqual(seconds_of(self.tried([row("a", 3), row("b", 10), deletion("a", 4), row("a", 5)], [row("a", 20)])), [5])
 
+    def test_produce_sorts_no_row_before_the_deletion_of_an_empty_key(self):
+        self.define(keyed(by=KEYED_BY))
+        self.job.create_topics()
+        changes = [{**one, "value": harness.text_of(one["value"])} for one in (row("", 10), deletion("", 11), row("", 5))]
+        self.job.call("produce", "rows", "--sort", "--format", "json", given=harness.json_lines(changes))
+        self.assertEqual([one["value"] for one in self.job.consume("rows")], [one["value"] for one in changes])
+
     def test_try_keeps_the_order_of_the_changes_of_a_row(self):
         self.job.file = "job.sql"
         for view in "CREATE VIEW v AS SELECT at FROM rows; CREATE SINK out FROM v;", "CREATE SINK out FROM rows;":
             self.job.write_file("job.sql",
                                 "CREATE SOURCE rows (k TEXT PRIMARY KEY, at TIMESTAMP, WATERMARK FOR at AS at);" + view)
-            results = self.tried([row("a", 30), row("a", 10), row("b", 20)], [])
-            self.assertEqual({one["key"]: one["timestamp_ms"] for one in results}, {"a": ms(10), "b": ms(20)})
+            results = self.tried([row("a", 30), row("a", 10), row("b", 20), row("", 25), row("", 5)], [])
+            self.assertEqual({one["key"]: one["timestamp_ms"] for one in results}, {"a": ms(10), "b": ms(20), "": ms(5)})
 
     def test_as_of_finds_the_versions_of_groups(self):
         self.job.file = "job.sql"

@@ -114,7 +114,7 @@ enum status time_sort_add(struct time_sort *sort, const struct spooled_record *r
     uint8_t place[SORT_PLACE_SIZE];
     put_u64(place, (uint64_t)time_ms);
     put_u64(place + sizeof(uint64_t), sort->count);
-    if (record->record.key.size > 0 && (keeps_order || sort->by_key != NULL)) {
+    if (record->record.key.data != NULL && (keeps_order || sort->by_key != NULL)) {
         return add_by_key(sort, record, (struct bytes){place, sizeof place}, keeps_order, error);
     }
     return external_sort_add(sort->records, (struct bytes){place, sizeof place},
