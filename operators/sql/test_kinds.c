@@ -185,3 +185,28 @@ Test(sql_kinds, long_expressions_run_and_deep_ones_are_refused)
         sqlite3_free(selects[i]);
     }
 }
+
+/* These are the keys that release 0.5.0 stored. */
+Test(sql_kinds, a_long_whole_decimal_keeps_its_key)
+{
+    static const char *const keys[][2] = {
+        {"CAST(a AS NUMERIC)", "1.5e+15"},
+        {"a::decimal", "1.5e+15"},
+        {"CAST(b AS DECIMAL(38,2))", "9.00719925474099e+15"},
+        {"CAST(c AS DECIMAL)", "1234567890123456"},
+        {"TRY_CAST(c AS DECIMAL)", "1.23456789012346e+15"},
+        {"d::decimal(38,2) * 10000000", "9.999999995e+15"},
+        {"e::decimal", "2"},
+        {"f::decimal", "9007199254740993"},
+    };
+    static const char record[] =
+        "{\"a\": 1.5e15, \"b\": \"9007199254740993.00\", \"c\": \"1234567890123456.0\", "
+        "\"d\": 999999999.5, \"e\": \"2.00000000000000000001\", \"f\": 9007199254740993}";
+    for (size_t i = 0; i < COUNT(keys); i++) {
+        char select[128];
+        (void)snprintf(select, sizeof select, "SELECT %s AS key, 1 AS n FROM record", keys[i][0]);
+        expect_row(select, record, keys[i][1], "{\"n\":1}");
+    }
+    expect_row("SELECT b::decimal(38,2) AS key, b::decimal AS n FROM record", record,
+               "9007199254740993", "{\"n\":9007199254740993}");
+}

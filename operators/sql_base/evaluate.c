@@ -286,20 +286,15 @@ static bool evaluate_cast(struct node *node, struct database *database, struct s
 }
 
 /* Stored keys have 15 digits, unless `::` with a scale asks for more, which had failed. */
-static void shorten_in_key(struct node *node, struct database *database, struct sql_value *value)
+static bool is_in_short_key(const struct node *node)
 {
-    if (!node->in_key || !sql_is_long_decimal(value)) {
-        return;
-    }
     for (const struct node *cast = node; cast != NULL; cast = node_above(cast, NODE_CAST)) {
         if (cast->type == NODE_CAST && cast->cast->target == CAST_DECIMAL &&
             cast->cast->precision >= 0 && !cast->site.lenient && !cast->cast->tries) {
-            return;
+            return false;
         }
     }
-    sql_call_warn(&(struct sql_call){&database->context, &node->site}, value,
-                  "keeps only 15 digits in a key; write x::decimal(38,18), or another scale");
-    value->digits = NULL;
+    return node->in_key;
 }
 
 static bool evaluate_decimal_cast(struct node *node, struct database *database,
@@ -319,11 +314,7 @@ static bool evaluate_decimal_cast(struct node *node, struct database *database,
     } else if (given.kind == KIND_REAL && evaluate_digits(operand, database, &numeral)) {
         call.written = numeral.text;
     }
-    if (!sql_cast(&call, node->cast)) {
-        return false;
-    }
-    shorten_in_key(node, database, value);
-    return true;
+    return sql_cast(&call, node->cast);
 }
 
 __attribute__((noinline)) static bool
@@ -380,7 +371,11 @@ static bool evaluate_decimals(struct node *node, struct database *database, stru
     if (!long_decimal_give(&database->context, x, value)) {
         return false;
     }
-    shorten_in_key(node, database, value);
+    if (node->site.in_short_key && long_decimal_was_long(value)) {
+        sql_call_warn(&(struct sql_call){&database->context, &node->site}, value,
+                      SHORT_KEY_PROBLEM);
+        return compute_any_kinds(node, database, value);
+    }
     return true;
 }
 
@@ -820,5 +815,6 @@ void evaluate_prepare(struct tree *tree, struct node *node)
         checks_prepare(node);
     } else if (is_decimal && (node->type == NODE_CAST || node->type == NODE_ARITHMETIC)) {
         node->evaluate = node->type == NODE_CAST ? evaluate_decimal_cast : evaluate_decimals;
+        node->site.in_short_key = is_in_short_key(node);
     }
 }

@@ -89,6 +89,7 @@ struct sql_site {
     const char *name; /* The function was called by this name, in lower case. */
     bool lenient, warned, warned_of_zero;
     bool makes_key;      /* Its result may be stored in a key, whose bytes must not change. */
+    bool in_short_key;   /* Its result is a DECIMAL, of which such a key has only 15 digits. */
     bool gives_interval; /* It subtracts, and an interval is expected of it even for two dates. */
     enum sql_unit unit;
     bool carries; /* Its result, and the arguments that it chooses from, may be numerals. */

@@ -94,6 +94,29 @@ static bool find_long_decimal(const struct sql_call *call, leat_bytes written,
            !sql_decimal_read(written, &(double){0}) && long_decimal_read(written, number);
 }
 
+/* SQLite makes an INTEGER of the text 250.00, and stored keys have that form. */
+static struct sql_value short_decimal(double real, bool from_text)
+{
+    return from_text && real == trunc(real) && fabs(real) < 1e15 ? sql_integer((int64_t)real)
+                                                                 : sql_real(real);
+}
+
+/* Replaces a long decimal by what stored keys have: the cast of the nearest double. If that is not
+ * exact, CAST has left it to SQLite. */
+static const char *to_short_key(struct sql_call *call, const struct sql_cast *cast, double nearest)
+{
+    struct sql_decimal exact;
+    sql_call_warn(call, call->result, SHORT_KEY_PROBLEM);
+    nearest = cast->precision >= 0 ? sql_decimal_round(nearest, cast->scale, false) : nearest;
+    bool from_text = sql_is(call->given, KINDS_TEXT | KINDS_JSON);
+    if (call->site->lenient && (from_text || cast->precision >= 0) &&
+        !sql_decimal_of(nearest, &exact)) {
+        return sql_call_sqlite(call, cast->form, call->given) ? NULL : "cannot be read";
+    }
+    *call->result = short_decimal(nearest, from_text);
+    return NULL;
+}
+
 static const char *to_decimal(struct sql_call *call, const struct sql_cast *cast)
 {
     struct sql_value *value = call->result;
@@ -104,9 +127,13 @@ static const char *to_decimal(struct sql_call *call, const struct sql_cast *cast
     }
     struct long_decimal digits;
     if (find_long_decimal(call, call->written, &digits)) {
+        double nearest = value->real;
         problem = to_long_decimal(call, cast, digits);
-        if (problem != NULL || sql_is_long_decimal(value)) {
+        if (problem != NULL) {
             return problem;
+        }
+        if (long_decimal_was_long(value)) {
+            return call->site->in_short_key ? to_short_key(call, cast, nearest) : NULL;
         }
     }
     if (value->kind == KIND_REAL) {
@@ -122,10 +149,7 @@ static const char *to_decimal(struct sql_call *call, const struct sql_cast *cast
             sql_call_warn(call, call->given, inexact);
         }
         sql_argument_check_digits(call, value);
-        /* SQLite makes an INTEGER of the text 250.00, and stored keys have that form. */
-        if (from_text && value->real == trunc(value->real) && fabs(value->real) < 1e15) {
-            *value = sql_integer(sql_truncate(value));
-        }
+        *value = short_decimal(value->real, from_text);
     }
     long double number = value->kind == KIND_REAL ? value->real : (long double)value->integer;
     if (has_scale && fabsl(number) >= pow(10, cast->precision - cast->scale)) {
