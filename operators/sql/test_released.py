@@ -15,6 +15,7 @@ import random
 import re
 import subprocess
 import sys
+from decimal import Decimal
 
 from harness import BUILD
 
@@ -224,6 +225,8 @@ def is_carried(form, operands, released, result, old_plugin):
     spellings |= {{"0": "false", "1": "true"}[spelling] for spelling in spellings & {"0", "1"}}
     if form in PASSING:
         return json_of(result) in spellings
+    if form == "CAST(@ AS NUMERIC)" and float_or_none(digits := operands[0].json.strip('"')) is not None:
+        return Decimal(json_of(result)) == Decimal(digits) and len(Decimal(json_of(result)).as_tuple().digits) > 15
     if form in BUILDERS:
         return json_of(result) in {pattern % spelling for spelling in spellings for pattern in ("%s", "[%s]", '{"a":%s}')}
     if form in TEXT_CASTS and "->" in operands[0].sql and value_of(result) == json_of(released):
