@@ -190,3 +190,22 @@ Test(sql_queries, json_each_and_json_tree_give_the_rows_of_sqlite)
     expect_bad("SELECT e.key FROM record, json_each(record.value) e", "{", "malformed JSON");
     expect_bad("SELECT e.key FROM record, json_each(record.value, 'a') e", "{}", "JSON path error");
 }
+
+Test(sql_queries, a_join_skips_the_bounds_and_items_that_are_not_needed)
+{
+    expect_row("SELECT 0 BETWEEN 1 AND (a AND b::int) AS x, 1 IN (a, coalesce(c, b::int)) AS y, "
+               "CASE 1 WHEN a THEN 2 WHEN iif(NOT c IS NULL, 0, b::int) THEN 3 END AS z "
+               "FROM record, (SELECT 1)",
+               "{\"a\": 1, \"b\": \"NA\"}", "k1", "{\"x\":0,\"y\":1,\"z\":2}");
+    expect_row("SELECT 1 BETWEEN 0 AND iif(key = 'k1', 2, a) AS x FROM record, (SELECT 1)", "{",
+               "k1", "{\"x\":1}");
+    expect_bad("SELECT 1 BETWEEN 0 AND (a AND b::int) AS x FROM record, (SELECT 1)",
+               "{\"a\": 1, \"b\": \"NA\"}", "b::int");
+}
+
+Test(sql_queries, a_field_in_a_bound_is_null_in_a_row_without_the_record)
+{
+    expect_row("SELECT 1 BETWEEN 0 AND a AS x, 1 BETWEEN 0 AND (a IS NULL) AS y, "
+               "5 IN (0, coalesce(a, 5)) AS z FROM (SELECT 1) LEFT JOIN record ON 0",
+               "{\"a\": 1}", "k1", "{\"x\":null,\"y\":1,\"z\":1}");
+}

@@ -23,6 +23,8 @@
 #define FIELD_COLUMN "leat field "
 #define BYTES_COLUMN "leat bytes "
 #define JSON_COLUMN "leat json "
+/** The hidden column that is NULL only in a row without the record. */
+#define PRESENT_COLUMN "leat present"
 /** The hidden columns that give `state` and `before` with CARRIES_DOCUMENTS. */
 #define STATE_COLUMN "leat state"
 #define BEFORE_COLUMN "leat before"

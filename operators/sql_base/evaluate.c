@@ -192,6 +192,18 @@ static bool evaluate_parameter(struct node *node, struct database *database,
     return evaluate_from_sqlite(node, database, database->parameters[node->parameter], value);
 }
 
+static bool evaluate_deferred_field(struct node *node, struct database *database,
+                                    struct sql_value *value)
+{
+    if (sqlite3_value_type(database->parameters[node->parameter]) == SQLITE_NULL) {
+        return give_null(value);
+    }
+    if (node->carries != CARRIES_NOTHING) {
+        return evaluate_carried_field(node, database, value);
+    }
+    return (node->as_bytes ? evaluate_field_bytes : evaluate_field)(node, database, value);
+}
+
 /* Computes a node that has just given a REAL again, which is possible since SQLite's parameters
  * stay valid during its call. Returns whether that was a numeral whose digits are known. */
 static bool evaluate_digits(struct node *node, struct database *database, struct sql_value *numeral)
@@ -548,11 +560,11 @@ static bool evaluate_in(struct node *node, struct database *database, struct sql
 static bool evaluate_is_null(struct node *node, struct database *database, struct sql_value *value)
 {
     struct node *operand = node->children[0];
-    if (operand->type == NODE_FIELD) {
+    if (operand->type == NODE_FIELD && !operand->in_sqlite) {
         return find_field(operand, database) &&
                give_boolean(value, (database->found == NULL) != node->negated);
     }
-    if (operand->type == NODE_PART && operand->operation == PART_STATE) {
+    if (operand->type == NODE_PART && operand->operation == PART_STATE && !operand->in_sqlite) {
         return give_boolean(value, (database->row.state.data == NULL) != node->negated);
     }
     return evaluate(operand, database, value) &&
@@ -795,7 +807,7 @@ void evaluate_prepare(struct tree *tree, struct node *node)
     };
     bool is_decimal = prepare_decimals(tree, node);
     if (node->in_sqlite) {
-        node->evaluate = evaluate_parameter;
+        node->evaluate = node->is_deferred ? evaluate_deferred_field : evaluate_parameter;
         lost_kinds_prepare(node);
         return;
     }

@@ -256,7 +256,7 @@ static int declare(sqlite3 *connection, const struct database *database)
     sqlite3_str *text = sqlite3_str_new(NULL);
     sqlite3_str_appendf(text,
                         "CREATE TABLE record(key BLOB, value%s, timestamp INTEGER, topic HIDDEN, "
-                        "partition HIDDEN, offset HIDDEN%s",
+                        "partition HIDDEN, offset HIDDEN%s, \"" PRESENT_COLUMN "\" HIDDEN",
                         database->numeric_value ? " NUMERIC" : "",
                         database->keyed ? ", state HIDDEN, before HIDDEN, \"" STATE_COLUMN
                                           "\" BLOB HIDDEN, \"" BEFORE_COLUMN "\" BLOB HIDDEN"
@@ -362,9 +362,12 @@ static int cursor_column(sqlite3_vtab_cursor *cursor, sqlite3_context *context, 
 {
     struct database *database = ((struct table *)cursor->pVtab)->database;
     enum { STATE_COLUMNS = 2 }; /* STATE_COLUMN and BEFORE_COLUMN follow the parts. */
-    int after = column - (database->keyed ? PART_BEFORE + STATE_COLUMNS : PART_OFFSET) - 1;
+    int present = (database->keyed ? PART_BEFORE + STATE_COLUMNS : PART_OFFSET) + 1;
+    int after = column - present - 1;
     if (after >= 0) {
         result_field(context, database, after / FORM_COUNT, (enum field_form)(after % FORM_COUNT));
+    } else if (column == present) {
+        sqlite3_result_int(context, 1);
     } else if (column > PART_BEFORE) {
         record_table_carry(database, (enum record_part)(column - STATE_COLUMNS), CARRIES_DOCUMENTS,
                            &database->result);

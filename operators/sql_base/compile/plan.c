@@ -20,6 +20,7 @@ struct position {
     /* The query may have rows without the record, or must know when a term can be tested. So Leat
        gets the fields and columns of `record` from SQLite. */
     bool reads_table;
+    bool may_be_skipped; /* It is within a bound or an item that a comparison may not need. */
 };
 
 static bool is_condition_of(const struct node *node, int index)
@@ -102,6 +103,14 @@ static bool compares_in_sqlite(const struct node *node)
     return found;
 }
 
+/* SQLite computes all parameters of a comparison beforehand. So a lazy form in an operand that may
+ * be skipped stays with Leat, as long as none of its own parameters can fail or warn. */
+static bool stays_lazy(const struct node *node, struct position position)
+{
+    return position.may_be_skipped && !node->has_eager_parameter &&
+           node->parameter_count <= PARAMETER_LIMIT;
+}
+
 static bool belongs_to_sqlite(const struct node *node, struct position position)
 {
     switch (node->type) {
@@ -118,22 +127,29 @@ static bool belongs_to_sqlite(const struct node *node, struct position position)
         return compares_in_sqlite(node) || tests_for_words(node);
     case NODE_IS_NULL:
     case NODE_NOT:
-        return node->children[0]->in_sqlite;
+        return node->children[0]->in_sqlite && !stays_lazy(node, position);
     case NODE_AND:
     case NODE_OR:
     case NODE_CASE:
     case NODE_CASE_OF:
     case NODE_COALESCE:
-        return node->parameter_count > 0;
+        return node->parameter_count > 0 && !stays_lazy(node, position);
     default:
         return node->type == NODE_COLUMN || node->type >= NODE_COLLATE;
     }
+}
+
+/* Of the parts of a record, only the value can fail when it is read (gaps.c). */
+static bool is_plain_part(const struct node *node)
+{
+    return node->type == NODE_PART && node->operation != PART_VALUE;
 }
 
 static void place(struct statement *statement, struct node *node, struct position position)
 {
     for (int i = 0; i < node->count; i++) {
         node->parameter_count += node->children[i]->parameter_count;
+        node->has_eager_parameter |= node->children[i]->has_eager_parameter;
     }
     /* A row of one value is that value in brackets, so the child gets a leat_eval of its own. */
     for (int i = 0;
@@ -142,10 +158,13 @@ static void place(struct statement *statement, struct node *node, struct positio
         if (node->children[i]->parameter_count > 1) {
             node->parameter_count -= node->children[i]->parameter_count - 1;
             place(statement, tree_wrap(statement->tree, node->children[i], NODE_ROW), position);
+            node->has_eager_parameter = true;
         }
     }
     node->in_sqlite = belongs_to_sqlite(node, position);
     node->parameter_count = node->in_sqlite ? 1 : node->parameter_count;
+    node->is_deferred = node->in_sqlite && node->type == NODE_FIELD && position.may_be_skipped;
+    node->has_eager_parameter |= node->in_sqlite && !node->is_deferred && !is_plain_part(node);
     node->is_condition = position.question != ASKS_VALUE;
     node->stops_at_null =
         position.question == (node->type == NODE_AND ? ASKS_IF_TRUE : ASKS_IF_FALSE);
@@ -181,7 +200,7 @@ static bool takes_time(const struct statement *statement, const struct node *nod
 /* A condition needs a NODE_TRUTH unless it is a boolean, or a number that SQLite tests. A boolean
  * of SQLite needs one among results of other kinds, since only its subtype tells it from a number.
  * */
-static bool needs_truth(const struct node *node, int index)
+static bool needs_truth(const struct node *node, int index, struct position position)
 {
     const struct node *child = node->children[index];
     if (!is_condition_of(node, index)) {
@@ -189,7 +208,8 @@ static bool needs_truth(const struct node *node, int index)
                child->kinds == KINDS_BOOLEAN && node->kinds != KINDS_BOOLEAN;
     }
     bool is_number = (child->kinds & ~(unsigned)KINDS_NUMBER) == 0;
-    return child->kinds != KINDS_BOOLEAN && !(child->in_sqlite && child->is_condition && is_number);
+    bool sqlite_tests = child->in_sqlite && child->is_condition && !stays_lazy(child, position);
+    return child->kinds != KINDS_BOOLEAN && !(sqlite_tests && is_number);
 }
 
 /* SQLite tells whether a row has the record, and Leat then reads the value with its digits. */
@@ -197,6 +217,13 @@ static bool needs_restoring(const struct node *node)
 {
     return (node->type == NODE_FIELD || node->type == NODE_PART) && node->in_sqlite &&
            node->carries != CARRIES_NOTHING && node->parent->type != NODE_CARRY;
+}
+
+static bool may_skip(const struct node *node, int index, struct position position)
+{
+    bool stops_early =
+        node->type == NODE_BETWEEN || node->type == NODE_IN || node->type == NODE_MATCH;
+    return node->type < NODE_COLLATE && (position.may_be_skipped || (stops_early && index >= 2));
 }
 
 static void plan(struct statement *statement, struct node *node, struct position position)
@@ -211,8 +238,10 @@ static void plan(struct statement *statement, struct node *node, struct position
     bool may_meet_gap = node_calls(node, "-> ->>") && node->site.function->compute != NULL;
     for (int i = 0; i < node->count; i++) {
         struct node *child = node->children[i];
+        bool is_document = may_meet_gap && i == 0;
         const struct position inner = {question_for(node, i, position.question),
-                                       position.reads_table || (may_meet_gap && i == 0)};
+                                       position.reads_table || is_document,
+                                       may_skip(node, i, position) && !is_document};
         if (child->type == NODE_CAST) {
             child->cast->used_as_time = takes_time(statement, node, i);
         }
@@ -222,7 +251,7 @@ static void plan(struct statement *statement, struct node *node, struct position
                 child->carries == CARRIES_AS_JSON ? CARRY_TO_JSON : CARRY_RESTORE;
             place(statement, carry_wrap(statement->tree, child, step), inner);
         }
-        if (needs_truth(node, i)) {
+        if (needs_truth(node, i, position)) {
             struct node *truth = tree_wrap(statement->tree, child, NODE_TRUTH);
             truth->kinds = KINDS_BOOLEAN;
             place(statement, truth, inner);

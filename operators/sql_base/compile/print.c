@@ -44,6 +44,12 @@ static void print_parameters(struct printer *printer, struct node *node, int *co
 {
     if (node->in_sqlite) {
         node->parameter = ++*count;
+    }
+    if (node->is_deferred) {
+        struct tree *tree = printer->statement->tree;
+        add(printer,
+            tree_format(tree, ", %s.\"" PRESENT_COLUMN "\"", scope_table_name(tree, node->table)));
+    } else if (node->in_sqlite) {
         print_between(printer, ", ", node, "");
     }
     for (int i = 0; !node->in_sqlite && i < node->count; i++) {

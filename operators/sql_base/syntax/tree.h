@@ -185,10 +185,12 @@ struct node {
 
     /* plan.c and evaluate.c write these. */
     bool in_sqlite;     /* SQLite computes it. */
+    bool is_deferred;   /* As a parameter, this field only tells whether the row has the record. */
     bool is_condition;  /* Its parent only asks whether it is true, or whether it is false. */
     bool stops_at_null; /* An AND or OR need not tell NULL from its decisive value. */
     bool has_decimal, has_double; /* Its value comes from a cast to such a type, or a quotient. */
     int parameter_count;          /* Leat needs so many values from SQLite to compute it. */
+    bool has_eager_parameter;     /* One of those may fail or warn before Leat is called. */
     char letter;          /* This declares it as an argument of its parent (functions/call.h). */
     unsigned taken_kinds; /* These need no conversion there. */
     unsigned compare_options; /* These are for the comparison of its first sibling with it. */
