@@ -186,7 +186,7 @@ Test(sql_kinds, long_expressions_run_and_deep_ones_are_refused)
     }
 }
 
-/* These are the keys that release 0.5.0 stored. */
+/* The table has the keys that release 0.5.0 stored. It refused the casts after it. */
 Test(sql_kinds, a_long_whole_decimal_keeps_its_key)
 {
     static const char *const keys[][2] = {
@@ -207,6 +207,8 @@ Test(sql_kinds, a_long_whole_decimal_keeps_its_key)
         (void)snprintf(select, sizeof select, "SELECT %s AS key, 1 AS n FROM record", keys[i][0]);
         expect_row(select, record, keys[i][1], "{\"n\":1}");
     }
+    expect_row("SELECT b::decimal AS key, 1 AS n FROM record", record, "9007199254740993",
+               "{\"n\":1}");
     expect_row("SELECT b::decimal(38,2) AS key, b::decimal AS n FROM record", record,
                "9007199254740993", "{\"n\":9007199254740993}");
 }

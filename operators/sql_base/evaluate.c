@@ -297,16 +297,19 @@ static bool evaluate_cast(struct node *node, struct database *database, struct s
                : sql_cast(&call, node->cast);
 }
 
-/* Stored keys have 15 digits, unless `::` with a scale asks for more, which had failed. */
+/* Stored keys have 15 digits, unless `::` with a scale asks for more. */
 static bool is_in_short_key(const struct node *node)
 {
+    if (!node->in_key) {
+        return false;
+    }
     for (const struct node *cast = node; cast != NULL; cast = node_above(cast, NODE_CAST)) {
         if (cast->type == NODE_CAST && cast->cast->target == CAST_DECIMAL &&
             cast->cast->precision >= 0 && !cast->site.lenient && !cast->cast->tries) {
             return false;
         }
     }
-    return node->in_key;
+    return true;
 }
 
 static bool evaluate_decimal_cast(struct node *node, struct database *database,

@@ -102,15 +102,18 @@ static struct sql_value short_decimal(double real, bool from_text)
 }
 
 /* Replaces a long decimal by what stored keys have: the cast of the nearest double. If that is not
- * exact, CAST has left it to SQLite. */
+ * exact, CAST has left it to SQLite, and `::` has failed, so that a whole number may stay. */
 static const char *to_short_key(struct sql_call *call, const struct sql_cast *cast, double nearest)
 {
     struct sql_decimal exact;
-    sql_call_warn(call, call->result, SHORT_KEY_PROBLEM);
     nearest = cast->precision >= 0 ? sql_decimal_round(nearest, cast->scale, false) : nearest;
     bool from_text = sql_is(call->given, KINDS_TEXT | KINDS_JSON);
-    if (call->site->lenient && (from_text || cast->precision >= 0) &&
-        !sql_decimal_of(nearest, &exact)) {
+    bool is_inexact = (from_text || cast->precision >= 0) && !sql_decimal_of(nearest, &exact);
+    if (is_inexact && !call->site->lenient && !cast->tries && call->result->kind == KIND_INTEGER) {
+        return NULL;
+    }
+    sql_call_warn(call, call->result, SHORT_KEY_PROBLEM);
+    if (is_inexact && call->site->lenient) {
         return sql_call_sqlite(call, cast->form, call->given) ? NULL : "cannot be read";
     }
     *call->result = short_decimal(nearest, from_text);
