@@ -49,9 +49,11 @@ def make_events(directory, number, rate):
     """Files with the events and with the rows that a batch computation makes of them."""
     build = ROOT / "build/nexmark"
     python = build / "venv/bin/python"
-    if not python.exists():
+    installed = build / "venv/installed"  # An interrupted installation leaves a Python without DuckDB.
+    if not installed.exists():
         command(sys.executable, "-m", "venv", build / "venv")
         command(python, "-m", "pip", "install", "duckdb==2.0.1")
+        installed.touch()
     events, rows = Path(directory) / "events.jsonl", Path(directory) / "rows.jsonl"
     events.write_text(generate(number, rate))
     rows.write_text(command(python, FOLDER / "batch.py", events))
