@@ -15,7 +15,7 @@ struct local_store {
     struct task *task;
     struct checkpoint *checkpoint;
     struct directory *directory;
-    int64_t locked_since_us; /* when another holder of the lock was first met; 0: never */
+    int64_t locked_since_us; /* Another process has held the lock since then, or it is 0. */
     int64_t next_lock_us;
     bool diverged;
 };
@@ -57,7 +57,7 @@ void local_store_destroy(struct local_store *local)
 
 /* Another worker of this process gives the lock back when it learns of the rebalance, and a
    follower when it has finished its build. Another process that holds it for longer than a session
-   timeout never will. */
+   timeout never will. Only that time counts, since a worker is unnamed while it unlocks. */
 static enum status lock_directory(struct local_store *local, struct error *error)
 {
     const struct environment *env = local->env;
@@ -69,19 +69,21 @@ static enum status lock_directory(struct local_store *local, struct error *error
                                          config->application, config->instance, local->task->name);
     pid_t holder = 0;
     enum status status = directory_lock(path, &local->directory, &holder, error);
-    if (status != STATUS_RETRY) {
+    local->next_lock_us = status == STATUS_RETRY ? env->now_us + LOCK_PAUSE_US : 0;
+    if (status != STATUS_RETRY || holder == getpid()) {
+        local->locked_since_us = 0;
         return status;
     }
-    local->next_lock_us = env->now_us + LOCK_PAUSE_US;
     local->locked_since_us = local->locked_since_us == 0 ? env->now_us : local->locked_since_us;
-    if (holder == getpid() ||
-        env->now_us - local->locked_since_us < config->broker.session_timeout_ms * 1000) {
+    if (env->now_us - local->locked_since_us < config->broker.session_timeout_ms * 1000) {
         return STATUS_RETRY;
     }
+    AUTO_FREE char *other =
+        holder == 0 ? memory_text("another process") : memory_format("process %ld", (long)holder);
     return error_set(error, STATUS_FATAL, ERROR_LOCKED,
-                     "the state of task %s is in use by process %ld: two processes share instance "
+                     "the state of task %s is in use by %s: two processes share instance "
                      "\"%s\" and its state directory",
-                     local->task->name, (long)holder, config->instance);
+                     local->task->name, other, config->instance);
 }
 
 /* ---- Between a worker and a follower ---- */
