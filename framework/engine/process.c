@@ -252,6 +252,7 @@ static enum status run_timer(struct process *process, struct assigned_task *assi
     const struct failure *failure = failures_find(process->failures, &origin);
     bool refused = failure != NULL && failure->refused;
     if (failure != NULL && !refused && has_work) {
+        TRY(task->abort_reason); /* The store may have failed while the timer was put back. */
         return transaction_commit(process->transaction, error); /* it was not called */
     }
     status = check_attempt(process, &origin, failure != NULL, began_us, status, error);

@@ -56,7 +56,9 @@ if(TARGET leat_engine AND TARGET leat_topology AND TARGET leat_plugin AND TARGET
         add_test(NAME simulate_sticky COMMAND simulate --seeds 22..25 --assignment random)
         # An import deletes a topic while an assignment with it is on the way.
         add_test(NAME simulate_import COMMAND simulate --seeds 207..207)
-        set_tests_properties(simulate simulate_rollout simulate_import simulate_sticky simulate_more simulate_twice
+        # A store fails while a timer that needs a transaction of its own is put back.
+        add_test(NAME simulate_timer COMMAND simulate --seeds 263684980..263684980 --assignment random)
+        set_tests_properties(simulate simulate_rollout simulate_import simulate_sticky simulate_more simulate_twice simulate_timer
             PROPERTIES LABELS simulation TIMEOUT 900 ENVIRONMENT "ASAN_OPTIONS=abort_on_error=1:detect_leaks=1")
         leat_prove_only(simulate_more)
         set_property(TEST simulate_twice APPEND PROPERTY LABELS history)
