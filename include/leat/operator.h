@@ -337,7 +337,7 @@ typedef struct leat_port {
 #define LEAT_TABLE "a table: "
 
 /** `format` numbers the layout of keys and values, and is kept with them. The run stops if a store
- *  holds data of another number than the operator declares (docs/extend/writing-operators.md). */
+ *  holds data of another number than the declared one (docs/extend/upgrading-operators.md). */
 typedef struct leat_store_spec {
     const char *name, *summary;
     uint32_t format; /**< 0 if not given */
