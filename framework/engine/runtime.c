@@ -82,11 +82,11 @@ static enum status lock_instance(const struct config *config, struct directory *
         status = directory_lock(path, lock, &holder, error);
     }
     if (status == STATUS_RETRY) {
-        return error_set(
-            error, STATUS_FATAL, ERROR_LOCKED,
-            "process %ld already runs instance \"%s\" of application \"%s\" on %s; give "
-            "this one another \"instance\", or stop that process",
-            (long)holder, config->instance, config->application, config->state.directory);
+        AUTO_FREE char *other = directory_describe_holder(holder);
+        return error_set(error, STATUS_FATAL, ERROR_LOCKED,
+                         "%s already runs instance \"%s\" of application \"%s\" on %s; give "
+                         "this one another \"instance\", or stop that process",
+                         other, config->instance, config->application, config->state.directory);
     }
     return status;
 }

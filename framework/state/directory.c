@@ -226,6 +226,12 @@ enum status directory_lock(const char *path, struct directory **directory, pid_t
     return status == STATUS_FATAL ? make_and_lock(path, directory, holder, error) : status;
 }
 
+char *directory_describe_holder(pid_t holder)
+{
+    return holder == 0 ? memory_text("another process")
+                       : memory_format("process %ld", (long)holder);
+}
+
 void directory_unlock(struct directory *directory)
 {
     if (directory == NULL) {

@@ -26,6 +26,8 @@ enum status directory_make(const char *path, struct error *error);
  * gets the pid of the holder, which may be this process; 0 = unknown. Never waits. */
 enum status directory_lock(const char *path, struct directory **directory, pid_t *holder,
                            struct error *error);
+/** Names such a holder for a message. The caller frees the text. */
+char *directory_describe_holder(pid_t holder);
 /** Gives the lock back; takes NULL. */
 void directory_unlock(struct directory *directory);
 /** Whether a process holds the lock of `path`. True also if that cannot be found out. */

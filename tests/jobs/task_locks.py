@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""A worker waits for the lock of a task's directory, and gives up only if another process keeps it."""
+"""A run waits for the locks of its instance and its tasks, and gives up only if another process keeps them."""
 import fcntl
 import subprocess
 import time
@@ -32,6 +32,16 @@ class TaskLocks(harness.TestCase):
         self.assertGreater(time.monotonic() - emptied, SESSION_SECONDS / 2)
         self.assertIn("the state of task in-0 is in use by another process", log)
         self.assertEqual(process.returncode, 1)
+
+    def test_a_holder_of_the_instance_without_a_pid_is_another_process(self):
+        self.job.write({"application": "t", "instance": "a", "sources": {"in": {"topic": "in"}},
+                        "sinks": {"out": {"topic": "out", "from": "in"}}})
+        self.job.create_topics()
+        self.job.run()
+        (path,) = self.job.folder.glob("**/t/a/lock")
+        with path.open("wb") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            self.assertIn('another process already runs instance "a"', self.job.run(code=1))
 
 
 if __name__ == "__main__":

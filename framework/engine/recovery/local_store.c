@@ -78,8 +78,7 @@ static enum status lock_directory(struct local_store *local, struct error *error
     if (env->now_us - local->locked_since_us < config->broker.session_timeout_ms * 1000) {
         return STATUS_RETRY;
     }
-    AUTO_FREE char *other =
-        holder == 0 ? memory_text("another process") : memory_format("process %ld", (long)holder);
+    AUTO_FREE char *other = directory_describe_holder(holder);
     return error_set(error, STATUS_FATAL, ERROR_LOCKED,
                      "the state of task %s is in use by %s: two processes share instance "
                      "\"%s\" and its state directory",
