@@ -223,6 +223,9 @@ void assignment_set_state(struct assignment *assignment, struct assigned_task *a
     assignment->counts[assigned->state] -= 1;
     assignment->counts[state] += 1;
     assigned->state = state;
+    if (state != TASK_FETCHING && state != TASK_SUSPENDED) {
+        assigned->is_restored = state == TASK_READY || state == TASK_RUNNING;
+    }
     gauge_set(&assigned->metrics->phase, state == TASK_RUNNING     ? PHASE_RUNNING
                                          : state == TASK_RESTORING ? PHASE_RESTORING
                                                                    : PHASE_WAITING);

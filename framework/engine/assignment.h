@@ -52,6 +52,7 @@ struct assigned_task {
     struct task *task;
     struct task_metrics *metrics;
     enum task_state state;
+    bool is_restored; /* Its store was up to date when it last owned its partitions. */
     struct assigned_task *next;
     /* inputs.c */
     const struct input *inputs;

@@ -210,7 +210,7 @@ static void warn_open_windows(const struct program *program, const struct node_r
     const struct graph *graph = program->graph;
     for (uint32_t node = 0; node < graph->node_count; node++) {
         const struct open_timers *timers = &report->nodes[node].timers;
-        late_warn_waiting(program->late, node);
+        late_warn_waiting(&graph->nodes[node], timers->in_sorter);
         if (late_warns_of_timers(&graph->nodes[node])) {
             late_warn_open(&graph->nodes[node], timers->event_time, timers->wall_time);
         }

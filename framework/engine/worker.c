@@ -354,12 +354,14 @@ static enum status on_idle(struct worker *worker, struct error *error)
 {
     struct environment *env = worker->env;
     TRY(transaction_commit_idle(worker->transaction, error));
+    bool is_static = env->config->broker.static_membership;
+    bool awaits_tasks = assignment_membership(worker->assignment) == MEMBERSHIP_NONE ||
+                        placement_is_pending(worker->placement);
     /* A static member that ends sends no LeaveGroup (KIP-345). If a rebalance is under way, it then
        lasts a session timeout. The end is a fact about the whole group, so nobody waits for
        that. */
-    if (env->options.ended != NULL && atomic_load(env->options.ended) &&
-        (assignment_membership(worker->assignment) == MEMBERSHIP_NONE ||
-         placement_is_pending(worker->placement))) {
+    if (is_static && awaits_tasks && env->options.ended != NULL &&
+        atomic_load(env->options.ended)) {
         worker->done = true;
         return open_timers_count_last(env, worker->assignment, true, error);
     }
@@ -372,6 +374,9 @@ static enum status on_idle(struct worker *worker, struct error *error)
         !worker->joined || has_interrupted_task(worker) ||
         env->now_us - worker->end_checked_us < END_CHECK_US) {
         return STATUS_OK;
+    }
+    if (!is_static && awaits_tasks) {
+        return STATUS_OK; /* It soon gets its next tasks, and must count what they leave. */
     }
     if (worker->interruptions != worker->consumer->interruptions) {
         bool changed = false; /* An offset in another log may look like its end. */

@@ -41,6 +41,7 @@ struct open_timers {
     int64_t event_time, wall_time; /* A timer for many windows counts once for each. */
     int64_t next_ms;      /* The watermark at which the first of event time fires, or INT64_MAX. */
     int64_t watermark_ms; /* Of the task that has this timer; < 0: it has none. */
+    int64_t in_sorter;    /* The records that a run to the end has left in the node's sorter. */
     bool incomplete;      /* The count has stopped at a limit, so there may be more. */
 };
 

@@ -663,6 +663,7 @@ static void add_timers(struct open_timers *sum, const struct task_row *row, uint
     if (row->timers_rank != TIMERS_UNCOUNTED) {
         sum->event_time += own->event_time;
         sum->wall_time += own->wall_time;
+        sum->in_sorter += own->in_sorter;
         sum->incomplete = sum->incomplete || own->incomplete;
         if (own->next_ms < sum->next_ms) {
             sum->next_ms = own->next_ms;
@@ -677,8 +678,8 @@ struct open_timers metrics_open_timers(const struct metrics *metrics, uint32_t n
 {
     const struct graph_node *planned = &metrics->graph->nodes[node];
     struct open_timers sum = {.next_ms = INT64_MAX, .watermark_ms = -1};
-    for (const struct task_row *row = NULL;
-         planned->has_timers && (row = next_task_row(metrics, row));) {
+    bool may_have_any = planned->has_timers || when == COUNTED_AT_END;
+    for (const struct task_row *row = NULL; may_have_any && (row = next_task_row(metrics, row));) {
         if (row->shown.sub_topology == planned->sub_topology &&
             (when == COUNTED_NOW ? row->shown.phase == PHASE_RUNNING
                                  : has_last_count(metrics, row))) {

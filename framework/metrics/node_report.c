@@ -42,6 +42,7 @@ static void fold_part(struct node_report *report, uint32_t index)
     owner->counts[METER_SKIPPED] += part->counts[METER_SKIPPED];
     owner->counts[METER_LETTERS] += part->counts[METER_LETTERS];
     owner->counts[METER_FILTERED] += filtered;
+    owner->timers.in_sorter += part->timers.in_sorter;
     if (planned->kind == GRAPH_OPERATOR) {
         enum config_part kind = report->graph->config->operators[planned->config_index].part;
         owner->filtered_by_where += kind == CONFIG_PART_BEFORE ? filtered : 0;

@@ -21,15 +21,18 @@ static bool has_timers_to_count(const struct task *task)
 
 /* Counts up to `*budget` timers of a task, and takes those that it has read off the budget. */
 static enum status count_task(struct assigned_task *assigned, enum timers_rank rank,
-                              int64_t *budget, struct error *error)
+                              bool with_sorters, int64_t *budget, struct error *error)
 {
     struct task *task = assigned->task;
-    if (!has_timers_to_count(task)) {
-        return STATUS_OK;
+    uint32_t node_count = task->program->graph->node_count;
+    AUTO_FREE struct open_timers *counts = memory_allocate(node_count * sizeof *counts);
+    for (uint32_t node = 0; node < node_count; node++) {
+        counts[node].next_ms = INT64_MAX;
     }
-    AUTO_FREE struct open_timers *counts =
-        memory_allocate(task->program->graph->node_count * sizeof *counts);
-    TRY(task_count_timers(task, counts, budget, error));
+    TRY(has_timers_to_count(task) ? task_count_timers(task, counts, budget, error) : STATUS_OK);
+    for (size_t i = 0; with_sorters && i < task->instance_count; i++) {
+        counts[task->instances[i].node].in_sorter = task_view_sorter(&task->instances[i]).count;
+    }
     recorder_open_timers(assigned->metrics, counts, rank);
     return STATUS_OK;
 }
@@ -42,7 +45,7 @@ enum status open_timers_refresh(const struct environment *env, const struct assi
     FOR_EACH_TASK (assigned, assignment) {
         if (assigned->state == TASK_RUNNING) {
             int64_t budget = MOST_TIMERS;
-            TRY(count_task(assigned, TIMERS_DURING_RUN, &budget, error));
+            TRY(count_task(assigned, TIMERS_DURING_RUN, false, &budget, error));
             read += MOST_TIMERS - budget;
         }
     }
@@ -50,15 +53,7 @@ enum status open_timers_refresh(const struct environment *env, const struct assi
     return STATUS_OK;
 }
 
-static void note_sorters(const struct task *task)
-{
-    for (size_t i = 0; i < task->instance_count; i++) {
-        late_note_waiting(task->program->late, task->instances[i].graph_node->owner,
-                          task_view_sorter(&task->instances[i]).count);
-    }
-}
-
-/* A task that was revoked at the very end still counts. */
+/* A task that was revoked at the very end still counts, unless its store was still behind. */
 enum status open_timers_count_last(const struct environment *env,
                                    const struct assignment *assignment, bool complete,
                                    struct error *error)
@@ -66,12 +61,11 @@ enum status open_timers_count_last(const struct environment *env,
     FOR_EACH_TASK (assigned, assignment) {
         bool runs = assigned->state == TASK_RUNNING;
         int64_t budget = complete ? INT64_MAX : MOST_TIMERS;
-        if (complete && runs && !env->options.close_windows) {
-            note_sorters(assigned->task);
-        }
-        if (complete || runs) {
-            TRY(count_task(assigned, runs ? TIMERS_LAST_RUNNING : TIMERS_LAST_SUSPENDED, &budget,
-                           error));
+        bool has_operators = runs || assigned->state == TASK_SUSPENDED;
+        bool with_sorters = complete && has_operators && !env->options.close_windows;
+        if (runs || (complete && assigned->is_restored)) {
+            TRY(count_task(assigned, runs ? TIMERS_LAST_RUNNING : TIMERS_LAST_SUSPENDED,
+                           with_sorters, &budget, error));
         }
     }
     return STATUS_OK;

@@ -14,7 +14,7 @@
 enum status open_timers_refresh(const struct environment *env, const struct assignment *assignment,
                                 int64_t *next_us, struct error *error);
 /** Counts what the tasks leave when the run ends. `complete`: it has reached the end of its input,
- *  so the records that wait in sorters are noted too. */
+ *  so the records that wait in sorters are counted too. */
 enum status open_timers_count_last(const struct environment *env,
                                    const struct assignment *assignment, bool complete,
                                    struct error *error);

@@ -26,7 +26,6 @@ enum { WARN_EVERY_MS = 60000 };
 
 struct late_node {
     atomic_llong lateness_ms, grace_ms, watermark; /* Each is the largest that was noted. */
-    atomic_llong waiting;   /* The records that a run to the end has left in sorters. */
     atomic_llong order_ms;  /* The `order` that would have sorted all records. */
     atomic_llong wait_ms;   /* The longest `wait` that was advised for a late row. */
     atomic_bool disordered; /* A sorter has warned of disorder. */
@@ -413,22 +412,14 @@ bool late_is_first_pause(struct late *late, uint32_t node)
     return is_first(&late->nodes[node].paused);
 }
 
-void late_note_waiting(struct late *late, uint32_t node, int64_t count)
+void late_warn_waiting(const struct graph_node *node, int64_t count)
 {
-    atomic_fetch_add(&late->nodes[node].waiting, count);
-}
-
-void late_warn_waiting(struct late *late, uint32_t node)
-{
-    int64_t count = atomic_load(&late->nodes[node].waiting);
     if (count > 0) {
         log_warn("task",
                  "%" PRId64 " record%s still wait%s for %s node \"%s\"; if the "
                  "input is complete, run again with --until-end --close-windows",
                  count, count == 1 ? "" : "s", count == 1 ? "s" : "",
-                 late->graph->nodes[node].limited ? "a lookup table at"
-                                                  : "the \"order\" or \"grace\" of",
-                 late->graph->nodes[node].name);
+                 node->limited ? "a lookup table at" : "the \"order\" or \"grace\" of", node->name);
     }
 }
 

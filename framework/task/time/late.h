@@ -44,10 +44,8 @@ void late_warn_quiet(struct warnings *warnings, const struct graph_node *node, c
                      int32_t partition);
 /** Returns true to the first task that finds the node's results waiting for idle input. */
 bool late_is_first_pause(struct late *late, uint32_t node);
-/** Adds to the records that still wait to be sorted at the end of a run. */
-void late_note_waiting(struct late *late, uint32_t node, int64_t count);
-/** Warns of those records, if there are any. */
-void late_warn_waiting(struct late *late, uint32_t node);
+/** Warns of the records that still wait to be sorted at the end of a run, if there are any. */
+void late_warn_waiting(const struct graph_node *node, int64_t count);
 
 /** Records the value of the node's setting `order`, the time for which it holds records to sort
  *  them, that a record would have needed. `warned` says whether the record caused a warning. */
