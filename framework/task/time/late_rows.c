@@ -127,9 +127,10 @@ static int64_t joined_until(struct newest records, int64_t released_ms)
     return larger(records.joined_ms, smaller(records.waiting_ms, released_ms));
 }
 
-/* Counts a change that takes effect after `time_ms`, if it is late. `own` is for its key. */
+/* Counts a change that takes effect after `time_ms`, if it is late. `own` is for its key. It is
+   only certain to be late for records after `certain_ms`. */
 static void check_key(struct instance *instance, const leat_record *row, int64_t time_ms,
-                      struct newest own)
+                      int64_t certain_ms, struct newest own)
 {
     struct task *task = instance->task;
     struct late_rows *rows = instance->late_rows;
@@ -150,8 +151,8 @@ static void check_key(struct instance *instance, const leat_record *row, int64_t
     const struct late_row late = {
         .key = row->key,
         .time_ms = row->timestamp_ms,
-        .is_certain =
-            own.joined_ms > time_ms || (own.waiting_ms > time_ms && own.waiting_ms <= released_ms),
+        .is_certain = own.joined_ms > certain_ms ||
+                      (own.waiting_ms > certain_ms && own.waiting_ms <= released_ms),
         .wait_ms = now_ms - row->timestamp_ms,
         .pause_ms = rows->row_ms > row->timestamp_ms
                         ? -1
@@ -183,15 +184,20 @@ void late_rows_check(struct instance *instance, const leat_record *row)
     struct known_key *known = keys[0].hash == hash   ? &keys[0]
                               : keys[1].hash == hash ? &keys[1]
                                                      : &none;
-    bool is_deletion = instance->task->work->record_time.deletion != NO_DELETION;
+    const struct record_time *record_time = &instance->task->work->record_time;
+    bool is_deletion = record_time->deletion != NO_DELETION;
     int64_t time_ms = is_deletion ? larger(row->timestamp_ms, known->row_ms) : row->timestamp_ms;
+    /* A deletion never precedes its row. A row that is not known may be as new as its partition. */
+    int64_t certain_ms =
+        is_deletion && known->row_ms == 0 ? larger(time_ms, record_time->ms) : time_ms;
     /* A node that keeps versions shows a row to the records of the same time too. */
     bool keeps_versions = instance->time_use.broadcasts ? instance->graph_node->keeps_versions
                                                         : instance->time_use.expires;
     time_ms -= keeps_versions ? 1 : 0;
+    certain_ms -= keeps_versions ? 1 : 0;
     if (row->timestamp_ms > 0 && time_ms < instance->joined_ms &&
         (row->key.size > 0 || rows->any_key)) {
-        check_key(instance, row, time_ms, known->records);
+        check_key(instance, row, time_ms, certain_ms, known->records);
     }
     if (!is_deletion) {
         rows->row_ms = larger(rows->row_ms, row->timestamp_ms);
