@@ -637,11 +637,10 @@ static bool host_is_deletion(leat_context *context)
 static int64_t host_partition_time(leat_context *context)
 {
     const struct instance *instance = instance_of(context);
-    const struct work *work = instance->task->work;
     if (instance->phase != INSTANCE_CALLBACK) {
         return NO_TIME;
     }
-    return work->row_time != NULL ? work->row_time->ms : work->record_time.ms;
+    return work_partition_time(instance->task->work);
 }
 
 static int64_t host_wall_time(leat_context *context)

@@ -76,6 +76,12 @@ struct work {
     uint32_t failed_node;
 };
 
+/** Returns the record time of the running record or row of a lookup table, or NO_TIME. */
+static inline int64_t work_partition_time(const struct work *work)
+{
+    return work->row_time != NULL ? work->row_time->ms : work->record_time.ms;
+}
+
 /** These allocate and free task->work. */
 void task_create_work(struct task *task);
 void task_destroy_work(struct task *task);

@@ -299,19 +299,20 @@ class Live(Case):
         run.terminate()
         self.assertRegex(run.stderr.read(), r'level=warn.*"idle": "6s" on source "events"')
 
-    def test_a_deletion_is_only_suspected_while_the_time_of_its_row_is_unknown(self):
-        """The deletion takes effect at 10, with its row. That row came before the task remembered the key."""
-        self.define(join(history="1m"))
-        run = self.job.start("run", stderr=subprocess.PIPE, text=True)
-        steps = ([row("a", 1), row("a", 10)], row("b", 11)), ([], row("a", 5)), ([deletion("a", 3)], row("b", 12))
-        for count, (changes, event) in enumerate(steps, 1):
-            self.job.produce("rows", changes)
-            self.job.produce("events", [event])
-            self.job.call("consume", "out", "--count", count)
-        run.terminate()
-        log = run.stderr.read()
-        self.assertEqual(self.found(), [1, None, None])
-        self.assertNotIn("a record that was already joined", log)
+    def test_a_deletion_that_is_older_than_its_partition_is_only_suspected(self):
+        """The deletion takes effect at 10, with a row that came before the task remembered the key."""
+        for between in [], [row("a", 2)]:
+            with self.subTest(between=between), harness.Job() as self.job:
+                self.define(join(history="1m"))
+                run = self.job.start("run", stderr=subprocess.PIPE, text=True)
+                steps = ([row("a", 1), row("a", 10)], row("b", 11)), ([], row("a", 1)), (between, row("b", 12)), ([], row("a", 5))
+                for count, (changes, event) in enumerate(steps, 1):
+                    self.job.produce("rows", changes)
+                    self.job.produce("events", [event])
+                    self.job.call("consume", "out", "--count", count)
+                self.job.produce("rows", [deletion("a", 3)])
+                self.assertIn("if one of them has that key", next(line for line in run.stderr if "came too late" in line))
+                self.assertEqual(self.found(), [1, 2 if between else 1, None, None])
 
     def test_slow_tasks_take_turns_with_each_other_and_with_the_next(self):
         """The first block of one partition alone would take longer than the harness waits."""

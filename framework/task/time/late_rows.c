@@ -184,12 +184,11 @@ void late_rows_check(struct instance *instance, const leat_record *row)
     struct known_key *known = keys[0].hash == hash   ? &keys[0]
                               : keys[1].hash == hash ? &keys[1]
                                                      : &none;
-    const struct record_time *record_time = &instance->task->work->record_time;
-    bool is_deletion = record_time->deletion != NO_DELETION;
+    const struct work *work = instance->task->work;
+    bool is_deletion = work->record_time.deletion != NO_DELETION;
     int64_t time_ms = is_deletion ? larger(row->timestamp_ms, known->row_ms) : row->timestamp_ms;
-    /* A deletion never precedes its row. A row that is not known may be as new as its partition. */
-    int64_t certain_ms =
-        is_deletion && known->row_ms == 0 ? larger(time_ms, record_time->ms) : time_ms;
+    /* A deletion never precedes its row, which may be unknown and as new as its partition. */
+    int64_t certain_ms = is_deletion ? larger(time_ms, work_partition_time(work)) : time_ms;
     /* A node that keeps versions shows a row to the records of the same time too. */
     bool keeps_versions = instance->time_use.broadcasts ? instance->graph_node->keeps_versions
                                                         : instance->time_use.expires;
