@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What 0.6.0 stores of a job that has changed: keys in two layouts of a keyed plugin, and the state of a removed node.
 
-One key also has a clock timer that has not fired.
+One key also has a clock timer that has not fired, and the job has a placement table.
 """
 import re
 import shutil
@@ -20,7 +20,8 @@ PARTS = [[Record(key, "" if (part, key) == (1, KEYS[0]) else "visit", START + pa
 
 def make_topology(*names):
     plugins = {"probed": "probe_layouts", "count": "aggregate"}
-    return {"application": "changed", "instance": "a", "sources": {"visits": {"topic": "visits"}},
+    return {"application": "changed", "instance": "a", "broker": {"assignment": "sticky"},
+            "sources": {"visits": {"topic": "visits"}},
             "operators": {name: {"use": plugins[name], "from": "visits"} for name in names},
             "sinks": {f"{name}_out": {"topic": name, "from": name} for name in names}}
 
@@ -50,6 +51,7 @@ def record(release):
         assert re.search(r"probed +converted", job.check("--online")), "the versions have the same layout"
         feed(job, PARTS[1])
         job.run()
+        assert "changed-placement" in job.call("topics", "list").stdout, "the job has no placement table"
         assert not has_fired(job), "the clock timer has fired before the stop"
         job.call("export", "exported")
         release.pack(job, "changed")

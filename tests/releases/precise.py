@@ -7,6 +7,7 @@ import statistics
 from recomputed import END, GRACE, KEYS, SIZE, START, newest, so_far, windows
 
 KEY = KEYS[0]
+FRAME = "OVER (ROWS BETWEEN 2 PRECEDING AND CURRENT ROW)"
 NOTE_WIDTH = 150  # Sixteen such items make a list long.
 
 
@@ -16,11 +17,14 @@ def add_nodes(topology):
 
     sorter = {"order": "10s", "where": f"timestamp < {END}"}
     nodes = {"exact": node("aggregate", columns=["sum(tiny) AS sum", "max(tiny) AS max"], exact=["sum", "max"]),
+             "exact_top": node("aggregate", columns=["top(tiny, 2) AS top"], exact=["top"]),
+             "exact_frame": node("over", {"select": "sum, max"}, exact=["sum", "max"],
+                                 columns=[f"sum(tiny) {FRAME} AS sum", f"max(tiny) {FRAME} AS max"]),
              "long_list": node("aggregate", columns=["list(note ORDER BY n) AS notes", "first(n) AS first"], time="at",
                                window="tumbling", size=SIZE, grace=GRACE),
              "lower_case": node("aggregate", columns=["sum(distinct n) AS sum"]),
              "deviation": node("over", sorter | {"order_field": "at", "select": "n, spread"}, places=3,
-                               columns=["stddev(n) OVER (ROWS BETWEEN 2 PRECEDING AND CURRENT ROW) AS spread"]),
+                               columns=[f"stddev(n) {FRAME} AS spread"]),
              "rated": node("join_table", {"from": {"left": "samples", "right": "rates"}, "select": "value.right AS rate"},
                            type="left", history="2h"),
              "sorted_rates": node("sql_keyed", sorter | {"from": "rates"}, state="coalesce(state, 0) + 1",
@@ -68,6 +72,8 @@ def recompute(topics):
     samples, rates = topics["samples"], topics["rates"]
     running = [numbers(seen) for _, seen in so_far(samples)]
     return {"exact": [(KEY, {"sum": sum(seen) / 10**12, "max": max(seen) / 10**12}) for seen in running],
+            "exact_top": [(KEY, {"top": [number / 10**12 for number in sorted(seen, reverse=True)[:2]]}) for seen in running],
+            "exact_frame": [(KEY, {"sum": sum(seen[-3:]) / 10**12, "max": max(seen[-3:]) / 10**12}) for seen in running],
             "long_list": windows(samples, SIZE, listed),
             "lower_case": [(KEY, {"sum": sum(set(seen))}) for seen in running],
             "deviation": [(KEY, deviation(numbers(seen[-3:]))) for _, seen in so_far(by_microseconds(samples[:-1]))],

@@ -8,7 +8,7 @@ from recomputed import END, GAP, GRACE, KEYS, SIZE, START, newest, sessions, so_
 DISTINCT = ["count(DISTINCT digit) AS digits", "count(DISTINCT digit) FILTER (WHERE n > 50) AS high", "max(n) AS most"]
 STEP, LONG, FRAME = SIZE // 4, 5 * SIZE, 12000
 KEY_TTL, ENTRY_TTL = 9500, 15500  # These are those of probe_members.c.
-FINAL_ROWS = ("shared_table", "top_stream", "top_table", "merged", "merged_top")
+FINAL_ROWS = ("shared_table", "top_stream", "top_expiring", "top_table", "merged", "merged_top")
 WAITING = ("merged",)
 
 
@@ -28,6 +28,7 @@ def add_nodes(topology):
              "short_sliding": node("aggregate", columns=DISTINCT, window="sliding", size=GAP),
              "long_sliding": node("aggregate", {"by": "team"}, columns=DISTINCT, window="sliding", size=LONG),
              "top_stream": top({}), "top_table": top(table), "merged_top": top({}, emit="commit"),
+             "top_expiring": top({}, ttl="2h"),
              "top_window": top({}, window_end=f"(timestamp / {SIZE} + 1) * {SIZE}", grace=GRACE),
              "ranged": node("over", columns=[f"sum(n) {frame} AS total", f"max(n) {frame} AS most"]),
              "merged": node("aggregate", {"from": "sales", "by": "shop"}, emit="commit",
@@ -48,7 +49,7 @@ def add_input(add):
         add(part, "logins", key, ms, {})
         add(part, "players", f"p{second * second % 59}", ms, None if second % 5 == 0 else score)
         if second % 6 == 0:
-            add(part, "rules", KEYS[second % 5], ms + 300, {"since": ms + 300})
+            add(part, "rules", KEYS[second % 5], ms + 300, None if second % 24 == 12 else {"since": ms + 300})
     for place, key in enumerate(KEYS):
         add(3, "scores", key, END, {"team": f"end-{key}", "n": -place, "digit": 0})
         add(3, "logins", key, END, {})
@@ -103,7 +104,7 @@ def recompute(topics):
             "shared_table": [(team, summary(rows)) for team, rows in dict(so_far(players)).items()],
             "short_sliding": [(key, summary(inside)) for key, inside in recent(scores, GAP)],
             "long_sliding": [(team, summary(inside)) for team, inside in recent(teams, LONG)],
-            "top_stream": ranks(teams), "merged_top": ranks(teams), "top_table": ranks(players),
+            "top_stream": ranks(teams), "top_expiring": ranks(teams), "merged_top": ranks(teams), "top_table": ranks(players),
             "top_window": [(team, row) for team, window in windows(teams, SIZE, lambda inside: {"rows": best(inside)})
                            for row in window["rows"]],
             "ranged": [(key, inside[-1].value | {"total": sum(one.value["n"] for one in inside), "most": summary(inside)["most"]})
