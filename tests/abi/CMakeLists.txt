@@ -39,6 +39,7 @@ abi_module(abi_0_2 abi_plugin.c "${PROJECT_SOURCE_DIR}/tests/releases/4d16479/in
 abi_module(abi_0_3 abi_plugin.c "${PROJECT_SOURCE_DIR}/tests/releases/9a006e8/include" "ABI_NAME=\"abi_0_3\"")
 abi_module(abi_0_4 abi_plugin.c "${PROJECT_SOURCE_DIR}/tests/releases/55c1283/include" "ABI_NAME=\"abi_0_4\"")
 abi_module(abi_0_5 abi_plugin.c "${PROJECT_SOURCE_DIR}/tests/releases/264f446/include" "ABI_NAME=\"abi_0_5\"")
+abi_module(abi_0_6 abi_plugin.c "${PROJECT_SOURCE_DIR}/tests/releases/cbb3f24/include" "ABI_NAME=\"abi_0_6\"")
 abi_module(abi_today abi_plugin.c "${PROJECT_SOURCE_DIR}/include" "ABI_NAME=\"abi_today\"")
 abi_module(abi_next abi_plugin.c "${headers}/0_${next}" "ABI_NAME=\"abi_next\"")
 abi_module(abi_1_0 abi_plugin.c "${headers}/1_0" "ABI_NAME=\"abi_1_0\"")
@@ -59,7 +60,7 @@ function(abi_host name include)
         LEAT_LIBDIR="${CMAKE_INSTALL_LIBDIR}" "LEAT_PACKAGED_PLUGINS=${LEAT_PACKAGED_PLUGINS}" ${ARGN})
     set_target_properties(test_${name} PROPERTIES
         RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests")
-    add_dependencies(test_${name} abi_0_1 abi_0_2 abi_0_3 abi_0_4 abi_0_5 abi_today abi_next abi_1_0 abi_1_1 abi_no_entry
+    add_dependencies(test_${name} abi_0_1 abi_0_2 abi_0_3 abi_0_4 abi_0_5 abi_0_6 abi_today abi_next abi_1_0 abi_1_1 abi_no_entry
         abi_null abi_undefined)
     if(NOT LEAT_SANITIZE STREQUAL "thread")
         add_test(NAME ${name} COMMAND test_${name})

@@ -88,8 +88,13 @@ Test(abi, loads_every_minor_up_to_its_own)
     const struct {
         const char *name;
         uint32_t version;
-    } plugins[] = {{"abi_0_1", 1}, {"abi_0_2", 2}, {"abi_0_3", 3},
-                   {"abi_0_4", 4}, {"abi_0_5", 5}, {"abi_today", LEAT_ABI_VERSION}};
+    } plugins[] = {{"abi_0_1", 1},
+                   {"abi_0_2", 2},
+                   {"abi_0_3", 3},
+                   {"abi_0_4", 4},
+                   {"abi_0_5", 5},
+                   {"abi_0_6", 6},
+                   {"abi_today", LEAT_ABI_VERSION}};
     for (size_t i = 0; i < sizeof plugins / sizeof *plugins; i++) {
         load(plugins[i].name);
         expect_whole();
