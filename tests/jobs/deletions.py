@@ -304,14 +304,17 @@ class Live(Case):
         for between in [], [row("a", 2)]:
             with self.subTest(between=between), harness.Job() as self.job:
                 self.define(join(history="1m"))
-                run = self.job.start("run", stderr=subprocess.PIPE, text=True)
+                log = self.job.folder / "run.log"
+                with log.open("w") as stderr:
+                    self.job.start("run", stderr=stderr)
                 steps = ([row("a", 1), row("a", 10)], row("b", 11)), ([], row("a", 1)), (between, row("b", 12)), ([], row("a", 5))
                 for count, (changes, event) in enumerate(steps, 1):
                     self.job.produce("rows", changes)
                     self.job.produce("events", [event])
                     self.job.call("consume", "out", "--count", count)
                 self.job.produce("rows", [deletion("a", 3)])
-                self.assertIn("if one of them has that key", next(line for line in run.stderr if "came too late" in line))
+                harness.wait_until(lambda log=log: "came too late" in log.read_text(), log.read_text)
+                self.assertIn("if one of them has that key", log.read_text())
                 self.assertEqual(self.found(), [1, 2 if between else 1, None, None])
 
     def test_slow_tasks_take_turns_with_each_other_and_with_the_next(self):
