@@ -78,6 +78,7 @@ enum metadata_entry {
         'x', /* The time of Debezium's deletion before the offset, by its key's hash. */
     METADATA_JOINED =
         'j', /* the newest timestamp among the records of a node with a lookup table */
+    METADATA_SORTED = 'S',     /* the largest sort time so far in the sorter of a plugin */
     METADATA_AWAITED = 'z',    /* The task's next record waits until a table is past this time. */
     METADATA_UNFINISHED = 'u', /* 1: what the task has read has more results. Its hash is 0. */
     METADATA_DRAINED = 'q',    /* 1: no row of a lookup table can give this repartition a record */

@@ -161,6 +161,7 @@ struct instance {
     int64_t extra_grace_ms;         /* A part has the extra grace of its node. */
     int64_t least_time_ms;          /* The watermark's lower bound. grace.c writes it. */
     int64_t closed_upstream_ms;     /* Private to time/closing.c. */
+    int64_t newest_sorted_ms;       /* Private to time/closing.c. */
     struct late_rows *late_rows;    /* Private to time/late_rows.c. It may be NULL. */
     int64_t joined_ms;              /* The newest time that has met a lookup table: see there. */
     struct graph_time_use time_use; /* as init has declared it */

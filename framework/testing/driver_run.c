@@ -648,7 +648,7 @@ static void note_closed_upstream(const leat_driver *driver, struct instance *ins
             watermark = larger(watermark, node_times_watermark(upstream->times, n));
         }
     }
-    task_note_closed_upstream(instance, watermark);
+    task_note_closed_upstream(instance, watermark, NO_TIME);
 }
 
 static enum status close_task(leat_driver *driver, struct task *task, enum status first)

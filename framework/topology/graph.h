@@ -366,6 +366,11 @@ static inline bool graph_closes_to_end(const struct graph_node *node)
     return graph_orders_timers(node) && graph_has_result_timers(node) &&
            (!node->time_use.releases || node->time_use.schedules || node->time_use.keyed);
 }
+/** Whether that end may be the last record of the node's sorter, which watermarks do not show. */
+static inline bool graph_ends_at_sorter(const struct graph_node *node)
+{
+    return graph_closes_to_end(node) && node->waiting.order_ms > 0;
+}
 /** Whether --close-windows may have work to do at the node. */
 static inline bool graph_closes(const struct graph_node *node)
 {

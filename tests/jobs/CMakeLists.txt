@@ -30,7 +30,7 @@ endif()
 leat_add_script_test(engine_editor_schema LABEL engine
     COMMAND "${PROJECT_SOURCE_DIR}/build/tools/peers/bin/python3" -B "${CMAKE_CURRENT_SOURCE_DIR}/editor_schema.py")
 leat_add_script_test(engine_plugin_timers LABEL engine
-    COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/plugin_timers.py" Order Schedules Chains IdleInput)
+    COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/plugin_timers.py" Order Schedules LastRecord Chains IdleInput)
 leat_add_script_test(engine_plugin_timers_limits LABEL engine prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/plugin_timers.py" Limits)
 leat_add_script_test(engine_quiet LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/quiet.py" Stores Commits)
 leat_add_script_test(engine_packs LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/packs.py" Backlog Lag)

@@ -386,6 +386,70 @@ class Schedules(Case):
         self.assertEqual(self.results(), periods(events, HOUR))
 
 
+class LastRecord(Case):
+    """The last record of the plugin is later than the watermarks suggest, and only one of its tasks gets it."""
+    EVENTS = [(f"k{i}", START + i * 1000) for i in range(8)]
+    TICKS = {**USUAL, "every": 2000, "keeps": True}
+    DELAYED = {"use": "sql_keyed", "from": "in", "by": "k", "order": "3s", "params": {"state": "1"}}
+
+    def ending(self, until_ms, **keys):
+        """Returns a node whose timers give a result `until_ms` after each record."""
+        params = {"state": "timestamp", "select": "", "until": f"state + {until_ms}", "end": "SELECT 1 AS one FROM record"}
+        return {"use": "sql_keyed", "from": "in", "by": "k", "params": params, **keys}
+
+    def define_after(self, params, nodes, order="9s", **keys):
+        """The plugin reads the node "up"."""
+        self.define(params, nodes["up"], order=order, **keys)
+        job = json.loads((self.job.folder / self.job.file).read_text())
+        self.job.write({**job, "operators": {**job["operators"], **nodes}})
+
+    def expect(self, expected, params, nodes, **keys):
+        for partitions in 1, 4:
+            with self.subTest(partitions=partitions), harness.Job() as self.job:
+                self.define_after(params, nodes, **keys)
+                self.run_in_parts(self.EVENTS, partitions)
+                self.assertEqual(self.results(), expected)
+                self.assertEqual(self.results(harness.objects(self.tried(self.EVENTS).stdout)), expected)
+
+    def ticks(self, after_ms, last_ms, events=EVENTS):
+        """Returns a row for each key and each tick that is more than `after_ms` later than its record."""
+        return sorted((key, 1, tick) for key, at in events for tick in range(START, START + last_ms + 1, 2000)
+                      if tick > at + after_ms)
+
+    def test_a_delayed_result_at_the_time_of_a_tick_begins_a_period(self):
+        self.expect(self.ticks(2999, 10_000), self.TICKS, {"up": self.ending(2999, order="3s")})
+        self.expect(self.ticks(3000, 12_000), self.TICKS, {"up": self.ending(3000, order="3s")})
+
+    def test_a_result_that_comes_before_the_tick_of_its_time_begins_no_period(self):
+        self.expect(self.ticks(2999, 10_000), self.TICKS, {"up": self.ending(3000, order="3s")}, order="1s")
+        nodes = {"ends": self.ending(3000), "delayed": self.DELAYED,
+                 "up": {"use": "sql", "from": ["ends", "delayed"], "params": {"select": "SELECT one FROM record WHERE one = 1"}}}
+        self.expect(self.ticks(2999, 10_000), self.TICKS, nodes)
+
+    def test_a_result_that_is_filtered_out_begins_no_period(self):
+        self.expect(self.ticks(3000, 10_000, self.EVENTS[:-1]), self.TICKS, {"up": self.ending(3000, order="3s")},
+                    where={"in": "key <> 'k7'"})
+
+    def test_a_result_with_less_than_the_delay_counts(self):
+        nodes = {"delayed": self.DELAYED, "up": self.ending(9500, **{"from": "delayed"})}
+        self.expect(self.ticks(9500, 18_000), self.TICKS, nodes)
+        self.expect([(key, 1, at + 9700) for key, at in self.EVENTS[:-1]], {"timeout": 200}, nodes)
+
+    def test_a_future_timestamp_counts(self):
+        later = {"use": "sql", "from": "in", "params": {"select": "SELECT k, timestamp + 4500 AS timestamp FROM record"}}
+        self.expect([(key, 1, at + 4700) for key, at in self.EVENTS[:-1]], {"timeout": 200}, {"up": later}, by={"in": "k"})
+
+    def test_the_next_run_knows_the_last_record(self):
+        nodes = {"up": self.ending(3000, order="3s")}
+        self.define_after({**self.TICKS, "fatal": START + 12_000}, nodes)
+        self.job.create_topics(partitions=4)
+        self.send(self.EVENTS, 4)
+        self.assertIn("this timer is fatal", self.job.run("--close-windows", code=1))
+        self.define_after(self.TICKS, nodes)
+        self.job.run("--close-windows")
+        self.assertEqual(self.results(), self.ticks(3000, 12_000))
+
+
 class Chains(Case):
     def start(self, *words):
         log = self.job.folder / "log"

@@ -397,6 +397,7 @@ struct task_time {
     int64_t quiet_us;  /* as in struct fetched_node */
     int64_t published; /* the node's fired time */
     int64_t reachable; /* the watermark of the node once all inputs are idle */
+    int64_t sorted_ms; /* METADATA_SORTED, or NO_TIME */
 };
 
 static uint32_t followed_topic(const struct graph *graph, const struct graph_node *node, uint32_t i)
@@ -551,7 +552,7 @@ static struct task_time find_task_time(struct fetch *fetch, const struct graph_n
 {
     const struct graph *graph = fetch->graph;
     const struct fetched_task task = {fetch, node, partition};
-    struct task_time fetched = {.published = NO_TIME, .reachable = NO_TIME};
+    struct task_time fetched = {.published = NO_TIME, .reachable = NO_TIME, .sorted_ms = NO_TIME};
     for (uint32_t i = 0; i < node->follow_count; i++) {
         uint32_t topic = followed_topic(graph, node, i);
         if (partition >= fetch_partitions(fetch, topic)) {
@@ -572,6 +573,9 @@ static struct task_time find_task_time(struct fetch *fetch, const struct graph_n
             larger(fetched.published,
                    fetch_published(graph, &seen->parsed, offset->metadata, node, clock->input));
         fetched.reachable = larger(fetched.reachable, node->follows[i].holds ? NO_TIME : time);
+        fetched.sorted_ms =
+            larger(fetched.sorted_ms,
+                   metadata_find(offset->metadata, METADATA_SORTED, node->name_hash, NO_TIME));
     }
     if (node->limited && !fetch->all->options->close_windows) {
         fetched.reachable = smaller(fetched.reachable, graph_table_limit(node, table_time, &task));
@@ -622,7 +626,8 @@ const struct fetched_node *fetch_time(struct fetch *fetch, uint32_t node)
         return found;
     }
     int64_t least = INT64_MAX;
-    *found = (struct fetched_node){.known = true, .idle = true, .most = NO_TIME};
+    *found = (struct fetched_node){
+        .known = true, .idle = true, .silent = true, .most = NO_TIME, .sorted_ms = NO_TIME};
     /* This time must not go back when a table stops counting. Otherwise the clocks of all nodes
        downstream would start at once, and the results of one would be late at the next. */
     found->quiet_us = fetch->all->quiet_us[node];
@@ -633,6 +638,8 @@ const struct fetched_node *fetch_time(struct fetch *fetch, uint32_t node)
         }
         found->quiet_us = larger(found->quiet_us, fetched.quiet_us);
         found->most = larger(found->most, fetched.published);
+        found->silent &= fetched.silent;
+        found->sorted_ms = larger(found->sorted_ms, fetched.sorted_ms);
         if (fetched.published <= least &&
             !(is_task_idle(fetch, node, fetched) && is_idle_above(fetch, node, p))) {
             found->last = fetched.published < least ? p : found->last;

@@ -671,6 +671,20 @@ static bool publish_earliest(const struct input *input, char *metadata)
     return fits;
 }
 
+/* Adds the largest sort time of each plugin whose other tasks need it for closing. */
+static void publish_sorted(const struct task *task, char *metadata)
+{
+    for (size_t i = 0; task->order != NULL && i < task->instance_count; i++) {
+        const struct instance *instance = &task->instances[i];
+        int64_t time_ms = task_view_sorter(instance).newest_ms;
+        if (graph_ends_at_sorter(instance->graph_node) && time_ms >= 0 &&
+            graph_follows_repartition(task->program->graph, instance->node) &&
+            strlen(metadata) < OWN_ENTRIES_SIZE) {
+            (void)metadata_add(metadata, METADATA_SORTED, instance->graph_node->name_hash, time_ms);
+        }
+    }
+}
+
 /* Adds an entry for each repartition whose readers need not wait for the task's lookup tables
    (T11). One that finds no room is left out, which only makes them wait. */
 static void publish_drained(const struct assigned_task *assigned, char *metadata)
@@ -758,6 +772,7 @@ enum status watermark_publish(const struct input *input, int64_t sequence,
             "bytes of metadata, about 150 of them; divide the topology",
             input->topic, BROKER_METADATA_SIZE - 1);
     }
+    publish_sorted(task, metadata);
     size_t fixed = strlen(metadata);
     bool fits = !env->options.summarize_watermarks;
     for (uint32_t i = 0; i < task->sub->node_count && fits; i++) {
@@ -1231,7 +1246,8 @@ static void send_request(struct watermarks *all)
     time_request_send(all->request);
 }
 
-/* Tells a plugin how far closing has gone upstream, once all tasks there have closed. */
+/* Tells a plugin how far closing has gone upstream, once all tasks there have closed. If its sorter
+   counts too, its own tasks must have committed all their input, so that no later record comes. */
 static void take_closed_upstream(struct fetch *fetch, struct instance *instance)
 {
     bool closed = true;
@@ -1242,8 +1258,13 @@ static void take_closed_upstream(struct fetch *fetch, struct instance *instance)
             watermark = larger(watermark, fetch_time(fetch, n)->most);
         }
     }
+    int64_t sorted_ms = NO_TIME;
+    if (graph_ends_at_sorter(instance->graph_node)) {
+        closed &= fetch_time(fetch, instance->node)->silent;
+        sorted_ms = fetch_time(fetch, instance->node)->sorted_ms;
+    }
     if (closed) {
-        task_note_closed_upstream(instance, watermark);
+        task_note_closed_upstream(instance, watermark, sorted_ms);
     }
 }
 

@@ -24,12 +24,14 @@ bool task_needs_closed_upstream(const struct instance *instance)
     for (uint32_t n = 0; n < graph->node_count; n++) {
         closes_upstream |= graph_closes_before(graph, n, instance->node);
     }
-    return closes_upstream && graph_follows_repartition(graph, instance->node);
+    return (closes_upstream || graph_ends_at_sorter(instance->graph_node)) &&
+           graph_follows_repartition(graph, instance->node);
 }
 
-void task_note_closed_upstream(struct instance *instance, int64_t watermark)
+void task_note_closed_upstream(struct instance *instance, int64_t watermark, int64_t sorted_ms)
 {
     instance->closed_upstream_ms = watermark;
+    instance->newest_sorted_ms = sorted_ms;
 }
 
 static bool knows_end(const struct instance *instance)
@@ -54,17 +56,29 @@ static int64_t closed_upstream_time(const struct instance *instance)
     return watermark - instance->graph_node->waiting.delay_ms;
 }
 
-static int64_t end_of_input(const struct instance *instance)
+/* Returns the time of the node's inputs, or of the last record in the sorter of any task if that is
+   later. A duration in `order` moves a record towards its timestamp, which may lie beyond all
+   watermarks. The record is then released after the timers up to this time. */
+static int64_t newest_input_time(const struct instance *instance)
 {
-    return larger(node_times_of_inputs(instance->task->times, instance->node),
-                  closed_upstream_time(instance));
+    const struct graph_node *node = instance->graph_node;
+    int64_t inputs_ms = node_times_of_inputs(instance->task->times, instance->node);
+    if (!graph_ends_at_sorter(node)) {
+        return inputs_ms;
+    }
+    int64_t sorted_ms = larger(instance->newest_sorted_ms, task_view_sorter(instance).newest_ms);
+    return larger(inputs_ms, sorted_ms - (node->waiting.extra_grace_ms - node->waiting.order_ms));
 }
 
-/* The last result upstream is 1 ms earlier than the timer that has made it. */
+static int64_t end_of_input(const struct instance *instance)
+{
+    return larger(newest_input_time(instance), closed_upstream_time(instance));
+}
+
+/* The last result upstream is sorted 1 ms before the timer that has made it. */
 static int64_t last_record_time(const struct instance *instance)
 {
-    return larger(node_times_of_inputs(instance->task->times, instance->node),
-                  closed_upstream_time(instance) - 1);
+    return larger(newest_input_time(instance), closed_upstream_time(instance) - 1);
 }
 
 bool task_input_ended_before(const struct instance *instance, int64_t time_ms)
@@ -128,7 +142,7 @@ void task_set_closing(struct task *task, bool closing)
 {
     task->closing = closing;
     for (size_t i = 0; i < task->instance_count; i++) {
-        task->instances[i].closed_upstream_ms = NOT_KNOWN;
+        task_note_closed_upstream(&task->instances[i], NOT_KNOWN, NO_TIME);
         (void)node_times_set_tables_closed(task->times, task->instances[i].node, false);
     }
 }
