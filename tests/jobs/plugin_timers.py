@@ -439,6 +439,17 @@ class LastRecord(Case):
         later = {"use": "sql", "from": "in", "params": {"select": "SELECT k, timestamp + 4500 AS timestamp FROM record"}}
         self.expect([(key, 1, at + 4700) for key, at in self.EVENTS[:-1]], {"timeout": 200}, {"up": later}, by={"in": "k"})
 
+    def test_a_record_that_waits_in_an_earlier_sorter_of_its_task_counts(self):
+        """The records that `where` drops make the tasks commit their input before their sorters are empty."""
+        later = {"use": "sql_keyed", "from": "in", "by": "k", "where": "k <> 'x'",
+                 "params": {"state": "1", "select": "SELECT k, timestamp + 4500 AS timestamp FROM record"}}
+        self.define({"timeout": 200}, later, {"commit": {"interval": "1ms"}}, order="9s", by=None)
+        self.job.create_topics(partitions=4)
+        self.send(self.EVENTS, 4)
+        self.send([("x", START + 7000)] * 20_000)
+        self.job.run("--close-windows")
+        self.assertEqual(self.results(), [(key, 1, at + 4700) for key, at in self.EVENTS[:-1]])
+
     def test_the_next_run_knows_the_last_record(self):
         nodes = {"up": self.ending(3000, order="3s")}
         self.define_after({**self.TICKS, "fatal": START + 12_000}, nodes)

@@ -393,6 +393,7 @@ struct task_time {
     bool closed;       /* --close-windows has closed the node */
     bool backlog;      /* one of these inputs has a backlog */
     bool waiting;      /* a sorter at the node or upstream has records to release (T8) */
+    bool shares_entry; /* one entry 'w' stands for all its sorters, also for those downstream */
     bool overrun;      /* it has read a source beyond the end that until_end waits for */
     int64_t quiet_us;  /* as in struct fetched_node */
     int64_t published; /* the node's fired time */
@@ -567,6 +568,7 @@ static struct task_time find_task_time(struct fetch *fetch, const struct graph_n
         fetched.present = true;
         fetched.closed |= closed_in(offset->metadata, node);
         fetched.waiting |= waiting_in(graph, offset->metadata, (uint32_t)(node - graph->nodes));
+        fetched.shares_entry |= metadata_find(offset->metadata, METADATA_WAITING, 0, 0) == 1;
         fetched.backlog |= seen->backlog;
         fetched.overrun |= offset->offset > fetch_log_end(fetch, topic, partition);
         fetched.published =
@@ -593,6 +595,13 @@ static bool is_task_idle(const struct fetch *fetch, uint32_t node, struct task_t
                 fetch_needs_mark(fetch->graph, node);
     return fetched.silent && !open && (!fetched.waiting || overrun) &&
            (fetched.published >= fetched.reachable || overrun);
+}
+
+/* Whether a task has read its inputs, and no sorter without a duration keeps a record from the
+   node. A shared entry does not count: its sorter may lie downstream, and wait for the node. */
+static bool has_all_records(struct task_time fetched)
+{
+    return fetched.silent && (!fetched.waiting || fetched.shares_entry || fetched.overrun);
 }
 
 /* Whether the timed operators upstream of a node in its task are idle too. A table moves a join
@@ -626,8 +635,11 @@ const struct fetched_node *fetch_time(struct fetch *fetch, uint32_t node)
         return found;
     }
     int64_t least = INT64_MAX;
-    *found = (struct fetched_node){
-        .known = true, .idle = true, .silent = true, .most = NO_TIME, .sorted_ms = NO_TIME};
+    *found = (struct fetched_node){.known = true,
+                                   .idle = true,
+                                   .has_all_records = true,
+                                   .most = NO_TIME,
+                                   .sorted_ms = NO_TIME};
     /* This time must not go back when a table stops counting. Otherwise the clocks of all nodes
        downstream would start at once, and the results of one would be late at the next. */
     found->quiet_us = fetch->all->quiet_us[node];
@@ -638,7 +650,7 @@ const struct fetched_node *fetch_time(struct fetch *fetch, uint32_t node)
         }
         found->quiet_us = larger(found->quiet_us, fetched.quiet_us);
         found->most = larger(found->most, fetched.published);
-        found->silent &= fetched.silent;
+        found->has_all_records &= has_all_records(fetched);
         found->sorted_ms = larger(found->sorted_ms, fetched.sorted_ms);
         if (fetched.published <= least &&
             !(is_task_idle(fetch, node, fetched) && is_idle_above(fetch, node, p))) {

@@ -40,10 +40,10 @@ struct fetched_node {
     bool idle;    /* all of them are */
     int64_t time; /* the smallest time of those that are not; else `most` */
     int64_t most;
-    bool silent; /* all of them have committed their inputs to the end, and the writers are idle */
-    int64_t sorted_ms; /* the largest METADATA_SORTED, or NO_TIME */
-    int64_t quiet_us;  /* when a fetch last saw a source move that could give the node a record */
-    int32_t last;      /* the partition of the one that is waited for */
+    bool has_all_records; /* in all of them, the whole input has reached the node */
+    int64_t sorted_ms;    /* the largest METADATA_SORTED, or NO_TIME */
+    int64_t quiet_us; /* when a fetch last saw a source move that could give the node a record */
+    int32_t last;     /* the partition of the one that is waited for */
 };
 
 /* The task with a backlog that has published the smallest time. */

@@ -1247,7 +1247,7 @@ static void send_request(struct watermarks *all)
 }
 
 /* Tells a plugin how far closing has gone upstream, once all tasks there have closed. If its sorter
-   counts too, its own tasks must have committed all their input, so that no later record comes. */
+   counts too, that sorter must have got its last record in every task. */
 static void take_closed_upstream(struct fetch *fetch, struct instance *instance)
 {
     bool closed = true;
@@ -1260,7 +1260,7 @@ static void take_closed_upstream(struct fetch *fetch, struct instance *instance)
     }
     int64_t sorted_ms = NO_TIME;
     if (graph_ends_at_sorter(instance->graph_node)) {
-        closed &= fetch_time(fetch, instance->node)->silent;
+        closed &= fetch_time(fetch, instance->node)->has_all_records;
         sorted_ms = fetch_time(fetch, instance->node)->sorted_ms;
     }
     if (closed) {

@@ -15,8 +15,8 @@ void task_set_closing(struct task *task, bool closing);
 /** Returns whether the node can be closed only after task_note_closed_upstream. */
 bool task_needs_closed_upstream(const struct instance *instance);
 /** Tells the node the largest watermark, in any task, of the nodes that graph_closes_before it.
- *  All of them must be closed. If graph_ends_at_sorter, all tasks of the node must have read their
- *  inputs too, and `sorted_ms` is the largest sort time in their sorters, or NO_TIME. */
+ *  All of them must be closed. If graph_ends_at_sorter, its sorter must also have got its last
+ *  record in every task, and `sorted_ms` is the largest sort time there, or NO_TIME. */
 void task_note_closed_upstream(struct instance *instance, int64_t watermark, int64_t sorted_ms);
 /** Returns whether the task is closing, and the node has had all its records before this time. */
 bool task_input_ended_before(const struct instance *instance, int64_t time_ms);
