@@ -115,7 +115,7 @@ class OlderProcesses(Case):
         self.job.run()
         self.job.call("export", "monday")
         old, log = self.start("z")
-        old.send_signal(signal.SIGSTOP)
+        self.job.suspend(old)
         self.restore()
         self.start("a")
         self.send(10)

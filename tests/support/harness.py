@@ -16,6 +16,7 @@ import json
 import os
 import pathlib
 import shutil
+import signal
 import subprocess
 import tempfile
 import time
@@ -116,6 +117,20 @@ class Job:
         self.started.append(subprocess.Popen([self.program, command, self.file, *map(str, words)], cwd=self.folder,
                                              env=self.environment, **options))
         return self.started[-1]
+
+    def suspend(self, process):
+        """Stops the process with SIGSTOP at a moment when it holds no embedded broker's lock, which would block all writers."""
+        mutex = slice(32, 36)  # This word of struct local_page names the thread that holds the lock, or is 0.
+
+        def stops_without_lock():
+            process.send_signal(signal.SIGSTOP)
+            os.waitid(os.P_PID, process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
+            holds = any(any(lock.read_bytes()[mutex]) for lock in self.folder.rglob("writers.lock"))
+            if holds:
+                process.send_signal(signal.SIGCONT)
+            return not holds
+
+        wait_until(stops_without_lock, lambda: "the broker's lock is never free")
 
     def check(self, *words, code=0):
         """Returns all that `topology check` prints."""
