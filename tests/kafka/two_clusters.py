@@ -10,6 +10,7 @@ import json
 import os
 import pathlib
 import random
+import re
 import signal
 import sqlite3
 import statistics
@@ -226,7 +227,7 @@ class KafkaHome(Case):
         self.job.run()
         self.expect_copies(self.sent)
 
-    def test_a_new_topic_that_looks_compacted_gets_a_warning(self):
+    def test_a_new_topic_that_looks_compacted_is_named(self):
         self.create(stateful=False)
         self.send(2, partitions=1)
         self.job.run()
@@ -239,8 +240,10 @@ class KafkaHome(Case):
             self.producer.begin_transaction()
             self.send(1, partitions=1)
             self.producer.commit_transaction()
-        log = self.job.run()
-        self.assertIn("was compacted or recreated", log)
+        version = re.search(r"^librdkafka (\d+)\.(\d+)", self.job.execute("version").stdout, re.M)
+        knows_topic_ids = tuple(map(int, version.groups())) >= (2, 3)
+        log = self.job.run(code=1 if knows_topic_ids else 0)
+        self.assertIn("belongs to another topic id" if knows_topic_ids else "was compacted or recreated", log)
         self.assertEqual(log.count("its settings may not be read"), 1)
 
     def test_retention_may_delete_the_last_record_but_the_address_may_not_change(self):
