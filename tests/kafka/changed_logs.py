@@ -108,6 +108,7 @@ class Home(Case):
         self.send(names("old", 5))
         run = self.start(5)
         self.replace(names("new", 9))
+        time.sleep(1.5)  # A topic that is replaced within a second may be found late, after some of its records.
         return self.resume(run, last)
 
     def test_a_topic_that_is_replaced_in_a_run_stops_it(self):
