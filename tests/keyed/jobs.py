@@ -64,6 +64,19 @@ class Time(Case):
         self.assertNotIn("level=warn", self.run_in_parts(events, order="50m"))
         self.assertEqual(self.results(), hourly_counts(events))
 
+    def test_a_future_timestamp_in_one_task_extends_the_periods_of_all(self):
+        command = f"add 1; every 0 {HOUR}"
+        events = [(f"k{i}", START + i, command) for i in range(8)]
+        job = plugins.topology(COMMANDS, by="key", order="3h")
+        job["operators"]["dated"] = {"use": "sql", "from": "in", "params": {
+            "select": f"SELECT value, timestamp + CASE WHEN key = 'k7' THEN {2 * HOUR} ELSE 0 END AS timestamp FROM record"}}
+        job["operators"]["n"]["from"] = "dated"
+        self.job.write(job)
+        self.job.create_topics(partitions=4)
+        self.send(events, 4)
+        self.job.run("--close-windows")
+        self.assertEqual(self.results(), hourly_counts([*events[:-1], ("k7", START + 7 + 2 * HOUR, command)]))
+
     def test_the_order_that_a_warning_names_gives_the_right_results(self):
         events = [("a", HOUR + 5, f"add 1; every 0 {HOUR}"), ("b", 2 * HOUR + 9 * MINUTE, f"add 1; every 0 {HOUR}"),
                   ("a", 2 * HOUR - MINUTE, "add 1")]
