@@ -228,18 +228,26 @@ class KafkaHome(Case):
         self.expect_copies(self.sent)
 
     def test_a_new_topic_that_looks_compacted_is_named(self):
+        """The job reads one record only. A commit between two would keep both fingerprints, which prove the change."""
+        def send_transactions(*transactions):
+            self.producer = confluent_kafka.Producer(properties("shop") | {"transactional.id": self.name, "log_level": 0})
+            self.producer.init_transactions()
+            for count, commits in transactions:
+                self.producer.begin_transaction()
+                self.send(count, partitions=1)
+                (self.producer.commit_transaction if commits else self.producer.abort_transaction)()
+
+        def copies():  # Kafka writes the marker after it has confirmed the commit, so a run may come too early.
+            self.job.run()
+            return self.results("in")
+
         self.create(stateful=False)
-        self.send(2, partitions=1)
-        self.job.run()
+        send_transactions((1, False), (1, True))
+        harness.wait_until(copies, lambda: "the record was not copied")
         self.admin.delete_topics([self.topic])[self.topic].result()
         time.sleep(2)
         self.create_topic()
-        self.producer = confluent_kafka.Producer(properties("shop") | {"transactional.id": self.name, "log_level": 0})
-        self.producer.init_transactions()
-        for _ in range(2):  # The first commit marker takes the offset of the last record that was read.
-            self.producer.begin_transaction()
-            self.send(1, partitions=1)
-            self.producer.commit_transaction()
+        send_transactions((2, True), (1, True))  # The first commit marker takes the offset of the record that was read.
         version = re.search(r"^librdkafka (\d+)\.(\d+)", self.job.execute("version").stdout, re.M)
         knows_topic_ids = tuple(map(int, version.groups())) >= (2, 3)
         log = self.job.run(code=1 if knows_topic_ids else 0)
