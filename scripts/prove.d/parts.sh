@@ -101,9 +101,10 @@ libraries() {
     local run=("${with[@]}" "${ctest[@]}" --test-dir build/dev)
     local core='^(kafka_(shortcuts|assignment|restarts|recreated|replaced|contract|quiet|refused_settings)|kills_kafka|shortcuts)$'
     local left_out='_(upgrade.*|packs|newer_library|hangs|example_.*|random_jobs|rollout_more|queries)$'
+    local fixtures='^kafka_(up|down)$' # They have the label too, and would stop the Kafka of the other parts.
     part "$name/core" dev "$what" "${run[@]}" -R "$core"
     local product=framework/broker/kafka
-    rare=yes reads=$no_pages part "$name/gate" dev "$what" "${run[@]}" -L '^kafka$' -LE '^prove$' -E "$core"
+    rare=yes reads=$no_pages part "$name/gate" dev "$what" "${run[@]}" -L '^kafka$' -LE '^prove$' -E "$core|$fixtures"
     for test in $(tests_of dev kafka | grep -Ev "$core|$left_out"); do
         rare=yes part "$name/$test" dev "$what" "${run[@]}" -R "^$test\$"
     done
