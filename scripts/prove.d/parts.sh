@@ -94,12 +94,12 @@ rare=yes load=alone part portable/speed dev 'Nexmark from the archive and from t
 each_test kafka 'on a real Kafka' '_(random_jobs|rollout_more|queries|operations|cdd1ed2|4d16479)$' asan
 
 # libraries LIBRDKAFKA LMDB: the tests on Kafka with these versions. They are those of framework/broker/kafka/shortcuts/table.c.
-# The routine part has the shortcuts, restarts of the broker, recreated topics and kills. The rare ones have most others,
+# The routine part has the shortcuts, restarts of the broker, recreated topics, backups and kills. The rare ones have most others,
 # and of the product only the Kafka client counts for them.
 libraries() {
     local with=(scripts/prove.d/with-libraries "$1" "$2") name=librdkafka-$1 what="librdkafka $1 and LMDB $2" test
     local run=("${with[@]}" "${ctest[@]}" --test-dir build/dev)
-    local core='^(kafka_(shortcuts|assignment|restarts|recreated|replaced|contract|quiet|refused_settings)|kills_kafka|shortcuts)$'
+    local core='^(kafka_(shortcuts|assignment|restarts|recreated|replaced|contract|backups|quiet|refused_settings)|kills_kafka|shortcuts)$'
     local left_out='_(upgrade.*|packs|newer_library|hangs|example_.*|random_jobs|rollout_more|queries)$'
     local fixtures='^kafka_(up|down)$' # They have the label too, and would stop the Kafka of the other parts.
     part "$name/core" dev "$what" "${run[@]}" -R "$core"

@@ -151,6 +151,23 @@ void kafka_shared_retire(struct kafka_shared *shared)
     ensure(pthread_mutex_unlock(&broker->lock) == 0);
 }
 
+static void retire_readers(struct broker_kafka *broker, enum kafka_shared_kind kind)
+{
+    struct kafka_shared *shared = NULL;
+    while ((shared = take(broker, NULL, kind)) != NULL) {
+        kafka_shared_retire(shared);
+        kafka_shared_release(&shared);
+    }
+}
+
+void kafka_shared_forget_topics(struct broker_kafka *broker)
+{
+    if (kafka_damages_its_cache()) {
+        retire_readers(broker, KAFKA_SEES_ALL);
+        retire_readers(broker, KAFKA_SEES_COMMITTED);
+    }
+}
+
 bool kafka_shared_close(struct broker_kafka *broker)
 {
     while (broker->shared != NULL) {

@@ -43,6 +43,8 @@ bool kafka_damages_its_cache(void);
 void kafka_shared_release(struct kafka_shared **shared);
 /** Later questions get a new handle, and the last release closes this one. */
 void kafka_shared_retire(struct kafka_shared *shared);
+/** Retires the handles that would damage their cache if a deleted topic is created again. */
+void kafka_shared_forget_topics(struct broker_kafka *broker);
 /** False: librdkafka hangs in the close of a retired handle. */
 bool kafka_shared_close(struct broker_kafka *broker);
 
