@@ -109,6 +109,8 @@ class OlderProcesses(Case):
         return process, log
 
     def test_a_process_exits_when_it_wakes_even_if_it_gets_no_task(self):
+        # With these settings, a library that reads freed metadata of a replaced topic crashes every time.
+        self.job.environment = {**self.job.environment, "MALLOC_PERTURB_": "165", "GLIBC_TUNABLES": "glibc.malloc.tcache_count=0"}
         self.write({**TOTALS, "partitions": 1})
         self.job.create_topics()
         self.send(1)

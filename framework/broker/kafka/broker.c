@@ -312,7 +312,8 @@ static enum status connect_probe(struct broker_kafka *broker,
             kafka_property(broker, KAFKA_PROBE, "sasl.oauthbearer.extensions", NULL);
         TRY(kafka_token_open(settings, extensions, &broker->token, error));
     }
-    const struct kafka_use use = {KAFKA_PROBE, .set_callbacks = set_probe_callbacks};
+    const struct kafka_use use = {KAFKA_PROBE, .set_callbacks = set_probe_callbacks,
+                                  .forgets_topics = kafka_damages_its_cache()};
     TRY(kafka_handle_open(&broker->probe, broker, use, error));
     if (broker->token != NULL) {
         TRY(kafka_token_supply(broker->token, broker->probe.rk, error));

@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 enum {
+    SHORT_CACHE_MS = 50, /* DeleteRecords looks its leaders up in the cache, so it cannot be off. */
     FETCH_SIZE_MAX = 52428800,
     PARTITION_FETCH_SIZE_MIN = 256 << 10,
     PARTITION_FETCH_SIZE_MAX = 1 << 20,
@@ -265,7 +266,9 @@ static enum status fill_conf(rd_kafka_conf_t *conf, struct broker_kafka *broker,
         return STATUS_OK;
     }
     TRY(set_derived(conf, broker, use.role, error));
-    TRY(use.forgets_topics ? set_integer(conf, "metadata.max.age.ms", 1, error) : STATUS_OK);
+    if (use.forgets_topics) {
+        TRY(set_integer(conf, "metadata.max.age.ms", SHORT_CACHE_MS, error));
+    }
     TRY(use.group == NULL ? STATUS_OK : kafka_conf_set(conf, "group.id", use.group, error));
     if (use.offers_roundrobin) {
         TRY(kafka_conf_set(conf, "partition.assignment.strategy", "roundrobin,range", error));
