@@ -132,6 +132,19 @@ enum status kafka_offset_at(struct broker *base, const char *topic, int32_t part
 
 /* ---- Deleting records ---- */
 
+/* DeleteRecords looks up uncached leaders on the calling thread, and an answer that arrives just
+   then frees the lookup under it. A probe that forgets topics gets such an answer every second, so
+   it first renews the metadata of all topics that it knows. */
+static void renew_leaders(struct broker_kafka *broker)
+{
+    enum { ANSWER_MS = 1000 };
+    const struct rd_kafka_metadata *metadata = NULL;
+    if (kafka_damages_its_cache() && rd_kafka_metadata(broker->probe.rk, 0, NULL, &metadata,
+                                                       ANSWER_MS) == RD_KAFKA_RESP_ERR_NO_ERROR) {
+        rd_kafka_metadata_destroy(metadata);
+    }
+}
+
 /* A leader answers DeleteRecords when all followers have reported the new start of the log. They do
    so with their next fetch, which can take replica.fetch.wait.max.ms (500 ms). */
 static void send_delete(struct broker_kafka *broker, const struct broker_position *positions,
@@ -145,6 +158,7 @@ static void send_delete(struct broker_kafka *broker, const struct broker_positio
     rd_kafka_DeleteRecords_t *records = rd_kafka_DeleteRecords_new(list);
     rd_kafka_AdminOptions_t *options =
         kafka_request_options(broker, RD_KAFKA_ADMIN_OP_DELETERECORDS, KAFKA_REQUEST_MS);
+    renew_leaders(broker);
     rd_kafka_DeleteRecords(broker->probe.rk, &records, 1, options, answers);
     rd_kafka_AdminOptions_destroy(options);
     rd_kafka_DeleteRecords_destroy(records);

@@ -522,8 +522,9 @@ enum status kafka_topic_delete(struct broker *base, const char *name, struct err
     rd_kafka_DeleteTopic_t *topic = rd_kafka_DeleteTopic_new(name);
     rd_kafka_DeleteTopics(kafka_of(base)->probe.rk, &topic, 1, request.options, request.queue);
     rd_kafka_DeleteTopic_destroy(topic);
-    kafka_shared_forget_topics(kafka_of(base));
-    TRY(kafka_request_wait(&request, name, error));
+    enum status status = kafka_request_wait(&request, name, error);
+    kafka_shared_forget_topics(kafka_of(base)); /* An unanswered request may have deleted it too. */
+    TRY(status);
     size_t answered = 0;
     const rd_kafka_topic_result_t **results = rd_kafka_DeleteTopics_result_topics(
         rd_kafka_event_DeleteTopics_result(request.answer), &answered);
