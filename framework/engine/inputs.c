@@ -995,11 +995,13 @@ static bool needs_purge(const struct inputs *inputs, const struct input *input)
 enum { PURGE_LIMIT = 8 };
 
 /* Deletes no more than the group has committed. Nothing fences DeleteRecords, so a zombie would
-   otherwise apply its old offsets to a repartition that an import has created anew. */
+   otherwise apply its old offsets to a repartition that an import has created anew. The answer
+   must be recent too: an import first waits for a session, which is 6 s or more by default. */
 static enum status purge_committed(const struct environment *env, struct broker_position *positions,
                                    size_t count, struct error *error)
 {
-    enum { ANSWER_MS = 1000 };
+    enum { ANSWER_MS = 1000, STALE_MS = 3000 };
+    int64_t asked_ms = clock_monotonic_ms(env->options.clock);
     struct broker_offset offsets[PURGE_LIMIT];
     for (size_t i = 0; i < count; i++) {
         offsets[i] = (struct broker_offset){positions[i].topic, positions[i].partition,
@@ -1011,6 +1013,10 @@ static enum status purge_committed(const struct environment *env, struct broker_
                                                          offsets, count, ANSWER_MS, error);
     if (status != STATUS_OK) {
         return status == STATUS_RETRY ? STATUS_OK : status; /* A later purge makes up for it. */
+    }
+    if (count > 0 && clock_monotonic_ms(env->options.clock) - asked_ms > STALE_MS) {
+        return error_set(error, STATUS_RETRY, ERROR_OTHER,
+                         "the group's offsets came too late; a later purge tries again");
     }
     size_t kept = 0;
     for (size_t i = 0; i < count; i++) {

@@ -41,6 +41,7 @@ static struct {
     int empty_polls;       /* after the first record; each takes 3 ms */
     int64_t lag;
     int64_t offsets_behind; /* by how much the group's offsets lag behind its commits */
+    int64_t offsets_us;     /* how long the answer with the group's offsets takes to be read */
 } fault;
 
 static int64_t skipped_us, pending_us;
@@ -280,6 +281,7 @@ static enum status committed_unstable(struct broker *self, const char *group,
         offsets[i].offset -= offsets[i].offset > 0 ? fault.offsets_behind : 0;
         seen.group_offset = offsets[i].offset;
     }
+    skipped_us += fault.offsets_us;
     return STATUS_OK;
 }
 
@@ -501,8 +503,8 @@ Test(worker, purges_many_partitions_a_few_at_a_time)
     cr_expect_eq(seen.largest_purge, 8);
 }
 
-/* Kafka answers a commit before the group shows its offsets. */
-Test(worker, purges_up_to_the_offsets_of_the_group_if_these_lag)
+/* The next run then finds processed records in a repartition, and lasts until a purge is due. */
+static void prepare_purge(void)
 {
     create("'repartitions': {'r': {'from': ['a', 'b'], 'partition': 'all', 'partitions': 1}}, "
            "'sinks': {'out': {'topic': 'out', 'from': 'r'}}",
@@ -512,11 +514,35 @@ Test(worker, purges_up_to_the_offsets_of_the_group_if_these_lag)
         must(run());
     }
     produce("a", 12, 1000);
-    fault.offsets_behind = 1;
     slow_down_stores();
+}
+
+/* Kafka answers a commit before the group shows its offsets. */
+Test(worker, purges_up_to_the_offsets_of_the_group_if_these_lag)
+{
+    prepare_purge();
+    fault.offsets_behind = 1;
     must(run());
     cr_expect_gt(seen.purged_offset, 0);
     cr_expect_eq(seen.purged_offset, seen.group_offset);
+}
+
+static void count_skipped_purge(void *opaque, const char *line)
+{
+    (void)opaque;
+    seen.warnings += strstr(line, "records of a repartition are not deleted") != NULL;
+}
+
+/* An import may have replaced the repartition while the process was suspended. */
+Test(worker, does_not_purge_by_offsets_from_before_a_suspension)
+{
+    prepare_purge();
+    fault.offsets_us = 6000000;
+    log_set_level(LOG_WARN);
+    log_set_sink(count_skipped_purge, NULL);
+    must(run());
+    cr_expect_gt(seen.warnings, 0);
+    cr_expect_eq(seen.purged, 0);
 }
 
 static void count_warning(void *opaque, const char *line)
