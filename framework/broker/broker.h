@@ -434,7 +434,8 @@ static inline enum status broker_delete_records(struct broker *broker, const cha
     return broker->ops->delete_records(broker, topic, partition, before, error);
 }
 /** Has the records below each position deleted, with one DeleteRecords request whose answer is not
- * waited for. An error is for the log alone, and may be that of an earlier call. */
+ * waited for. An error is for the log alone. It may be that of an earlier call, or say that the
+ * request was left out. */
 static inline enum status broker_purge(struct broker *broker,
                                        const struct broker_position *positions, size_t count,
                                        struct error *error)

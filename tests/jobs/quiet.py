@@ -154,9 +154,7 @@ class Requests(Case):
         time.sleep(10)
         before = self.log().count(": Sent ")
         time.sleep(20)
-        # With librdkafka 2.4 to 2.9, the probe renews its metadata every second.
-        renewals = 20 if re.search(r"librdkafka 2\.[4-9]\.", self.job.execute("version").stdout) else 0
-        self.assertLessEqual(self.log().count(": Sent ") - before, 5 * 20 + renewals)
+        self.assertLessEqual(self.log().count(": Sent ") - before, 5 * 20)
         fetches, watermarks = self.log().count("Sent Fetch"), self.log().count("Sent OffsetFetch")
         self.send(value={"user": 1}, timestamp_ms=10**7)
         time.sleep(2)

@@ -312,8 +312,13 @@ static enum status connect_probe(struct broker_kafka *broker,
             kafka_property(broker, KAFKA_PROBE, "sasl.oauthbearer.extensions", NULL);
         TRY(kafka_token_open(settings, extensions, &broker->token, error));
     }
+    /* A topic that has expired from the cache may return with another id. An import waits until
+       a suspended process has lost its session, and by then that has forgotten the old topics.
+       librdkafka asks again for what has expired, so a shorter time would cost requests. An answer
+       that is on its way during the suspension can still damage the cache. */
+    int cache_ms = kafka_timeout(broker->session_timeout_ms * 9 / 10);
     const struct kafka_use use = {KAFKA_PROBE, .set_callbacks = set_probe_callbacks,
-                                  .forgets_topics = kafka_damages_its_cache()};
+                                  .cache_ms = kafka_damages_its_cache() ? cache_ms : 0};
     TRY(kafka_handle_open(&broker->probe, broker, use, error));
     if (broker->token != NULL) {
         TRY(kafka_token_supply(broker->token, broker->probe.rk, error));

@@ -17,7 +17,6 @@
 #include <unistd.h>
 
 enum {
-    SHORT_CACHE_MS = 50, /* DeleteRecords looks its leaders up in the cache, so it cannot be off. */
     FETCH_SIZE_MAX = 52428800,
     PARTITION_FETCH_SIZE_MIN = 256 << 10,
     PARTITION_FETCH_SIZE_MAX = 1 << 20,
@@ -266,8 +265,8 @@ static enum status fill_conf(rd_kafka_conf_t *conf, struct broker_kafka *broker,
         return STATUS_OK;
     }
     TRY(set_derived(conf, broker, use.role, error));
-    if (use.forgets_topics) {
-        TRY(set_integer(conf, "metadata.max.age.ms", SHORT_CACHE_MS, error));
+    if (use.cache_ms > 0) {
+        TRY(set_integer(conf, "metadata.max.age.ms", use.cache_ms, error));
     }
     TRY(use.group == NULL ? STATUS_OK : kafka_conf_set(conf, "group.id", use.group, error));
     if (use.offers_roundrobin) {

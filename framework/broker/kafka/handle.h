@@ -106,7 +106,7 @@ struct kafka_use {
     const char *group, *instance_id, *transactional_id; /* each may be NULL */
     void (*set_callbacks)(rd_kafka_conf_t *conf);       /* may be NULL */
     int64_t partition_count;                            /* that a member may get; 0 = unknown */
-    bool forgets_topics;                                /* Cached metadata expires soon. */
+    int cache_ms;                                       /* how long metadata is kept; 0 = as set */
     bool offers_roundrobin;                             /* of a member */
 };
 

@@ -5,6 +5,7 @@
  */
 #include "base/hash.h"
 #include "broker/kafka/request.h"
+#include "broker/kafka/shared.h"
 
 #include <dlfcn.h>
 
@@ -54,11 +55,18 @@ static uint32_t topic_hash(struct broker_kafka *broker, const char *name)
         return 0;
     }
     struct error ignored;
+    AUTO(kafka_shared_release) struct kafka_shared *shared = NULL;
+    if (kafka_damages_its_cache() &&
+        kafka_shared_get_reader(broker, KAFKA_FORGETS_TOPICS, &shared, &ignored) != STATUS_OK) {
+        return 0;
+    }
+    const struct kafka_handle *handle = shared != NULL ? &shared->handle : &broker->probe;
+    int timeout_ms = kafka_patience(broker, DESCRIBE_MS, shared != NULL ? KAFKA_CONNECT_TRIPS : 2);
     AUTO(kafka_request_finish)
     struct kafka_request request =
-        kafka_request_begin(broker, RD_KAFKA_ADMIN_OP_ANY, kafka_patience(broker, DESCRIBE_MS, 2));
+        kafka_request_begin_on(handle, RD_KAFKA_ADMIN_OP_ANY, timeout_ms);
     void *collection = library.collect(&name, 1);
-    library.describe(broker->probe.rk, collection, request.options, request.queue);
+    library.describe(handle->rk, collection, request.options, request.queue);
     library.destroy(collection);
     if (kafka_request_wait(&request, name, &ignored) != STATUS_OK) {
         return 0;

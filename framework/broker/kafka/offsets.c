@@ -133,16 +133,23 @@ enum status kafka_offset_at(struct broker *base, const char *topic, int32_t part
 /* ---- Deleting records ---- */
 
 /* DeleteRecords looks up uncached leaders on the calling thread, and an answer that arrives just
-   then frees the lookup under it. A probe that forgets topics gets such an answer every second, so
-   it first renews the metadata of all topics that it knows. */
-static void renew_leaders(struct broker_kafka *broker)
+   then frees the lookup under it. A probe whose cache expires early gets such answers often, so it
+   first renews the metadata of all topics that it knows. False: no answer came in time. */
+static bool renew_leaders(struct broker_kafka *broker)
 {
-    enum { ANSWER_MS = 1000 };
-    const struct rd_kafka_metadata *metadata = NULL;
-    if (kafka_damages_its_cache() && rd_kafka_metadata(broker->probe.rk, 0, NULL, &metadata,
-                                                       ANSWER_MS) == RD_KAFKA_RESP_ERR_NO_ERROR) {
-        rd_kafka_metadata_destroy(metadata);
+    if (!kafka_damages_its_cache()) {
+        return true;
     }
+    enum { ANSWER_MS = 1000 };
+    int timeout_ms = kafka_patience(broker, ANSWER_MS, 2);
+    int64_t begun = clock_monotonic_ms(clock_system());
+    const struct rd_kafka_metadata *metadata = NULL;
+    if (rd_kafka_metadata(broker->probe.rk, 0, NULL, &metadata, timeout_ms) !=
+        RD_KAFKA_RESP_ERR_NO_ERROR) {
+        return false;
+    }
+    rd_kafka_metadata_destroy(metadata);
+    return clock_monotonic_ms(clock_system()) - begun <= timeout_ms;
 }
 
 /* A leader answers DeleteRecords when all followers have reported the new start of the log. They do
@@ -158,7 +165,6 @@ static void send_delete(struct broker_kafka *broker, const struct broker_positio
     rd_kafka_DeleteRecords_t *records = rd_kafka_DeleteRecords_new(list);
     rd_kafka_AdminOptions_t *options =
         kafka_request_options(broker, RD_KAFKA_ADMIN_OP_DELETERECORDS, KAFKA_REQUEST_MS);
-    renew_leaders(broker);
     rd_kafka_DeleteRecords(broker->probe.rk, &records, 1, options, answers);
     rd_kafka_AdminOptions_destroy(options);
     rd_kafka_DeleteRecords_destroy(records);
@@ -185,6 +191,7 @@ enum status kafka_delete_records(struct broker *base, const char *topic, int32_t
                                  int64_t before, struct error *error)
 {
     rd_kafka_queue_t *queue = rd_kafka_queue_new(kafka_of(base)->probe.rk);
+    (void)renew_leaders(kafka_of(base)); /* The request has its own timeout. */
     send_delete(kafka_of(base), &(struct broker_position){topic, partition, before}, 1, queue);
     rd_kafka_event_t *answer = rd_kafka_queue_poll(queue, KAFKA_REQUEST_MS + KAFKA_LATE_MS);
     enum status status = answer != NULL ? take_deleted(answer, error)
@@ -203,6 +210,10 @@ enum status kafka_purge(struct broker *base, const struct broker_position *posit
         if (take_deleted(answer, error) != STATUS_OK) {
             status = error->status;
         }
+    }
+    /* After a long wait, as in a suspended process, an import may have replaced these topics. */
+    if (!renew_leaders(kafka_of(base))) {
+        return kafka_status(error, RD_KAFKA_RESP_ERR__TIMED_OUT, NULL, "deleting records");
     }
     send_delete(kafka_of(base), positions, count, kafka_of(base)->purged);
     return status;

@@ -22,12 +22,18 @@ rd_kafka_AdminOptions_t *kafka_request_options(struct broker_kafka *broker, rd_k
     return make_options(broker->probe.rk, op, timeout_ms);
 }
 
+struct kafka_request kafka_request_begin_on(const struct kafka_handle *handle,
+                                            rd_kafka_admin_op_t op, int64_t timeout_ms)
+{
+    return (struct kafka_request){.queue = rd_kafka_queue_new(handle->rk),
+                                  .options = make_options(handle->rk, op, timeout_ms),
+                                  .wait_ms = kafka_timeout(timeout_ms + KAFKA_LATE_MS)};
+}
+
 struct kafka_request kafka_request_begin(struct broker_kafka *broker, rd_kafka_admin_op_t op,
                                          int64_t timeout_ms)
 {
-    return (struct kafka_request){.queue = rd_kafka_queue_new(broker->probe.rk),
-                                  .options = kafka_request_options(broker, op, timeout_ms),
-                                  .wait_ms = kafka_timeout(timeout_ms + KAFKA_LATE_MS)};
+    return kafka_request_begin_on(&broker->probe, op, timeout_ms);
 }
 
 struct kafka_request kafka_request_begin_unexpiring(const struct kafka_handle *handle,

@@ -21,7 +21,10 @@ rd_kafka_AdminOptions_t *kafka_request_options(struct broker_kafka *broker, rd_k
  * copies the arguments of a request when it is sent. */
 struct kafka_request kafka_request_begin(struct broker_kafka *broker, rd_kafka_admin_op_t op,
                                          int64_t timeout_ms);
-/** The same through any handle, and without a timeout in librdkafka. The wait ends after
+/** The same for a request through another handle than the probe. */
+struct kafka_request kafka_request_begin_on(const struct kafka_handle *handle,
+                                            rd_kafka_admin_op_t op, int64_t timeout_ms);
+/** The same without a timeout in librdkafka. The wait ends after
  * KAFKA_REQUEST_MS, but librdkafka keeps the request until that handle is closed. */
 struct kafka_request kafka_request_begin_unexpiring(const struct kafka_handle *handle,
                                                     rd_kafka_admin_op_t op);

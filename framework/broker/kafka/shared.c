@@ -39,7 +39,7 @@ static enum status get(struct broker_kafka *broker, const char *group, enum kafk
     }
     struct kafka_shared *fresh = memory_allocate(sizeof *fresh);
     const struct kafka_use use = {KAFKA_READER, .uncommitted = kind == KAFKA_SEES_ALL,
-                                  .group = group};
+                                  .cache_ms = kind == KAFKA_FORGETS_TOPICS ? 1 : 0, .group = group};
     if (kafka_handle_open(&fresh->handle, broker, use, error) != STATUS_OK) {
         free(fresh);
         return error->status;

@@ -8,7 +8,11 @@
 
 #include "broker/kafka/handle.h"
 
-enum kafka_shared_kind { KAFKA_SEES_COMMITTED, KAFKA_SEES_ALL };
+enum kafka_shared_kind {
+    KAFKA_SEES_COMMITTED,
+    KAFKA_SEES_ALL,
+    KAFKA_FORGETS_TOPICS /* It caches no metadata, and so can only ask for that. */
+};
 
 struct kafka_shared {
     struct kafka_shared *next;
@@ -33,8 +37,8 @@ enum status kafka_shared_get_reader(struct broker_kafka *broker, enum kafka_shar
                                     struct kafka_shared **out, struct error *error);
 /** Whether this librdkafka damages a handle's cache of metadata when it learns that a cached topic
  *  was created anew (its issue 4964). That handle may crash, or never find the topic's leaders
- *  again. The probe cannot be replaced, so it then keeps metadata for only 50 ms, and shared
- *  handles ask for offsets in its place. Consumers and producers remain exposed. */
+ *  again. The probe cannot be replaced, so shared handles then ask in its place where they can, and
+ *  its own cache expires early. Consumers and producers remain exposed. */
 bool kafka_damages_its_cache(void);
 /** For AUTO. Accepts a pointer to NULL. */
 void kafka_shared_release(struct kafka_shared **shared);
