@@ -33,11 +33,14 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/time.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
-enum { CHILD_LIMIT = 16, SEED_SECONDS = 60 };
+/* A seed's limit counts CPU time, since at a low priority it may get almost none for a minute. The
+   limit on elapsed time ends a seed that is blocked. */
+enum { CHILD_LIMIT = 16, SEED_CPU_SECONDS = 60, BLOCKED_SECONDS = 600 };
 
 struct child {
     pid_t pid; /* 0 = free */
@@ -193,7 +196,9 @@ static void start_child(struct child *child, enum scenario_store store, uint64_t
     child->pid = fork();
     if (child->pid == 0) {
         close(ends[0]);
-        alarm(SEED_SECONDS);
+        const struct itimerval limit = {.it_value = {.tv_sec = SEED_CPU_SECONDS}};
+        ensure(setitimer(ITIMER_PROF, &limit, NULL) == 0);
+        alarm(BLOCKED_SECONDS);
         struct verdict verdict;
         run_seed(seed, child->directory, store, false, NULL, &verdict);
         ssize_t written = write(ends[1], &verdict, sizeof verdict);
@@ -289,9 +294,9 @@ static void finish_child(struct run *run, struct child *child)
     run->totals.seeds++;
     if (!answered) {
         run->totals.failed++;
+        int number = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
         printf("seed %" PRIu64 ": %s (signal %d)\n", child->seed,
-               WIFSIGNALED(status) && WTERMSIG(status) == SIGALRM ? "takes for ever" : "crashed",
-               WIFSIGNALED(status) ? WTERMSIG(status) : 0);
+               number == SIGPROF || number == SIGALRM ? "takes for ever" : "crashed", number);
     } else {
         add_up(&run->totals, &verdict);
         run->totals.failed += verdict.failure[0] != '\0' ? 1 : 0;
