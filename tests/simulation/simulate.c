@@ -28,25 +28,26 @@
 #ifdef __GLIBC__
 #include <malloc.h>
 #endif
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
-#include <sys/time.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
-/* A seed's limit counts CPU time, since at a low priority it may get almost none for a minute. The
-   limit on elapsed time ends a seed that is blocked. */
-enum { CHILD_LIMIT = 16, SEED_CPU_SECONDS = 60, BLOCKED_SECONDS = 600 };
+enum { CHILD_LIMIT = 16, SEED_MS = 60000 };
 
 struct child {
     pid_t pid; /* 0 = free */
     int result;
     uint64_t seed;
     char *directory;
+    int64_t began_ms;
+    bool timed_out;
 };
 
 struct totals {
@@ -193,18 +194,46 @@ static void start_child(struct child *child, enum scenario_store store, uint64_t
     child->seed = seed;
     child->result = ends[0];
     child->directory = make_directory();
+    child->began_ms = clock_monotonic_ms(clock_system());
     child->pid = fork();
     if (child->pid == 0) {
         close(ends[0]);
-        const struct itimerval limit = {.it_value = {.tv_sec = SEED_CPU_SECONDS}};
-        ensure(setitimer(ITIMER_PROF, &limit, NULL) == 0);
-        alarm(BLOCKED_SECONDS);
+        prctl(PR_SET_PDEATHSIG, SIGKILL); /* Nobody else would end an endless loop. */
         struct verdict verdict;
         run_seed(seed, child->directory, store, false, NULL, &verdict);
         ssize_t written = write(ends[1], &verdict, sizeof verdict);
         _exit(written == (ssize_t)sizeof verdict ? 0 : 2);
     }
     close(ends[1]);
+}
+
+/* The time for which a process has waited for a core, or 0 if the kernel does not count it. */
+static int64_t run_delay_ms(pid_t pid)
+{
+    char text[128];
+    snprintf(text, sizeof text, "/proc/%d/schedstat", (int)pid);
+    FILE *file = fopen(text, "re");
+    if (file == NULL) {
+        return 0;
+    }
+    const char *second = fgets(text, sizeof text, file) == NULL ? NULL : strchr(text, ' ');
+    fclose(file);
+    return second == NULL ? 0 : strtoll(second, NULL, 10) / 1000000;
+}
+
+/* Waits for the child's answer or its end, and returns false once it has run or been blocked for
+   SEED_MS. Waits for a core do not count, since at a low priority they can take a minute. */
+static bool ends_in_time(const struct child *child)
+{
+    struct pollfd result = {.fd = child->result, .events = POLLIN};
+    for (int64_t left_ms = 0; poll(&result, 1, (int)left_ms) <= 0;) {
+        int64_t elapsed_ms = clock_monotonic_ms(clock_system()) - child->began_ms;
+        left_ms = SEED_MS - (elapsed_ms - run_delay_ms(child->pid));
+        if (left_ms <= 0) {
+            return false;
+        }
+    }
+    return true;
 }
 
 static bool read_verdict(int result, struct verdict *verdict)
@@ -277,7 +306,11 @@ static void print_totals(const struct totals *totals, int64_t seconds)
 /* Whether it lived to say what it saw. */
 static bool end_child(struct child *child, struct verdict *verdict, int *status)
 {
-    bool answered = read_verdict(child->result, verdict);
+    child->timed_out = !ends_in_time(child);
+    if (child->timed_out) {
+        kill(child->pid, SIGKILL);
+    }
+    bool answered = !child->timed_out && read_verdict(child->result, verdict);
     close(child->result);
     waitpid(child->pid, status, 0);
     child->pid = 0;
@@ -294,9 +327,9 @@ static void finish_child(struct run *run, struct child *child)
     run->totals.seeds++;
     if (!answered) {
         run->totals.failed++;
-        int number = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
         printf("seed %" PRIu64 ": %s (signal %d)\n", child->seed,
-               number == SIGPROF || number == SIGALRM ? "takes for ever" : "crashed", number);
+               child->timed_out ? "takes for ever" : "crashed",
+               WIFSIGNALED(status) ? WTERMSIG(status) : 0);
     } else {
         add_up(&run->totals, &verdict);
         run->totals.failed += verdict.failure[0] != '\0' ? 1 : 0;
