@@ -92,7 +92,7 @@ CASES = [
     setting("passed_rows", 'remove "wait"', {"t": window("b", by="x"), "j": lookup("t", HISTORY | {"wait": "1s"}, by=BOTH)}, "j",
             params=HISTORY),
     Case("quiet_table", 'set "idle_advance"',
-         {"t": window("a", by="x"), "j": lookup("t", HISTORY, by=BOTH), "n": window(["j", "a"], by="x")},
+         {"t": window("b", by="x"), "j": lookup("t", HISTORY, by=BOTH), "n": window(["j", "a"], by="x")},
          {"top": IDLE}),
     *(updates('"table": true on "n"', {"columns": ["x", f"{call} AS y"]}, True)
       for call in ("sum(y)", "min(y)", "max(y)", "max_text(y)", "set(y)", "count(DISTINCT y)")),

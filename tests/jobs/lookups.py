@@ -18,6 +18,11 @@ def records(seconds):
     return [{"key": key, "value": {"at": at}, "timestamp_ms": T + at * SECOND} for at in seconds for key in KEYS]
 
 
+def lookup(left, right):
+    return {"use": "join_table", "from": {"left": left, "right": right}, "params": {"type": "left", "history": "1h"},
+            "by": {"left": "key", "right": "key"}, "select": "left.at AS at"}
+
+
 class Lookups(harness.TestCase):
     def define(self, params, by, table=None):
         operators = {"table": {**table, "from": "rows", "by": "key"}} if table else {}
@@ -104,6 +109,42 @@ class Lookups(harness.TestCase):
         self.expect({50: 5})
         self.run_with([59], [80], "--close-windows")
         self.expect({50: 5, 60: 59, 66: 59, 80: 59})
+
+    def define_way_around(self, chain, meeting, rows="events"):
+        """`events` pass the nodes of `chain`, and meet the results at `total`. The nodes read the tables of `rows`."""
+        operators = {"table": LATEST | {"from": rows, "by": "key", "order": "25s"},
+                     "peaks": PEAK | {"from": rows, "by": "key", "params": PEAK["params"] | {"grace": "0s"}}, **chain,
+                     "total": {"use": "aggregate", "from": meeting, "by": "'all'",
+                               "params": {"columns": ["count(*) AS n"], "window": "tumbling", "size": "10s"}}}
+        sinks = {f"{name}_out": {"topic": name, "from": name} for name in operators}
+        self.job.write({"application": "t", "sources": {name: {"topic": name} for name in {"events", rows}},
+                        "operators": operators, "sinks": sinks})
+        self.job.create_topics(partitions=2)
+
+    def test_a_node_that_other_records_take_past_a_join_waits_for_its_lag(self):
+        counts = {"use": "aggregate", "by": "key", "params": {"columns": ["count(*) AS n"], "window": "tumbling", "size": "10s"}}
+        chains = [{"last": lookup("events", "table")},
+                  {"last": lookup("events", "peaks")},
+                  {"first": lookup("events", "table"), "last": lookup("first", "table")},
+                  {"first": lookup("events", "table"), "last": lookup("events", "first")},
+                  {"first": lookup("events", "table"), "last": counts | {"from": ["first", "events"]}}]
+        # With a new key, a task has results of the join but no records of the source.
+        meetings = [("events", "key", 11), ("events", "concat(key, 'x')", 11), ("direct", "key", 2)]
+        for chain, (other, by, per_key) in itertools.product(chains, meetings):
+            with self.subTest(chain=chain, other=other, by=by), harness.Job() as self.job:
+                windows = {"joined": counts | {"from": "last", "by": by}, "direct": counts | {"from": "events"}}
+                self.define_way_around(chain | windows, ["joined", other])
+                log = self.run_with([], range(70)) + self.run_with([], range(70, 150))
+                log += self.run_with([], range(150, 200), "--close-windows")
+                self.assertEqual([json.loads(record["value"])["n"] for record in self.job.consume("total")],
+                                 [per_key * len(KEYS)] * 20)
+                self.assertNotRegex(log, "late records|make them late")
+
+    def test_check_warns_where_the_extra_grace_does_not_cover_the_wait(self):
+        for rows, settings in ("rows", []), ("events", ["--set", "operators.total.order=time"]):
+            with self.subTest(rows=rows), harness.Job() as self.job:
+                self.define_way_around({"joined": lookup("events", "table")}, ["joined", "events"], rows)
+                self.assertRegex(self.job.check(*settings), 'level=warn.*can reach "total" first and make them late')
 
     def define_two_joins(self, by, second, table=None, **more):
         """`first` looks `events` up in the hourly peaks of `rows`, or in what `table` makes of them."""

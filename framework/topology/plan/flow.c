@@ -21,14 +21,6 @@ static const struct flow nothing = {.unstable_by = GRAPH_NONE,
                                     .delayed_by = GRAPH_NONE,
                                     .repartition = GRAPH_NONE};
 
-/* No sum of a timestamp and a few such delays leaves 64 bits. */
-static const int64_t delay_limit_ms = INT64_C(1) << 60;
-
-static int64_t limited(int64_t ms)
-{
-    return ms < delay_limit_ms ? ms : delay_limit_ms;
-}
-
 uint32_t flow_input_flags(const struct planning *planning, uint32_t node, uint32_t input)
 {
     const struct declared *declared = planning_declared(planning, node);
@@ -151,7 +143,7 @@ static void choose_sorter(struct planning *planning, uint32_t index)
         node->ordered_for = index;
     }
     if ((declared->parts & LEAT_PARTS_SORTER) != 0) {
-        int64_t asked = limited(declared->order_ms), delay = node->sorted.delay_ms;
+        int64_t asked = flow_limited(declared->order_ms), delay = node->sorted.delay_ms;
         *waiting =
             (struct graph_waiting){.sorter = true, .order_ms = asked > delay ? asked : delay};
         return;
@@ -333,7 +325,7 @@ static struct flow operator_output(const struct planning *planning, uint32_t ind
     }
     find_order(planning, index, flags, &flow);
     find_kind(planning, index, flags, &flow);
-    int64_t own = limited(node->waiting.extra_grace_ms + node->outputs[output].delay_ms);
+    int64_t own = flow_limited(node->waiting.extra_grace_ms + node->outputs[output].delay_ms);
     own = own > node->waiting.order_ms ? own : node->waiting.order_ms;
     if (own > flow.delay_ms) {
         flow.delay_ms = own;
@@ -379,6 +371,8 @@ static void derive_node(struct planning *planning, uint32_t index)
     if (planning_is_operator(planning, index)) {
         choose_sorter(planning, index);
         choose_extra_grace(planning, index);
+        free(node->passing);
+        node->passing = own->waiting.table.while_idle ? flow_find_passing(planning, index) : NULL;
         planning->graph->nodes[index].disorder = choose_disorder(planning, index);
         node->destabilizes = own->has_store && !looks_up && !own->waiting.sorter &&
                              node->sorted.order != PLAN_ORDERED;
@@ -389,7 +383,8 @@ static void derive_node(struct planning *planning, uint32_t index)
         node->outputs[o] = output_of(planning, index, o);
         for (uint32_t e = 0; e < own->outputs[o].edge_count; e++) {
             const struct graph_edge *edge = &own->outputs[o].edges[e];
-            merge(&planning->nodes[edge->node].inputs[edge->input], &node->outputs[o]);
+            const struct flow flow = flow_on_edge(planning, index, node->outputs[o], edge);
+            merge(&planning->nodes[edge->node].inputs[edge->input], &flow);
         }
     }
 }
@@ -472,7 +467,7 @@ void flow_derive(struct planning *planning)
         node->outputs = memory_allocate((graph->nodes[i].output_count + 1) * sizeof *node->outputs);
         node->ordered_for = GRAPH_NONE;
         for (uint32_t o = 0; declared != NULL && o < declared->output_count; o++) {
-            graph->nodes[i].outputs[o].delay_ms = limited(declared->outputs[o].delay_ms);
+            graph->nodes[i].outputs[o].delay_ms = flow_limited(declared->outputs[o].delay_ms);
         }
     }
     do {
@@ -485,6 +480,7 @@ void flow_finish(struct planning *planning)
     for (uint32_t i = 0; i < planning->graph->node_count; i++) {
         free(planning->nodes[i].inputs);
         free(planning->nodes[i].outputs);
+        free(planning->nodes[i].passing);
     }
     free(planning->nodes);
 }

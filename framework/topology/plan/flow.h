@@ -30,6 +30,9 @@ struct flow {
     bool timestamped;     /* It comes from a source with `timestamp`. */
 };
 
+/** Where the watermark of a node can pass that of a join which waits for an idle table. */
+enum flow_passing { FLOW_PASSES_NOWHERE, FLOW_PASSES_IN_SOME_TASKS, FLOW_PASSES_IN_ALL_TASKS };
+
 struct flow_node {
     struct flow *inputs; /* By port; a repartition and a sink have one. */
     uint32_t input_count;
@@ -37,6 +40,7 @@ struct flow_node {
     struct flow *outputs; /* By port. */
     uint32_t ordered_for; /* The node for whose sake it needs order, or GRAPH_NONE. */
     bool destabilizes;
+    enum flow_passing *passing; /* By node; NULL unless this one waits for an idle table. */
 };
 
 struct planning {
@@ -80,6 +84,12 @@ static inline bool flow_sorts_for_order(const struct graph_waiting *waiting)
     return waiting->sorter && !waiting->only_for_table && !waiting->only_for_timers;
 }
 
+/** Caps a delay, so that no sum of a timestamp and a few delays leaves 64 bits. */
+static inline int64_t flow_limited(int64_t ms)
+{
+    return ms < INT64_C(1) << 60 ? ms : INT64_C(1) << 60;
+}
+
 /* plan/flow.c */
 /** Fills the flows, and the `waiting` of all nodes. */
 void flow_derive(struct planning *planning);
@@ -108,6 +118,12 @@ bool flow_expires_rows(const struct planning *planning, uint32_t node);
 bool flow_lags_behind_wait(const struct planning *planning, uint32_t node, uint32_t input);
 /** How an operator must wait for its lookup tables. The nodes upstream have their sorters. */
 struct graph_table_wait flow_table_wait(const struct planning *planning, uint32_t index);
+/** Returns by node where it can pass the join. The caller frees the array. */
+enum flow_passing *flow_find_passing(const struct planning *planning, uint32_t join);
+/** What arrives of a node's output over an edge. The lag of each join that the reader can pass in
+ *  more tasks than `from` is added to the delay. */
+struct flow flow_on_edge(const struct planning *planning, uint32_t from, struct flow flow,
+                         const struct graph_edge *edge);
 
 /* plan/parts.c */
 /** Whether `use` names one of the plugins that are meant for parts. */

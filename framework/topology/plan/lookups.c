@@ -9,8 +9,13 @@
  *
  * A node that holds its records by timers, as `wait` does, follows the table's time already. It
  * gets extra grace for the table's delay in place of a sorter.
+ *
+ * A join that also waits for an idle table stays behind its source by its *lag*, and its tasks
+ * become idle there. Other records may then advance a node after a repartition past the join. The
+ * lag counts as a delay on the edges to such a node.
  */
 #include "base/bounds.h"
+#include "base/bytes.h"
 #include "topology/plan/flow.h"
 
 bool flow_has_history(const struct planning *planning, uint32_t node)
@@ -178,4 +183,103 @@ struct graph_table_wait flow_table_wait(const struct planning *planning, uint32_
     }
     wait.lag_ms += from_timers ? 1 : 0; /* A timer's result sorts just before its timestamp. */
     return wait;
+}
+
+/* Whether a node raises the watermarks upstream in its task to its own. A node with timers does,
+   and so does a repartition that leads to one. */
+static bool raises_upstream(const struct graph *graph, uint32_t index)
+{
+    bool raises = graph_has_event_timers(&graph->nodes[index]);
+    for (uint32_t i = 0; graph->nodes[index].kind == GRAPH_REPARTITION && i < graph->node_count;
+         i++) {
+        raises |= graph_has_event_timers(&graph->nodes[i]) &&
+                  graph_reaches(graph, index, i, GRAPH_ANYWHERE);
+    }
+    return raises;
+}
+
+/* The readers of an idle repartition all take the largest time of its writers. */
+static enum flow_passing passing_after(const struct graph *graph, const enum flow_passing *passing,
+                                       uint32_t index)
+{
+    bool spreads = graph->nodes[index].kind == GRAPH_REPARTITION;
+    return spreads && passing[index] != FLOW_PASSES_NOWHERE ? FLOW_PASSES_IN_ALL_TASKS
+                                                            : passing[index];
+}
+
+/* Marks a node as passing the join, and with it those that get their time from it. The tasks of the
+   join keep the nodes downstream at its time. */
+static void mark_passing(const struct planning *planning, uint32_t join, uint32_t index,
+                         enum flow_passing where, enum flow_passing *passing)
+{
+    const struct graph *graph = planning->graph;
+    const struct graph_node *node = &graph->nodes[index];
+    if (passing[index] >= where || index == join ||
+        graph_reaches(graph, join, index, GRAPH_IN_TASK)) {
+        return;
+    }
+    passing[index] = where;
+    for (uint32_t o = 0; o < node->output_count; o++) {
+        for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
+            const struct graph_edge *edge = &node->outputs[o].edges[e];
+            if (flow_is_sorted(planning, edge->node, edge->input)) {
+                mark_passing(planning, join, edge->node, passing_after(graph, passing, index),
+                             passing);
+            }
+        }
+    }
+    bool raises = raises_upstream(graph, index);
+    for (uint32_t i = 0; raises && i < graph->node_count; i++) {
+        if (graph->nodes[i].kind == GRAPH_OPERATOR &&
+            graph_reaches(graph, i, index, GRAPH_IN_TASK) &&
+            (flow_sides(planning, i, index) & FLOW_TO_STREAM) != 0) {
+            mark_passing(planning, join, i, where, passing);
+        }
+    }
+}
+
+/* The newest record of a source is in one partition, so its time reaches only that task. */
+enum flow_passing *flow_find_passing(const struct planning *planning, uint32_t join)
+{
+    const struct graph *graph = planning->graph;
+    enum flow_passing *passing = memory_allocate(graph->node_count * sizeof *passing);
+    for (uint32_t source = 0; source < graph->config->source_count; source++) {
+        mark_passing(planning, join, source, FLOW_PASSES_IN_SOME_TASKS, passing);
+    }
+    return passing;
+}
+
+/* Returns the lag of a join that waits for an idle table, with those of the joins that feed its
+   table. */
+static int64_t total_lag(const struct planning *planning, uint32_t join)
+{
+    const struct graph *graph = planning->graph;
+    int64_t lag_ms = graph->nodes[join].waiting.table.lag_ms;
+    for (uint32_t i = 0; i < graph->node_count; i++) {
+        const struct graph_table_wait *wait = &graph->nodes[i].waiting.table;
+        if (wait->while_idle && i != join && (flow_sides(planning, i, join) & FLOW_TO_TABLE) != 0) {
+            lag_ms = flow_limited(lag_ms + wait->lag_ms);
+        }
+    }
+    return lag_ms;
+}
+
+struct flow flow_on_edge(const struct planning *planning, uint32_t from, struct flow flow,
+                         const struct graph_edge *edge)
+{
+    const struct graph *graph = planning->graph;
+    if (!flow_is_sorted(planning, edge->node, edge->input)) {
+        return flow;
+    }
+    for (uint32_t join = 0; join < graph->node_count; join++) {
+        const enum flow_passing *passing = planning->nodes[join].passing;
+        if (passing == NULL || !graph_reaches(graph, join, from, GRAPH_ANYWHERE) ||
+            passing_after(graph, passing, from) >= passing_after(graph, passing, edge->node)) {
+            continue;
+        }
+        int64_t lag_ms = total_lag(planning, join);
+        flow.delay_ms = flow_limited(flow.delay_ms + lag_ms);
+        flow.delayed_by = lag_ms > 0 ? graph->nodes[join].owner : flow.delayed_by;
+    }
+    return flow;
 }

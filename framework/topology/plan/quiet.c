@@ -298,21 +298,40 @@ static void note_undeclared_timers(struct planning *planning, uint32_t index,
     }
 }
 
+/* Whether a join is never more than its lag behind a source. It has no other source then, and no
+   idle partition can keep results back on the way. */
+static bool keeps_up_with(const struct planning *planning, uint32_t join, uint32_t source,
+                          uint8_t *const *of_sources)
+{
+    const struct graph *graph = planning->graph;
+    bool keeps_up = !reads_source(planning, join, of_sources);
+    for (uint32_t i = 0; i < graph->node_count && keeps_up; i++) {
+        const struct graph_node *node = &graph->nodes[i];
+        bool holds = graph_releases(node) || node->waiting.table.while_idle;
+        bool may_stall = node->kind == GRAPH_SOURCE
+                             ? i != source
+                             : holds && reads_source(planning, i, of_sources);
+        keeps_up = !may_stall || !graph_reaches(graph, i, join, GRAPH_ANYWHERE);
+    }
+    return keeps_up;
+}
+
 /* Notes where records can pass those that wait for an idle table. Only the nodes in the task of the
-   join wait with it. */
-static void note_ways_around(struct planning *planning, uint32_t join)
+   join wait with it. The extra grace of the others covers its lag, but not a longer wait. Nor does
+   it help a node with a sorter, whose idle inputs release the records that did not wait. */
+static void note_ways_around(struct planning *planning, uint32_t join, uint8_t *const *of_sources)
 {
     const struct graph *graph = planning->graph;
     uint8_t *ways = find_ways(planning, join, GRAPH_NONE);
     for (uint32_t s = 0; s < graph->config->source_count; s++) {
         uint8_t *around = find_ways(planning, s, join);
+        bool keeps_up = keeps_up_with(planning, join, s, of_sources);
         for (uint32_t i = 0; i < graph->node_count; i++) {
             const struct graph_waiting *waiting = &graph->nodes[i].waiting;
+            bool drops = (!keeps_up || waiting->sorter) && minds_late_records(planning, i);
             if ((ways[i] & REPARTITIONED) != 0 && around[i] != 0 &&
-                ((waiting->sorter && !waiting->only_for_timers) ||
-                 minds_late_records(planning, i))) {
-                findings_add(planning, minds_late_records(planning, i) ? PLAN_WARNING : PLAN_NOTE,
-                             join, "quiet_table",
+                ((waiting->sorter && !waiting->only_for_timers) || drops)) {
+                findings_add(planning, drops ? PLAN_WARNING : PLAN_NOTE, join, "quiet_table",
                              "its records wait while its table is idle, so other records of "
                              "source \"%s\" can reach \"%s\" first and make them late; set "
                              "\"idle_advance\" to end that wait",
@@ -342,7 +361,7 @@ void findings_on_quiet_partitions(struct planning *planning)
         note_schedule(planning, i, of_sources);
         note_undeclared_timers(planning, i, of_sources);
         if (planning->graph->nodes[i].waiting.table.while_idle) {
-            note_ways_around(planning, i);
+            note_ways_around(planning, i, of_sources);
         }
     }
     for (size_t s = 0; s < source_count; s++) {
