@@ -16,6 +16,7 @@ enum {
     REWRITE_SIZE = 512 << 10, /* rewritten in one write transaction */
     REWRITE_BATCHES = 1024,
     SLOTS_LEAST = 1 << 12,
+    PREFETCH_RECORDS = 16,
     KEYS_MOST = 3 << 18 /* remembered in one pass: 2^20 slots of 24 bytes */
 };
 
@@ -80,6 +81,28 @@ static struct newest *table_find(const struct local_compaction *compaction, stru
     found->first = first; /* of a free slot: for who fills it */
     found->second = second;
     return found;
+}
+
+/* Prefetches the slots of a reader's next records. A large table exceeds the CPU's caches, so a
+   lookup would otherwise wait for memory. */
+static void table_prefetch(const struct local_compaction *compaction, struct local_reader reader)
+{
+    struct local_record record;
+    for (int i = 0; i < PREFETCH_RECORDS && local_reader_next(&reader, &record); i++) {
+        size_t at = hash_table(record.key.data, record.key.size) & (compaction->slots - 1);
+        __builtin_prefetch(&compaction->table[at]);
+        __builtin_prefetch(&compaction->table[at].offset);
+    }
+}
+
+/* As local_reader_next, for a caller that looks each key up. */
+static bool next_record(const struct local_compaction *compaction, struct local_reader *reader,
+                        struct local_record *record)
+{
+    if (reader->index % PREFETCH_RECORDS == 0) {
+        table_prefetch(compaction, *reader);
+    }
+    return local_reader_next(reader, record);
 }
 
 static void table_resize(struct local_compaction *compaction, size_t slots)
@@ -187,7 +210,7 @@ static enum status block_scan(struct local_compaction *compaction, const struct 
         if (!local_reader_open(&reader, (struct bytes){at + 16, size}, base, true)) {
             return damaged(compaction, base, error);
         }
-        while (local_reader_next(&reader, &record)) {
+        while (next_record(compaction, &reader, &record)) {
             if (record.key.data != NULL) {
                 table_put(compaction, record.key, record.offset);
             }
@@ -273,7 +296,7 @@ static enum status slice_batch(struct slice *slice, int64_t base, const MDB_val 
     if (!local_batch_header(bytes, &header) || !local_reader_open(&reader, bytes, base, true)) {
         return damaged(slice->compaction, base, error);
     }
-    while (local_reader_next(&reader, &record)) {
+    while (next_record(slice->compaction, &reader, &record)) {
         if (superseded(slice, &record, header.append_ms, now_ms)) {
             slice->dropped += 1;
         } else {
