@@ -3,6 +3,7 @@
 """A record of join_table waits for a table that the job computes, and no row expires before its time."""
 import itertools
 import json
+import re
 import unittest
 
 import harness
@@ -140,11 +141,46 @@ class Lookups(harness.TestCase):
                                  [per_key * len(KEYS)] * 20)
                 self.assertNotRegex(log, "late records|make them late")
 
-    def test_check_warns_where_the_extra_grace_does_not_cover_the_wait(self):
-        for rows, settings in ("rows", []), ("events", ["--set", "operators.total.order=time"]):
-            with self.subTest(rows=rows), harness.Job() as self.job:
-                self.define_way_around({"joined": lookup("events", "table")}, ["joined", "events"], rows)
-                self.assertRegex(self.job.check(*settings), 'level=warn.*can reach "total" first and make them late')
+    def test_a_node_whose_sorter_releases_other_records_waits_for_the_lag_of_a_join(self):
+        counts = {"use": "aggregate", "by": "key", "order": "time",
+                  "params": {"columns": ["count(*) AS n"], "window": "tumbling", "size": "10s"}}
+        joined = {"joined": lookup("events", "table")}
+        jobs = [(joined, ["joined", "events"], 20),
+                (joined | {"both": counts | {"from": ["joined", "events"]}}, ["both"], 1),
+                (joined | {"both": counts | {"from": ["joined", "events"]}}, ["both", "events"], 11)]
+        for chain, meeting, per_key in jobs:
+            with self.subTest(meeting=meeting), harness.Job() as self.job:
+                self.define_way_around(chain, meeting)
+                order = "--set", "operators.total.order=time"
+                log = self.run_with([], range(70), *order) + self.run_with([], range(70, 150), *order)
+                log += self.run_with([], range(150, 200), "--close-windows", *order)
+                self.assertEqual([json.loads(record["value"])["n"] for record in self.job.consume("total")],
+                                 [per_key * len(KEYS)] * 20)
+                self.assertNotRegex(log, "late records|level=warn.*make them late")
+
+    def test_a_plugin_with_timers_is_told_the_order_that_covers_the_lag_of_a_join(self):
+        alarms = {"use": str(harness.BUILD / "tests" / "engine_operators" / "alarms.so"), "by": {"in": "key"},
+                  "from": {"in": ["joined", "events"]}, "params": {"releases": True, "timeout": SECOND // 2}}
+        self.define_way_around({"joined": lookup("events", "table"), "alarms": alarms}, ["alarms"])
+        order = re.search(r'write "order": "(\w+)" on "alarms"', self.job.check())[1]
+        for seconds, words in (range(70), []), (range(70, 150), []), (range(150, 200), ["--close-windows"]):
+            self.run_with([], seconds, f"--set=operators.alarms.order={order}", *words)
+        self.assertCountEqual([(record["key"], json.loads(record["value"])["n"], record["timestamp_ms"])
+                               for record in self.job.consume("alarms")],
+                              [(key, 2, T + at * SECOND + SECOND // 2) for key in KEYS for at in range(200)])
+
+    def test_the_advised_grace_covers_a_table_of_another_source(self):
+        for grace, is_complete in ("0s", False), ("80s", True):
+            with self.subTest(grace=grace), harness.Job() as self.job:
+                self.define_way_around({"last": lookup("events", "table"), "joined": SECONDS | {"from": "last", "by": "key"}},
+                                       ["joined", "events"], "rows")
+                self.assertRegex(self.job.check(), 'level=warn.*give "joined" and "total" a "grace" as long as the table')
+                setting = [f"--set=operators.{name}.params.grace={grace}" for name in ("joined", "total")]
+                log = self.run_with(range(50), range(100), *setting)
+                log += self.run_with(range(50, 200), range(100, 200), "--close-windows", *setting)
+                counts = [json.loads(record["value"])["n"] for record in self.job.consume("total")]
+                self.assertEqual((counts == [20 * len(KEYS)] * 20, "late records" not in log), (is_complete, is_complete))
+                self.assertNotIn("came too late", log)
 
     def define_two_joins(self, by, second, table=None, **more):
         """`first` looks `events` up in the hourly peaks of `rows`, or in what `table` makes of them."""

@@ -44,6 +44,39 @@ bool flow_is_sorted(const struct planning *planning, uint32_t node, uint32_t inp
     return !lookup && !declared->descriptor->inputs[input].first;
 }
 
+bool flow_minds_late_records(const struct planning *planning, uint32_t index)
+{
+    if (!planning_is_operator(planning, index)) {
+        return false;
+    }
+    const struct declared *declared = planning_declared(planning, index);
+    bool minds = false;
+    for (uint32_t i = 0; i < declared->input_count; i++) {
+        minds |= flow_is_sorted(planning, index, i) && declared->inputs[i].grace_ms != INT64_MAX;
+    }
+    return minds && (graph_has_event_timers(&planning->graph->nodes[index]) ||
+                     (declared->parts & LEAT_PARTS_SORTER));
+}
+
+uint8_t *flow_find_ways(const struct planning *planning, uint32_t from, uint32_t without)
+{
+    const struct graph *graph = planning->graph;
+    uint8_t *ways = memory_allocate(graph->node_count);
+    ways[from] = FLOW_IN_TASK;
+    for (uint32_t i = 0; i < graph->node_count; i++) {
+        const struct graph_node *node = &graph->nodes[graph->order[i]];
+        uint8_t way = graph->order[i] == without ? 0 : ways[graph->order[i]];
+        way = way != 0 && node->kind == GRAPH_REPARTITION ? FLOW_REPARTITIONED : way;
+        for (uint32_t o = 0; way != 0 && o < node->output_count; o++) {
+            for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
+                const struct graph_edge *edge = &node->outputs[o].edges[e];
+                ways[edge->node] |= flow_is_sorted(planning, edge->node, edge->input) ? way : 0;
+            }
+        }
+    }
+    return ways;
+}
+
 bool flow_scatters_rows(const struct flow *flow)
 {
     return flow->feed_count > 0 && flow->order != PLAN_ORDERED && flow->rekeyed;
@@ -370,6 +403,9 @@ static void derive_node(struct planning *planning, uint32_t index)
         own->kind == GRAPH_OPERATOR && node->sorted.order == PLAN_ORDERED;
     if (planning_is_operator(planning, index)) {
         choose_sorter(planning, index);
+        if (flow_add_lags_for_sorter(planning, index)) {
+            choose_sorter(planning, index); /* The duration of some sorters follows the delay. */
+        }
         choose_extra_grace(planning, index);
         free(node->passing);
         node->passing = own->waiting.table.while_idle ? flow_find_passing(planning, index) : NULL;

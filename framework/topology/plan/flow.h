@@ -100,6 +100,12 @@ uint32_t flow_input_flags(const struct planning *planning, uint32_t node, uint32
 uint32_t flow_output_flags(const struct planning *planning, uint32_t node, uint32_t output);
 /** Whether an operator has a finite grace for the input, and does not need it in order. */
 bool flow_takes_late(const struct planning *planning, uint32_t node, uint32_t input);
+/** Whether the node is an operator for which a record can come too late. */
+bool flow_minds_late_records(const struct planning *planning, uint32_t index);
+enum { FLOW_IN_TASK = 1, FLOW_REPARTITIONED = 2 };
+/** Returns by node how the records of `from` get to it, as the flags above. Lookup tables do not
+ *  count, nor do the ways through `without`, which may be GRAPH_NONE. The caller frees it. */
+uint8_t *flow_find_ways(const struct planning *planning, uint32_t from, uint32_t without);
 /** Whether updates of one row may come from several partitions. */
 bool flow_scatters_rows(const struct flow *flow);
 
@@ -124,6 +130,9 @@ enum flow_passing *flow_find_passing(const struct planning *planning, uint32_t j
  *  more tasks than `from` is added to the delay. */
 struct flow flow_on_edge(const struct planning *planning, uint32_t from, struct flow flow,
                          const struct graph_edge *edge);
+/** Adds the lag of each join that only the node's sorter takes it past to the delay of its inputs.
+ *  Returns whether there is one. */
+bool flow_add_lags_for_sorter(struct planning *planning, uint32_t index);
 
 /* plan/parts.c */
 /** Whether `use` names one of the plugins that are meant for parts. */

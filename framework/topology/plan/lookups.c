@@ -12,10 +12,12 @@
  *
  * A join that also waits for an idle table stays behind its source by its *lag*, and its tasks
  * become idle there. Other records may then advance a node after a repartition past the join. The
- * lag counts as a delay on the edges to such a node.
+ * lag counts as a delay on the edges to such a node. So it does for a node with a sorter, which
+ * releases those other records when its inputs are idle, and takes their time.
  */
 #include "base/bounds.h"
 #include "base/bytes.h"
+#include "base/try.h"
 #include "topology/plan/flow.h"
 
 bool flow_has_history(const struct planning *planning, uint32_t node)
@@ -264,6 +266,13 @@ static int64_t total_lag(const struct planning *planning, uint32_t join)
     return lag_ms;
 }
 
+static void add_lag(const struct planning *planning, uint32_t join, struct flow *flow)
+{
+    int64_t lag_ms = total_lag(planning, join);
+    flow->delay_ms = flow_limited(flow->delay_ms + lag_ms);
+    flow->delayed_by = lag_ms > 0 ? planning->graph->nodes[join].owner : flow->delayed_by;
+}
+
 struct flow flow_on_edge(const struct planning *planning, uint32_t from, struct flow flow,
                          const struct graph_edge *edge)
 {
@@ -273,13 +282,48 @@ struct flow flow_on_edge(const struct planning *planning, uint32_t from, struct 
     }
     for (uint32_t join = 0; join < graph->node_count; join++) {
         const enum flow_passing *passing = planning->nodes[join].passing;
-        if (passing == NULL || !graph_reaches(graph, join, from, GRAPH_ANYWHERE) ||
-            passing_after(graph, passing, from) >= passing_after(graph, passing, edge->node)) {
-            continue;
+        if (passing != NULL && graph_reaches(graph, join, from, GRAPH_ANYWHERE) &&
+            passing_after(graph, passing, from) < passing_after(graph, passing, edge->node)) {
+            add_lag(planning, join, &flow);
         }
-        int64_t lag_ms = total_lag(planning, join);
-        flow.delay_ms = flow_limited(flow.delay_ms + lag_ms);
-        flow.delayed_by = lag_ms > 0 ? graph->nodes[join].owner : flow.delayed_by;
     }
     return flow;
+}
+
+/* Whether the results of a join meet records that did not pass it at a node of another task. */
+static bool meets_other_records(const struct planning *planning, uint32_t join, uint32_t index)
+{
+    const struct graph *graph = planning->graph;
+    bool meets = false;
+    for (uint32_t source = 0; source < graph->config->source_count && !meets; source++) {
+        AUTO_FREE uint8_t *around = flow_find_ways(planning, source, join);
+        meets = around[index] != 0;
+    }
+    AUTO_FREE uint8_t *ways = flow_find_ways(planning, join, GRAPH_NONE);
+    return meets && ways[index] == FLOW_REPARTITIONED;
+}
+
+bool flow_add_lags_for_sorter(struct planning *planning, uint32_t index)
+{
+    const struct graph_waiting *waiting = &planning->graph->nodes[index].waiting;
+    struct flow_node *node = &planning->nodes[index];
+    if (!waiting->sorter || waiting->order_ms > 0 || !flow_minds_late_records(planning, index)) {
+        return false;
+    }
+    bool adds = false;
+    for (uint32_t join = 0; join < planning->graph->node_count; join++) {
+        const enum flow_passing *passing = planning->nodes[join].passing;
+        if (passing == NULL || passing[index] != FLOW_PASSES_NOWHERE ||
+            !meets_other_records(planning, join, index)) {
+            continue;
+        }
+        for (uint32_t i = 0; i < node->input_count; i++) {
+            if (flow_is_sorted(planning, index, i)) {
+                add_lag(planning, join, &node->inputs[i]);
+            }
+        }
+        add_lag(planning, join, &node->sorted);
+        adds = true;
+    }
+    return adds;
 }

@@ -15,29 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { IN_TASK = 1, REPARTITIONED = 2 }; /* How records get to a node. */
 enum { IDLE_MARGIN_MS = 4000 }; /* A pause takes 2 s to be seen, and 2 s to pass a repartition. */
-
-/* Returns by node how the records of `from` get to it. Lookup tables do not count, nor do
-   the ways through `without`, which may be GRAPH_NONE. */
-static uint8_t *find_ways(const struct planning *planning, uint32_t from, uint32_t without)
-{
-    const struct graph *graph = planning->graph;
-    uint8_t *ways = memory_allocate(graph->node_count);
-    ways[from] = IN_TASK;
-    for (uint32_t i = 0; i < graph->node_count; i++) {
-        const struct graph_node *node = &graph->nodes[graph->order[i]];
-        uint8_t way = graph->order[i] == without ? 0 : ways[graph->order[i]];
-        way = way != 0 && node->kind == GRAPH_REPARTITION ? REPARTITIONED : way;
-        for (uint32_t o = 0; way != 0 && o < node->output_count; o++) {
-            for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
-                const struct graph_edge *edge = &node->outputs[o].edges[e];
-                ways[edge->node] |= flow_is_sorted(planning, edge->node, edge->input) ? way : 0;
-            }
-        }
-    }
-    return ways;
-}
 
 static bool holds_results(const struct planning *planning, uint32_t index)
 {
@@ -45,20 +23,6 @@ static bool holds_results(const struct planning *planning, uint32_t index)
     return planning_is_operator(planning, index) &&
            !planning_given(planning, index)->per_partition &&
            (graph_releases(node) || node->expires_rows);
-}
-
-static bool minds_late_records(const struct planning *planning, uint32_t index)
-{
-    if (!planning_is_operator(planning, index)) {
-        return false;
-    }
-    const struct declared *declared = planning_declared(planning, index);
-    bool minds = false;
-    for (uint32_t i = 0; i < declared->input_count; i++) {
-        minds |= flow_is_sorted(planning, index, i) && declared->inputs[i].grace_ms != INT64_MAX;
-    }
-    return minds && (graph_has_event_timers(&planning->graph->nodes[index]) ||
-                     (declared->parts & LEAT_PARTS_SORTER));
 }
 
 static void append_fix(const struct planning *planning, uint32_t index, struct buffer *text)
@@ -121,7 +85,7 @@ static bool reads_source(const struct planning *planning, uint32_t index,
 {
     bool reads = false;
     for (size_t s = 0; s < planning->graph->config->source_count; s++) {
-        reads |= (of_sources[s][index] & IN_TASK) != 0;
+        reads |= (of_sources[s][index] & FLOW_IN_TASK) != 0;
     }
     return reads;
 }
@@ -130,11 +94,12 @@ static void check_node(struct planning *planning, uint32_t index, uint8_t *const
 {
     const struct graph *graph = planning->graph;
     uint32_t source_count = (uint32_t)graph->config->source_count;
-    uint8_t *ways = find_ways(planning, index, GRAPH_NONE);
+    uint8_t *ways = flow_find_ways(planning, index, GRAPH_NONE);
     uint32_t first_follower = GRAPH_NONE;
     for (uint32_t i = 0; i < graph->node_count && graph_releases(&graph->nodes[index]); i++) {
         uint32_t follower = graph->order[i];
-        if ((ways[follower] & REPARTITIONED) == 0 || !minds_late_records(planning, follower)) {
+        if ((ways[follower] & FLOW_REPARTITIONED) == 0 ||
+            !flow_minds_late_records(planning, follower)) {
             continue;
         }
         first_follower = first_follower == GRAPH_NONE ? follower : first_follower;
@@ -180,7 +145,7 @@ static bool may_overtake(const struct planning *planning, uint32_t index, uint32
         return true;
     }
     return node->waiting.sorter && !node->waiting.only_for_table &&
-           ((way & REPARTITIONED) != 0 || (way != 0 && !graph_has_event_timers(node)));
+           ((way & FLOW_REPARTITIONED) != 0 || (way != 0 && !graph_has_event_timers(node)));
 }
 
 /* Notes where a second source decides whether the node's results come in their turn. It has the id
@@ -189,7 +154,7 @@ static void note_other_sources(struct planning *planning, uint32_t index,
                                uint8_t *const *of_sources)
 {
     const struct graph *graph = planning->graph;
-    uint8_t *ways = find_ways(planning, index, GRAPH_NONE);
+    uint8_t *ways = flow_find_ways(planning, index, GRAPH_NONE);
     for (uint32_t s = 0; s < graph->config->source_count && graph->config->idle_advance_ms == 0;
          s++) {
         for (uint32_t follower = 0; of_sources[s][index] == 0 && follower < graph->node_count;
@@ -253,11 +218,12 @@ static uint32_t find_overtaken(const struct planning *planning, uint32_t index,
                                uint8_t *const *of_sources)
 {
     const struct graph *graph = planning->graph;
-    AUTO_FREE uint8_t *ways = find_ways(planning, index, GRAPH_NONE);
+    AUTO_FREE uint8_t *ways = flow_find_ways(planning, index, GRAPH_NONE);
     for (uint32_t s = 0; s < graph->config->source_count && graph->config->idle_advance_ms == 0;
          s++) {
         for (uint32_t i = 0; of_sources[s][index] == 0 && i < graph->node_count; i++) {
-            bool drops = (ways[i] & REPARTITIONED) != 0 && minds_late_records(planning, i);
+            bool drops =
+                (ways[i] & FLOW_REPARTITIONED) != 0 && flow_minds_late_records(planning, i);
             if (of_sources[s][i] != 0 && (drops || may_overtake(planning, index, i, ways[i]))) {
                 return i;
             }
@@ -316,31 +282,72 @@ static bool keeps_up_with(const struct planning *planning, uint32_t join, uint32
     return keeps_up;
 }
 
-/* Notes where records can pass those that wait for an idle table. Only the nodes in the task of the
-   join wait with it. The extra grace of the others covers its lag, but not a longer wait. Nor does
-   it help a node with a sorter, whose idle inputs release the records that did not wait. */
-static void note_ways_around(struct planning *planning, uint32_t join, uint8_t *const *of_sources)
+/* Lists the nodes that can drop the results of a join, given the ways of those results and of the
+   other records. A node that the others do not reach may get their time from a later one. */
+static void append_dropping_nodes(const struct planning *planning, uint32_t join,
+                                  const uint8_t *ways, const uint8_t *around, struct buffer *text)
+{
+    for (uint32_t i = 0; i < planning->graph->node_count; i++) {
+        uint32_t index = planning->graph->order[i];
+        bool passes =
+            around[index] != 0 || planning->nodes[join].passing[index] != FLOW_PASSES_NOWHERE;
+        if (passes && (ways[index] & FLOW_REPARTITIONED) != 0 &&
+            flow_minds_late_records(planning, index)) {
+            buffer_format(text, "%s\"%s\"", text->size > 0 ? " and " : "",
+                          findings_name(planning, index));
+        }
+    }
+}
+
+static const char end_table_wait[] =
+    "set \"idle_advance\" to end that wait, and records may then join older rows";
+
+/* Warns where records can make those late that wait for an idle table. Only the nodes in the task
+   of the join wait with it. The extra grace of the others covers its lag, but not a longer wait. */
+static void warn_of_ways_around(struct planning *planning, uint32_t join,
+                                uint8_t *const *of_sources)
 {
     const struct graph *graph = planning->graph;
-    uint8_t *ways = find_ways(planning, join, GRAPH_NONE);
+    AUTO_FREE uint8_t *ways = flow_find_ways(planning, join, GRAPH_NONE);
     for (uint32_t s = 0; s < graph->config->source_count; s++) {
-        uint8_t *around = find_ways(planning, s, join);
+        AUTO_FREE uint8_t *around = flow_find_ways(planning, s, join);
         bool keeps_up = keeps_up_with(planning, join, s, of_sources);
-        for (uint32_t i = 0; i < graph->node_count; i++) {
-            const struct graph_waiting *waiting = &graph->nodes[i].waiting;
-            bool drops = (!keeps_up || waiting->sorter) && minds_late_records(planning, i);
-            if ((ways[i] & REPARTITIONED) != 0 && around[i] != 0 &&
-                ((waiting->sorter && !waiting->only_for_timers) || drops)) {
-                findings_add(planning, drops ? PLAN_WARNING : PLAN_NOTE, join, "quiet_table",
+        for (uint32_t i = 0; i < graph->node_count && !keeps_up; i++) {
+            if ((ways[i] & FLOW_REPARTITIONED) != 0 && around[i] != 0 &&
+                flow_minds_late_records(planning, i)) {
+                AUTO(buffer_finish) struct buffer dropping = {0};
+                append_dropping_nodes(planning, join, ways, around, &dropping);
+                findings_add(planning, PLAN_WARNING, join, "quiet_table",
                              "its records wait while its table is idle, so other records of "
-                             "source \"%s\" can reach \"%s\" first and make them late; set "
-                             "\"idle_advance\" to end that wait",
-                             findings_name(planning, s), findings_name(planning, i));
+                             "source \"%s\" can reach \"%s\" first and make them late; give %s a "
+                             "\"grace\" as long as the table can stay behind, or %s",
+                             findings_name(planning, s), findings_name(planning, i),
+                             buffer_text(&dropping), end_table_wait);
             }
         }
-        free(around);
     }
-    free(ways);
+}
+
+/* Notes where idle inputs let a sorter release the records that did not wait for an idle table.
+   It has the id of the warning, so a join gets only one of the two. */
+static void note_ways_around(struct planning *planning, uint32_t join)
+{
+    const struct graph *graph = planning->graph;
+    AUTO_FREE uint8_t *ways = flow_find_ways(planning, join, GRAPH_NONE);
+    for (uint32_t s = 0; s < graph->config->source_count; s++) {
+        AUTO_FREE uint8_t *around = flow_find_ways(planning, s, join);
+        for (uint32_t i = 0; i < graph->node_count; i++) {
+            const struct graph_waiting *waiting = &graph->nodes[i].waiting;
+            if ((ways[i] & FLOW_REPARTITIONED) != 0 && around[i] != 0 && waiting->sorter &&
+                !waiting->only_for_timers) {
+                findings_add(planning, PLAN_NOTE, join, "quiet_table",
+                             "its records wait while its table is idle, so later records of "
+                             "source \"%s\" can reach \"%s\" first; %s",
+                             findings_name(planning, s), findings_name(planning, i),
+                             end_table_wait);
+            }
+        }
+    }
 }
 
 void findings_on_quiet_partitions(struct planning *planning)
@@ -348,7 +355,7 @@ void findings_on_quiet_partitions(struct planning *planning)
     size_t source_count = planning->graph->config->source_count;
     uint8_t **of_sources = memory_allocate(source_count * sizeof *of_sources);
     for (uint32_t s = 0; s < source_count; s++) {
-        of_sources[s] = find_ways(planning, s, GRAPH_NONE);
+        of_sources[s] = flow_find_ways(planning, s, GRAPH_NONE);
     }
     for (uint32_t i = 0; i < planning->graph->node_count; i++) {
         if (holds_results(planning, i)) {
@@ -361,7 +368,8 @@ void findings_on_quiet_partitions(struct planning *planning)
         note_schedule(planning, i, of_sources);
         note_undeclared_timers(planning, i, of_sources);
         if (planning->graph->nodes[i].waiting.table.while_idle) {
-            note_ways_around(planning, i, of_sources);
+            warn_of_ways_around(planning, i, of_sources);
+            note_ways_around(planning, i);
         }
     }
     for (size_t s = 0; s < source_count; s++) {
