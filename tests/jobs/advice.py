@@ -94,6 +94,9 @@ CASES = [
     Case("quiet_table", 'set "idle_advance"',
          {"t": window("b", by="x"), "j": lookup("t", HISTORY, by=BOTH), "n": window(["j", "a"], by="x")},
          {"top": IDLE}),
+    setting("quiet_table", 'give "n" an "order"',
+            {"t": window("a", by="x"), "j": lookup("t", HISTORY, by=BOTH), "n": count(["j", "a"], params=LATEST, by="x")}, "n",
+            order="1m"),
     *(updates('"table": true on "n"', {"columns": ["x", f"{call} AS y"]}, True)
       for call in ("sum(y)", "min(y)", "max(y)", "max_text(y)", "set(y)", "count(DISTINCT y)")),
     *(updates('so write "table": false on "n"', params, False) for params in (RANK, TTL, {"window": "tumbling", "size": "1m"})),

@@ -3,7 +3,6 @@
 """A record of join_table waits for a table that the job computes, and no row expires before its time."""
 import itertools
 import json
-import re
 import unittest
 
 import harness
@@ -158,24 +157,39 @@ class Lookups(harness.TestCase):
                                  [per_key * len(KEYS)] * 20)
                 self.assertNotRegex(log, "late records|level=warn.*make them late")
 
-    def test_a_plugin_with_timers_is_told_the_order_that_covers_the_lag_of_a_join(self):
-        alarms = {"use": str(harness.BUILD / "tests" / "engine_operators" / "alarms.so"), "by": {"in": "key"},
-                  "from": {"in": ["joined", "events"]}, "params": {"releases": True, "timeout": SECOND // 2}}
-        self.define_way_around({"joined": lookup("events", "table"), "alarms": alarms}, ["alarms"])
-        order = re.search(r'write "order": "(\w+)" on "alarms"', self.job.check())[1]
-        for seconds, words in (range(70), []), (range(70, 150), []), (range(150, 200), ["--close-windows"]):
-            self.run_with([], seconds, f"--set=operators.alarms.order={order}", *words)
-        self.assertCountEqual([(record["key"], json.loads(record["value"])["n"], record["timestamp_ms"])
-                               for record in self.job.consume("alarms")],
-                              [(key, 2, T + at * SECOND + SECOND // 2) for key in KEYS for at in range(200)])
+    def test_timers_keep_their_place_among_records_that_meet_those_of_a_join(self):
+        """Each node ends a run of records half a second after its last, so a run is a record and its joined copy."""
+        alarms = {"use": str(harness.BUILD / "tests" / "engine_operators" / "alarms.so"),
+                  "params": {"releases": True, "timeout": SECOND // 2}}
+        keyed = {"use": "sql_keyed", "params": {"state": "json_object('t', timestamp, 'n', coalesce(state.n, 0) + 1)", "select": "",
+                                                "until": "state.t + 500", "end": "SELECT state.n AS n FROM record"}}
+        moved = {"use": "sql", "from": "joined", "by": "key", "params": {"select": "SELECT at FROM record"}}
+        for node, feed, order in itertools.product((alarms, keyed), ("joined", "moved"), ({}, {"order": "time"})):
+            with self.subTest(use=node["use"], feed=feed, order=order), harness.Job() as self.job:
+                ports = {"from": [feed, "events"], "by": "key"}
+                ports = {name: {"in": value} for name, value in ports.items()} if node is alarms else ports
+                self.define_way_around({"joined": lookup("events", "table"), "moved": moved, "runs": node | ports | order}, ["runs"])
+                log = self.run_with([], range(70)) + self.run_with([], range(70, 150))
+                log += self.run_with([], range(150, 200), "--close-windows")
+                results = [(record["key"], json.loads(record["value"])["n"]) for record in self.job.consume("runs")]
+                self.assertCountEqual(results, [(key, 2) for key in KEYS] * 200)
+                self.assertNotRegex(log, "out of order|make them late|after their timestamp")
 
-    def test_the_advised_grace_covers_a_table_of_another_source(self):
-        for grace, is_complete in ("0s", False), ("80s", True):
-            with self.subTest(grace=grace), harness.Job() as self.job:
+    def test_distinct_remembers_a_record_until_its_copy_has_passed_a_join(self):
+        once = {"use": "distinct", "from": ["joined", "events"], "by": "concat(key, at)", "params": {"ttl": "5s"}}
+        self.define_way_around({"joined": lookup("events", "table"), "once": once}, ["once"])
+        for seconds, words in (range(70), []), (range(70, 150), []), (range(150, 200), ["--close-windows"]):
+            self.run_with([], seconds, *words)
+        passed = [json.loads(record["value"])["at"] for record in self.job.consume("once")]
+        self.assertCountEqual(passed, [*range(200)] * len(KEYS))
+
+    def test_the_advised_order_covers_a_table_of_another_source(self):
+        for order, is_complete in ("1s", False), ("80s", True):
+            with self.subTest(order=order), harness.Job() as self.job:
                 self.define_way_around({"last": lookup("events", "table"), "joined": SECONDS | {"from": "last", "by": "key"}},
                                        ["joined", "events"], "rows")
-                self.assertRegex(self.job.check(), 'level=warn.*give "joined" and "total" a "grace" as long as the table')
-                setting = [f"--set=operators.{name}.params.grace={grace}" for name in ("joined", "total")]
+                self.assertRegex(self.job.check(), 'level=warn.*give "joined" and "total" an "order" as long as the table')
+                setting = [f"--set=operators.{name}.order={order}" for name in ("joined", "total")]
                 log = self.run_with(range(50), range(100), *setting)
                 log += self.run_with(range(50, 200), range(100, 200), "--close-windows", *setting)
                 counts = [json.loads(record["value"])["n"] for record in self.job.consume("total")]

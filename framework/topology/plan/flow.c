@@ -44,20 +44,6 @@ bool flow_is_sorted(const struct planning *planning, uint32_t node, uint32_t inp
     return !lookup && !declared->descriptor->inputs[input].first;
 }
 
-bool flow_minds_late_records(const struct planning *planning, uint32_t index)
-{
-    if (!planning_is_operator(planning, index)) {
-        return false;
-    }
-    const struct declared *declared = planning_declared(planning, index);
-    bool minds = false;
-    for (uint32_t i = 0; i < declared->input_count; i++) {
-        minds |= flow_is_sorted(planning, index, i) && declared->inputs[i].grace_ms != INT64_MAX;
-    }
-    return minds && (graph_has_event_timers(&planning->graph->nodes[index]) ||
-                     (declared->parts & LEAT_PARTS_SORTER));
-}
-
 uint8_t *flow_find_ways(const struct planning *planning, uint32_t from, uint32_t without)
 {
     const struct graph *graph = planning->graph;
@@ -120,6 +106,7 @@ static void merge(struct flow *into, const struct flow *flow)
         into->delay_ms = flow->delay_ms;
         into->delayed_by = flow->delayed_by;
     }
+    into->lags |= flow->lags;
     into->rekeyed |= flow->rekeyed;
     into->merged = true;
     into->at_close &= flow->at_close;
@@ -166,6 +153,17 @@ static bool may_pass_watermark(const struct graph *graph, uint32_t index)
     return source_count > 1;
 }
 
+/* Whether the node's sorter must repair a delay that comes from the lag of a join. With extra grace
+   alone, records would run ahead of the timers. Shipped operators keep the order of updates. */
+static bool sorts_for_lag(const struct planning *planning, uint32_t index)
+{
+    const struct flow_node *node = &planning->nodes[index];
+    const struct graph_node *own = &planning->graph->nodes[index];
+    bool sorts_events = node->ordered_for != GRAPH_NONE && node->sorted.table_by == GRAPH_NONE;
+    return node->sorted.lags && !node->sorted.at_close && graph_has_event_timers(own) &&
+           (sorts_events || graph_orders_timers(own));
+}
+
 static void choose_sorter(struct planning *planning, uint32_t index)
 {
     struct flow_node *node = &planning->nodes[index];
@@ -183,7 +181,8 @@ static void choose_sorter(struct planning *planning, uint32_t index)
     }
     bool allowed = order->kind != CONFIG_ORDER_ARRIVAL && node->sorted.arrival_by == GRAPH_NONE;
     /* The timers of a keyed operator wait for delayed results upstream, so its records must too. */
-    bool waits_for_delay = declared->time_use.keyed && declared->time_use.releases && allowed;
+    bool keyed_timers = declared->time_use.keyed && declared->time_use.releases;
+    bool waits_for_delay = (keyed_timers || sorts_for_lag(planning, index)) && allowed;
     int64_t order_ms = larger(order->ms, waits_for_delay ? node->sorted.delay_ms : 0);
     bool wanted = order_ms > 0 || node->sorted.order != PLAN_ORDERED;
     *waiting = (struct graph_waiting){

@@ -23,6 +23,7 @@ struct flow {
     int64_t delay_ms;
     uint32_t delayed_by;
     uint32_t repartition; /* One of the file's `repartitions` that it has passed. */
+    bool lags;            /* The delay includes the lag of a join (plan/lookups.c). */
     bool rekeyed;         /* The key has changed since the source or the last stored table. */
     bool merged;          /* Several topics or feeds have met since then, and no sorter followed. */
     bool at_close;        /* It comes from outputs with LEAT_PORT_AT_CLOSE alone. */
@@ -100,8 +101,6 @@ uint32_t flow_input_flags(const struct planning *planning, uint32_t node, uint32
 uint32_t flow_output_flags(const struct planning *planning, uint32_t node, uint32_t output);
 /** Whether an operator has a finite grace for the input, and does not need it in order. */
 bool flow_takes_late(const struct planning *planning, uint32_t node, uint32_t input);
-/** Whether the node is an operator for which a record can come too late. */
-bool flow_minds_late_records(const struct planning *planning, uint32_t index);
 enum { FLOW_IN_TASK = 1, FLOW_REPARTITIONED = 2 };
 /** Returns by node how the records of `from` get to it, as the flags above. Lookup tables do not
  *  count, nor do the ways through `without`, which may be GRAPH_NONE. The caller frees it. */

@@ -12,8 +12,8 @@
  *
  * A join that also waits for an idle table stays behind its source by its *lag*, and its tasks
  * become idle there. Other records may then advance a node after a repartition past the join. The
- * lag counts as a delay on the edges to such a node. So it does for a node with a sorter, which
- * releases those other records when its inputs are idle, and takes their time.
+ * lag counts as a delay on the edges to such a node. It also counts at a node with timers and a
+ * sorter, which would release those other records when its inputs are idle, and take their time.
  */
 #include "base/bounds.h"
 #include "base/bytes.h"
@@ -270,6 +270,7 @@ static void add_lag(const struct planning *planning, uint32_t join, struct flow 
 {
     int64_t lag_ms = total_lag(planning, join);
     flow->delay_ms = flow_limited(flow->delay_ms + lag_ms);
+    flow->lags |= lag_ms > 0;
     flow->delayed_by = lag_ms > 0 ? planning->graph->nodes[join].owner : flow->delayed_by;
 }
 
@@ -307,7 +308,9 @@ bool flow_add_lags_for_sorter(struct planning *planning, uint32_t index)
 {
     const struct graph_waiting *waiting = &planning->graph->nodes[index].waiting;
     struct flow_node *node = &planning->nodes[index];
-    if (!waiting->sorter || waiting->order_ms > 0 || !flow_minds_late_records(planning, index)) {
+    bool is_timed = graph_has_event_timers(&planning->graph->nodes[index]) ||
+                    (planning_declared(planning, index)->parts & LEAT_PARTS_SORTER) != 0;
+    if (!waiting->sorter || waiting->order_ms > 0 || !is_timed) {
         return false;
     }
     bool adds = false;

@@ -7,6 +7,7 @@
  * cures that without a loss: if the time of the others closed those windows, a partition that is
  * only delayed would lose records, and if the second node waited, a dead partition would stop it.
  */
+#include "base/bounds.h"
 #include "base/bytes.h"
 #include "base/try.h"
 #include "topology/by_advice.h"
@@ -23,6 +24,20 @@ static bool holds_results(const struct planning *planning, uint32_t index)
     return planning_is_operator(planning, index) &&
            !planning_given(planning, index)->per_partition &&
            (graph_releases(node) || node->expires_rows);
+}
+
+static bool minds_late_records(const struct planning *planning, uint32_t index)
+{
+    if (!planning_is_operator(planning, index)) {
+        return false;
+    }
+    const struct declared *declared = planning_declared(planning, index);
+    bool minds = false;
+    for (uint32_t i = 0; i < declared->input_count; i++) {
+        minds |= flow_is_sorted(planning, index, i) && declared->inputs[i].grace_ms != INT64_MAX;
+    }
+    return minds && (graph_has_event_timers(&planning->graph->nodes[index]) ||
+                     (declared->parts & LEAT_PARTS_SORTER));
 }
 
 static void append_fix(const struct planning *planning, uint32_t index, struct buffer *text)
@@ -98,8 +113,7 @@ static void check_node(struct planning *planning, uint32_t index, uint8_t *const
     uint32_t first_follower = GRAPH_NONE;
     for (uint32_t i = 0; i < graph->node_count && graph_releases(&graph->nodes[index]); i++) {
         uint32_t follower = graph->order[i];
-        if ((ways[follower] & FLOW_REPARTITIONED) == 0 ||
-            !flow_minds_late_records(planning, follower)) {
+        if ((ways[follower] & FLOW_REPARTITIONED) == 0 || !minds_late_records(planning, follower)) {
             continue;
         }
         first_follower = first_follower == GRAPH_NONE ? follower : first_follower;
@@ -222,8 +236,7 @@ static uint32_t find_overtaken(const struct planning *planning, uint32_t index,
     for (uint32_t s = 0; s < graph->config->source_count && graph->config->idle_advance_ms == 0;
          s++) {
         for (uint32_t i = 0; of_sources[s][index] == 0 && i < graph->node_count; i++) {
-            bool drops =
-                (ways[i] & FLOW_REPARTITIONED) != 0 && flow_minds_late_records(planning, i);
+            bool drops = (ways[i] & FLOW_REPARTITIONED) != 0 && minds_late_records(planning, i);
             if (of_sources[s][i] != 0 && (drops || may_overtake(planning, index, i, ways[i]))) {
                 return i;
             }
@@ -292,15 +305,16 @@ static void append_dropping_nodes(const struct planning *planning, uint32_t join
         bool passes =
             around[index] != 0 || planning->nodes[join].passing[index] != FLOW_PASSES_NOWHERE;
         if (passes && (ways[index] & FLOW_REPARTITIONED) != 0 &&
-            flow_minds_late_records(planning, index)) {
+            minds_late_records(planning, index)) {
             buffer_format(text, "%s\"%s\"", text->size > 0 ? " and " : "",
                           findings_name(planning, index));
         }
     }
 }
 
-static const char end_table_wait[] =
-    "set \"idle_advance\" to end that wait, and records may then join older rows";
+static const char table_wait_fixes[] =
+    "an \"order\" as long as the table can stay behind, or set \"idle_advance\" to end that "
+    "wait, and records may then join older rows";
 
 /* Warns where records can make those late that wait for an idle table. Only the nodes in the task
    of the join wait with it. The extra grace of the others covers its lag, but not a longer wait. */
@@ -314,15 +328,14 @@ static void warn_of_ways_around(struct planning *planning, uint32_t join,
         bool keeps_up = keeps_up_with(planning, join, s, of_sources);
         for (uint32_t i = 0; i < graph->node_count && !keeps_up; i++) {
             if ((ways[i] & FLOW_REPARTITIONED) != 0 && around[i] != 0 &&
-                flow_minds_late_records(planning, i)) {
+                minds_late_records(planning, i)) {
                 AUTO(buffer_finish) struct buffer dropping = {0};
                 append_dropping_nodes(planning, join, ways, around, &dropping);
                 findings_add(planning, PLAN_WARNING, join, "quiet_table",
                              "its records wait while its table is idle, so other records of "
-                             "source \"%s\" can reach \"%s\" first and make them late; give %s a "
-                             "\"grace\" as long as the table can stay behind, or %s",
+                             "source \"%s\" can reach \"%s\" first and make them late; give %s %s",
                              findings_name(planning, s), findings_name(planning, i),
-                             buffer_text(&dropping), end_table_wait);
+                             buffer_text(&dropping), table_wait_fixes);
             }
         }
     }
@@ -330,21 +343,24 @@ static void warn_of_ways_around(struct planning *planning, uint32_t join,
 
 /* Notes where idle inputs let a sorter release the records that did not wait for an idle table.
    It has the id of the warning, so a join gets only one of the two. */
-static void note_ways_around(struct planning *planning, uint32_t join)
+static void note_ways_around(struct planning *planning, uint32_t join, uint8_t *const *of_sources)
 {
     const struct graph *graph = planning->graph;
     AUTO_FREE uint8_t *ways = flow_find_ways(planning, join, GRAPH_NONE);
     for (uint32_t s = 0; s < graph->config->source_count; s++) {
         AUTO_FREE uint8_t *around = flow_find_ways(planning, s, join);
+        bool keeps_up = keeps_up_with(planning, join, s, of_sources);
         for (uint32_t i = 0; i < graph->node_count; i++) {
             const struct graph_waiting *waiting = &graph->nodes[i].waiting;
+            bool repairs =
+                keeps_up && waiting->order_ms >= larger(planning->nodes[i].sorted.delay_ms, 1);
             if ((ways[i] & FLOW_REPARTITIONED) != 0 && around[i] != 0 && waiting->sorter &&
-                !waiting->only_for_timers) {
+                !waiting->only_for_timers && !repairs) {
+                const char *name = findings_name(planning, i);
                 findings_add(planning, PLAN_NOTE, join, "quiet_table",
                              "its records wait while its table is idle, so later records of "
-                             "source \"%s\" can reach \"%s\" first; %s",
-                             findings_name(planning, s), findings_name(planning, i),
-                             end_table_wait);
+                             "source \"%s\" can reach \"%s\" first; give \"%s\" %s",
+                             findings_name(planning, s), name, name, table_wait_fixes);
             }
         }
     }
@@ -369,7 +385,7 @@ void findings_on_quiet_partitions(struct planning *planning)
         note_undeclared_timers(planning, i, of_sources);
         if (planning->graph->nodes[i].waiting.table.while_idle) {
             warn_of_ways_around(planning, i, of_sources);
-            note_ways_around(planning, i);
+            note_ways_around(planning, i, of_sources);
         }
     }
     for (size_t s = 0; s < source_count; s++) {
