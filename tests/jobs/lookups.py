@@ -161,14 +161,16 @@ class Lookups(harness.TestCase):
         """Each node ends a run of records half a second after its last, so a run is a record and its joined copy."""
         alarms = {"use": str(harness.BUILD / "tests" / "engine_operators" / "alarms.so"),
                   "params": {"releases": True, "timeout": SECOND // 2}}
-        keyed = {"use": "sql_keyed", "params": {"state": "json_object('t', timestamp, 'n', coalesce(state.n, 0) + 1)", "select": "",
-                                                "until": "state.t + 500", "end": "SELECT state.n AS n FROM record"}}
+        keyed = {"use": "sql_keyed",
+                 "params": {"state": "json_object('t', timestamp, 'n', coalesce(state.n, 0) + 1)", "select": "",
+                            "until": "state.t + 500", "end": "SELECT state.n AS n FROM record"}}
         moved = {"use": "sql", "from": "joined", "by": "key", "params": {"select": "SELECT at FROM record"}}
         for node, feed, order in itertools.product((alarms, keyed), ("joined", "moved"), ({}, {"order": "time"})):
             with self.subTest(use=node["use"], feed=feed, order=order), harness.Job() as self.job:
                 ports = {"from": [feed, "events"], "by": "key"}
                 ports = {name: {"in": value} for name, value in ports.items()} if node is alarms else ports
-                self.define_way_around({"joined": lookup("events", "table"), "moved": moved, "runs": node | ports | order}, ["runs"])
+                chain = {"joined": lookup("events", "table"), "moved": moved, "runs": node | ports | order}
+                self.define_way_around(chain, ["runs"])
                 log = self.run_with([], range(70)) + self.run_with([], range(70, 150))
                 log += self.run_with([], range(150, 200), "--close-windows")
                 results = [(record["key"], json.loads(record["value"])["n"]) for record in self.job.consume("runs")]
