@@ -100,10 +100,13 @@ static bool read_newest(int file, struct disk_meta *meta)
         second.databases[0].pad != meta->databases[0].pad) {
         return false;
     }
-    if (second.transaction > meta->transaction) {
+    bool second_is_newer = second.transaction > meta->transaction;
+    if (second_is_newer) {
         *meta = second;
     }
-    return true;
+    /* LMDB finds a transaction's meta page by its parity. With the wrong one, it would read the
+       older tree, which is not checked and lacks the last commit. */
+    return (meta->transaction % 2 == 1) == second_is_newer;
 }
 
 /* Reads the newer of the two. Both must be sound, since LMDB refuses the file otherwise. If one is

@@ -2,6 +2,7 @@
 /* Directories of the local broker that must not be trusted: each ends in an error that names the
  * directory and the remedy, never in a signal or an assert, which would end this program. */
 #include "base/lmdb_check.h"
+#include "base/lmdb_format.h"
 #include "base/log.h"
 #include "broker/local/log.h"
 #include "broker/local/opening.h"
@@ -141,6 +142,21 @@ Test(broker_local_damage, a_page_of_zeros_is_refused_or_was_not_in_use)
         (void)close(data);
     }
     cr_assert_geq(refused, 5);
+}
+
+/* LMDB would read the other meta page, and so lose the last commit. */
+Test(broker_local_damage, a_newest_transaction_in_the_wrong_meta_page_is_refused)
+{
+    struct disk_meta metas[2];
+    const ssize_t size = sizeof metas[0];
+    int data = open(file, O_RDWR);
+    cr_assert_eq(pread(data, &metas[0], sizeof metas[0], PAGE_HEADER), size);
+    cr_assert_eq(pread(data, &metas[1], sizeof metas[1], PAGE + PAGE_HEADER), size);
+    off_t newest = metas[1].transaction > metas[0].transaction ? 1 : 0;
+    metas[newest].transaction++;
+    cr_assert_eq(pwrite(data, &metas[newest], sizeof metas[0], newest * PAGE + PAGE_HEADER), size);
+    (void)close(data);
+    expect_refusal();
 }
 
 /* ---- Rows that no version can have written ---- */
