@@ -23,6 +23,19 @@ static inline bool same_byte(unsigned a, unsigned b, bool ignores_case)
     return a == b || (ignores_case && (a ^ b) == 0x20 && (a | 0x20) - 'a' < 26);
 }
 
+/* Counts the leading bytes that are equal, or that are a character of one byte and its _. */
+static inline size_t count_plain_matches(const unsigned char *bytes, const unsigned char *pattern,
+                                         size_t size, int escape)
+{
+    size_t count = 0;
+    while (count < size && pattern[count] != escape &&
+           (pattern[count] == '_' ? bytes[count] < 0xc0
+                                  : pattern[count] == bytes[count] && pattern[count] != '%')) {
+        count++;
+    }
+    return count;
+}
+
 /* After a difference, only the last % needs to take one more character. The caller must check
    whether the steps have passed their limit. */
 static bool is_like(leat_bytes text, leat_bytes pattern, int escape, bool ignores_case,
@@ -54,6 +67,11 @@ static bool is_like(leat_bytes text, leat_bytes pattern, int escape, bool ignore
                 at++;
             }
             retry_at = at;
+            size_t room =
+                text.size - at < (size_t)(end - next) ? text.size - at : (size_t)(end - next);
+            size_t count = count_plain_matches(bytes + at, next, room, escape);
+            at += count;
+            next += count;
         }
     }
     return true;
