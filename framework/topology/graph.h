@@ -154,6 +154,8 @@ struct graph_waiting {
     bool only_for_table;  /* The node has its sorter for that wait alone, and needs no order. */
     bool only_for_timers; /* The same holds for a sorter that graph_orders_timers asks for. */
     bool behind_timers;   /* It has no `sorter`, but no record may overtake its timers. */
+    /* It drops what is out of order, so of equal sort times the earlier timestamp goes first. */
+    bool ties_by_timestamp;
 };
 
 /** When a node warns of records that are out of order (task/time/disorder.h). */

@@ -417,6 +417,76 @@ class Timers(Runs):
                          [0, 1, 2, 3, 9, 10, 11, 12])
 
 
+class SlidingWindow(Runs):
+    """The result of a timer for T has the same sort time as the records and results with the timestamp T - 1."""
+
+    WINDOW = SECONDS | {"params": SECONDS["params"] | {"columns": ["max(v) AS v"]}}
+    PRECISE = reading(0, 1) | {"value": {"device": "a", "v": 1, "at": "2024-05-01T09:00:00.000500Z"}}
+
+    @staticmethod
+    def alarm(ms, select=""):
+        return {"use": "sql_keyed", "from": "in", "by": "device", "params": {
+            "state": "coalesce(state, timestamp)", "until": f"state + {ms}", "select": select,
+            "end": "SELECT 'a' AS device, 100 AS v FROM record"}}
+
+    @staticmethod
+    def sliding(feeds, grace="0ms", **keys):
+        return {"use": "aggregate", "from": feeds, **keys,
+                "params": {"window": "sliding", "size": "1m", "grace": grace, "columns": ["sum(v) AS v"], "table": False}}
+
+    def results(self, records, partitions=3):
+        self.job.create_topics(partitions=partitions)
+        self.job.produce("in", records)
+        self.assertNotRegex(self.job.run("--close-windows"), 'level=warn.*node "recent"')
+        return [(record["timestamp_ms"] - T, json.loads(record["value"])["v"]) for record in self.job.consume("out")]
+
+    def test_it_counts_a_window_that_ends_at_the_time_of_a_timer(self):
+        for grace, keys, partitions in itertools.product(("0ms", "1s"), ({}, {"by": "key"}), (1, 3)):
+            with self.subTest(grace=grace, keys=keys, partitions=partitions), harness.Job() as self.job:
+                self.write({"alarm": self.alarm(1000), "seconds": self.WINDOW,
+                            "recent": self.sliding(["alarm", "seconds"], grace, **keys)})
+                self.assertEqual(self.results([reading(0, 1)], partitions), [(999, 1), (1000, 101)])
+
+    def test_it_counts_the_unmatched_record_just_before_a_timer(self):
+        self.write({"alarm": self.alarm(1),
+                    "alone": {"use": "join_streams", "from": {"left": "in", "right": "alarm"}, "select": "left.v AS v",
+                              "by": {"left": "device", "right": "'none'"}, "params": {"type": "left", "after": "5s"}},
+                    "recent": self.sliding(["alarm", "alone"])})
+        self.assertEqual(self.results([reading(0, 1)]), [(0, 1), (1, 101)])
+
+    def test_it_counts_a_record_with_microseconds_just_before_a_timer(self):
+        self.write({"alarm": self.alarm(1, "SELECT v, at FROM record"), "recent": self.sliding("alarm", order_field="at")})
+        self.assertEqual(self.results([self.PRECISE]), [(0, 1), (1, 101)])
+
+    def test_it_counts_a_record_that_a_node_upstream_has_sorted_by_microseconds(self):
+        self.write({"alarm": self.alarm(1),
+                    "step": {"use": "sql_keyed", "from": "in", "by": "device", "order_field": "at", "params": BEFORE},
+                    "recent": self.sliding(["alarm", "step"])})
+        self.assertEqual(self.results([self.PRECISE]), [(0, 1), (1, 101)])
+
+    def test_a_window_with_order_field_keeps_the_results_of_timers_in_order_for_the_next(self):
+        self.write({"early": self.alarm(1000), "later": self.alarm(1001), "first": self.sliding("early", "1s", order_field="at"),
+                    "recent": self.sliding(["first", "later"])})
+        self.assertEqual(self.results([reading(0, 1)]), [(1000, 100), (1001, 200)])
+
+    def test_it_counts_a_window_before_one_that_has_its_end_as_the_timestamp(self):
+        moved = "100 AS v, window_end AS timestamp"
+        for name, nodes in {"sql": {"ends": self.WINDOW, "moved": {"use": "sql", "from": "ends",
+                                                                   "params": {"select": f"SELECT {moved} FROM record"}}},
+                            "clause": {"moved": self.WINDOW | {"select": moved}}}.items():
+            with self.subTest(name), harness.Job() as self.job:
+                self.write(nodes | {"seconds": self.WINDOW, "recent": self.sliding(["moved", "seconds"])})
+                self.assertEqual(self.results([reading(0, 1)]), [(999, 1), (1000, 101)])
+
+    def test_results_of_windows_alone_keep_their_place_after_an_earlier_timer(self):
+        self.write({"alarm": self.alarm(1000), "seconds": self.WINDOW, "recent": self.sliding("seconds"),
+                    "step": {"use": "sql_keyed", "from": ["alarm", "recent"], "by": "key", "params": BEFORE}})
+        self.job.create_topics(partitions=3)
+        self.job.produce("in", [reading(0, 1)])
+        self.job.run("--close-windows")
+        self.assertEqual(self.values(), [{"before": None, "v": 100}, {"before": 100, "v": 1}])
+
+
 class Delay(Runs):
     def write_orders(self, after):
         self.write({"paid": {"use": "join_streams", "from": {"left": "in", "right": "payments"},

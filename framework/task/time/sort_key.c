@@ -17,13 +17,14 @@ enum { OF_RECORD = 0, OF_TIMER = 2 };
 enum { RECORD_ORIGIN_SIZE = 15, TIME_SIZE = 8, TIMER_HEAD_SIZE = 7 };
 enum { TIMER_KEY_LIMIT = SORT_ORIGIN_LIMIT - TIMER_HEAD_SIZE };
 
-/* An origin may have a prefix of this byte and the microseconds, unless those are 0. */
-enum { WITH_MICROSECONDS = 3, PREFIX_SIZE = 3 };
+/* An origin may have a prefix of one of these bytes and the microseconds. The first puts it before
+   the timers of its sort time. The second is left out if the microseconds are 0. */
+enum { BEFORE_TIMERS = 1, WITH_MICROSECONDS = 3, PREFIX_SIZE = 3 };
 
 static struct bytes without_prefix(struct bytes origin)
 {
     const uint8_t *data = origin.data;
-    return origin.size > PREFIX_SIZE && data[0] == WITH_MICROSECONDS
+    return origin.size > PREFIX_SIZE && (data[0] == WITH_MICROSECONDS || data[0] == BEFORE_TIMERS)
                ? (struct bytes){data + PREFIX_SIZE, origin.size - PREFIX_SIZE}
                : origin;
 }
@@ -68,17 +69,31 @@ void sort_key_at(struct sort_key *key, const struct sort_key *from, int64_t time
     key->time_ms = from->time_ms < 0 ? -1 : time_ms;
 }
 
-void sort_key_set_microseconds(struct sort_key *key, int us)
+static void set_prefix(struct sort_key *key, uint8_t kind, int us)
 {
     struct bytes origin = without_prefix(sort_key_view(key).origin);
-    size_t prefix = us == 0 ? 0 : PREFIX_SIZE, room = SORT_ORIGIN_LIMIT - prefix;
-    size_t size = origin.size < room ? origin.size : room;
+    size_t prefix = kind == WITH_MICROSECONDS && us == 0 ? 0 : PREFIX_SIZE;
+    size_t room = SORT_ORIGIN_LIMIT - prefix, size = origin.size < room ? origin.size : room;
     memmove(key->origin + prefix, origin.data, size);
     key->origin_size = (uint8_t)(prefix + size);
-    if (us != 0) {
-        key->origin[0] = WITH_MICROSECONDS;
+    if (prefix != 0) {
+        key->origin[0] = kind;
         put_u16(key->origin + 1, (uint16_t)us);
     }
+}
+
+void sort_key_set_microseconds(struct sort_key *key, int us)
+{
+    set_prefix(key, WITH_MICROSECONDS, us);
+}
+
+void sort_key_break_tie(struct sort_key *key, int64_t timestamp_ms)
+{
+    const struct sort_key_view view = sort_key_view(key);
+    int us = without_prefix(view.origin).size < view.origin.size ? get_u16(key->origin + 1) : 0;
+    bool is_first_anyway = us == 0 && record_origin(view) != NULL;
+    bool moves = timestamp_ms <= key->time_ms && !is_first_anyway;
+    set_prefix(key, moves ? BEFORE_TIMERS : WITH_MICROSECONDS, us);
 }
 
 void sort_key_of_view(struct sort_key *key, struct sort_key_view view)

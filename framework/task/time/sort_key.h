@@ -59,6 +59,9 @@ void sort_key_of_timer(struct sort_key *key, const struct sort_timer *timer);
 void sort_key_at(struct sort_key *key, const struct sort_key *from, int64_t time_ms);
 /** Puts the key after those of its sort time that have fewer microseconds, which are 0 to 999. */
 void sort_key_set_microseconds(struct sort_key *key, int us);
+/** Puts the key before the timers of its sort time, unless the timestamp is after that time. The
+ *  keys that move keep their order among each other. The key must not be missing. */
+void sort_key_break_tie(struct sort_key *key, int64_t timestamp_ms);
 void sort_key_of_view(struct sort_key *key, struct sort_key_view view);
 
 struct sort_key_view sort_key_view(const struct sort_key *key);

@@ -547,6 +547,9 @@ enum sort_outcome task_sort_record(struct instance *instance, const leat_record 
     if (us >= 0 && item.key.time_ms >= 0) {
         sort_key_set_microseconds(&item.key, us);
     }
+    if (instance->graph_node->waiting.ties_by_timestamp && item.key.time_ms >= 0) {
+        sort_key_break_tie(&item.key, record->timestamp_ms);
+    }
     if (task->work->origin != NULL) {
         item.topic_hash = sorting->topic_hashes[node_times_input(task->times)];
         item.pack_number =

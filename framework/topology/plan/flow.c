@@ -112,6 +112,7 @@ static void merge(struct flow *into, const struct flow *flow)
     into->at_close &= flow->at_close;
     into->windowed |= flow->windowed;
     into->timestamped |= flow->timestamped;
+    into->at_timers |= flow->at_timers;
 }
 
 /* ---- What a node waits for ---- */
@@ -175,8 +176,9 @@ static void choose_sorter(struct planning *planning, uint32_t index)
     }
     if ((declared->parts & LEAT_PARTS_SORTER) != 0) {
         int64_t asked = flow_limited(declared->order_ms), delay = node->sorted.delay_ms;
-        *waiting =
-            (struct graph_waiting){.sorter = true, .order_ms = asked > delay ? asked : delay};
+        *waiting = (struct graph_waiting){.sorter = true,
+                                          .order_ms = asked > delay ? asked : delay,
+                                          .ties_by_timestamp = node->sorted.at_timers};
         return;
     }
     bool allowed = order->kind != CONFIG_ORDER_ARRIVAL && node->sorted.arrival_by == GRAPH_NONE;
@@ -337,6 +339,27 @@ static void find_kind(const struct planning *planning, uint32_t index, uint32_t 
     flow->at_close = (flags & LEAT_PORT_AT_CLOSE) != 0 || (flow->at_close && !stores);
 }
 
+/* Whether the node's timers run a user's code or query, whose results have the timer's time. Those
+   of shipped windows and joins have an earlier timestamp. */
+static bool gives_results_at_timers(const struct planning *planning, uint32_t index)
+{
+    const struct graph_node *node = &planning->graph->nodes[index];
+    const char *name = planning_declared(planning, index)->descriptor->name;
+    bool runs_user_code = node->time_use.user_timers || strcmp(name, "sql_keyed") == 0;
+    return graph_orders_timers(node) || (runs_user_code && node->time_use.releases);
+}
+
+/* Whether the node may set such a timestamp on the results of other timers, as `window_end` is. */
+static bool assigns_time_after_timers(const struct graph *graph, uint32_t index)
+{
+    bool follows = false;
+    for (uint32_t i = 0; graph->nodes[index].time_use.assigns != 0 && i < graph->node_count; i++) {
+        follows |= graph_has_event_timers(&graph->nodes[i]) &&
+                   graph_reaches(graph, i, index, GRAPH_IN_TIME);
+    }
+    return follows;
+}
+
 /* Such a node only annotates the rows of a sink, so it is not the maker of their table. */
 static bool serves_sink(const struct planning *planning, uint32_t index)
 {
@@ -348,6 +371,7 @@ static struct flow operator_output(const struct planning *planning, uint32_t ind
     const struct graph_node *node = &planning->graph->nodes[index];
     uint32_t flags = flow_output_flags(planning, index, output);
     struct flow flow = planning->nodes[index].sorted;
+    flow.at_timers |= assigns_time_after_timers(planning->graph, index);
     if (graph_is_part(planning->graph, index) || serves_sink(planning, index)) {
         flow.rekeyed |= (flags & LEAT_PORT_KEEPS_KEY) == 0;
         if (node->waiting.sorter) {
@@ -357,6 +381,8 @@ static struct flow operator_output(const struct planning *planning, uint32_t ind
     }
     find_order(planning, index, flags, &flow);
     find_kind(planning, index, flags, &flow);
+    flow.at_timers = gives_results_at_timers(planning, index) ||
+                     (flow.at_timers && (flags & LEAT_PORT_AT_CLOSE) == 0);
     int64_t own = flow_limited(node->waiting.extra_grace_ms + node->outputs[output].delay_ms);
     own = own > node->waiting.order_ms ? own : node->waiting.order_ms;
     if (own > flow.delay_ms) {

@@ -29,6 +29,7 @@ struct flow {
     bool at_close;        /* It comes from outputs with LEAT_PORT_AT_CLOSE alone. */
     bool windowed;        /* The table's rows are results of windows. */
     bool timestamped;     /* It comes from a source with `timestamp`. */
+    bool at_timers;       /* Some results may have the time of their timer as their timestamp. */
 };
 
 /** Where the watermark of a node can pass that of a join which waits for an idle table. */
