@@ -259,6 +259,23 @@ class Moving(Case):
         self.assert_results(101, 1101, words=ELSEWHERE)
         self.assertIn("--sources expects", self.restore("--sources", "soon", code=2))
 
+    def test_the_exported_offset_in_a_topic_with_other_records_gets_a_warning(self):
+        self.begin()
+        partitions = json.loads((self.job.folder / "monday/manifest.json").read_text())["inputs"][0]["partitions"]
+
+        def offsets(step):
+            return ",".join(f"{self.topic('sales')}:{number}={old['offset'] + step}" for number, old in enumerate(partitions))
+
+        self.assertNotIn("same partition", self.restore("--rewind", "--sources", offsets(0)))
+        self.job.create_topics(*ELSEWHERE, partitions=2)
+        for n in (1, 10):
+            self.send(n, *ELSEWHERE)
+        self.assertNotIn("same partition", self.job.call("import", "monday", *ELSEWHERE, "--sources", offsets(1)).stderr)
+        self.assertRegex(self.restore(*ELSEWHERE, "--sources", offsets(0)),
+                         f"level=warn.*topic {self.topic('sales')} has other records.*same partition.*--key")
+        self.job.run(*ELSEWHERE)
+        self.assert_results(11, words=ELSEWHERE)
+
     def test_the_source_stays_on_the_old_broker(self):
         self.begin()
         self.send(10)

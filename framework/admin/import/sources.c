@@ -130,6 +130,27 @@ static enum status plan_partition(struct import *import, uint32_t index,
     return STATUS_OK;
 }
 
+/* Whoever gives the exported offset of a partition with other records has probably loaded the same
+   input again. New timestamps then hide whether each record has its old place. */
+static void warn_of_reload(const struct import *import, uint32_t index, struct places *places)
+{
+    const char *topic = import->admin.program->graph->topics[index].name;
+    const struct exported_input *exported = import->inputs[index].exported;
+    for (int32_t p = 0; exported != NULL && p < smaller(places->count, exported->partition_count);
+         p++) {
+        int64_t given = places_given(import, topic, p);
+        if (places->items[p].kind == PLACE_LOST && given > 0 &&
+            given == exported->offsets[p].offset) {
+            log_warn("import",
+                     "--sources gives exported offsets, but topic %s %s. If it was loaded again, "
+                     "each record must be in the same partition and order as before, or some are "
+                     "lost and others count twice; produce keeps the partitions only with --key",
+                     topic, buffer_text(&places->why));
+            return;
+        }
+    }
+}
+
 /* Returns whether some partition has neither a place nor an offset from the user. */
 static bool lacks_place(const struct import *import, uint32_t index, const struct places *places)
 {
@@ -185,6 +206,7 @@ static enum status plan_source(struct import *import, uint32_t index, struct buf
     for (int32_t p = 0; p < places.count; p++) {
         TRY(plan_partition(import, index, &places, p, error));
     }
+    warn_of_reload(import, index, &places);
     take_fingerprints(&import->admin, topic->name, input, places.count);
     return STATUS_OK;
 }
