@@ -478,6 +478,24 @@ class SlidingWindow(Runs):
                 self.write(nodes | {"seconds": self.WINDOW, "recent": self.sliding(["moved", "seconds"])})
                 self.assertEqual(self.results([reading(0, 1)]), [(999, 1), (1000, 101)])
 
+    def test_it_counts_a_window_that_ends_when_a_row_expires(self):
+        total = {"use": "aggregate", "from": "live", "by": "'a'", "params": {"table": True, "columns": ["100 * count(*) AS v"]}}
+        records = [reading(0, 1, device=device) | {"timestamp_ms": T + ms} for ms, device in ((0, "a"), (500, "b"), (1200, "c"))]
+        for use, params in {"aggregate": {"columns": ["sum(v) AS v"]}, "top_n": {"order_by": ["v"], "limit": 1}}.items():
+            with self.subTest(use), harness.Job() as self.job:
+                self.write({"live": {"use": use, "from": "in", "by": "device", "params": params | {"ttl": "1s"}}, "total": total,
+                            "seconds": self.WINDOW, "recent": self.sliding(["total", "seconds"])})
+                self.assertEqual(self.results(records, 1),
+                                 [(0, 100), (500, 300), (999, 301), (999, 1), (1000, 401), (1200, 601), (1999, 1)])
+
+    def test_a_node_with_order_field_keeps_the_order_of_its_results(self):
+        last = {"use": "aggregate", "from": "recent", "by": "'all'", "order_field": "at", "params": {"columns": ["latest(v) AS v"]}}
+        for grace in "0ms", "1s":
+            with self.subTest(grace), harness.Job() as self.job:
+                self.write({"alarm": self.alarm(1000), "seconds": self.WINDOW,
+                            "recent": self.sliding(["alarm", "seconds"], grace), "last": last})
+                self.assertEqual(self.results([reading(0, 1)]), [(999, 1), (1000, 101)])
+
     def test_results_of_windows_alone_keep_their_place_after_an_earlier_timer(self):
         self.write({"alarm": self.alarm(1000), "seconds": self.WINDOW, "recent": self.sliding("seconds"),
                     "step": {"use": "sql_keyed", "from": ["alarm", "recent"], "by": "key", "params": BEFORE}})

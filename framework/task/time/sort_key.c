@@ -84,7 +84,8 @@ static void set_prefix(struct sort_key *key, uint8_t kind, int us)
 
 void sort_key_set_microseconds(struct sort_key *key, int us)
 {
-    set_prefix(key, WITH_MICROSECONDS, us);
+    bool has_moved = key->origin_size > PREFIX_SIZE && key->origin[0] == BEFORE_TIMERS;
+    set_prefix(key, has_moved ? BEFORE_TIMERS : WITH_MICROSECONDS, us);
 }
 
 void sort_key_break_tie(struct sort_key *key, int64_t timestamp_ms)

@@ -339,14 +339,15 @@ static void find_kind(const struct planning *planning, uint32_t index, uint32_t 
     flow->at_close = (flags & LEAT_PORT_AT_CLOSE) != 0 || (flow->at_close && !stores);
 }
 
-/* Whether the node's timers run a user's code or query, whose results have the timer's time. Those
-   of shipped windows and joins have an earlier timestamp. */
+/* Whether the node's timers run a user's code or query, or delete rows, so that their results have
+   the timer's time. Those of shipped windows and joins have an earlier timestamp. */
 static bool gives_results_at_timers(const struct planning *planning, uint32_t index)
 {
     const struct graph_node *node = &planning->graph->nodes[index];
     const char *name = planning_declared(planning, index)->descriptor->name;
     bool runs_user_code = node->time_use.user_timers || strcmp(name, "sql_keyed") == 0;
-    return graph_orders_timers(node) || (runs_user_code && node->time_use.releases);
+    return graph_orders_timers(node) || (runs_user_code && node->time_use.releases) ||
+           flow_expires_rows(planning, index);
 }
 
 /* Whether the node may set such a timestamp on the results of other timers, as `window_end` is. */
