@@ -489,7 +489,8 @@ class SlidingWindow(Runs):
                                  [(0, 100), (500, 300), (999, 301), (999, 1), (1000, 401), (1200, 601), (1999, 1)])
 
     def test_a_node_with_order_field_keeps_the_order_of_its_results(self):
-        last = {"use": "aggregate", "from": "recent", "by": "'all'", "order_field": "at", "params": {"columns": ["latest(v) AS v"]}}
+        last = {"use": "aggregate", "from": "recent", "by": "'all'", "order_field": "at",
+                "params": {"columns": ["latest(v) AS v"]}}
         for grace in "0ms", "1s":
             with self.subTest(grace), harness.Job() as self.job:
                 self.write({"alarm": self.alarm(1000), "seconds": self.WINDOW,
