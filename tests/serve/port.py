@@ -52,13 +52,18 @@ def check_hosts(run):
 
 
 def check_metrics(run):
+    lines = {'leat_records_in_total{application="shop",node="orders"} 1002',
+             'leat_skipped_records_total{application="shop",node="orders"} 2',
+             'leat_records_in_total{application="shop",node="totals"} 1000',
+             'leat_tasks{application="shop",state="running"} 4', 'leat_ready{application="shop"} 1',
+             'leat_lag_records{application="shop",node="by_product"} 0'}
+
+    def missing():
+        return lines - set(run.ask("/metrics")[2].splitlines())
+
+    # The tasks after the repartition get the records only when the source's tasks have committed.
+    run.wait(lambda: not missing(), lambda: f"{missing()} in /metrics")
     text = run.ask("/metrics")[2]
-    for line in ('leat_records_in_total{application="shop",node="orders"} 1002',
-                 'leat_skipped_records_total{application="shop",node="orders"} 2',
-                 'leat_records_in_total{application="shop",node="totals"} 1000',
-                 'leat_tasks{application="shop",state="running"} 4', 'leat_ready{application="shop"} 1',
-                 'leat_lag_records{application="shop",node="by_product"} 0'):
-        expect(line in text, f"/metrics lacks {line}:\n{text}")
     told = subprocess.run(["promtool", "check", "metrics"], input=text, text=True, capture_output=True, check=False)
     expect(told.returncode == 0 and told.stdout + told.stderr == "", f"promtool: {told.stdout}{told.stderr}")
     manual = (ROOT / "docs" / "reference" / "metrics.md").read_text(encoding="utf-8")
