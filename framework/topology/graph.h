@@ -156,6 +156,9 @@ struct graph_waiting {
     bool behind_timers;   /* It has no `sorter`, but no record may overtake its timers. */
     /* It drops what is out of order, so of equal sort times the earlier timestamp goes first. */
     bool ties_by_timestamp;
+    /* Its sorter or one downstream gets results that have the time of their timer. So `order_field`
+       must keep the records of the previous millisecond ahead of them. */
+    bool microseconds_before_timers;
 };
 
 /** When a node warns of records that are out of order (task/time/disorder.h). */

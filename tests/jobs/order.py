@@ -506,6 +506,77 @@ class SlidingWindow(Runs):
         self.assertEqual(self.values(), [{"before": None, "v": 100}, {"before": 100, "v": 1}])
 
 
+class Microseconds(Runs):
+    """With `order_field`, a millisecond's records come in order of their microseconds, and before the timers of the next."""
+
+    FIELD = {"order_field": "at"}
+    COPY = {"use": "sql_keyed", "from": "in", "by": "device", **FIELD,
+            "params": {"state": "1", "select": "SELECT v, at FROM record"}}
+    ALONE = {"use": "join_streams", "from": {"left": "in", "right": "in"}, "select": "10 * left.v AS v, left.at AS at",
+             "by": {"left": "device", "right": "'none'"}, "params": {"type": "left", "after": "5s"}}
+
+    @staticmethod
+    def at(ms, us, v, device="a"):
+        value = {"device": device, "v": v, "at": f"2024-05-01T09:00:00.{ms:03}{us:03}Z"}
+        return {"key": None, "value": value, "timestamp_ms": T + ms, "partition": 0}
+
+    def check(self, operators, feeds, records, expected, **keys):
+        """Compares the order in which one more node gets the results of `feeds`."""
+        last = {"use": "sql_keyed", "from": feeds, "by": "'all'", "params": BEFORE, **keys}
+        for partitions in 1, 3:
+            with self.subTest(partitions=partitions), harness.Job() as self.job:
+                self.write(operators | {"last": last})
+                self.job.create_topics(partitions=partitions)
+                self.job.produce("in", records)
+                self.job.run("--close-windows")
+                self.assertEqual([value["v"] for value in self.values()], expected)
+
+    def test_a_record_comes_before_the_timer_of_the_next_millisecond(self):
+        self.check({"alarm": SlidingWindow.alarm(1, "SELECT v, at FROM record")}, "alarm",
+                   [self.at(0, 500, 2), self.at(0, 200, 1)], [1, 2, 100], **self.FIELD)
+
+    def test_its_result_does_so_too_at_a_node_without_the_field(self):
+        self.check({"alarm": SlidingWindow.alarm(1), "copy": self.COPY}, ["alarm", "copy"],
+                   [self.at(0, 500, 2), self.at(0, 200, 1)], [1, 2, 100])
+
+    def test_unmatched_records_of_a_join_come_between_the_others(self):
+        self.check({"alarm": SlidingWindow.alarm(1), "alone": self.ALONE}, ["in", "alone", "alarm"],
+                   [self.at(0, 200, 2), self.at(0, 500, 3)], [2, 20, 3, 30, 100], order="6s", **self.FIELD)
+
+    def test_they_do_so_behind_a_sorter_with_a_duration(self):
+        step = {"use": "sql_keyed", "from": ["in", "alone"], "by": "device", "order": "6s", "params": self.COPY["params"]}
+        self.check({"alarm": SlidingWindow.alarm(30000), "alone": self.ALONE, "step": step}, ["step", "alarm"],
+                   [self.at(0, 200, 2), self.at(0, 500, 3)], [2, 20, 3, 30, 100], **self.FIELD)
+
+    def test_a_timer_in_another_branch_changes_no_order(self):
+        other = {"use": "sql_keyed", "from": "alarm", "by": "'all'", "params": BEFORE}
+        self.check({"alarm": SlidingWindow.alarm(1), "other": other, "alone": self.ALONE}, ["in", "alone"],
+                   [self.at(0, 0, 1), self.at(0, 500, 3)], [1, 10, 3, 30], order="6s", **self.FIELD)
+
+    def test_updates_without_microseconds_keep_their_order(self):
+        total = {"use": "aggregate", "from": ["alarm", "seconds"], "by": "'a'",
+                 "params": {"table": False, "columns": ["sum(v) AS v"]}}
+        self.check({"alarm": SlidingWindow.alarm(1000), "seconds": SlidingWindow.WINDOW, "total": total}, "total",
+                   [self.at(0, 0, 1)], [100, 101], **self.FIELD)
+
+    def test_results_of_a_sliding_window_behind_a_ttl_come_between_the_records(self):
+        live = {"use": "aggregate", "from": "in", "by": "device", **self.FIELD,
+                "params": {"columns": ["sum(v) AS v", "latest(at) AS at"], "ttl": "1h"}}
+        recent = SlidingWindow.sliding("live", **self.FIELD)
+        recent["params"]["columns"] = ["10 * sum(v) AS v", "at"]
+        self.check({"live": live, "recent": recent}, ["in", "recent"],
+                   [self.at(0, 200, 1), self.at(0, 500, 2)], [1, 10, 2, 40], **self.FIELD)
+
+    def test_results_of_a_sliding_window_without_the_field_keep_their_order(self):
+        seconds = SECONDS | {"params": SECONDS["params"] | {"columns": ["10 * max(v) AS v", "max(at) AS at"]}}
+        for grace in "0ms", "1s":
+            recent = SlidingWindow.sliding(["alarm", "seconds"], grace)
+            recent["params"]["columns"] = ["sum(v) AS v", "at"]
+            with self.subTest(grace):
+                self.check({"alarm": SlidingWindow.alarm(1, "SELECT v, at FROM record"), "seconds": seconds, "recent": recent},
+                           "recent", [self.at(999, 500, 1)], [1, 11, 111], **self.FIELD)
+
+
 class Delay(Runs):
     def write_orders(self, after):
         self.write({"paid": {"use": "join_streams", "from": {"left": "in", "right": "payments"},

@@ -84,8 +84,14 @@ static void set_prefix(struct sort_key *key, uint8_t kind, int us)
 
 void sort_key_set_microseconds(struct sort_key *key, int us)
 {
+    set_prefix(key, WITH_MICROSECONDS, us);
+}
+
+void sort_key_place_before_timers(struct sort_key *key, int64_t timestamp_ms, int us)
+{
     bool has_moved = key->origin_size > PREFIX_SIZE && key->origin[0] == BEFORE_TIMERS;
-    set_prefix(key, has_moved ? BEFORE_TIMERS : WITH_MICROSECONDS, us);
+    bool is_early = timestamp_ms <= key->time_ms || record_origin(sort_key_view(key)) != NULL;
+    set_prefix(key, has_moved || (us > 0 && is_early) ? BEFORE_TIMERS : WITH_MICROSECONDS, us);
 }
 
 void sort_key_break_tie(struct sort_key *key, int64_t timestamp_ms)

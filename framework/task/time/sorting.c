@@ -545,7 +545,11 @@ enum sort_outcome task_sort_record(struct instance *instance, const leat_record 
                              .record = *record};
     sort_key_at(&item.key, key, time_ms);
     if (us >= 0 && item.key.time_ms >= 0) {
-        sort_key_set_microseconds(&item.key, us);
+        if (instance->graph_node->waiting.microseconds_before_timers) {
+            sort_key_place_before_timers(&item.key, record->timestamp_ms, us);
+        } else {
+            sort_key_set_microseconds(&item.key, us);
+        }
     }
     if (instance->graph_node->waiting.ties_by_timestamp && item.key.time_ms >= 0) {
         sort_key_break_tie(&item.key, record->timestamp_ms);

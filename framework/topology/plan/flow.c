@@ -451,6 +451,23 @@ static void derive_node(struct planning *planning, uint32_t index)
     }
 }
 
+/* Results keep their sort key. So if a sorter gets results at timers, all nodes upstream of it must
+   place microseconds as it does. */
+static void place_microseconds(struct planning *planning)
+{
+    struct graph *graph = planning->graph;
+    for (uint32_t to = 0; to < graph->node_count; to++) {
+        const struct graph_waiting *waiting = &graph->nodes[to].waiting;
+        if (!planning->nodes[to].sorted.at_timers || !(waiting->sorter || waiting->behind_timers)) {
+            continue;
+        }
+        for (uint32_t from = 0; from < graph->node_count; from++) {
+            graph->nodes[from].waiting.microseconds_before_timers |=
+                from == to || graph_reaches(graph, from, to, GRAPH_AS_STREAM);
+        }
+    }
+}
+
 static void derive_flows(struct planning *planning)
 {
     const struct graph *graph = planning->graph;
@@ -464,6 +481,7 @@ static void derive_flows(struct planning *planning)
     for (uint32_t i = 0; i < graph->node_count; i++) {
         derive_node(planning, graph->order[i]);
     }
+    place_microseconds(planning);
 }
 
 /* ---- Who else needs order ---- */
