@@ -541,7 +541,16 @@ class Microseconds(Runs):
 
     def test_unmatched_records_of_a_join_come_between_the_others(self):
         self.check({"alarm": SlidingWindow.alarm(1), "alone": self.ALONE}, ["in", "alone", "alarm"],
-                   [self.at(0, 200, 2), self.at(0, 500, 3)], [2, 20, 3, 30, 100], order="6s", **self.FIELD)
+                   [self.at(0, 0, 1), self.at(0, 200, 2), self.at(0, 500, 3)], [1, 10, 2, 20, 3, 30, 100],
+                   order="6s", **self.FIELD)
+
+    def test_rows_that_a_range_has_released_keep_their_order(self):
+        for order in "time", "10s":
+            ranges = {"use": "over", "from": "in", "by": "device", "order": order, **self.FIELD,
+                      "params": {"time": "at",
+                                 "columns": ["count(*) OVER (RANGE BETWEEN INTERVAL '1' SECOND PRECEDING AND CURRENT ROW) AS n"]}}
+            with self.subTest(order):
+                self.check({"ranges": ranges}, "ranges", [self.at(0, 0, 1), self.at(0, 325, 2)], [1, 2], **self.FIELD)
 
     def test_they_do_so_behind_a_sorter_with_a_duration(self):
         step = {"use": "sql_keyed", "from": ["in", "alone"], "by": "device", "order": "6s", "params": self.COPY["params"]}
@@ -553,7 +562,7 @@ class Microseconds(Runs):
         self.check({"alarm": SlidingWindow.alarm(1), "other": other, "alone": self.ALONE}, ["in", "alone"],
                    [self.at(0, 0, 1), self.at(0, 500, 3)], [1, 10, 3, 30], order="6s", **self.FIELD)
 
-    def test_updates_without_microseconds_keep_their_order(self):
+    def test_updates_without_the_field_keep_their_order(self):
         total = {"use": "aggregate", "from": ["alarm", "seconds"], "by": "'a'",
                  "params": {"table": False, "columns": ["sum(v) AS v"]}}
         self.check({"alarm": SlidingWindow.alarm(1000), "seconds": SlidingWindow.WINDOW, "total": total}, "total",

@@ -90,8 +90,9 @@ void sort_key_set_microseconds(struct sort_key *key, int us)
 void sort_key_place_before_timers(struct sort_key *key, int64_t timestamp_ms, int us)
 {
     bool has_moved = key->origin_size > PREFIX_SIZE && key->origin[0] == BEFORE_TIMERS;
-    bool is_early = timestamp_ms <= key->time_ms || record_origin(sort_key_view(key)) != NULL;
-    set_prefix(key, has_moved || (us > 0 && is_early) ? BEFORE_TIMERS : WITH_MICROSECONDS, us);
+    bool of_record = record_origin(sort_key_view(key)) != NULL;
+    bool moves = of_record ? us > 0 : us >= 0 && timestamp_ms <= key->time_ms;
+    set_prefix(key, has_moved || moves ? BEFORE_TIMERS : WITH_MICROSECONDS, us > 0 ? us : 0);
 }
 
 void sort_key_break_tie(struct sort_key *key, int64_t timestamp_ms)

@@ -59,8 +59,8 @@ void sort_key_of_timer(struct sort_key *key, const struct sort_timer *timer);
 void sort_key_at(struct sort_key *key, const struct sort_key *from, int64_t time_ms);
 /** Puts the key after those of its sort time that have fewer microseconds, which are 0 to 999. */
 void sort_key_set_microseconds(struct sort_key *key, int us);
-/** Orders by microseconds too, but ahead of the timers, which are due in the next millisecond. A
- *  key without microseconds stays where it is, so that the updates of a row keep their order. */
+/** Orders by microseconds too, but ahead of the timers, which are due in the next millisecond. With
+ *  a negative `us` the record has no such time, and is not moved past them. */
 void sort_key_place_before_timers(struct sort_key *key, int64_t timestamp_ms, int us);
 /** Puts the key before the timers of its sort time, unless the timestamp is after that time. The
  *  keys that move keep their order among each other. The key must not be missing. */

@@ -505,8 +505,8 @@ __attribute__((noinline)) static struct sort_queue *choose_deletion_queue(struct
     return queue;
 }
 
-/* Returns the microseconds of the node's `order_field`. Even a single partition may have those out
-   of order, so records wait from the first one that has any. */
+/* Returns the microseconds of the node's `order_field`, or -1 if the record lacks it. Even a single
+   partition may have those out of order, so records wait from the first one that has any. */
 __attribute__((noinline)) static int read_microseconds(struct instance *instance,
                                                        const leat_record *record)
 {
@@ -514,7 +514,7 @@ __attribute__((noinline)) static int read_microseconds(struct instance *instance
     if (record->value.data == NULL ||
         leat_json_find(record->value, &field, 1, &(size_t){0}) != NULL ||
         (field.kind != LEAT_JSON_STRING && field.kind != LEAT_JSON_NUMBER)) {
-        return 0;
+        return -1;
     }
     int us = leat_microseconds_of(field.text);
     if (us > 0 && instance->graph_node->waiting.sorter) {
@@ -531,7 +531,8 @@ enum sort_outcome task_sort_record(struct instance *instance, const leat_record 
     struct sorting *sorting = task->sorting;
     struct sorter *sorter = instance->sorter;
     const struct sort_key *key = order_key(task->order);
-    int us = instance->config->order_field == NULL ? -1 : read_microseconds(instance, record);
+    bool has_order_field = instance->config->order_field != NULL;
+    int us = has_order_field ? read_microseconds(instance, record) : -1;
     if (lets_records_pass(instance)) {
         if (instance->graph_node->disorder.in_partition) {
             watch_order(instance, record, key, task->work->record_time.ms, -1);
@@ -544,11 +545,11 @@ enum sort_outcome task_sort_record(struct instance *instance, const leat_record 
                              .deletion = task->work->record_time.deletion,
                              .record = *record};
     sort_key_at(&item.key, key, time_ms);
-    if (us >= 0 && item.key.time_ms >= 0) {
+    if (has_order_field && item.key.time_ms >= 0) {
         if (instance->graph_node->waiting.microseconds_before_timers) {
             sort_key_place_before_timers(&item.key, record->timestamp_ms, us);
         } else {
-            sort_key_set_microseconds(&item.key, us);
+            sort_key_set_microseconds(&item.key, us > 0 ? us : 0);
         }
     }
     if (instance->graph_node->waiting.ties_by_timestamp && item.key.time_ms >= 0) {
