@@ -143,6 +143,15 @@ struct graph_table_wait {
     int64_t lag_ms;  /* The tables must be so far past the time of a record. */
 };
 
+/** How a sorter orders the records of one millisecond. */
+struct graph_microseconds {
+    bool sorts;    /* The node's sorter follows its `order_field`. */
+    bool is_first; /* No node upstream `sorts`, so the keys of tombstones have no microseconds. */
+    /* Its results can meet those that have the time of their timer, in its own sorter or in one
+       downstream. So it must keep the records of the previous millisecond ahead of them. */
+    bool before_timers;
+};
+
 /** What the plan has decided about the time of an operator. All zero: nothing waits. */
 struct graph_waiting {
     bool sorter;            /* Its records pass a sorter, but for lookup and `first` inputs. */
@@ -156,9 +165,7 @@ struct graph_waiting {
     bool behind_timers;   /* It has no `sorter`, but no record may overtake its timers. */
     /* It drops what is out of order, so of equal sort times the earlier timestamp goes first. */
     bool ties_by_timestamp;
-    /* Its sorter or one downstream gets results that have the time of their timer. So `order_field`
-       must keep the records of the previous millisecond ahead of them. */
-    bool microseconds_before_timers;
+    struct graph_microseconds microseconds;
 };
 
 /** When a node warns of records that are out of order (task/time/disorder.h). */

@@ -3,6 +3,7 @@
 """Sorters and extra grace in runs on several partitions. The simulator has them under faults."""
 import itertools
 import json
+import random
 import unittest
 
 import harness
@@ -563,10 +564,29 @@ class Microseconds(Runs):
                    [self.at(0, 0, 1), self.at(0, 500, 3)], [1, 10, 3, 30], order="6s", **self.FIELD)
 
     def test_updates_without_the_field_keep_their_order(self):
-        total = {"use": "aggregate", "from": ["alarm", "seconds"], "by": "'a'",
-                 "params": {"table": False, "columns": ["sum(v) AS v"]}}
+        total = {"use": "sql_keyed", "from": ["alarm", "seconds"], "by": "'a'",
+                 "params": {"state": "coalesce(state, 0) + v", "select": "SELECT state AS v FROM record"}}
         self.check({"alarm": SlidingWindow.alarm(1000), "seconds": SlidingWindow.WINDOW, "total": total}, "total",
                    [self.at(0, 0, 1)], [100, 101], **self.FIELD)
+
+    def test_a_timer_that_meets_one_of_two_branches_changes_no_order(self):
+        branches = {device: self.COPY | {"where": f"device = '{device}'"} for device in "ab"}
+        other = {"use": "sql_keyed", "from": ["a", "alarm"], "by": "'all'", "params": BEFORE}
+        self.check(branches | {"alarm": SlidingWindow.alarm(30000), "other": other}, ["a", "b"],
+                   [self.at(0, 200, 1, "b"), self.at(0, 500, 2)], [1, 2])
+
+    def test_results_on_a_whole_millisecond_move_on_a_single_partition_too(self):
+        seconds = SECONDS | {"params": SECONDS["params"] | {"columns": ["max(v) AS v", "max(at) AS at"]}}
+        self.check({"alarm": SlidingWindow.alarm(1000), "seconds": seconds, "step": self.COPY | {"from": "seconds", "by": "'all'"}},
+                   ["alarm", "step"], [self.at(0, 0, 1)], [1, 100])
+
+    def test_the_updates_of_a_table_keep_their_order(self):
+        live = {"use": "aggregate", "from": "in", "by": "'all'", "order": "time",
+                "params": {"columns": ["sum(v) AS v", "min(at) AS at"]}}
+        self.check({"live": live}, "live", [self.at(0, 500, 1), self.at(0, 200, 2)], [1, 3], **self.FIELD)
+        with harness.Job() as self.job:
+            self.write({"live": live, "last": self.COPY | {"from": "live"}})
+            self.assertRegex(self.job.check(), r'level=warn .*"order_field" has no effect.*move it to "live"')
 
     def test_results_of_a_sliding_window_behind_a_ttl_come_between_the_records(self):
         live = {"use": "aggregate", "from": "in", "by": "device", **self.FIELD,
@@ -584,6 +604,78 @@ class Microseconds(Runs):
             with self.subTest(grace):
                 self.check({"alarm": SlidingWindow.alarm(1, "SELECT v, at FROM record"), "seconds": seconds, "recent": recent},
                            "recent", [self.at(999, 500, 1)], [1, 11, 111], **self.FIELD)
+
+
+class TombstonesAmongMicroseconds(Runs):
+    """A tombstone has no `order_field`, and still keeps its place among the records of its key."""
+
+    PASS = {"use": "sql_keyed", "by": "key || ''", "order_field": "at",
+            "params": {"state": "1", "select": "SELECT key, value FROM record"}}
+
+    @staticmethod
+    def row(key, ms, us, v):
+        return Microseconds.at(ms, us, v) | {"key": key}
+
+    @staticmethod
+    def tombstone(key, ms):
+        return {"key": key, "value": None, "timestamp_ms": T + ms, "partition": 0}
+
+    def check(self, records, expected):
+        """Compares the values of each key behind two nodes with the field. With a duration, the job restarts while records wait."""
+        for source, order, partitions in itertools.product(({}, {"timestamp": "at"}), ("time", "1s"), (1, 3)):
+            with self.subTest(source=source, order=order, partitions=partitions), harness.Job() as self.job:
+                self.job.write({"application": "order", "sources": {"in": {"topic": "in", **source}},
+                                "operators": {"first": self.PASS | {"from": "in", "order": order},
+                                              "last": self.PASS | {"from": "first"}},
+                                "sinks": {"out": {"topic": "out", "from": "last"}}})
+                self.job.create_topics(partitions=partitions)
+                first = len(records) * 2 // 3 if order == "1s" else 0
+                if first:
+                    self.job.produce("in", records[:first])
+                    self.job.run()
+                self.job.produce("in", records[first:])
+                self.job.run("--close-windows")
+                found = {}
+                for record in self.job.consume("out"):
+                    found.setdefault(record["key"], []).append(record["value"] and json.loads(record["value"])["v"])
+                self.assertEqual(found, expected)
+
+    def test_a_later_one_follows_the_last_row(self):
+        self.check([self.row("k", 0, 500, 1), self.tombstone("k", 5000)], {"k": [1, None]})
+
+    def test_it_stays_between_the_rows_of_one_millisecond(self):
+        self.check([self.row("k", 0, 500, 1), self.tombstone("k", 0), self.row("k", 0, 700, 2)], {"k": [1, None, 2]})
+
+    def test_an_earlier_row_of_another_key_does_not_move_it(self):
+        self.check([self.row("k", 0, 500, 1), self.tombstone("k", 0), self.row("j", 0, 300, 3), self.row("j", 0, 100, 2)],
+                   {"k": [1, None], "j": [2, 3]})
+
+    def test_random_records_come_in_order_of_time_between_the_tombstones_of_their_key(self):
+        draw = random.Random(1)
+        records, places, deleted_ms, ms = [], [], {}, 0
+        for offset in range(600):
+            ms += draw.random() < 0.1
+            key, us = draw.choice("abcdef"), draw.choice((0, draw.randrange(1000)))
+            is_row = offset == 0 or draw.random() < 0.85 or records[-1]["timestamp_ms"] != T + ms
+            records.append(self.row(key, ms, us, offset) if is_row else self.tombstone(key, ms))
+            if not is_row:
+                deleted_ms[key] = ms
+            places.append((ms, 1000 if deleted_ms.get(key) == ms else us, offset, key, offset if is_row else None))
+        expected = {}
+        for *_, key, v in sorted(places):
+            expected.setdefault(key, []).append(v)
+        self.check(records, expected)
+
+    def test_one_that_a_node_makes_keeps_the_microseconds_of_its_cause(self):
+        select = "SELECT 'k' AS key, CASE WHEN v > 0 THEN value END AS value FROM record"
+        self.write({"first": self.PASS | {"from": "in", "by": "device", "params": {"state": "1", "select": select}},
+                    "last": self.PASS | {"from": "first"}})
+        self.job.create_topics(partitions=3)
+        self.job.produce("in", [Microseconds.at(0, us, v) for us, v in ((700, 2), (500, 0), (200, 1))] +
+                         [Microseconds.at(1, 300, 3), Microseconds.at(1, 0, 0)])
+        self.job.run("--close-windows")
+        self.assertEqual([record["value"] and json.loads(record["value"])["v"] for record in self.job.consume("out")],
+                         [1, None, 2, None, 3])
 
 
 class Delay(Runs):

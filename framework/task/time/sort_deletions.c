@@ -107,7 +107,7 @@ static struct sort_key_view release_key(const struct deletion_queue *queue,
     if (precedes(queue, sort_key_view(&queue->late_row))) {
         return key;
     }
-    key.time_ms = larger(key.time_ms, sort_queue_first_record_time(queue->items));
+    key = sort_key_postpone(key, sort_queue_first_record_time(queue->items));
     return row != NULL && precedes(queue, *row) && sort_key_compare(*row, key) < 0 ? *row : key;
 }
 

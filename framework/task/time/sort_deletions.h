@@ -13,6 +13,9 @@
  * For example, with a row at 1, its deletion at 9, and records of another source at 5 and 12, the
  * order is 1, 5, the deletion, 12. If a row at 3 follows the deletion, it is 1, the deletion, 3, 5.
  *
+ * With `order_field`, other tombstones wait here too. They have no microseconds, so they all come
+ * last in their millisecond, followed only by the later rows of their key.
+ *
  * The items of these queues have their own time in place of the record time.
  */
 #ifndef LEAT_TASK_SORT_DELETIONS_H

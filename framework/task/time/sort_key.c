@@ -29,6 +29,12 @@ static struct bytes without_prefix(struct bytes origin)
                : origin;
 }
 
+static int microseconds_of(struct bytes origin)
+{
+    return without_prefix(origin).size < origin.size ? get_u16((const uint8_t *)origin.data + 1)
+                                                     : 0;
+}
+
 /* Returns the bytes of a record's origin, or NULL for any other. */
 static const uint8_t *record_origin(struct sort_key_view key)
 {
@@ -72,6 +78,7 @@ void sort_key_at(struct sort_key *key, const struct sort_key *from, int64_t time
 static void set_prefix(struct sort_key *key, uint8_t kind, int us)
 {
     struct bytes origin = without_prefix(sort_key_view(key).origin);
+    us = microseconds_of(sort_key_view(key).origin) == SORT_END_OF_MS ? SORT_END_OF_MS : us;
     size_t prefix = kind == WITH_MICROSECONDS && us == 0 ? 0 : PREFIX_SIZE;
     size_t room = SORT_ORIGIN_LIMIT - prefix, size = origin.size < room ? origin.size : room;
     memmove(key->origin + prefix, origin.data, size);
@@ -91,14 +98,14 @@ void sort_key_place_before_timers(struct sort_key *key, int64_t timestamp_ms, in
 {
     bool has_moved = key->origin_size > PREFIX_SIZE && key->origin[0] == BEFORE_TIMERS;
     bool of_record = record_origin(sort_key_view(key)) != NULL;
-    bool moves = of_record ? us > 0 : us >= 0 && timestamp_ms <= key->time_ms;
-    set_prefix(key, has_moved || moves ? BEFORE_TIMERS : WITH_MICROSECONDS, us > 0 ? us : 0);
+    bool moves = of_record ? us > 0 : timestamp_ms <= key->time_ms;
+    set_prefix(key, has_moved || moves ? BEFORE_TIMERS : WITH_MICROSECONDS, us);
 }
 
 void sort_key_break_tie(struct sort_key *key, int64_t timestamp_ms)
 {
     const struct sort_key_view view = sort_key_view(key);
-    int us = without_prefix(view.origin).size < view.origin.size ? get_u16(key->origin + 1) : 0;
+    int us = microseconds_of(view.origin);
     bool is_first_anyway = us == 0 && record_origin(view) != NULL;
     bool moves = timestamp_ms <= key->time_ms && !is_first_anyway;
     set_prefix(key, moves ? BEFORE_TIMERS : WITH_MICROSECONDS, us);
@@ -115,6 +122,16 @@ void sort_key_of_view(struct sort_key *key, struct sort_key_view view)
 struct sort_key_view sort_key_view(const struct sort_key *key)
 {
     return (struct sort_key_view){key->time_ms, {key->origin, key->origin_size}, key->input};
+}
+
+struct sort_key_view sort_key_postpone(struct sort_key_view key, int64_t time_ms)
+{
+    if (time_ms <= key.time_ms) {
+        return key;
+    }
+    bool is_last = microseconds_of(key.origin) == SORT_END_OF_MS;
+    return (struct sort_key_view){time_ms, is_last ? without_prefix(key.origin) : key.origin,
+                                  key.input};
 }
 
 int sort_key_compare(struct sort_key_view one, struct sort_key_view other)

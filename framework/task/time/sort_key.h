@@ -23,6 +23,7 @@
 
 enum { SORT_ORIGIN_LIMIT = 65 };
 enum { SORT_NO_INPUT = UINT16_MAX }; /* The input of a timer. */
+enum { SORT_END_OF_MS = 1000 };      /* These microseconds are after those of every record. */
 
 struct sort_key {
     int64_t time_ms; /* If negative, the key is *missing*, and the other fields mean nothing. */
@@ -57,10 +58,10 @@ void sort_key_of_record(struct sort_key *key, int64_t time_ms, struct sort_sourc
 void sort_key_of_timer(struct sort_key *key, const struct sort_timer *timer);
 /** Copies `from` to `key` with another sort time. A missing key stays missing. */
 void sort_key_at(struct sort_key *key, const struct sort_key *from, int64_t time_ms);
-/** Puts the key after those of its sort time that have fewer microseconds, which are 0 to 999. */
+/** Puts the key after those of its sort time that have fewer microseconds. A key that has
+ *  SORT_END_OF_MS keeps that. */
 void sort_key_set_microseconds(struct sort_key *key, int us);
-/** Orders by microseconds too, but ahead of the timers, which are due in the next millisecond. With
- *  a negative `us` the record has no such time, and is not moved past them. */
+/** Does the same, but puts the key ahead of the timers, which are due in the next millisecond. */
 void sort_key_place_before_timers(struct sort_key *key, int64_t timestamp_ms, int us);
 /** Puts the key before the timers of its sort time, unless the timestamp is after that time. The
  *  keys that move keep their order among each other. The key must not be missing. */
@@ -68,6 +69,9 @@ void sort_key_break_tie(struct sort_key *key, int64_t timestamp_ms);
 void sort_key_of_view(struct sort_key *key, struct sort_key_view view);
 
 struct sort_key_view sort_key_view(const struct sort_key *key);
+/** Returns the key of a deletion that is released at `time_ms`, or at its sort time if that is
+ *  later. SORT_END_OF_MS holds only at its sort time. */
+struct sort_key_view sort_key_postpone(struct sort_key_view key, int64_t time_ms);
 /** Compares two keys, as memcmp does. */
 int sort_key_compare(struct sort_key_view one, struct sort_key_view other);
 /** Returns whether `key` comes first. A missing key is before every key. */

@@ -418,8 +418,14 @@ bool task_sorter_takes(const struct instance *instance, const struct graph_edge 
            !is_clear(instance->sorter) && instance_sorts_input(instance, edge);
 }
 
-/* With `order_ms`, a waiting deletion has an entry for its key, so that no row which follows it is
-   moved before it. The entry has the form of a last key (order.c), which every release can read. */
+/* Returns whether a waiting deletion has an entry for its key, so that no row which follows it is
+   moved before it. */
+static bool notes_deleted_keys(const struct instance *instance)
+{
+    return instance->sorter->order_ms > 0 || instance->graph_node->waiting.microseconds.sorts;
+}
+
+/* The entry has the form of a last key (order.c), which every release can read. */
 static struct bytes deleted_key_name(const struct instance *instance, const leat_record *record)
 {
     size_t size = strlen(instance->sorter->name) + 2;
@@ -441,6 +447,37 @@ static void find_deleted_key(const struct instance *instance, const leat_record 
     order_decode_key(key, value);
 }
 
+/* Gives a key the microseconds of the node's `order_field`. */
+static void set_microseconds(const struct instance *instance, const leat_record *record, int us,
+                             struct sort_key *key)
+{
+    if (instance->graph_node->waiting.microseconds.before_timers) {
+        sort_key_place_before_timers(key, record->timestamp_ms, us);
+    } else {
+        sort_key_set_microseconds(key, us);
+    }
+}
+
+/* Returns the sort time of the last deletion of a row's key that waits in the row's partition, or
+   NO_TIME if none is at or before the time of `key`. */
+static int64_t find_deletion_time(const struct instance *instance, const leat_record *record,
+                                  const struct sort_key *key)
+{
+    if (instance->sorter->deletions.queues == NULL) {
+        return NO_TIME;
+    }
+    struct sort_key latest = *key, deleted = {.time_ms = NO_TIME};
+    if (instance->graph_node->waiting.microseconds.sorts) {
+        set_microseconds(instance, record, SORT_END_OF_MS, &latest);
+    }
+    if (sort_deletions_precede(&instance->sorter->deletions, &latest)) {
+        find_deleted_key(instance, record, &deleted);
+    }
+    bool follows =
+        deleted.time_ms >= 0 && sort_key_same_source(sort_key_view(&deleted), sort_key_view(key));
+    return follows ? deleted.time_ms : NO_TIME;
+}
+
 /* Returns the time by which a record is sorted, which `order_ms` moves towards its timestamp. */
 static inline int64_t find_sort_time(const struct instance *instance, const leat_record *record,
                                      const struct sort_key *key)
@@ -455,13 +492,7 @@ static inline int64_t find_sort_time(const struct instance *instance, const leat
         return add_capped(key->time_ms, smaller(lead_ms, sorter->order_ms));
     }
     int64_t time_ms = larger(record->timestamp_ms, key->time_ms - sorter->order_ms);
-    struct sort_key deleted = {.time_ms = NO_TIME};
-    if (sort_deletions_precede(&sorter->deletions, key)) {
-        find_deleted_key(instance, record, &deleted);
-    }
-    bool follows =
-        deleted.time_ms >= 0 && sort_key_same_source(sort_key_view(&deleted), sort_key_view(key));
-    return follows ? larger(time_ms, smaller(deleted.time_ms, key->time_ms)) : time_ms;
+    return larger(time_ms, smaller(find_deletion_time(instance, record, key), key->time_ms));
 }
 
 static void report_missed_turn(struct instance *instance, const struct sort_item *item,
@@ -475,15 +506,14 @@ static void report_missed_turn(struct instance *instance, const struct sort_item
 
 /* Returns the queue of a deletion or of a row that has missed its turn, or NULL if the record is
    processed at once. Even such a row must not overtake the deletions before it. */
-__attribute__((noinline)) static struct sort_queue *choose_deletion_queue(struct instance *instance,
-                                                                          struct sort_item *item)
+__attribute__((noinline)) static struct sort_queue *
+choose_deletion_queue(struct instance *instance, struct sort_item *item, bool is_deletion)
 {
     struct sorter *sorter = instance->sorter;
-    bool is_deletion = item->deletion == DELETION_UNSORTED && !sorter->behind_timers;
     struct sort_key due = item->key;
-    if (is_deletion) {
+    if (is_deletion && item->deletion == DELETION_UNSORTED && item->key.time_ms >= 0) {
         int64_t time_ms = smaller(item->record.timestamp_ms, INT64_MAX / 2);
-        sort_key_at(&due, &item->key, larger(item->key.time_ms, time_ms));
+        sort_key_of_view(&due, sort_key_postpone(sort_key_view(&item->key), time_ms));
     }
     bool missed = due.time_ms < 0 || sort_queue_has_passed(sorter->queue, &due);
     bool follows = sort_deletions_precede(&sorter->deletions, &item->key);
@@ -497,7 +527,7 @@ __attribute__((noinline)) static struct sort_queue *choose_deletion_queue(struct
         report_missed_turn(instance, item, due.time_ms);
         sort_deletions_hurry(&sorter->deletions, &item->key);
     }
-    if (is_deletion && sorter->order_ms > 0) {
+    if (is_deletion && notes_deleted_keys(instance)) {
         (void)task_write(instance->task, ORDER_TABLE, deleted_key_name(instance, &item->record),
                          order_encode_key(&item->key, &instance->task->arena));
     }
@@ -505,19 +535,33 @@ __attribute__((noinline)) static struct sort_queue *choose_deletion_queue(struct
     return queue;
 }
 
-/* Returns the microseconds of the node's `order_field`, or -1 if the record lacks it. Even a single
-   partition may have those out of order, so records wait from the first one that has any. */
-__attribute__((noinline)) static int read_microseconds(struct instance *instance,
-                                                       const leat_record *record)
+/* Returns the microseconds by which a record is sorted, or -1 if it keeps those of its key. A
+   tombstone that has none yet comes last, since it must follow the rows of its key. */
+static int find_microseconds(const struct instance *instance, const leat_record *record,
+                             const struct sort_key *key)
 {
+    bool is_new_tombstone = instance->graph_node->waiting.microseconds.is_first &&
+                            record->value.data == NULL && record->key.data != NULL;
+    if (is_new_tombstone || instance->task->work->record_time.deletion == DELETION_UNSORTED) {
+        return sort_key_source(key, &(struct sort_source){0}) ? SORT_END_OF_MS : -1;
+    }
     leat_json_field field = {.name = instance->config->order_field, .path = true};
     if (record->value.data == NULL ||
         leat_json_find(record->value, &field, 1, &(size_t){0}) != NULL ||
         (field.kind != LEAT_JSON_STRING && field.kind != LEAT_JSON_NUMBER)) {
         return -1;
     }
-    int us = leat_microseconds_of(field.text);
-    if (us > 0 && instance->graph_node->waiting.sorter) {
+    return leat_microseconds_of(field.text);
+}
+
+/* Returns the same. Even on a single partition, records wait from the first one that `order_field`
+   may move, or that another may overtake. So their order is that of several partitions. */
+__attribute__((noinline)) static int
+read_microseconds(struct instance *instance, const leat_record *record, const struct sort_key *key)
+{
+    int us = find_microseconds(instance, record, key);
+    if (us > 0 || (instance->graph_node->waiting.microseconds.before_timers && key->time_ms >= 0 &&
+                   !sort_key_source(key, &(struct sort_source){0}))) {
         instance->sorter->passes = false;
     }
     return us;
@@ -531,8 +575,8 @@ enum sort_outcome task_sort_record(struct instance *instance, const leat_record 
     struct sorting *sorting = task->sorting;
     struct sorter *sorter = instance->sorter;
     const struct sort_key *key = order_key(task->order);
-    bool has_order_field = instance->config->order_field != NULL;
-    int us = has_order_field ? read_microseconds(instance, record) : -1;
+    bool by_field = instance->graph_node->waiting.microseconds.sorts;
+    int us = by_field ? read_microseconds(instance, record, key) : -1;
     if (lets_records_pass(instance)) {
         if (instance->graph_node->disorder.in_partition) {
             watch_order(instance, record, key, task->work->record_time.ms, -1);
@@ -545,11 +589,10 @@ enum sort_outcome task_sort_record(struct instance *instance, const leat_record 
                              .deletion = task->work->record_time.deletion,
                              .record = *record};
     sort_key_at(&item.key, key, time_ms);
-    if (has_order_field && item.key.time_ms >= 0) {
-        if (instance->graph_node->waiting.microseconds_before_timers) {
-            sort_key_place_before_timers(&item.key, record->timestamp_ms, us);
-        } else {
-            sort_key_set_microseconds(&item.key, us > 0 ? us : 0);
+    if (by_field && time_ms >= 0) {
+        bool follows_deletion = find_deletion_time(instance, record, &item.key) == time_ms;
+        if (follows_deletion || us >= 0) {
+            set_microseconds(instance, record, follows_deletion ? SORT_END_OF_MS : us, &item.key);
         }
     }
     if (instance->graph_node->waiting.ties_by_timestamp && item.key.time_ms >= 0) {
@@ -561,9 +604,10 @@ enum sort_outcome task_sort_record(struct instance *instance, const leat_record 
             task->work->released != NULL ? task_released_number(task) : task->pack_number;
     }
     struct sort_queue *queue = sorter->queue;
-    if ((item.deletion == DELETION_UNSORTED && !sorter->behind_timers) || time_ms < 0 ||
-        sort_queue_has_passed(queue, &item.key)) {
-        queue = choose_deletion_queue(instance, &item);
+    bool is_deletion =
+        us == SORT_END_OF_MS || (item.deletion == DELETION_UNSORTED && !sorter->behind_timers);
+    if (is_deletion || time_ms < 0 || sort_queue_has_passed(queue, &item.key)) {
+        queue = choose_deletion_queue(instance, &item, is_deletion);
     }
     struct bytes encoded =
         queue == NULL ? (struct bytes){0} : sort_item_encode(&item, &task->arena);
@@ -706,7 +750,7 @@ enum status task_begin_release(struct instance *instance, struct error *error)
     if (task->sorting->releasing.queue != sorter->queue) {
         item->time_ms = item->key.time_ms;
         item->arrival |= DELETION_ARRIVAL;
-        TRY(sorter->order_ms > 0 ? forget_deleted_key(instance, item, error) : STATUS_OK);
+        TRY(notes_deleted_keys(instance) ? forget_deleted_key(instance, item, error) : STATUS_OK);
     }
     complete_item(task, item);
     task->work->releasing = instance;
@@ -759,7 +803,14 @@ enum status task_release(struct task *task, uint32_t flags)
     }
     int64_t time_ms = add_capped(task->sorting->releasing.time_ms, order_ms);
     node_times_fire_until(task->times, instance_run_time(instance, add_capped(time_ms, 1)));
-    order_begin_release(task->order, &item->key, time_ms);
+    if (task->sorting->releasing.queue == instance->sorter->queue) {
+        order_begin_release(task->order, &item->key, time_ms);
+    } else {
+        struct sort_key key;
+        sort_key_of_view(
+            &key, sort_key_postpone(sort_key_view(&item->key), task->sorting->releasing.time_ms));
+        order_begin_release(task->order, &key, time_ms);
+    }
     task->work->record_time.ms =
         item->time_ms < 0 ? NO_TIME : smaller(time_ms, add_capped(item->time_ms, order_ms));
     task->work->record_time.counts = item->counts;

@@ -88,6 +88,13 @@ static void note_requests(struct planning *planning, uint32_t index)
                      "of its records; remove \"order\" to get them in order of time",
                      findings_name(planning, asker));
     }
+    if (given->order_field != NULL && flow_reads_computed_table(planning, index)) {
+        const char *maker = findings_name(planning, planning->nodes[index].sorted.table_by);
+        findings_add(planning, PLAN_WARNING, index, "order_field",
+                     "\"order_field\" has no effect, since the updates of the table from \"%s\" "
+                     "keep their order; move it to \"%s\" or a node before it, or remove it",
+                     maker, maker);
+    }
 }
 
 /* A shipped operator without a setting for grace gets no extra grace, since Leat cannot know what

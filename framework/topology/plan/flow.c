@@ -451,19 +451,59 @@ static void derive_node(struct planning *planning, uint32_t index)
     }
 }
 
-/* Results keep their sort key. So if a sorter gets results at timers, all nodes upstream of it must
-   place microseconds as it does. */
+bool flow_reads_computed_table(const struct planning *planning, uint32_t node)
+{
+    uint32_t table_by = planning->nodes[node].sorted.table_by;
+    return table_by != GRAPH_NONE && planning->graph->nodes[table_by].kind == GRAPH_OPERATOR;
+}
+
+static bool sorts_upstream(const struct graph *graph, uint32_t from, uint32_t to)
+{
+    return graph->nodes[from].waiting.microseconds.sorts &&
+           (from == to || graph_reaches(graph, from, to, GRAPH_AS_STREAM));
+}
+
+/* Results keep their sort key, so all nodes that feed one sorter must place microseconds alike.
+   Returns whether that changes one of them. */
+static bool align_microseconds(const struct planning *planning, uint32_t to)
+{
+    struct graph *graph = planning->graph;
+    const struct graph_waiting *waiting = &graph->nodes[to].waiting;
+    if (!waiting->sorter && !waiting->behind_timers) {
+        return false;
+    }
+    bool before_timers = planning->nodes[to].sorted.at_timers, changed = false;
+    for (uint32_t from = 0; from < graph->node_count; from++) {
+        before_timers |= sorts_upstream(graph, from, to) &&
+                         graph->nodes[from].waiting.microseconds.before_timers;
+    }
+    for (uint32_t from = 0; from < graph->node_count && before_timers; from++) {
+        struct graph_microseconds *own = &graph->nodes[from].waiting.microseconds;
+        if (sorts_upstream(graph, from, to) && !own->before_timers) {
+            own->before_timers = changed = true;
+        }
+    }
+    return changed;
+}
+
 static void place_microseconds(struct planning *planning)
 {
     struct graph *graph = planning->graph;
-    for (uint32_t to = 0; to < graph->node_count; to++) {
-        const struct graph_waiting *waiting = &graph->nodes[to].waiting;
-        if (!planning->nodes[to].sorted.at_timers || !(waiting->sorter || waiting->behind_timers)) {
-            continue;
+    for (uint32_t rank = 0; rank < graph->node_count; rank++) {
+        uint32_t index = graph->order[rank];
+        struct graph_waiting *waiting = &graph->nodes[index].waiting;
+        bool sorts = planning_is_operator(planning, index) && waiting->sorter &&
+                     planning_given(planning, index)->order_field != NULL &&
+                     !flow_reads_computed_table(planning, index);
+        waiting->microseconds = (struct graph_microseconds){.sorts = sorts, .is_first = sorts};
+        for (uint32_t before = 0; before < rank && waiting->microseconds.is_first; before++) {
+            waiting->microseconds.is_first = !sorts_upstream(graph, graph->order[before], index);
         }
-        for (uint32_t from = 0; from < graph->node_count; from++) {
-            graph->nodes[from].waiting.microseconds_before_timers |=
-                from == to || graph_reaches(graph, from, to, GRAPH_AS_STREAM);
+    }
+    for (bool changed = true; changed;) {
+        changed = false;
+        for (uint32_t to = 0; to < graph->node_count; to++) {
+            changed |= align_microseconds(planning, to);
         }
     }
 }

@@ -102,6 +102,9 @@ uint32_t flow_input_flags(const struct planning *planning, uint32_t node, uint32
 uint32_t flow_output_flags(const struct planning *planning, uint32_t node, uint32_t output);
 /** Whether an operator has a finite grace for the input, and does not need it in order. */
 bool flow_takes_late(const struct planning *planning, uint32_t node, uint32_t input);
+/** Whether the node sorts the updates of a table that another node makes. `order_field` must not
+ *  swap those, since their fields need not grow. */
+bool flow_reads_computed_table(const struct planning *planning, uint32_t node);
 enum { FLOW_IN_TASK = 1, FLOW_REPARTITIONED = 2 };
 /** Returns by node how the records of `from` get to it, as the flags above. Lookup tables do not
  *  count, nor do the ways through `without`, which may be GRAPH_NONE. The caller frees it. */
