@@ -143,10 +143,16 @@ struct graph_table_wait {
     int64_t lag_ms;  /* The tables must be so far past the time of a record. */
 };
 
+/** What the durations of sorters have added to the sort times of records, over all their paths. */
+struct graph_added_time {
+    int64_t least_ms, most_ms;
+};
+
 /** How a sorter orders the records of one millisecond. */
 struct graph_microseconds {
-    bool sorts;    /* The node's sorter follows its `order_field`. */
-    bool is_first; /* No node upstream `sorts`, so the keys of tombstones have no microseconds. */
+    bool sorts;       /* The node's sorter follows its `order_field`. */
+    bool is_first;    /* Some of its records have passed no other such sorter. */
+    int64_t delay_ms; /* After its duration, a sort time may still be so far past the timestamp. */
     /* Its results can meet those that have the time of their timer, in its own sorter or in one
        downstream. So it must keep the records of the previous millisecond ahead of them. */
     bool before_timers;
@@ -166,6 +172,7 @@ struct graph_waiting {
     /* It drops what is out of order, so of equal sort times the earlier timestamp goes first. */
     bool ties_by_timestamp;
     struct graph_microseconds microseconds;
+    struct graph_added_time added_upstream;
 };
 
 /** When a node warns of records that are out of order (task/time/disorder.h). */

@@ -57,6 +57,8 @@ CASES = [
             by={"in": "key"}),
     setting("delay", 'later records; write "order": "11m"',
             {"j": LEFT_JOIN, "n": node(ALARMS, {"in": "j"}, {"flags": 2, "grace": 2**63 - 1})}, "n", order="11m"),
+    setting("order_field", "or remove it", {"t": count("a", by="x"), "n": keyed("t") | {"order_field": "at"}}, "n",
+            order_field=None),
     Case("lazy_pattern", "[^ ]*", {**lines("^(.*?) "), "s": sql("a")}, lines("^([^ ]*) ")),
     Case("part_plugin", 'write "where"', {"n": node("part_rows", "a")}, {"n": sql("a", where="x")}),
     setting("per_partition", '"per_partition"', {"n": count("a", per_partition=True)}, "n", per_partition=None),

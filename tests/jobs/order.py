@@ -666,6 +666,17 @@ class TombstonesAmongMicroseconds(Runs):
             expected.setdefault(key, []).append(v)
         self.check(records, expected)
 
+    def test_rows_that_are_behind_their_partition_keep_their_order(self):
+        self.check([self.row("j", 5, 0, 0), self.row("k", 3, 700, 1), self.row("k", 4, 200, 2), self.row("k", 5, 100, 3)],
+                   {"j": [0], "k": [1, 2, 3]})
+
+    def test_it_follows_its_row_if_another_input_is_sorted_already(self):
+        self.write({"first": self.PASS | {"from": "b"}, "last": self.PASS | {"from": ["in", "first"]}}, sources=("in", "b"))
+        self.job.create_topics(partitions=3)
+        self.job.produce("in", [self.row("k", 0, 500, 1), self.tombstone("k", 0)])
+        self.job.run("--close-windows")
+        self.assertEqual([record["value"] is None for record in self.job.consume("out")], [False, True])
+
     def test_one_that_a_node_makes_keeps_the_microseconds_of_its_cause(self):
         select = "SELECT 'k' AS key, CASE WHEN v > 0 THEN value END AS value FROM record"
         self.write({"first": self.PASS | {"from": "in", "by": "device", "params": {"state": "1", "select": select}},
@@ -676,6 +687,47 @@ class TombstonesAmongMicroseconds(Runs):
         self.job.run("--close-windows")
         self.assertEqual([record["value"] and json.loads(record["value"])["v"] for record in self.job.consume("out")],
                          [1, None, 2, None, 3])
+
+
+class TombstonesBehindDurations(Runs):
+    """A duration delays the results of its node. The next one takes that back for a tombstone as for a row."""
+
+    PASS = {"use": "sql_keyed", "by": "key || ''", "params": {"state": "1", "select": "SELECT key, value FROM record"}}
+
+    @staticmethod
+    def change(ms, v, key="k"):
+        value = None if v is None else {"v": v, "at": T + ms}
+        return {"key": key, "value": value, "timestamp_ms": T + ms, "partition": 0}
+
+    def check(self, records, expected, first=PASS, feeds="first", sources=({}, {"timestamp": "at"})):
+        for source, order, partitions in itertools.product(sources, ("20ms", "1s"), (1, 3)):
+            with self.subTest(source=source, order=order, partitions=partitions), harness.Job() as self.job:
+                self.job.write({"application": "t", "sources": {name: {"topic": name, **source} for name in ("in", "other")},
+                                "operators": {"first": first | {"from": "in", "order": "20ms"},
+                                              "last": self.PASS | {"from": feeds, "order": order}},
+                                "sinks": {"out": {"topic": "out", "from": "last"}, "rest": {"topic": "rest", "from": "other"}}})
+                self.job.create_topics(partitions=partitions)
+                self.job.produce("in", records)
+                self.job.run("--close-windows")
+                self.assertEqual([record["value"] and json.loads(record["value"])["v"] for record in self.job.consume("out")],
+                                 expected)
+
+    def test_random_changes_that_are_in_order_stay_so(self):
+        draw = random.Random(1)
+        times = itertools.accumulate(draw.choice((0, 1, 2, 30)) for _ in range(300))
+        values = [0] + [draw.choice((v, v, None)) for v in range(1, 300)]
+        records = [self.change(ms, v) for ms, v in zip(times, values)]
+        for feeds in "first", ["first", "other"]:
+            self.check(records, values, feeds=feeds)
+
+    def test_one_with_an_earlier_or_later_timestamp_stays_between_its_rows(self):
+        self.check([self.change(100, 1), self.change(90, None), self.change(102, 2)], [1, None, 2])
+        self.check([self.change(100, 1), self.change(9000, None), self.change(102, 2)], [1, None, 2], sources=[{"timestamp": "at"}])
+
+    def test_one_of_a_timer_comes_before_the_next_row(self):
+        expiry = {"until": "state + 5", "state": "timestamp", "end": "SELECT key, NULL AS value FROM record"}
+        self.check([self.change(100, 1), self.change(110, 2)], [1, None, 2, None],
+                   self.PASS | {"params": self.PASS["params"] | expiry})
 
 
 class Delay(Runs):

@@ -102,6 +102,11 @@ void sort_key_place_before_timers(struct sort_key *key, int64_t timestamp_ms, in
     set_prefix(key, has_moved || moves ? BEFORE_TIMERS : WITH_MICROSECONDS, us);
 }
 
+int sort_key_microseconds(const struct sort_key *key)
+{
+    return key->time_ms < 0 ? 0 : microseconds_of(sort_key_view(key).origin);
+}
+
 void sort_key_break_tie(struct sort_key *key, int64_t timestamp_ms)
 {
     const struct sort_key_view view = sort_key_view(key);

@@ -63,6 +63,8 @@ void sort_key_at(struct sort_key *key, const struct sort_key *from, int64_t time
 void sort_key_set_microseconds(struct sort_key *key, int us);
 /** Does the same, but puts the key ahead of the timers, which are due in the next millisecond. */
 void sort_key_place_before_timers(struct sort_key *key, int64_t timestamp_ms, int us);
+/** Returns the microseconds that a sorter has given the key, or 0. */
+int sort_key_microseconds(const struct sort_key *key);
 /** Puts the key before the timers of its sort time, unless the timestamp is after that time. The
  *  keys that move keep their order among each other. The key must not be missing. */
 void sort_key_break_tie(struct sort_key *key, int64_t timestamp_ms);

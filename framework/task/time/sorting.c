@@ -478,14 +478,34 @@ static int64_t find_deletion_time(const struct instance *instance, const leat_re
     return follows ? deleted.time_ms : NO_TIME;
 }
 
+static bool is_of_record(const struct sort_key *key)
+{
+    return sort_key_source(key, &(struct sort_source){0});
+}
+
+/* Returns how far a tombstone moves back. It loses only the time that sorters upstream have added,
+   as the rows around it do. Its timestamp counts only where that time is not known. */
+static int64_t tombstone_move_ms(const struct instance *instance, const leat_record *record,
+                                 const struct sort_key *key)
+{
+    const struct graph_added_time added = instance->graph_node->waiting.added_upstream;
+    int64_t behind_ms = record->timestamp_ms < 0 ? 0 : key->time_ms - record->timestamp_ms;
+    int64_t added_ms =
+        larger(is_of_record(key) ? added.least_ms : 0, smaller(behind_ms, added.most_ms));
+    return smaller(smaller(added_ms, instance->sorter->order_ms), key->time_ms);
+}
+
 /* Returns the time by which a record is sorted, which `order_ms` moves towards its timestamp. */
 static inline int64_t find_sort_time(const struct instance *instance, const leat_record *record,
                                      const struct sort_key *key)
 {
     const struct sorter *sorter = instance->sorter;
-    if (sorter->order_ms == 0 || record->value.data == NULL ||
-        instance->task->work->record_time.deletion == DELETION_UNSORTED) {
+    if (sorter->order_ms == 0 || instance->task->work->record_time.deletion == DELETION_UNSORTED) {
         return key->time_ms;
+    }
+    if (record->value.data == NULL) {
+        return key->time_ms < 0 ? key->time_ms
+                                : key->time_ms - tombstone_move_ms(instance, record, key);
     }
     if (record->timestamp_ms < 0 || record->timestamp_ms >= key->time_ms) {
         int64_t lead_ms = sort_key_lead(key, record->timestamp_ms);
@@ -541,9 +561,10 @@ static int find_microseconds(const struct instance *instance, const leat_record 
                              const struct sort_key *key)
 {
     bool is_new_tombstone = instance->graph_node->waiting.microseconds.is_first &&
-                            record->value.data == NULL && record->key.data != NULL;
+                            record->value.data == NULL && record->key.data != NULL &&
+                            sort_key_microseconds(key) == 0;
     if (is_new_tombstone || instance->task->work->record_time.deletion == DELETION_UNSORTED) {
-        return sort_key_source(key, &(struct sort_source){0}) ? SORT_END_OF_MS : -1;
+        return is_of_record(key) ? SORT_END_OF_MS : -1;
     }
     leat_json_field field = {.name = instance->config->order_field, .path = true};
     if (record->value.data == NULL ||
@@ -561,10 +582,25 @@ read_microseconds(struct instance *instance, const leat_record *record, const st
 {
     int us = find_microseconds(instance, record, key);
     if (us > 0 || (instance->graph_node->waiting.microseconds.before_timers && key->time_ms >= 0 &&
-                   !sort_key_source(key, &(struct sort_source){0}))) {
+                   !is_of_record(key))) {
         instance->sorter->passes = false;
     }
     return us;
+}
+
+/* Places a key within its sort time. The microseconds of a row that is behind its partition belong
+   to an earlier millisecond, so they do not count. */
+static void order_by_microseconds(const struct instance *instance, const leat_record *record,
+                                  int us, struct sort_key *key)
+{
+    int64_t delay_ms = instance->graph_node->waiting.microseconds.delay_ms;
+    bool is_behind = is_of_record(key) && record->timestamp_ms >= 0 &&
+                     key->time_ms - record->timestamp_ms > delay_ms;
+    if (us == SORT_END_OF_MS || find_deletion_time(instance, record, key) == key->time_ms) {
+        set_microseconds(instance, record, SORT_END_OF_MS, key);
+    } else if (us >= 0 && !is_behind) {
+        set_microseconds(instance, record, us, key);
+    }
 }
 
 /* Decides whether a record waits in the sorter. If so, it is encoded now, but joins the queue only
@@ -590,10 +626,7 @@ enum sort_outcome task_sort_record(struct instance *instance, const leat_record 
                              .record = *record};
     sort_key_at(&item.key, key, time_ms);
     if (by_field && time_ms >= 0) {
-        bool follows_deletion = find_deletion_time(instance, record, &item.key) == time_ms;
-        if (follows_deletion || us >= 0) {
-            set_microseconds(instance, record, follows_deletion ? SORT_END_OF_MS : us, &item.key);
-        }
+        order_by_microseconds(instance, record, us, &item.key);
     }
     if (instance->graph_node->waiting.ties_by_timestamp && item.key.time_ms >= 0) {
         sort_key_break_tie(&item.key, record->timestamp_ms);

@@ -113,6 +113,9 @@ static void merge(struct flow *into, const struct flow *flow)
     into->windowed |= flow->windowed;
     into->timestamped |= flow->timestamped;
     into->at_timers |= flow->at_timers;
+    into->by_microseconds &= flow->by_microseconds;
+    into->added.least_ms = smaller(into->added.least_ms, flow->added.least_ms);
+    into->added.most_ms = larger(into->added.most_ms, flow->added.most_ms);
 }
 
 /* ---- What a node waits for ---- */
@@ -200,6 +203,25 @@ static void choose_sorter(struct planning *planning, uint32_t index)
         waiting->sorter = waiting->only_for_timers;
         waiting->behind_timers = !waiting->sorter;
     }
+}
+
+bool flow_reads_computed_table(const struct planning *planning, uint32_t node)
+{
+    uint32_t table_by = planning->nodes[node].sorted.table_by;
+    return table_by != GRAPH_NONE && planning->graph->nodes[table_by].kind == GRAPH_OPERATOR;
+}
+
+/* Tells the node's sorter what those upstream have done to the sort keys. */
+static void describe_sort_keys(struct planning *planning, uint32_t index)
+{
+    const struct flow *flow = &planning->nodes[index].sorted;
+    struct graph_waiting *waiting = &planning->graph->nodes[index].waiting;
+    waiting->added_upstream = flow->added;
+    waiting->microseconds = (struct graph_microseconds){
+        .sorts = waiting->sorter && planning_given(planning, index)->order_field != NULL &&
+                 !flow_reads_computed_table(planning, index),
+        .is_first = !flow->by_microseconds,
+        .delay_ms = larger(flow->delay_ms - waiting->order_ms, 0)};
 }
 
 /* Decides when the node warns of disorder. A partition keeps its own order on purpose, unless the
@@ -373,6 +395,11 @@ static struct flow operator_output(const struct planning *planning, uint32_t ind
     uint32_t flags = flow_output_flags(planning, index, output);
     struct flow flow = planning->nodes[index].sorted;
     flow.at_timers |= assigns_time_after_timers(planning->graph, index);
+    flow.by_microseconds |= node->waiting.microseconds.sorts;
+    int64_t added_ms = node->waiting.sorter ? node->waiting.order_ms : 0;
+    flow.added.most_ms = larger(flow.added.most_ms, added_ms);
+    /* A node that assigns time sets the sort time anew. */
+    flow.added.least_ms = node->time_use.assigns != 0 ? 0 : larger(flow.added.least_ms, added_ms);
     if (graph_is_part(planning->graph, index) || serves_sink(planning, index)) {
         flow.rekeyed |= (flags & LEAT_PORT_KEEPS_KEY) == 0;
         if (node->waiting.sorter) {
@@ -432,6 +459,7 @@ static void derive_node(struct planning *planning, uint32_t index)
         if (flow_add_lags_for_sorter(planning, index)) {
             choose_sorter(planning, index); /* The duration of some sorters follows the delay. */
         }
+        describe_sort_keys(planning, index);
         choose_extra_grace(planning, index);
         free(node->passing);
         node->passing = own->waiting.table.while_idle ? flow_find_passing(planning, index) : NULL;
@@ -449,12 +477,6 @@ static void derive_node(struct planning *planning, uint32_t index)
             merge(&planning->nodes[edge->node].inputs[edge->input], &flow);
         }
     }
-}
-
-bool flow_reads_computed_table(const struct planning *planning, uint32_t node)
-{
-    uint32_t table_by = planning->nodes[node].sorted.table_by;
-    return table_by != GRAPH_NONE && planning->graph->nodes[table_by].kind == GRAPH_OPERATOR;
 }
 
 static bool sorts_upstream(const struct graph *graph, uint32_t from, uint32_t to)
@@ -488,21 +510,9 @@ static bool align_microseconds(const struct planning *planning, uint32_t to)
 
 static void place_microseconds(struct planning *planning)
 {
-    struct graph *graph = planning->graph;
-    for (uint32_t rank = 0; rank < graph->node_count; rank++) {
-        uint32_t index = graph->order[rank];
-        struct graph_waiting *waiting = &graph->nodes[index].waiting;
-        bool sorts = planning_is_operator(planning, index) && waiting->sorter &&
-                     planning_given(planning, index)->order_field != NULL &&
-                     !flow_reads_computed_table(planning, index);
-        waiting->microseconds = (struct graph_microseconds){.sorts = sorts, .is_first = sorts};
-        for (uint32_t before = 0; before < rank && waiting->microseconds.is_first; before++) {
-            waiting->microseconds.is_first = !sorts_upstream(graph, graph->order[before], index);
-        }
-    }
     for (bool changed = true; changed;) {
         changed = false;
-        for (uint32_t to = 0; to < graph->node_count; to++) {
+        for (uint32_t to = 0; to < planning->graph->node_count; to++) {
             changed |= align_microseconds(planning, to);
         }
     }

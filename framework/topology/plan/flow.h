@@ -30,6 +30,8 @@ struct flow {
     bool windowed;        /* The table's rows are results of windows. */
     bool timestamped;     /* It comes from a source with `timestamp`. */
     bool at_timers;       /* Some results may have the time of their timer as their timestamp. */
+    bool by_microseconds; /* All records have passed a sorter that follows an `order_field`. */
+    struct graph_added_time added;
 };
 
 /** Where the watermark of a node can pass that of a join which waits for an idle table. */
