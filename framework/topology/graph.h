@@ -143,11 +143,6 @@ struct graph_table_wait {
     int64_t lag_ms;  /* The tables must be so far past the time of a record. */
 };
 
-/** What the durations of sorters have added to the sort times of records, over all their paths. */
-struct graph_added_time {
-    int64_t least_ms, most_ms;
-};
-
 /** How a sorter orders the records of one millisecond. */
 struct graph_microseconds {
     bool sorts;       /* The node's sorter follows its `order_field`. */
@@ -172,7 +167,7 @@ struct graph_waiting {
     /* It drops what is out of order, so of equal sort times the earlier timestamp goes first. */
     bool ties_by_timestamp;
     struct graph_microseconds microseconds;
-    struct graph_added_time added_upstream;
+    int64_t upstream_order_ms; /* Sorters upstream have added up to this much to its sort times. */
 };
 
 /** When a node warns of records that are out of order (task/time/disorder.h). */

@@ -690,44 +690,50 @@ class TombstonesAmongMicroseconds(Runs):
 
 
 class TombstonesBehindDurations(Runs):
-    """A duration delays the results of its node. The next one takes that back for a tombstone as for a row."""
+    """A duration delays the results of its node. The next one takes that back only for rows, and warns if that matters."""
 
     PASS = {"use": "sql_keyed", "by": "key || ''", "params": {"state": "1", "select": "SELECT key, value FROM record"}}
+    WARNING = r'node "last": the row of key "k" .* overtakes an earlier tombstone.*write "order": "time"'
 
-    @staticmethod
-    def change(ms, v, key="k"):
-        value = None if v is None else {"v": v, "at": T + ms}
-        return {"key": key, "value": value, "timestamp_ms": T + ms, "partition": 0}
-
-    def check(self, records, expected, first=PASS, feeds="first", sources=({}, {"timestamp": "at"})):
-        for source, order, partitions in itertools.product(sources, ("20ms", "1s"), (1, 3)):
-            with self.subTest(source=source, order=order, partitions=partitions), harness.Job() as self.job:
-                self.job.write({"application": "t", "sources": {name: {"topic": name, **source} for name in ("in", "other")},
-                                "operators": {"first": first | {"from": "in", "order": "20ms"},
-                                              "last": self.PASS | {"from": feeds, "order": order}},
-                                "sinks": {"out": {"topic": "out", "from": "last"}, "rest": {"topic": "rest", "from": "other"}}})
-                self.job.create_topics(partitions=partitions)
+    def runs(self, changes, orders=("20ms", "20ms"), first=PASS):
+        """Yields the values and the log for pairs of a time and a value, with and without `timestamp`."""
+        records = [{"key": "k", "value": v and {"v": v, "at": T + ms}, "timestamp_ms": T + ms, "partition": 0} for ms, v in changes]
+        for source in {}, {"timestamp": "at"}:
+            with harness.Job() as self.job:
+                self.job.write({"application": "t", "sources": {"in": {"topic": "in", **source}},
+                                "operators": {"first": first | {"from": "in", "order": orders[0]},
+                                              "last": self.PASS | {"from": "first", "order": orders[1]}},
+                                "sinks": {"out": {"topic": "out", "from": "last"}}})
+                self.job.create_topics(partitions=3)
                 self.job.produce("in", records)
-                self.job.run("--close-windows")
-                self.assertEqual([record["value"] and json.loads(record["value"])["v"] for record in self.job.consume("out")],
-                                 expected)
+                log = self.job.run("--close-windows")
+                yield [record["value"] and json.loads(record["value"])["v"] for record in self.job.consume("out")], log
 
-    def test_random_changes_that_are_in_order_stay_so(self):
-        draw = random.Random(1)
-        times = itertools.accumulate(draw.choice((0, 1, 2, 30)) for _ in range(300))
-        values = [0] + [draw.choice((v, v, None)) for v in range(1, 300)]
-        records = [self.change(ms, v) for ms, v in zip(times, values)]
-        for feeds in "first", ["first", "other"]:
-            self.check(records, values, feeds=feeds)
+    def test_a_row_that_overtakes_one_gets_a_warning(self):
+        for changes in [(100, 1), (101, None), (102, 2)], [(100, 1), (100, None), (100, 2)]:
+            for _, log in self.runs(changes):
+                self.assertRegex(log, self.WARNING)
 
-    def test_one_with_an_earlier_or_later_timestamp_stays_between_its_rows(self):
-        self.check([self.change(100, 1), self.change(90, None), self.change(102, 2)], [1, None, 2])
-        self.check([self.change(100, 1), self.change(9000, None), self.change(102, 2)], [1, None, 2], sources=[{"timestamp": "at"}])
-
-    def test_one_of_a_timer_comes_before_the_next_row(self):
+    def test_so_does_one_that_overtakes_the_tombstone_of_a_timer(self):
         expiry = {"until": "state + 5", "state": "timestamp", "end": "SELECT key, NULL AS value FROM record"}
-        self.check([self.change(100, 1), self.change(110, 2)], [1, None, 2, None],
-                   self.PASS | {"params": self.PASS["params"] | expiry})
+        for _, log in self.runs([(100, 1), (110, 2)], first=self.PASS | {"params": self.PASS["params"] | expiry}):
+            self.assertRegex(log, self.WARNING)
+
+    def test_the_advice_keeps_the_order(self):
+        for orders in ("time", "20ms"), ("20ms", "time"):
+            for values, log in self.runs([(100, 1), (101, None), (102, 2)], orders):
+                self.assertEqual(values, [1, None, 2])
+                self.assertNotIn("level=warn", log)
+
+    def test_a_row_after_the_delay_gets_no_warning(self):
+        for values, log in self.runs([(100, 1), (100, None), (121, 2)]):
+            self.assertEqual(values, [1, None, 2])
+            self.assertNotIn("level=warn", log)
+
+    def test_a_tombstone_never_overtakes_a_row_that_a_node_has_dated_later(self):
+        select = "SELECT key, value, timestamp + 10 AS timestamp FROM record"
+        for values, _ in self.runs([(100, 1), (105, None)], first=self.PASS | {"params": {"state": "1", "select": select}}):
+            self.assertEqual(values, [1, None])
 
 
 class Delay(Runs):

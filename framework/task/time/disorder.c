@@ -20,10 +20,17 @@
 #include "task/table_cause.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 /* KEYS is the size of the table. PAUSE_MS is a margin added to the `idle` that a warning
    suggests. */
 enum { KEYS = 4096, PAUSE_MS = 2000 };
+enum { TOMBSTONES = 256 };
+
+struct waiting_tombstone {
+    uint64_t hash;
+    int64_t sort_ms;
+};
 
 struct last_record {
     uint64_t hash;
@@ -46,6 +53,7 @@ struct disorder {
     bool ignores_leads;
     bool warned_out_of_order, warned_equal;
     struct last_record keys[KEYS];
+    struct waiting_tombstone tombstones[TOMBSTONES];
 };
 
 /* Returns whether a node downstream needs order too, and so relies on the check of this one. */
@@ -335,4 +343,33 @@ bool disorder_take_deletion(struct disorder *disorder, const leat_record *record
                       time_ms, slot->timestamp_ms);
     }
     return back;
+}
+
+bool disorder_take_move(struct disorder *disorder, const leat_record *record, int64_t from_ms,
+                        int64_t to_ms)
+{
+    /* A sliding window, whose setting is `grace`, takes no tombstones. */
+    const char *setting = disorder->node->disorder.setting;
+    if (record->key.data == NULL || from_ms < 0 ||
+        (setting != NULL && strcmp(setting, "grace") == 0)) {
+        return false;
+    }
+    uint64_t hash = hash_key(disorder, record);
+    struct waiting_tombstone *slot = &disorder->tombstones[hash % TOMBSTONES];
+    if (record->value.data == NULL) {
+        *slot = (struct waiting_tombstone){hash, to_ms};
+        return false;
+    }
+    bool overtakes = slot->hash == hash && from_ms >= slot->sort_ms && to_ms < slot->sort_ms &&
+                     to_ms >= slot->sort_ms - disorder->node->waiting.upstream_order_ms;
+    if (overtakes) {
+        warnings_once(disorder->warnings, disorder->node->name, "tombstone overtaken",
+                      "the row of key \"%s\" with the timestamp %" PRId64
+                      " overtakes an earlier tombstone, since a duration upstream delays both and "
+                      "this node moves only rows back; write \"order\": \"time\" in place of the "
+                      "duration on one of the two nodes",
+                      leat_utf8_excerpt(record->key.data, record->key.size).text,
+                      record->timestamp_ms);
+    }
+    return overtakes;
 }

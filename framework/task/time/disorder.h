@@ -31,5 +31,10 @@ bool disorder_take(struct disorder *disorder, struct leat_shared_picks *shared,
  *  it has waited for a later deletion before it. Returns whether it is out of order for that. */
 bool disorder_take_deletion(struct disorder *disorder, const leat_record *record, int64_t time_ms,
                             bool was_delayed);
+/** Takes a record that arrives at a sorter with the sort time `from_ms`, and waits for `to_ms`.
+ *  Returns whether it overtakes a tombstone of its key only because a duration upstream has delayed
+ *  both. The last tombstone of 256 hashed keys is remembered. */
+bool disorder_take_move(struct disorder *disorder, const leat_record *record, int64_t from_ms,
+                        int64_t to_ms);
 
 #endif

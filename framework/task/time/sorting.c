@@ -362,14 +362,13 @@ enum status task_save_sorters(struct task *task, struct error *error)
 
 /* ---- A record comes ---- */
 
-/* Counts and reports a record that reaches the node out of order. */
-static void watch_order(struct instance *instance, const leat_record *record,
-                        const struct sort_key *key, int64_t time_ms, int64_t missed_ms)
+/* Returns the node's check of order, or NULL if it has none. */
+static struct disorder *open_disorder(struct instance *instance)
 {
     struct task *task = instance->task;
     struct sorter *sorter = instance->sorter;
     if (!instance->graph_node->disorder.watched || sorter->is_optional) {
-        return;
+        return NULL;
     }
     if (sorter->disorder == NULL) {
         struct sort_key last;
@@ -377,6 +376,18 @@ static void watch_order(struct instance *instance, const leat_record *record,
         sorter->disorder =
             disorder_create(task->program->graph, instance->node, task->program->warnings,
                             last.time_ms, instance->id_field);
+    }
+    return sorter->disorder;
+}
+
+/* Counts and reports a record that reaches the node out of order. */
+static void watch_order(struct instance *instance, const leat_record *record,
+                        const struct sort_key *key, int64_t time_ms, int64_t missed_ms)
+{
+    struct task *task = instance->task;
+    struct sorter *sorter = instance->sorter;
+    if (open_disorder(instance) == NULL) {
+        return;
     }
     bool back = disorder_take(sorter->disorder, &task->shared, record, key, time_ms, missed_ms);
     if (back) {
@@ -388,6 +399,18 @@ static void watch_order(struct instance *instance, const leat_record *record,
     int64_t needed_ms = lead_ms > 0 ? add_capped(lead_ms, sorter->order_ms) : behind_ms;
     if (back || needed_ms > sorter->order_ms) {
         late_note_disorder(task->program->late, instance->node, needed_ms, back);
+    }
+}
+
+/* Counts and reports a row that a second duration moves to `time_ms`, ahead of a tombstone. */
+__attribute__((noinline)) static void watch_move(struct instance *instance,
+                                                 const leat_record *record,
+                                                 const struct sort_key *key, int64_t time_ms)
+{
+    struct disorder *disorder = open_disorder(instance);
+    if (disorder != NULL && instance->task->work->record_time.deletion != DELETION_UNSORTED &&
+        disorder_take_move(disorder, record, key->time_ms, time_ms)) {
+        meters_add(instance->task->meters, instance->sorter->disorder_slot, 1);
     }
 }
 
@@ -483,29 +506,14 @@ static bool is_of_record(const struct sort_key *key)
     return sort_key_source(key, &(struct sort_source){0});
 }
 
-/* Returns how far a tombstone moves back. It loses only the time that sorters upstream have added,
-   as the rows around it do. Its timestamp counts only where that time is not known. */
-static int64_t tombstone_move_ms(const struct instance *instance, const leat_record *record,
-                                 const struct sort_key *key)
-{
-    const struct graph_added_time added = instance->graph_node->waiting.added_upstream;
-    int64_t behind_ms = record->timestamp_ms < 0 ? 0 : key->time_ms - record->timestamp_ms;
-    int64_t added_ms =
-        larger(is_of_record(key) ? added.least_ms : 0, smaller(behind_ms, added.most_ms));
-    return smaller(smaller(added_ms, instance->sorter->order_ms), key->time_ms);
-}
-
 /* Returns the time by which a record is sorted, which `order_ms` moves towards its timestamp. */
 static inline int64_t find_sort_time(const struct instance *instance, const leat_record *record,
                                      const struct sort_key *key)
 {
     const struct sorter *sorter = instance->sorter;
-    if (sorter->order_ms == 0 || instance->task->work->record_time.deletion == DELETION_UNSORTED) {
+    if (sorter->order_ms == 0 || record->value.data == NULL ||
+        instance->task->work->record_time.deletion == DELETION_UNSORTED) {
         return key->time_ms;
-    }
-    if (record->value.data == NULL) {
-        return key->time_ms < 0 ? key->time_ms
-                                : key->time_ms - tombstone_move_ms(instance, record, key);
     }
     if (record->timestamp_ms < 0 || record->timestamp_ms >= key->time_ms) {
         int64_t lead_ms = sort_key_lead(key, record->timestamp_ms);
@@ -620,6 +628,9 @@ enum sort_outcome task_sort_record(struct instance *instance, const leat_record 
         return SORT_IN_TURN;
     }
     int64_t time_ms = find_sort_time(instance, record, key);
+    if (sorter->order_ms > 0 && instance->graph_node->waiting.upstream_order_ms > 0) {
+        watch_move(instance, record, key, time_ms);
+    }
     struct sort_item item = {.time_ms = task->work->record_time.ms,
                              .counts = task->work->record_time.counts,
                              .deletion = task->work->record_time.deletion,

@@ -114,8 +114,7 @@ static void merge(struct flow *into, const struct flow *flow)
     into->timestamped |= flow->timestamped;
     into->at_timers |= flow->at_timers;
     into->by_microseconds &= flow->by_microseconds;
-    into->added.least_ms = smaller(into->added.least_ms, flow->added.least_ms);
-    into->added.most_ms = larger(into->added.most_ms, flow->added.most_ms);
+    into->order_ms = larger(into->order_ms, flow->order_ms);
 }
 
 /* ---- What a node waits for ---- */
@@ -216,7 +215,7 @@ static void describe_sort_keys(struct planning *planning, uint32_t index)
 {
     const struct flow *flow = &planning->nodes[index].sorted;
     struct graph_waiting *waiting = &planning->graph->nodes[index].waiting;
-    waiting->added_upstream = flow->added;
+    waiting->upstream_order_ms = flow->order_ms;
     waiting->microseconds = (struct graph_microseconds){
         .sorts = waiting->sorter && planning_given(planning, index)->order_field != NULL &&
                  !flow_reads_computed_table(planning, index),
@@ -396,10 +395,7 @@ static struct flow operator_output(const struct planning *planning, uint32_t ind
     struct flow flow = planning->nodes[index].sorted;
     flow.at_timers |= assigns_time_after_timers(planning->graph, index);
     flow.by_microseconds |= node->waiting.microseconds.sorts;
-    int64_t added_ms = node->waiting.sorter ? node->waiting.order_ms : 0;
-    flow.added.most_ms = larger(flow.added.most_ms, added_ms);
-    /* A node that assigns time sets the sort time anew. */
-    flow.added.least_ms = node->time_use.assigns != 0 ? 0 : larger(flow.added.least_ms, added_ms);
+    flow.order_ms = larger(flow.order_ms, node->waiting.order_ms);
     if (graph_is_part(planning->graph, index) || serves_sink(planning, index)) {
         flow.rekeyed |= (flags & LEAT_PORT_KEEPS_KEY) == 0;
         if (node->waiting.sorter) {

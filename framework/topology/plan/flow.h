@@ -31,7 +31,7 @@ struct flow {
     bool timestamped;     /* It comes from a source with `timestamp`. */
     bool at_timers;       /* Some results may have the time of their timer as their timestamp. */
     bool by_microseconds; /* All records have passed a sorter that follows an `order_field`. */
-    struct graph_added_time added;
+    int64_t order_ms;     /* The longest duration of a sorter that it has passed. */
 };
 
 /** Where the watermark of a node can pass that of a join which waits for an idle table. */
