@@ -145,13 +145,20 @@ struct graph_table_wait {
 
 /** How a sorter orders the records of one millisecond. */
 struct graph_microseconds {
-    bool sorts;       /* The node's sorter follows its `order_field`. */
-    bool is_first;    /* Some of its records have passed no other such sorter. */
+    bool sorts;              /* The node's sorter follows its `order_field`. */
+    bool is_first;           /* Some of its records have passed no other such sorter. */
+    uint64_t sorted_sources; /* All records of these have passed one, by graph_source_bit. */
     int64_t delay_ms; /* After its duration, a sort time may still be so far past the timestamp. */
     /* Its results can meet those that have the time of their timer, in its own sorter or in one
        downstream. So it must keep the records of the previous millisecond ahead of them. */
     bool before_timers;
 };
+
+/** Returns the bit of a source node in a set. The sources from the 64th on share one. */
+static inline uint64_t graph_source_bit(uint32_t node)
+{
+    return UINT64_C(1) << (node < 63 ? node : 63);
+}
 
 /** What the plan has decided about the time of an operator. All zero: nothing waits. */
 struct graph_waiting {

@@ -670,6 +670,9 @@ class TombstonesAmongMicroseconds(Runs):
         self.check([self.row("j", 5, 0, 0), self.row("k", 3, 700, 1), self.row("k", 4, 200, 2), self.row("k", 5, 100, 3)],
                    {"j": [0], "k": [1, 2, 3]})
 
+    def test_a_row_that_is_behind_its_partition_comes_before_the_later_times_that_wait(self):
+        self.check([self.row("k", 5, 500, 2), self.row("k", 3, 700, 1), self.row("k", 5, 600, 3)], {"k": [1, 2, 3]})
+
     def test_it_follows_its_row_if_another_input_is_sorted_already(self):
         self.write({"first": self.PASS | {"from": "b"}, "last": self.PASS | {"from": ["in", "first"]}}, sources=("in", "b"))
         self.job.create_topics(partitions=3)
@@ -679,14 +682,16 @@ class TombstonesAmongMicroseconds(Runs):
 
     def test_one_that_a_node_makes_keeps_the_microseconds_of_its_cause(self):
         select = "SELECT 'k' AS key, CASE WHEN v > 0 THEN value END AS value FROM record"
-        self.write({"first": self.PASS | {"from": "in", "by": "device", "params": {"state": "1", "select": select}},
-                    "last": self.PASS | {"from": "first"}})
-        self.job.create_topics(partitions=3)
-        self.job.produce("in", [Microseconds.at(0, us, v) for us, v in ((700, 2), (500, 0), (200, 1))] +
-                         [Microseconds.at(1, 300, 3), Microseconds.at(1, 0, 0)])
-        self.job.run("--close-windows")
-        self.assertEqual([record["value"] and json.loads(record["value"])["v"] for record in self.job.consume("out")],
-                         [1, None, 2, None, 3])
+        first = self.PASS | {"from": "in", "by": "device", "params": {"state": "1", "select": select}}
+        for feeds in ["first"], ["first", "b"]:
+            with self.subTest(feeds), harness.Job() as self.job:
+                self.write({"first": first, "last": self.PASS | {"from": feeds}}, sources=("in", *feeds[1:]))
+                self.job.create_topics(partitions=3)
+                self.job.produce("in", [Microseconds.at(0, us, v) for us, v in ((700, 2), (500, 0), (200, 1))] +
+                                 [Microseconds.at(1, 300, 3), Microseconds.at(1, 0, 0)])
+                self.job.run("--close-windows")
+                self.assertEqual([record["value"] and json.loads(record["value"])["v"] for record in self.job.consume("out")],
+                                 [1, None, 2, None, 3])
 
 
 class TombstonesBehindDurations(Runs):
@@ -695,14 +700,14 @@ class TombstonesBehindDurations(Runs):
     PASS = {"use": "sql_keyed", "by": "key || ''", "params": {"state": "1", "select": "SELECT key, value FROM record"}}
     WARNING = r'node "last": the row of key "k" .* overtakes an earlier tombstone.*write "order": "time"'
 
-    def runs(self, changes, orders=("20ms", "20ms"), first=PASS):
+    def runs(self, changes, orders=("20ms", "20ms"), first=PASS, last=PASS):
         """Yields the values and the log for pairs of a time and a value, with and without `timestamp`."""
         records = [{"key": "k", "value": v and {"v": v, "at": T + ms}, "timestamp_ms": T + ms, "partition": 0} for ms, v in changes]
         for source in {}, {"timestamp": "at"}:
             with harness.Job() as self.job:
                 self.job.write({"application": "t", "sources": {"in": {"topic": "in", **source}},
                                 "operators": {"first": first | {"from": "in", "order": orders[0]},
-                                              "last": self.PASS | {"from": "first", "order": orders[1]}},
+                                              "last": last | {"from": "first", "order": orders[1]}},
                                 "sinks": {"out": {"topic": "out", "from": "last"}}})
                 self.job.create_topics(partitions=3)
                 self.job.produce("in", records)
@@ -724,6 +729,23 @@ class TombstonesBehindDurations(Runs):
             for values, log in self.runs([(100, 1), (101, None), (102, 2)], orders):
                 self.assertEqual(values, [1, None, 2])
                 self.assertNotIn("level=warn", log)
+
+    def test_a_node_with_timers_gets_advice_that_works(self):
+        expiry = {"until": "state + 5000", "state": "timestamp", "end": "SELECT 0 AS v FROM record"}
+        last = self.PASS | {"params": self.PASS["params"] | expiry}
+        for _, log in self.runs([(100, 1), (101, None), (102, 2)], last=last):
+            self.assertRegex(log, self.WARNING + " in place of the duration upstream")
+        for _, log in self.runs([(100, 1), (101, None), (102, 2)], ("time", "20ms"), last=last):
+            self.assertNotIn("level=warn", log)
+
+    def test_a_tombstone_that_no_duration_has_delayed_gets_no_warning(self):
+        self.write({"first": self.PASS | {"from": "b", "order": "20ms"},
+                    "last": self.PASS | {"from": ["in", "first"], "order": "20ms"}}, sources=("in", "b"))
+        self.job.create_topics(partitions=3)
+        self.job.produce("in", [{"key": "k", "value": value, "timestamp_ms": T + ms, "partition": 0}
+                                for ms, value in ((100, None), (95, {"v": 1}))])
+        self.assertNotIn("level=warn", self.job.run("--close-windows"))
+        self.assertEqual([record["value"] is None for record in self.job.consume("out")], [False, True])
 
     def test_a_row_after_the_delay_gets_no_warning(self):
         for values, log in self.runs([(100, 1), (100, None), (121, 2)]):

@@ -357,17 +357,20 @@ bool disorder_take_move(struct disorder *disorder, const leat_record *record, in
     uint64_t hash = hash_key(disorder, record);
     struct waiting_tombstone *slot = &disorder->tombstones[hash % TOMBSTONES];
     if (record->value.data == NULL) {
-        *slot = (struct waiting_tombstone){hash, to_ms};
+        if (to_ms != record->timestamp_ms) { /* At its own time, nothing has delayed it. */
+            *slot = (struct waiting_tombstone){hash, to_ms};
+        }
         return false;
     }
     bool overtakes = slot->hash == hash && from_ms >= slot->sort_ms && to_ms < slot->sort_ms &&
                      to_ms >= slot->sort_ms - disorder->node->waiting.upstream_order_ms;
     if (overtakes) {
+        /* A node with timers may wait for the delay upstream, whatever its own `order` says. */
         warnings_once(disorder->warnings, disorder->node->name, "tombstone overtaken",
                       "the row of key \"%s\" with the timestamp %" PRId64
                       " overtakes an earlier tombstone, since a duration upstream delays both and "
                       "this node moves only rows back; write \"order\": \"time\" in place of the "
-                      "duration on one of the two nodes",
+                      "duration upstream",
                       leat_utf8_excerpt(record->key.data, record->key.size).text,
                       record->timestamp_ms);
     }

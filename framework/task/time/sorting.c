@@ -563,14 +563,25 @@ choose_deletion_queue(struct instance *instance, struct sort_item *item, bool is
     return queue;
 }
 
+/* Returns whether a sorter upstream has given the key its microseconds. If those are 0, only the
+   record's source tells. */
+static bool has_microseconds(const struct instance *instance, const struct sort_key *key)
+{
+    const struct graph_microseconds *plan = &instance->graph_node->waiting.microseconds;
+    const struct graph *graph = instance->task->program->graph;
+    struct sort_source source;
+    return !plan->is_first || sort_key_microseconds(key) > 0 ||
+           (sort_key_source(key, &source) && source.topic < graph->topic_count &&
+            (plan->sorted_sources & graph_source_bit(graph->topics[source.topic].node)) != 0);
+}
+
 /* Returns the microseconds by which a record is sorted, or -1 if it keeps those of its key. A
    tombstone that has none yet comes last, since it must follow the rows of its key. */
 static int find_microseconds(const struct instance *instance, const leat_record *record,
                              const struct sort_key *key)
 {
-    bool is_new_tombstone = instance->graph_node->waiting.microseconds.is_first &&
-                            record->value.data == NULL && record->key.data != NULL &&
-                            sort_key_microseconds(key) == 0;
+    bool is_new_tombstone =
+        record->value.data == NULL && record->key.data != NULL && !has_microseconds(instance, key);
     if (is_new_tombstone || instance->task->work->record_time.deletion == DELETION_UNSORTED) {
         return is_of_record(key) ? SORT_END_OF_MS : -1;
     }

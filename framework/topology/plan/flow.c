@@ -113,7 +113,8 @@ static void merge(struct flow *into, const struct flow *flow)
     into->windowed |= flow->windowed;
     into->timestamped |= flow->timestamped;
     into->at_timers |= flow->at_timers;
-    into->by_microseconds &= flow->by_microseconds;
+    into->sources |= flow->sources;
+    into->unsorted_sources |= flow->unsorted_sources;
     into->order_ms = larger(into->order_ms, flow->order_ms);
 }
 
@@ -219,7 +220,8 @@ static void describe_sort_keys(struct planning *planning, uint32_t index)
     waiting->microseconds = (struct graph_microseconds){
         .sorts = waiting->sorter && planning_given(planning, index)->order_field != NULL &&
                  !flow_reads_computed_table(planning, index),
-        .is_first = !flow->by_microseconds,
+        .is_first = flow->unsorted_sources != 0,
+        .sorted_sources = flow->sources & ~flow->unsorted_sources,
         .delay_ms = larger(flow->delay_ms - waiting->order_ms, 0)};
 }
 
@@ -394,7 +396,7 @@ static struct flow operator_output(const struct planning *planning, uint32_t ind
     uint32_t flags = flow_output_flags(planning, index, output);
     struct flow flow = planning->nodes[index].sorted;
     flow.at_timers |= assigns_time_after_timers(planning->graph, index);
-    flow.by_microseconds |= node->waiting.microseconds.sorts;
+    flow.unsorted_sources = node->waiting.microseconds.sorts ? 0 : flow.unsorted_sources;
     flow.order_ms = larger(flow.order_ms, node->waiting.order_ms);
     if (graph_is_part(planning->graph, index) || serves_sink(planning, index)) {
         flow.rekeyed |= (flags & LEAT_PORT_KEEPS_KEY) == 0;
@@ -426,6 +428,7 @@ static struct flow output_of(const struct planning *planning, uint32_t index, ui
         flow.merged = !config_source_is_single(source);
         flow.table_by = source->formats.value.options.unwrap ? index : GRAPH_NONE;
         flow.timestamped = source->timestamp != NULL;
+        flow.sources = flow.unsorted_sources = graph_source_bit(index);
     } else if (node->kind == GRAPH_REPARTITION) {
         mix(&flow);
         flow.repartition = graph_is_part(planning->graph, index) ? flow.repartition : index;
