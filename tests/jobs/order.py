@@ -577,7 +577,8 @@ class Microseconds(Runs):
 
     def test_results_on_a_whole_millisecond_move_on_a_single_partition_too(self):
         seconds = SECONDS | {"params": SECONDS["params"] | {"columns": ["max(v) AS v", "max(at) AS at"]}}
-        self.check({"alarm": SlidingWindow.alarm(1000), "seconds": seconds, "step": self.COPY | {"from": "seconds", "by": "'all'"}},
+        step = self.COPY | {"from": "seconds", "by": "'all'"}
+        self.check({"alarm": SlidingWindow.alarm(1000), "seconds": seconds, "step": step},
                    ["alarm", "step"], [self.at(0, 0, 1)], [1, 100])
 
     def test_the_updates_of_a_table_keep_their_order(self):
@@ -621,7 +622,10 @@ class TombstonesAmongMicroseconds(Runs):
         return {"key": key, "value": None, "timestamp_ms": T + ms, "partition": 0}
 
     def check(self, records, expected):
-        """Compares the values of each key behind two nodes with the field. With a duration, the job restarts while records wait."""
+        """Compares the values of each key behind two nodes with the field.
+
+        With a duration, the job restarts while records wait.
+        """
         for source, order, partitions in itertools.product(({}, {"timestamp": "at"}), ("time", "1s"), (1, 3)):
             with self.subTest(source=source, order=order, partitions=partitions), harness.Job() as self.job:
                 self.job.write({"application": "order", "sources": {"in": {"topic": "in", **source}},
@@ -702,7 +706,8 @@ class TombstonesBehindDurations(Runs):
 
     def runs(self, changes, orders=("20ms", "20ms"), first=PASS, last=PASS):
         """Yields the values and the log for pairs of a time and a value, with and without `timestamp`."""
-        records = [{"key": "k", "value": v and {"v": v, "at": T + ms}, "timestamp_ms": T + ms, "partition": 0} for ms, v in changes]
+        records = [{"key": "k", "value": v and {"v": v, "at": T + ms}, "timestamp_ms": T + ms, "partition": 0}
+                   for ms, v in changes]
         for source in {}, {"timestamp": "at"}:
             with harness.Job() as self.job:
                 self.job.write({"application": "t", "sources": {"in": {"topic": "in", **source}},
