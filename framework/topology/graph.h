@@ -160,6 +160,12 @@ static inline uint64_t graph_source_bit(uint32_t node)
     return UINT64_C(1) << (node < 63 ? node : 63);
 }
 
+/** What the durations of sorters have added to the sort times of records, over all their paths. */
+struct graph_added_time {
+    int64_t least_ms, most_ms;
+    uint64_t sources_with_less; /* The records of all other sources count as having `most_ms`. */
+};
+
 /** What the plan has decided about the time of an operator. All zero: nothing waits. */
 struct graph_waiting {
     bool sorter;            /* Its records pass a sorter, but for lookup and `first` inputs. */
@@ -174,7 +180,9 @@ struct graph_waiting {
     /* It drops what is out of order, so of equal sort times the earlier timestamp goes first. */
     bool ties_by_timestamp;
     struct graph_microseconds microseconds;
-    int64_t upstream_order_ms; /* Sorters upstream have added up to this much to its sort times. */
+    struct graph_added_time added; /* This was added upstream. */
+    int64_t input_delay_ms;        /* Its records may come so long after their timestamps. */
+    bool follows_timers;           /* Some of them may have the time of their timer. */
 };
 
 /** When a node warns of records that are out of order (task/time/disorder.h). */

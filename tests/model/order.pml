@@ -34,6 +34,15 @@
  *   NORANK    a timer's sort key does not name its node
  *   GOBACK    a node has no last key
  *   FORGET    a restart forgets the last key
+ *
+ * DURATIONS: a node sends rows and tombstones of one key, whose sort times its duration has raised
+ * by DURATIONS. Its timers may send rows too, and it may date a row later. The next sorter has the
+ * same duration. No tombstone may pass an earlier row. Unless it follows a row that is dated later,
+ * it must be at its own time, or 1 later if there are timers.
+ *   UNMOVED   a tombstone does not move back
+ *   NOROW     a row that is dated later has no entry
+ *   LATER     a tombstone also waits for a later row that has come first from another task
+ *   NOTIE     a tombstone goes before the row of a timer with its own time
  */
 #define MAX(a, b) ((a) > (b) -> (a) : (b))
 #define MIN(a, b) ((a) < (b) -> (a) : (b))
@@ -292,6 +301,55 @@ end:
                 last = c_last
 #endif
               }
+    od
+}
+#endif
+
+#ifdef DURATIONS
+/* A sort key is a time, then 0 for a record or 1 for a timer. Equal keys go by arrival. */
+#ifdef NOTIE
+#define EARLIEST(arrival) ((arrival) - DURATIONS)
+#else
+#define EARLIEST(arrival) ((arrival) - DURATIONS + has_timers)
+#endif
+
+bool has_timers, dated_later;
+byte now = 1;  /* the time of the node's records */
+byte entry;    /* the largest sort time of a row with an entry, or 0 */
+byte last_row; /* the largest sort key of a row */
+
+inline admit_row(arrival, timestamp, of_timer)
+{
+    last_row = MAX(last_row, (timestamp) * 2 + of_timer);
+#ifndef NOROW
+    entry = ((timestamp) > EARLIEST(arrival) -> MAX(entry, timestamp) : entry)
+#endif
+}
+
+active proctype node()
+{
+    byte place;
+    if
+    :: has_timers = true
+    :: skip
+    fi;
+end:
+    do
+    :: d_step { now < 6 -> now++ }
+    :: d_step { now < 6 && has_timers -> now++; admit_row(now - 1 + DURATIONS, now, 1) }
+    :: d_step { admit_row(now + DURATIONS, now, 0) }
+    :: d_step { dated_later = true; admit_row(now + DURATIONS, now + 2, 0) }
+#ifdef LATER
+    :: d_step { entry = MAX(entry, now + 3) }
+#endif
+    :: d_step {
+#ifdef UNMOVED
+                place = now + DURATIONS;
+#else
+                place = MIN(MAX(EARLIEST(now + DURATIONS), entry + 1), now + DURATIONS);
+#endif
+                assert(place * 2 >= last_row);
+                assert(dated_later || place == now + has_timers); place = 0 }
     od
 }
 #endif

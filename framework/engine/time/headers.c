@@ -63,9 +63,10 @@ struct record_time headers_take(leat_record *record, struct bytes *sort_key)
     }
     value = take_last(record, DELETION_HEADER, 1);
     if (value != NULL) {
-        bool unsorted = *(const uint8_t *)value->data == DELETION_UNSORTED;
+        uint8_t mark = *(const uint8_t *)value->data;
         time.counts = false;
-        time.deletion = unsorted ? DELETION_UNSORTED : DELETION_SORTED;
+        time.deletion =
+            mark == DELETION_UNSORTED || mark == DELETION_DATED ? mark : DELETION_SORTED;
     }
     return time;
 }

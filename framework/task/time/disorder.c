@@ -25,11 +25,17 @@
 /* KEYS is the size of the table. PAUSE_MS is a margin added to the `idle` that a warning
    suggests. */
 enum { KEYS = 4096, PAUSE_MS = 2000 };
-enum { TOMBSTONES = 256 };
+enum { MOVED_KEYS = 256 };
 
-struct waiting_tombstone {
-    uint64_t hash;
-    int64_t sort_ms;
+/* A record that waits in the sorter for a later time than its own place. */
+struct waiting_record {
+    uint64_t hash; /* It is 0 if the slot is empty. */
+    uint32_t input;
+    int64_t from_ms, sort_ms; /* It arrived with the first sort time, and waits for the second. */
+    int64_t place_ms;         /* A tombstone belongs no earlier than here. */
+    int64_t timestamp_ms;
+    bool is_of_timer;
+    bool is_last; /* It comes after the plain records of its sort time. */
 };
 
 struct last_record {
@@ -53,7 +59,8 @@ struct disorder {
     bool ignores_leads;
     bool warned_out_of_order, warned_equal;
     struct last_record keys[KEYS];
-    struct waiting_tombstone tombstones[TOMBSTONES];
+    bool has_tombstones;
+    struct waiting_record tombstones[MOVED_KEYS], rows[MOVED_KEYS];
 };
 
 /* Returns whether a node downstream needs order too, and so relies on the check of this one. */
@@ -267,6 +274,66 @@ static bool tombstone_goes_back(struct disorder *disorder, const leat_record *re
     return true;
 }
 
+static uint64_t hash_waiting(leat_bytes key)
+{
+    return hash_table(key.data, key.size) | UINT64_C(1) << 63;
+}
+
+/* Returns the waiting record in `table` with the key and input of this one, or NULL. */
+static struct waiting_record *find_waiting(const struct disorder *disorder,
+                                           struct waiting_record *table, const leat_record *record)
+{
+    uint64_t hash = hash_waiting(record->key);
+    struct waiting_record *slot = &table[hash % MOVED_KEYS];
+    return slot->hash == hash && (slot->input == record->input || joins_inputs(disorder->node))
+               ? slot
+               : NULL;
+}
+
+static const char MARK_ADVICE[] = "send a row that marks the deletion in place of the tombstone";
+
+/* Warns that a row or timer of this time overtakes a delayed tombstone. A node with timers may wait
+   for a delay whatever its own `order` says, so the advice names the duration upstream. */
+static void warn_overtaken(const struct disorder *disorder, const char *what, leat_bytes key,
+                           int64_t time_ms)
+{
+    warnings_once(disorder->warnings, disorder->node->name, "tombstone overtaken",
+                  "the %s of key \"%s\" for the time %" PRId64 " overtakes an earlier tombstone, "
+                  "since this node moves rows further back than tombstones; %s%s",
+                  what, leat_utf8_excerpt(key.data, key.size).text, time_ms,
+                  disorder->node->waiting.added.most_ms > 0
+                      ? "write \"order\": \"time\" in place of the duration upstream, or "
+                      : "",
+                  MARK_ADVICE);
+}
+
+void disorder_report_postponed(const struct disorder *disorder, const leat_record *record)
+{
+    warnings_once(disorder->warnings, disorder->node->name, "tombstone postponed",
+                  "the tombstone of key \"%s\" waits for an earlier row with a later timestamp, so "
+                  "later rows and timers may overtake it; date tombstones as their rows are dated",
+                  leat_utf8_excerpt(record->key.data, record->key.size).text);
+}
+
+/* Forgets a tombstone that is released. Returns whether a later row of its key has gone before. If
+   a timer has made the tombstone, such a row may have arrived first. */
+static bool release_tombstone(struct disorder *disorder, const leat_record *record,
+                              const struct sort_key *key)
+{
+    struct waiting_record *slot = find_waiting(disorder, disorder->tombstones, record);
+    if (slot == NULL || slot->sort_ms > key->time_ms) {
+        return false;
+    }
+    slot->hash = 0;
+    uint64_t hash = hash_key(disorder, record);
+    const struct last_record *last = &disorder->keys[hash % KEYS];
+    bool overtaken = slot->is_of_timer && last->hash == hash && last->timestamp_ms > slot->place_ms;
+    if (overtaken) {
+        warn_overtaken(disorder, "row", record->key, last->timestamp_ms);
+    }
+    return overtaken;
+}
+
 /* Compares a record with the last one of its key, and remembers it. Returns whether it is out of
    order. */
 bool disorder_take(struct disorder *disorder, struct leat_shared_picks *shared,
@@ -275,11 +342,17 @@ bool disorder_take(struct disorder *disorder, struct leat_shared_picks *shared,
 {
     struct last_record now = {
         .timestamp_ms = record->timestamp_ms, .source = {GRAPH_NONE, 0}, .input = record->input};
-    if (record->key.data == NULL || record->timestamp_ms < 0) {
+    if (record->key.data == NULL) {
         return false;
     }
     if (record->value.data == NULL) {
-        return missed_ms >= 0 && tombstone_goes_back(disorder, record, key, time_ms, missed_ms);
+        bool overtaken = disorder->has_tombstones && release_tombstone(disorder, record, key);
+        return (missed_ms >= 0 && record->timestamp_ms >= 0 &&
+                tombstone_goes_back(disorder, record, key, time_ms, missed_ms)) ||
+               overtaken;
+    }
+    if (record->timestamp_ms < 0) {
+        return false;
     }
     now.lead_ms = sort_key_lead(key, record->timestamp_ms);
     if (now.lead_ms > 0 && disorder->ignores_leads && missed_ms < 0) {
@@ -345,34 +418,99 @@ bool disorder_take_deletion(struct disorder *disorder, const leat_record *record
     return back;
 }
 
-bool disorder_take_move(struct disorder *disorder, const leat_record *record, int64_t from_ms,
-                        int64_t to_ms)
+static bool is_of_timer(const struct sort_key *key)
 {
+    return !sort_key_source(key, &(struct sort_source){0});
+}
+
+static bool is_last_in_its_time(const struct sort_key *key)
+{
+    return is_of_timer(key) || sort_key_microseconds(key) > 0;
+}
+
+static void remember_waiting(struct waiting_record *table, const leat_record *record,
+                             struct disorder_move move)
+{
+    uint64_t hash = hash_waiting(record->key);
+    table[hash % MOVED_KEYS] = (struct waiting_record){.hash = hash,
+                                                       .input = record->input,
+                                                       .from_ms = move.from->time_ms,
+                                                       .sort_ms = move.to_ms,
+                                                       .place_ms = move.to_ms - move.late_ms,
+                                                       .timestamp_ms = record->timestamp_ms,
+                                                       .is_of_timer = is_of_timer(move.from),
+                                                       .is_last = is_last_in_its_time(move.from)};
+}
+
+/* A tombstone waits for an earlier row at most until the sort time that it has arrived with. */
+static bool move_tombstone(struct disorder *disorder, const leat_record *record,
+                           struct disorder_move move)
+{
+    if (move.late_ms > 0 || (move.to_ms < move.from->time_ms && is_of_timer(move.from))) {
+        disorder->has_tombstones = true;
+        remember_waiting(disorder->tombstones, record, move);
+    }
+    const struct waiting_record *row = find_waiting(disorder, disorder->rows, record);
+    int64_t from_ms = move.from->time_ms;
+    bool overtakes =
+        row != NULL && row->from_ms <= from_ms && row->sort_ms > larger(from_ms, move.to_ms);
+    if (overtakes) {
+        warnings_once(disorder->warnings, disorder->node->name, "row overtaken",
+                      "the tombstone of key \"%s\" overtakes an earlier row, since a node upstream "
+                      "has dated that row later, and this node moves no tombstone forward; %s",
+                      leat_utf8_excerpt(record->key.data, record->key.size).text, MARK_ADVICE);
+    }
+    return overtakes;
+}
+
+static bool move_row(struct disorder *disorder, const leat_record *record,
+                     struct disorder_move move)
+{
+    if (move.to_ms > move.from->time_ms) {
+        remember_waiting(disorder->rows, record, move);
+    }
+    const struct waiting_record *tombstone = find_waiting(disorder, disorder->tombstones, record);
+    if (tombstone == NULL || move.from->time_ms < tombstone->from_ms ||
+        record->timestamp_ms < smaller(tombstone->place_ms, tombstone->timestamp_ms)) {
+        return false;
+    }
+    bool wins_tie = move.to_ms == tombstone->sort_ms && tombstone->is_last &&
+                    move.from->time_ms > tombstone->from_ms && !is_of_timer(move.from);
+    bool overtakes = move.to_ms < tombstone->sort_ms || wins_tie;
+    if (overtakes) {
+        warn_overtaken(disorder, "row", record->key, record->timestamp_ms);
+    }
+    return overtakes;
+}
+
+bool disorder_take_move(struct disorder *disorder, const leat_record *record,
+                        struct disorder_move move)
+{
+    if (record->value.data != NULL && !disorder->has_tombstones &&
+        move.to_ms <= move.from->time_ms) {
+        return false;
+    }
     /* A sliding window, whose setting is `grace`, takes no tombstones. */
     const char *setting = disorder->node->disorder.setting;
-    if (record->key.data == NULL || from_ms < 0 ||
+    if (record->key.data == NULL || move.from->time_ms < 0 ||
         (setting != NULL && strcmp(setting, "grace") == 0)) {
         return false;
     }
-    uint64_t hash = hash_key(disorder, record);
-    struct waiting_tombstone *slot = &disorder->tombstones[hash % TOMBSTONES];
-    if (record->value.data == NULL) {
-        if (to_ms != record->timestamp_ms) { /* At its own time, nothing has delayed it. */
-            *slot = (struct waiting_tombstone){hash, to_ms};
-        }
+    return record->value.data == NULL ? move_tombstone(disorder, record, move)
+                                      : move_row(disorder, record, move);
+}
+
+bool disorder_take_timer(struct disorder *disorder, const leat_timer *timer)
+{
+    if (!disorder->has_tombstones || timer->key.data == NULL) {
         return false;
     }
-    bool overtakes = slot->hash == hash && from_ms >= slot->sort_ms && to_ms < slot->sort_ms &&
-                     to_ms >= slot->sort_ms - disorder->node->waiting.upstream_order_ms;
+    uint64_t hash = hash_waiting(timer->key);
+    const struct waiting_record *tombstone = &disorder->tombstones[hash % MOVED_KEYS];
+    bool overtakes = tombstone->hash == hash && timer->time_ms > tombstone->place_ms &&
+                     timer->time_ms <= tombstone->sort_ms;
     if (overtakes) {
-        /* A node with timers may wait for the delay upstream, whatever its own `order` says. */
-        warnings_once(disorder->warnings, disorder->node->name, "tombstone overtaken",
-                      "the row of key \"%s\" with the timestamp %" PRId64
-                      " overtakes an earlier tombstone, since a duration upstream delays both and "
-                      "this node moves only rows back; write \"order\": \"time\" in place of the "
-                      "duration upstream",
-                      leat_utf8_excerpt(record->key.data, record->key.size).text,
-                      record->timestamp_ms);
+        warn_overtaken(disorder, "timer", timer->key, timer->time_ms);
     }
     return overtakes;
 }

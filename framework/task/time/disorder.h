@@ -31,10 +31,20 @@ bool disorder_take(struct disorder *disorder, struct leat_shared_picks *shared,
  *  it has waited for a later deletion before it. Returns whether it is out of order for that. */
 bool disorder_take_deletion(struct disorder *disorder, const leat_record *record, int64_t time_ms,
                             bool was_delayed);
-/** Takes a record that arrives at a sorter with the sort time `from_ms`, and waits for `to_ms`.
- *  Returns whether it overtakes a tombstone of its key only because a duration upstream has delayed
- *  both. The last tombstone of 256 hashed keys is remembered. */
-bool disorder_take_move(struct disorder *disorder, const leat_record *record, int64_t from_ms,
-                        int64_t to_ms);
+
+/** What a sorter's duration does to a record that arrives. */
+struct disorder_move {
+    const struct sort_key *from;
+    int64_t to_ms;
+    int64_t late_ms; /* A tombstone may then still be so far after its own place. */
+};
+/** Returns whether the move swaps a row and a tombstone of one key, although their timestamps do
+ *  not ask for that. The last such record of 256 hashed keys is remembered. */
+bool disorder_take_move(struct disorder *disorder, const leat_record *record,
+                        struct disorder_move move);
+/** Warns of a tombstone that waits for an earlier row of its key. */
+void disorder_report_postponed(const struct disorder *disorder, const leat_record *record);
+/** Returns whether a timer of event time fires while an earlier tombstone of its key waits. */
+bool disorder_take_timer(struct disorder *disorder, const leat_timer *timer);
 
 #endif

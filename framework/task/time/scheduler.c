@@ -403,6 +403,9 @@ static enum status call_timer(const struct due *due, const leat_timer *timer,
         if (watched) {
             timer_chains_begin(instance->chains, timer);
         }
+        if (instance->sorter != NULL && timer->kind == LEAT_STREAM_TIME) {
+            task_sorter_watch_timer(instance, timer);
+        }
         task_enter(instance, task->work->given.timestamp_ms);
         leat_status returned =
             instance->plugin->descriptor.timer(instance->self, &instance->context, timer);

@@ -99,6 +99,14 @@ void sort_deletions_hurry(struct sort_deletions *deletions, const struct sort_ke
 
 /* ---- A record is released ---- */
 
+/* Returns whether a row follows the queue's first item in its partition. An earlier row can have
+   a later sort key too, if a node has dated it later. */
+static bool is_next_row(const struct deletion_queue *queue, struct sort_key_view row)
+{
+    return precedes(queue, row) &&
+           !sort_key_has_lower_offset(row, sort_queue_first_key(queue->items));
+}
+
 /* Returns the key by which the first item of a queue is released, given the first row or NULL. */
 static struct sort_key_view release_key(const struct deletion_queue *queue,
                                         const struct sort_key_view *row)
@@ -108,7 +116,7 @@ static struct sort_key_view release_key(const struct deletion_queue *queue,
         return key;
     }
     key = sort_key_postpone(key, sort_queue_first_record_time(queue->items));
-    return row != NULL && precedes(queue, *row) && sort_key_compare(*row, key) < 0 ? *row : key;
+    return row != NULL && is_next_row(queue, *row) && sort_key_compare(*row, key) < 0 ? *row : key;
 }
 
 struct sort_next sort_deletions_next(const struct sort_deletions *deletions,

@@ -171,6 +171,11 @@ bool sort_key_same_source(struct sort_key_view one, struct sort_key_view other)
            memcmp(first, second, RECORD_ORIGIN_SIZE - sizeof(int64_t)) == 0;
 }
 
+bool sort_key_has_lower_offset(struct sort_key_view one, struct sort_key_view other)
+{
+    return memcmp(record_origin(one), record_origin(other), RECORD_ORIGIN_SIZE) < 0;
+}
+
 int64_t sort_key_lead(const struct sort_key *key, int64_t timestamp_ms)
 {
     if (key->time_ms < 0 || timestamp_ms <= key->time_ms) {

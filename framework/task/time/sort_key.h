@@ -82,6 +82,8 @@ bool sort_key_is_before(const struct sort_key *key, const struct sort_key *other
 bool sort_key_source(const struct sort_key *key, struct sort_source *source);
 /** Returns whether both are keys of records from one partition of a source. */
 bool sort_key_same_source(struct sort_key_view one, struct sort_key_view other);
+/** Returns whether the first of two such keys has the lower offset. */
+bool sort_key_has_lower_offset(struct sort_key_view one, struct sort_key_view other);
 
 /** Returns how far a timestamp is ahead of the key, as it is if a node has moved it. Returns 0 for
  *  a missing key, and for a result with the time of its timer, which sorts 1 ms before that. */

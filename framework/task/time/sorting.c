@@ -24,6 +24,7 @@
 #include "task/time/disorder.h"
 #include "task/time/order.h"
 #include "task/time/sort_deletions.h"
+#include "task/time/sort_tombstones.h"
 #include "task/time/ticks.h"
 #include "task/time/timer.h"
 #include "task/work.h"
@@ -67,6 +68,7 @@ struct admitted {
 struct sorting {
     struct admitted *admitted, *last_admitted;
     struct sort_next releasing; /* The running release takes this. */
+    int64_t postponed_ms;       /* That record waits again for this sort time; or NO_TIME. */
     int64_t growth_size;        /* Bytes admitted less bytes released, since the last commit. */
     uint32_t topic_hashes[];    /* By position of the input. */
 };
@@ -402,15 +404,29 @@ static void watch_order(struct instance *instance, const leat_record *record,
     }
 }
 
-/* Counts and reports a row that a second duration moves to `time_ms`, ahead of a tombstone. */
+/* Counts and reports a move to `time_ms` that swaps a row and a tombstone of one key. */
 __attribute__((noinline)) static void watch_move(struct instance *instance,
                                                  const leat_record *record,
                                                  const struct sort_key *key, int64_t time_ms)
 {
     struct disorder *disorder = open_disorder(instance);
-    if (disorder != NULL && instance->task->work->record_time.deletion != DELETION_UNSORTED &&
-        disorder_take_move(disorder, record, key->time_ms, time_ms)) {
+    struct disorder_move move = {key, time_ms, 0};
+    if (record->value.data == NULL &&
+        instance->task->work->record_time.deletion == DELETION_UNSORTED) {
+        move.to_ms = larger(time_ms, record->timestamp_ms);
+    } else if (record->value.data == NULL) {
+        move.late_ms = sort_tombstone_lateness(instance, record, key, time_ms);
+    }
+    if (disorder != NULL && disorder_take_move(disorder, record, move)) {
         meters_add(instance->task->meters, instance->sorter->disorder_slot, 1);
+    }
+}
+
+void task_sorter_watch_timer(struct instance *instance, const leat_timer *timer)
+{
+    const struct sorter *sorter = instance->sorter;
+    if (sorter->disorder != NULL && disorder_take_timer(sorter->disorder, timer)) {
+        meters_add(instance->task->meters, sorter->disorder_slot, 1);
     }
 }
 
@@ -448,16 +464,15 @@ static bool notes_deleted_keys(const struct instance *instance)
     return instance->sorter->order_ms > 0 || instance->graph_node->waiting.microseconds.sorts;
 }
 
-/* The entry has the form of a last key (order.c), which every release can read. */
+/* Returns whether the sorter's duration takes back those of sorters upstream. */
+static bool follows_duration(const struct instance *instance)
+{
+    return instance->sorter->order_ms > 0 && instance->graph_node->waiting.added.most_ms > 0;
+}
+
 static struct bytes deleted_key_name(const struct instance *instance, const leat_record *record)
 {
-    size_t size = strlen(instance->sorter->name) + 2;
-    uint8_t *name = arena_take(&instance->task->arena, size + 2 * sizeof(uint32_t));
-    name[0] = 0;
-    memcpy(name + 1, instance->sorter->name, size - 1);
-    put_u32(name + size, record->input);
-    put_u32(name + size + sizeof(uint32_t), hash_crc32c(0, record->key.data, record->key.size));
-    return (struct bytes){name, size + 2 * sizeof(uint32_t)};
+    return sort_entry_name(instance, instance->sorter->name, record, 0);
 }
 
 /* Finds the sort key of the last deletion that waits for the record's key. It may be missing. */
@@ -506,14 +521,18 @@ static bool is_of_record(const struct sort_key *key)
     return sort_key_source(key, &(struct sort_source){0});
 }
 
-/* Returns the time by which a record is sorted, which `order_ms` moves towards its timestamp. */
+/* Returns the time by which a record is sorted, which `order_ms` moves towards its timestamp. A
+   tombstone that `us` puts among the deletions could not wait again, so it does not move. */
 static inline int64_t find_sort_time(const struct instance *instance, const leat_record *record,
-                                     const struct sort_key *key)
+                                     const struct sort_key *key, int us)
 {
     const struct sorter *sorter = instance->sorter;
-    if (sorter->order_ms == 0 || record->value.data == NULL ||
+    if (sorter->order_ms == 0 || us == SORT_END_OF_MS ||
         instance->task->work->record_time.deletion == DELETION_UNSORTED) {
         return key->time_ms;
+    }
+    if (record->value.data == NULL) {
+        return sort_tombstone_time(instance, record, key);
     }
     if (record->timestamp_ms < 0 || record->timestamp_ms >= key->time_ms) {
         int64_t lead_ms = sort_key_lead(key, record->timestamp_ms);
@@ -622,6 +641,15 @@ static void order_by_microseconds(const struct instance *instance, const leat_re
     }
 }
 
+static void admit(struct task *task, struct sort_queue *queue, struct bytes encoded)
+{
+    struct sorting *sorting = task->sorting;
+    struct admitted *admitted = arena_take(&task->arena, sizeof *admitted);
+    *admitted = (struct admitted){queue, encoded, NULL};
+    *(sorting->admitted == NULL ? &sorting->admitted : &sorting->last_admitted->next) = admitted;
+    sorting->last_admitted = admitted;
+}
+
 /* Decides whether a record waits in the sorter. If so, it is encoded now, but joins the queue only
    when its work item has succeeded, so a failure has nothing to undo. */
 enum sort_outcome task_sort_record(struct instance *instance, const leat_record *record)
@@ -638,8 +666,8 @@ enum sort_outcome task_sort_record(struct instance *instance, const leat_record 
         }
         return SORT_IN_TURN;
     }
-    int64_t time_ms = find_sort_time(instance, record, key);
-    if (sorter->order_ms > 0 && instance->graph_node->waiting.upstream_order_ms > 0) {
+    int64_t time_ms = find_sort_time(instance, record, key, us);
+    if (sorter->order_ms > 0) {
         watch_move(instance, record, key, time_ms);
     }
     struct sort_item item = {.time_ms = task->work->record_time.ms,
@@ -670,10 +698,10 @@ enum sort_outcome task_sort_record(struct instance *instance, const leat_record 
         report_missed_turn(instance, &item, item.key.time_ms);
         return SORT_OUT_OF_TURN;
     }
-    struct admitted *admitted = arena_take(&task->arena, sizeof *admitted);
-    *admitted = (struct admitted){queue, encoded, NULL};
-    *(sorting->admitted == NULL ? &sorting->admitted : &sorting->last_admitted->next) = admitted;
-    sorting->last_admitted = admitted;
+    if (follows_duration(instance) && queue == sorter->queue) {
+        sort_tombstones_admit(instance, sorter->name, &item, key);
+    }
+    admit(task, queue, encoded);
     return SORT_WAITS;
 }
 
@@ -800,12 +828,16 @@ enum status task_begin_release(struct instance *instance, struct error *error)
     struct sorter *sorter = instance->sorter;
     struct sort_item *item = task->work->released = arena_take(&task->arena, sizeof *item);
     task->sorting->releasing = find_next(instance);
+    task->sorting->postponed_ms = NO_TIME;
     TRY(sort_queue_peek(task->sorting->releasing.queue, task->tables[ORDER_TABLE].table,
                         &task->arena, item, error));
     if (task->sorting->releasing.queue != sorter->queue) {
         item->time_ms = item->key.time_ms;
         item->arrival |= DELETION_ARRIVAL;
         TRY(notes_deleted_keys(instance) ? forget_deleted_key(instance, item, error) : STATUS_OK);
+    } else if (follows_duration(instance)) {
+        TRY(sort_tombstones_release(instance, sorter->name, item, &task->sorting->postponed_ms,
+                                    error));
     }
     complete_item(task, item);
     task->work->releasing = instance;
@@ -842,6 +874,19 @@ static void watch_deletion(struct instance *instance, const struct sort_item *it
     sorter->deleted_ms = larger(sorter->deleted_ms, released_ms);
 }
 
+/* Puts a tombstone that is due back into the queue, behind an earlier row of its key. */
+__attribute__((noinline)) static void postpone_release(struct instance *instance)
+{
+    struct task *task = instance->task;
+    struct sort_item item = *task->work->released;
+    item.key.time_ms = task->sorting->postponed_ms;
+    admit(task, instance->sorter->queue, sort_item_encode(&item, &task->arena));
+    if (open_disorder(instance) != NULL) {
+        disorder_report_postponed(instance->sorter->disorder, &item.record);
+        meters_add(task->meters, instance->sorter->disorder_slot, 1);
+    }
+}
+
 /* Processes the released record. Its results get its sort time plus `order_ms`, or they would be
    late for the next sorter. The record time advances by at most `order_ms`, so a record that came
    too late for an upstream sorter keeps a record time earlier than its sort time. */
@@ -855,6 +900,10 @@ enum status task_release(struct task *task, uint32_t flags)
     if (record.input >= instance->plugin->input_count) {
         return task_fail(task, instance->node, STATUS_BAD_RECORD, ERROR_OPERATOR,
                          "the record has waited for an input that the operator no longer has");
+    }
+    if (task->sorting->postponed_ms > item->key.time_ms) {
+        postpone_release(instance);
+        return STATUS_OK;
     }
     int64_t time_ms = add_capped(task->sorting->releasing.time_ms, order_ms);
     node_times_fire_until(task->times, instance_run_time(instance, add_capped(time_ms, 1)));
@@ -870,7 +919,7 @@ enum status task_release(struct task *task, uint32_t flags)
         item->time_ms < 0 ? NO_TIME : smaller(time_ms, add_capped(item->time_ms, order_ms));
     task->work->record_time.counts = item->counts;
     task->work->record_time.deletion =
-        item->deletion == NO_DELETION ? NO_DELETION : DELETION_SORTED;
+        item->deletion == DELETION_UNSORTED ? DELETION_SORTED : item->deletion;
     /* In a test, a value that is not shared gets a copy of its exact size (loans.c). */
     task->shared.value = task->exact_loans ? (leat_bytes){0} : record.value;
     task->shared.picks.scanned = NULL;

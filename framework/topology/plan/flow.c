@@ -84,6 +84,19 @@ static void mix(struct flow *flow)
     flow->order = flow->order == PLAN_ORDERED ? PLAN_MIXED : flow->order;
 }
 
+static uint64_t sources_with_less(const struct flow *flow, int64_t most_ms)
+{
+    return flow->added.most_ms < most_ms ? flow->sources : flow->added.sources_with_less;
+}
+
+static struct graph_added_time merge_added_time(const struct flow *one, const struct flow *other)
+{
+    int64_t most_ms = larger(one->added.most_ms, other->added.most_ms);
+    return (struct graph_added_time){smaller(one->added.least_ms, other->added.least_ms), most_ms,
+                                     sources_with_less(one, most_ms) |
+                                         sources_with_less(other, most_ms)};
+}
+
 static void merge(struct flow *into, const struct flow *flow)
 {
     if (flow->feed_count == 0) {
@@ -113,9 +126,9 @@ static void merge(struct flow *into, const struct flow *flow)
     into->windowed |= flow->windowed;
     into->timestamped |= flow->timestamped;
     into->at_timers |= flow->at_timers;
+    into->added = merge_added_time(into, flow);
     into->sources |= flow->sources;
     into->unsorted_sources |= flow->unsorted_sources;
-    into->order_ms = larger(into->order_ms, flow->order_ms);
 }
 
 /* ---- What a node waits for ---- */
@@ -216,7 +229,9 @@ static void describe_sort_keys(struct planning *planning, uint32_t index)
 {
     const struct flow *flow = &planning->nodes[index].sorted;
     struct graph_waiting *waiting = &planning->graph->nodes[index].waiting;
-    waiting->upstream_order_ms = flow->order_ms;
+    waiting->added = flow->added;
+    waiting->input_delay_ms = flow->delay_ms;
+    waiting->follows_timers = flow->at_timers;
     waiting->microseconds = (struct graph_microseconds){
         .sorts = waiting->sorter && planning_given(planning, index)->order_field != NULL &&
                  !flow_reads_computed_table(planning, index),
@@ -390,6 +405,23 @@ static bool serves_sink(const struct planning *planning, uint32_t index)
     return strcmp(planning_given(planning, index)->use, LEAT_UPSERT_PLUGIN) == 0;
 }
 
+/* A node that assigns time replaces the sort time. The results of a node with a store depend on
+   each other, so the tombstones among them must all move back equally far. */
+static struct graph_added_time find_added_time(const struct graph_node *node,
+                                               struct graph_added_time added)
+{
+    int64_t own_ms = node->waiting.sorter ? node->waiting.order_ms : 0;
+    bool assigns = node->time_use.assigns != 0;
+    added.least_ms = assigns ? 0 : larger(added.least_ms, own_ms);
+    added.most_ms = larger(added.most_ms, own_ms);
+    if (added.least_ms == added.most_ms) {
+        added.sources_with_less = 0;
+    } else if (assigns || node->has_store) {
+        added.sources_with_less = UINT64_MAX;
+    }
+    return added;
+}
+
 static struct flow operator_output(const struct planning *planning, uint32_t index, uint32_t output)
 {
     const struct graph_node *node = &planning->graph->nodes[index];
@@ -397,7 +429,7 @@ static struct flow operator_output(const struct planning *planning, uint32_t ind
     struct flow flow = planning->nodes[index].sorted;
     flow.at_timers |= assigns_time_after_timers(planning->graph, index);
     flow.unsorted_sources = node->waiting.microseconds.sorts ? 0 : flow.unsorted_sources;
-    flow.order_ms = larger(flow.order_ms, node->waiting.order_ms);
+    flow.added = find_added_time(node, flow.added);
     if (graph_is_part(planning->graph, index) || serves_sink(planning, index)) {
         flow.rekeyed |= (flags & LEAT_PORT_KEEPS_KEY) == 0;
         if (node->waiting.sorter) {

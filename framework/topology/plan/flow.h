@@ -30,9 +30,9 @@ struct flow {
     bool windowed;        /* The table's rows are results of windows. */
     bool timestamped;     /* It comes from a source with `timestamp`. */
     bool at_timers;       /* Some results may have the time of their timer as their timestamp. */
-    int64_t order_ms;     /* The longest duration of a sorter that it has passed. */
     uint64_t sources;     /* Its records come from these, by graph_source_bit. */
     uint64_t unsorted_sources; /* Some records of these have passed no sorter by `order_field`. */
+    struct graph_added_time added;
 };
 
 /** Where the watermark of a node can pass that of a join which waits for an idle table. */

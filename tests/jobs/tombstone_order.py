@@ -1,0 +1,249 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""A duration delays the results of its node. The next one takes that back, also for tombstones (rule S13)."""
+import json
+import random
+import unittest
+
+import harness
+
+T = 1714554000000
+SOURCES = ({}, {"timestamp": "at"})
+ALL = "SELECT key, value FROM record"
+PASS = {"use": "sql_keyed", "by": "key || ''", "params": {"state": "1", "select": ALL}}
+
+
+def step(**params):
+    return PASS | {"params": PASS["params"] | params}
+
+
+def dated(expression):
+    return step(select=f"SELECT key, value, {expression} AS timestamp FROM record")
+
+
+ROWS_LATER = dated("CASE WHEN value IS NULL THEN timestamp ELSE timestamp + 10 END")
+# Each record or tombstone puts the timer off by 10 ms.
+TIMEOUT = step(state="timestamp", until="state + 10", end=f"SELECT key, {T} - timestamp AS v FROM record")
+# It has timers, none of which gives a result.
+SILENT_TIMERS = step(state="timestamp", until="state + 5000", end="SELECT 0 AS v FROM record WHERE false")
+POSTPONED = 'the tombstone of key "k" waits for an earlier row.*date tombstones as their rows'
+
+
+def change(ms, v, key="k", partition=0):
+    return {"key": key, "value": v and {"v": v, "at": T + ms}, "timestamp_ms": T + ms, "partition": partition}
+
+
+def value_of(record):
+    return record["value"] and json.loads(record["value"])["v"]
+
+
+def chain(first=PASS, last=PASS, orders=("20ms", "20ms"), also=()):
+    return {"first": first | {"from": "in", "order": orders[0]}, "last": last | {"from": ["first", *also], "order": orders[1]}}
+
+
+class Runs(harness.TestCase):
+    def run_job(self, operators, inputs, source=None, runs=1):
+        """Returns the output and the log. Each topic's records are spread over the runs, of which the last closes."""
+        with harness.Job() as job:
+            job.write({"application": "t", "sources": {name: {"topic": name, **(source or {})} for name in inputs},
+                       "operators": operators, "sinks": {"out": {"topic": "out", "from": "last"}}})
+            job.create_topics(partitions=3)
+            log = ""
+            for run in range(runs):
+                for topic, records in inputs.items():
+                    job.produce(topic, records[len(records) * run // runs:len(records) * (run + 1) // runs])
+                log += job.run(*["--close-windows"] * (run == runs - 1))
+            return job.consume("out"), log
+
+    def expect(self, operators, changes, values, others=None, sources=SOURCES, runs=1, warning=None):
+        inputs = {"in": [change(*one) for one in changes]} | ({"b": [change(*one) for one in others]} if others else {})
+        for source in sources:
+            with self.subTest(source=source):
+                out, log = self.run_job(operators, inputs, source, runs)
+                self.assertEqual([value_of(record) for record in out if record["key"] == "k"], values)
+                warnings = [line for line in log.splitlines() if "level=warn" in line and "still wait" not in line]
+                self.assertEqual(len(warnings), 0 if warning is None else 1, warnings)
+                if warning is not None:
+                    self.assertRegex(warnings[0], warning)
+
+
+class Places(Runs):
+    def test_a_later_row_follows_the_tombstone(self):
+        for orders in ("20ms", "20ms"), ("20ms", "5ms"), ("5ms", "20ms"), ("time", "20ms"), ("20ms", "time"):
+            for changes in [(100, 1), (101, None), (102, 2)], [(100, 1), (100, None), (100, 2)]:
+                with self.subTest(orders=orders, changes=changes):
+                    self.expect(chain(orders=orders), changes, [1, None, 2])
+
+    def test_it_does_so_behind_three_durations(self):
+        nodes = chain(orders=("20ms", "30ms"))
+        nodes["middle"] = PASS | {"from": "first", "order": "5ms"}
+        nodes["last"]["from"] = "middle"
+        self.expect(nodes, [(100, 1), (101, None), (101, 2)], [1, None, 2])
+
+    def test_a_tombstone_comes_before_the_timers_of_a_later_time(self):
+        self.expect(chain(last=TIMEOUT), [(100, 1), (109, None), (500, 2, "other")], [1, None, -119])
+
+    def test_it_comes_after_the_timers_of_its_own_time(self):
+        self.expect(chain(last=TIMEOUT), [(100, 1), (110, None), (500, 2, "other")], [1, -110, None, -120])
+
+    def test_it_keeps_its_place_among_the_records_of_a_source_that_nothing_delays(self):
+        self.expect(chain(also=["b"]), [(100, 1), (105, None), (115, 4)], [1, 2, None, 3, 4], others=[(103, 2), (107, 3)])
+
+    def test_one_that_nothing_delays_stays_behind_its_row_whatever_its_timestamp(self):
+        self.expect(chain(also=["b"]), [(50, 1)], [1, 2, None], others=[(100, 2), (90, None)])
+
+    def test_a_node_with_state_that_merges_both_keeps_the_order_of_its_results(self):
+        nodes = chain()
+        nodes["middle"] = PASS | {"from": ["first", "b"], "order": "time"}
+        nodes["last"]["from"] = "middle"
+        out, _ = self.run_job(nodes, {"in": [change(100, None)], "b": [change(110, 1)]})
+        self.assertEqual([value_of(record) for record in out], [1, None])
+
+    def test_an_older_row_still_moves_before_it(self):
+        self.expect(chain(orders=("5ms", "20ms")), [(100, None), (90, 1)], [1, None], sources=[{}])
+
+    def test_the_tombstone_of_a_timer_has_the_time_of_that_timer(self):
+        expiry = step(until="state + 5", state="timestamp", end="SELECT key, NULL AS value FROM record")
+        self.expect(chain(first=expiry), [(100, 1), (106, 2)], [1, None, 2, None])
+
+    def test_a_tombstone_follows_the_row_of_a_timer_with_its_own_time(self):
+        self.expect(chain(first=TIMEOUT), [(100, 1), (110, None), (112, 2)], [1, -110, None, 2, -122])
+
+    def test_it_stays_behind_a_row_that_is_dated_later(self):
+        self.expect(chain(first=dated("timestamp + 10")), [(100, 1), (105, None)], [1, None])
+        self.expect(chain(first=ROWS_LATER), [(100, 1), (105, None)], [1, None], warning=POSTPONED)
+
+    def test_so_do_its_copies(self):
+        nodes = chain(first=ROWS_LATER) | {name: {"use": "sql", "from": "first", "params": {"select": ALL}} for name in "ab"}
+        nodes["last"]["from"] = ["a", "b"]
+        self.expect(nodes, [(100, 1), (105, None)], [1, 1, None, None], warning=POSTPONED)
+
+    def test_a_row_that_the_same_record_gives_next_follows_it(self):
+        replace = step(select="SELECT key, NULL AS value, timestamp + 10 AS timestamp FROM record "
+                              "UNION ALL SELECT key, value, timestamp + 10 FROM record")
+        self.expect(chain(first=replace), [(100, 1)], [None, 1])
+
+    def test_a_deletion_does_not_take_an_earlier_row_with_a_later_date_for_the_next_row(self):
+        nodes = {"later": {"use": "sql", "from": "in", "params": {"select": dated("timestamp + 4")["params"]["select"]}},
+                 "last": PASS | {"from": "later", "order": "20ms"}}
+        self.expect(nodes, [(100, 1), (102, None), (103, 2)], [1, None, 2], sources=SOURCES[1:])
+
+    def test_a_later_row_that_is_dated_alike_does_not_hold_it_back(self):
+        self.expect(chain(first=dated("timestamp + 10")), [(100, 1), (100, None), (100, 2)], [1, None, 2])
+
+    def test_nor_does_one_that_has_come_first_from_another_task(self):
+        groups = step(select="SELECT substr(key, 1, 3) AS key, value, timestamp + 10 AS timestamp FROM record")
+        records = [record for group in range(20) for record in
+                   (change(100 * group + 105, None, f"g{group:02}a"), change(100 * group + 107, 1, f"g{group:02}b", 1))]
+        out, _ = self.run_job(chain(first=groups), {"in": records})
+        self.assertEqual({record["key"]: value_of(record) for record in out}, {f"g{group:02}": 1 for group in range(20)})
+
+    def test_a_tombstone_that_a_node_has_dated_later_follows_the_timers_before_that_date(self):
+        self.expect(chain(first=dated("timestamp + 10"), last=TIMEOUT), [(100, 1), (112, None), (500, 2, "other")],
+                    [1, -120, None, -132])
+
+    def test_it_stays_behind_a_row_whose_delay_is_longer_than_the_duration(self):
+        nodes = chain(orders=("30ms", "20ms"), also=["shorter"]) | {"shorter": PASS | {"from": "b", "order": "20ms"}}
+        self.expect(nodes, [(100, 1)], [1, None], others=[(90, 7, "other"), (105, None), (200, 8, "other")])
+
+    def test_it_stays_behind_a_later_date_after_a_restart(self):
+        changes = [(100, 1), (122, 7, "other", 1), (105, None), (123, 8, "other", 1)]
+        self.expect(chain(first=ROWS_LATER), changes, [1, None], runs=2, warning=POSTPONED)
+
+
+class RandomChanges(Runs):
+    def test_a_duration_upstream_changes_no_result_of_sorted_partitions(self):
+        for seed in range(4):
+            draw = random.Random(seed)
+            records, ms = [], 100
+            for number in range(1, 400):
+                ms += draw.choice([0, 0, 1, 2, 7])
+                key = draw.randrange(6)
+                records.append(change(ms, draw.choice([number, number, None]), f"k{key}", key % 3))
+            records += [change(ms + 100, 1, "end", partition) for partition in range(3)]
+            for source in SOURCES:
+                with self.subTest(seed=seed, source=source):
+                    results = []
+                    for first in "time", draw.choice(["3ms", "20ms"]):
+                        out, log = self.run_job(chain(last=TIMEOUT, orders=(first, "20ms")), {"in": records}, source)
+                        results.append(sorted(((record["key"], value_of(record)) for record in out), key=lambda pair: pair[0]))
+                        self.assertNotIn("overtakes", log)
+                    self.assertGreater(len(results[0]), len(records))
+                    self.assertEqual(results[1], results[0])
+
+
+class Warnings(Runs):
+    """Where a tombstone cannot get its place, the run says so if that changes the order of its key."""
+
+    ROW = r'node "last": the row of key "k" for the time \d+ overtakes an earlier tombstone'
+    TIMER = r'node "last": the timer of key "k" for the time \d+ overtakes an earlier tombstone'
+    ORDER = r'.*write "order": "time" in place of the duration upstream'
+    MARK = r".*send a row that marks the deletion in place of the tombstone"
+
+    def log_of(self, operators, changes, source=None):
+        return self.run_job(operators, {"in": [change(*one) for one in changes]}, source)[1]
+
+    @staticmethod
+    def diamond(order, last=PASS):
+        nodes = chain(last=last, orders=(order, "20ms"), also=["others"])
+        return nodes | {"others": {"use": "sql", "from": "in", "params": {"select": ALL + " WHERE key = 'other'"}}}
+
+    def test_one_source_comes_by_paths_with_different_durations(self):
+        for source in SOURCES:
+            self.assertRegex(self.log_of(self.diamond("20ms"), [(100, 1), (101, None), (102, 2)], source), self.ROW + self.ORDER)
+            self.assertRegex(self.log_of(self.diamond("20ms", TIMEOUT), [(100, 1), (109, None)], source), self.TIMER + self.ORDER)
+        self.expect(self.diamond("time"), [(100, 1), (101, None), (102, 2)], [1, None, 2])
+        self.expect(self.diamond("20ms"), [(100, 1), (101, None), (122, 2)], [1, None, 2])
+
+    def test_a_timer_that_the_tombstone_sets_is_no_reason(self):
+        self.expect(self.diamond("20ms", TIMEOUT), [(100, None), (500, 1)], [None, -110, 1, -510], sources=[{}])
+
+    def test_a_row_has_the_same_millisecond_behind_a_node_with_timers(self):
+        changes = [(100, 1), (101, None), (101, 2)]
+        self.assertRegex(self.log_of(chain(first=SILENT_TIMERS), changes), self.ROW + self.ORDER)
+        self.expect(chain(first=SILENT_TIMERS, orders=("time", "20ms")), changes, [1, None, 2])
+
+    def test_so_does_a_row_after_the_tombstone_of_a_timer(self):
+        expiry = step(until="state + 5", state="timestamp", end="SELECT key, NULL AS value FROM record")
+        self.assertRegex(self.log_of(chain(first=expiry), [(100, 1), (105, 2)]), self.ROW + self.ORDER)
+
+    def test_the_tombstone_is_made_from_a_result_with_a_delay(self):
+        def run(unmatched):
+            nodes = {"joined": {"use": "join_streams", "from": {"left": "in", "right": "b"},
+                                "params": {"type": "left", "before": "0ms", "after": "5ms", "grace": "15ms"}},
+                     "rows": {"use": "sql", "from": "joined", "params": {"select":
+                              f"SELECT CASE WHEN value->'right'->>'v' IS NULL THEN {unmatched} ELSE value->'left' END AS value "
+                              "FROM record"}},
+                     "last": PASS | {"from": "rows", "order": "25ms"}}
+            return self.run_job(nodes, {"in": [change(100, 1), change(110, 2)], "b": [change(110, 3)]})
+        self.assertRegex(run("NULL")[1], self.ROW + self.MARK)
+        out, log = run("json_object('v', 0)")
+        self.assertEqual([value_of(record) for record in out], [0, 2])
+        self.assertNotIn("level=warn", log)
+
+    def test_a_source_that_only_a_sorter_without_a_duration_has_read_is_no_reason(self):
+        nodes = chain(last=TIMEOUT, also=["plain"]) | {"plain": PASS | {"from": "b", "order": "time"}}
+        inputs = {"in": [change(100, 1), change(500, 2, "other")],
+                  "b": [change(90, 7, "other"), change(115, None), change(501, 8, "another")]}
+        for source in SOURCES:
+            out, log = self.run_job(nodes, inputs, source)
+            self.assertEqual([value_of(record) for record in out if record["key"] == "k"], [1, -110, None, -125])
+            self.assertNotIn("overtakes", log)
+
+    def test_it_comes_last_in_its_millisecond_behind_a_node_with_timers(self):
+        nodes = chain(first=SILENT_TIMERS | {"order_field": "created"})
+        self.assertRegex(self.log_of(nodes, [(100, 1), (101, None), (102, 2)]), self.ROW)
+
+    def test_it_is_behind_its_partition_and_a_later_row_moves_past_it(self):
+        for order in "20ms", "5ms":
+            log = self.log_of({"last": PASS | {"from": "in", "order": order}}, [(100, 1, "other"), (90, None), (92, 2)])
+            self.assertRegex(log, self.ROW + self.MARK)
+
+    def test_a_tombstone_overtakes_a_row_that_is_moved_forward(self):
+        for source in SOURCES:
+            log = self.log_of(chain(first=dated("timestamp + 10"), orders=("time", "20ms")), [(100, 1), (105, None)], source)
+            self.assertRegex(log, r'node "last": the tombstone of key "k" overtakes an earlier row' + self.MARK)
+
+
+if __name__ == "__main__":
+    unittest.main()
