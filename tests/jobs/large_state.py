@@ -10,6 +10,7 @@ import time
 import unittest
 
 import harness
+from tombstone_order import ROWS_LATER, chain, change
 
 ROWS, CHANGED = 100000, 60000
 BOUND_MIB = 20 + 3 * 4 + 2 * 8 + 96  # The formula of docs/reference/performance.md with the settings below, without tasks.
@@ -22,8 +23,8 @@ def rows(keys, version):
 
 
 class LargeState(harness.TestCase):
-    def peak_mib(self):
-        run, peak = self.job.start("run", "--until-end", stderr=subprocess.DEVNULL), 0
+    def peak_mib(self, *flags):
+        run, peak = self.job.start("run", "--until-end", *flags, stderr=subprocess.DEVNULL), 0
         while run.poll() is None:
             peak = max([peak, *map(int, re.findall(r"RssAnon:\s*(\d+)", pathlib.Path(f"/proc/{run.pid}/status").read_text()))])
             time.sleep(0.005)
@@ -60,6 +61,19 @@ class LargeState(harness.TestCase):
 
     def test_many_stores(self):
         self.check(48)
+
+    def test_waiting_rows_that_each_have_an_entry_fit_into_256_mib(self):
+        count = 300000
+        commit = {"records": 500000, "interval": "5s"}  # Under a backlog, the default grows to as many records.
+        self.job.write({"application": "large", "commit": commit, "sources": {"in": {"topic": "in"}},
+                        "operators": chain(first=ROWS_LATER, orders=("1h", "1h")),
+                        "sinks": {"out": {"topic": "out", "from": "last"}}})
+        self.job.create_topics(partitions=3)
+        self.job.produce("in", [change(100 + i, i if i % 10 else None, f"k{i // 2}", i // 2 % 3) for i in range(count)])
+        peak = self.peak_mib("--close-windows")
+        print("waiting rows:", peak)
+        self.assertLessEqual(peak, 256)
+        self.assertEqual(len(self.job.consume("out")), count)
 
 
 if __name__ == "__main__":

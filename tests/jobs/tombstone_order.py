@@ -243,6 +243,7 @@ class Warnings(Runs):
         for source in SOURCES:
             log = self.log_of(chain(first=dated("timestamp + 10"), orders=("time", "20ms")), [(100, 1), (105, None)], source)
             self.assertRegex(log, r'node "last": the tombstone of key "k" overtakes an earlier row' + self.MARK)
+        self.expect(chain(first=dated("timestamp + 10"), orders=("time", "20ms")), [(100, 1), (105, -1)], [1, -1])
 
 
 if __name__ == "__main__":

@@ -38,8 +38,8 @@ struct disorder_move {
     int64_t to_ms;
     int64_t late_ms; /* A tombstone may then still be so far after its own place. */
 };
-/** Returns whether the move swaps a row and a tombstone of one key, although their timestamps do
- *  not ask for that. The last such record of 256 hashed keys is remembered. */
+/** Returns whether the move swaps a row and a tombstone of one key. A row that is older than the
+ *  tombstone may move back before it. The last such record of 256 hashed keys is remembered. */
 bool disorder_take_move(struct disorder *disorder, const leat_record *record,
                         struct disorder_move move);
 /** Warns of a tombstone that waits for an earlier row of its key. */

@@ -57,10 +57,12 @@ int64_t sort_tombstone_lateness(const struct instance *instance, const leat_reco
     const struct graph_waiting *waiting = &instance->graph_node->waiting;
     int64_t moved_ms = key->time_ms - time_ms;
     int64_t delayed_ms = smaller(waiting->added.most_ms, waiting->order_ms) - moved_ms;
+    /* Without a timestamp that shows its place, it may still carry all of the added time. */
     if (record->timestamp_ms < 0 ||
         (may_pass_timestamp(instance) && record->timestamp_ms > time_ms)) {
         return larger(delayed_ms, 0);
     }
+    /* Otherwise it is late by the distance to its timestamp, as far as a row would have moved. */
     int64_t most_ms = may_pass_timestamp(instance) ? delayed_ms : waiting->order_ms - moved_ms;
     return larger(smaller(most_ms, time_ms - record->timestamp_ms), 0);
 }
@@ -122,7 +124,7 @@ static int64_t time_in_name(struct bytes name)
     return (int64_t)get_u64((const uint8_t *)name.data + name.size - ITEM_SUFFIX_SIZE + 1);
 }
 
-void sort_tombstones_admit(const struct instance *instance, const char *sorter,
+bool sort_tombstones_admit(const struct instance *instance, const char *sorter,
                            const struct sort_item *item, const struct sort_key *from)
 {
     int64_t earliest_ms = find_earliest_time(instance, from);
@@ -134,6 +136,7 @@ void sort_tombstones_admit(const struct instance *instance, const char *sorter,
         (void)task_write(instance->task, ORDER_TABLE, item_name(instance, sorter, item, copy),
                          order_encode_key(from, &instance->task->arena));
     }
+    return needs_entry;
 }
 
 /* Postpones a tombstone behind the waiting rows of its key that arrived before it. It waits at most

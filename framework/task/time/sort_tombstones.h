@@ -24,9 +24,10 @@ int64_t sort_tombstone_time(const struct instance *instance, const leat_record *
 int64_t sort_tombstone_lateness(const struct instance *instance, const leat_record *record,
                                 const struct sort_key *key, int64_t time_ms);
 
-/** Writes the entry of an item that has arrived with the key `from`, if it needs one. `sorter` is
- *  the name of the instance's sorter. A failure of the store aborts the running work item. */
-void sort_tombstones_admit(const struct instance *instance, const char *sorter,
+/** Writes the entry of an item that has arrived with the key `from`, and returns whether it needed
+ *  one. `sorter` is the name of the instance's sorter. A failure of the store aborts the running
+ *  work item. */
+bool sort_tombstones_admit(const struct instance *instance, const char *sorter,
                            const struct sort_item *item, const struct sort_key *from);
 
 /** Removes the entry of an item that is due. The item leaves even if it fails, so that is not

@@ -39,6 +39,10 @@ enum { RELEASE_MARK = 0x40 }; /* It tells the identity of a release from that of
    those bytes several times, and `commit.size` does not count the copies. */
 enum { GROWTH_LIMIT = 16 << 20 };
 
+/* They also request one after this many records that write or remove a stored entry of their
+   own. Each such change is held in memory, and becomes a record of the changelog. */
+enum { ENTRY_LIMIT = 16 << 10 };
+
 /* Each queue numbers its own items, so this tells the arrival of a deletion from that of a row. */
 #define DELETION_ARRIVAL (UINT64_C(1) << 62)
 
@@ -70,6 +74,7 @@ struct sorting {
     struct sort_next releasing; /* The running release takes this. */
     int64_t postponed_ms;       /* That record waits again for this sort time; or NO_TIME. */
     int64_t growth_size;        /* Bytes admitted less bytes released, since the last commit. */
+    int64_t entry_count;        /* The records that count for ENTRY_LIMIT, since then. */
     uint32_t topic_hashes[];    /* By position of the input. */
 };
 
@@ -356,6 +361,7 @@ enum status task_save_sorters(struct task *task, struct error *error)
             TRY(sort_queue_save(sorter->queue, writer, error));
             TRY(sort_deletions_save(&sorter->deletions, writer, error));
             task->sorting->growth_size = 0;
+            task->sorting->entry_count = 0;
             report_waiting(task, sorter, count_waiting(sorter));
         }
     }
@@ -577,6 +583,7 @@ choose_deletion_queue(struct instance *instance, struct sort_item *item, bool is
     if (is_deletion && notes_deleted_keys(instance)) {
         (void)task_write(instance->task, ORDER_TABLE, deleted_key_name(instance, &item->record),
                          order_encode_key(&item->key, &instance->task->arena));
+        instance->task->sorting->entry_count += 1;
     }
     item->time_ms = due.time_ms;
     return queue;
@@ -699,7 +706,7 @@ enum sort_outcome task_sort_record(struct instance *instance, const leat_record 
         return SORT_OUT_OF_TURN;
     }
     if (follows_duration(instance) && queue == sorter->queue) {
-        sort_tombstones_admit(instance, sorter->name, &item, key);
+        sorting->entry_count += sort_tombstones_admit(instance, sorter->name, &item, key);
     }
     admit(task, queue, encoded);
     return SORT_WAITS;
@@ -723,7 +730,8 @@ void task_finish_sorting(struct task *task, bool succeeded)
             task_reschedule(task);
         }
     }
-    task->commit_requested |= llabs(task->sorting->growth_size) >= GROWTH_LIMIT;
+    task->commit_requested |= llabs(task->sorting->growth_size) >= GROWTH_LIMIT ||
+                              task->sorting->entry_count >= ENTRY_LIMIT;
 }
 
 /* ---- A record is released ---- */
@@ -831,6 +839,7 @@ enum status task_begin_release(struct instance *instance, struct error *error)
     task->sorting->postponed_ms = NO_TIME;
     TRY(sort_queue_peek(task->sorting->releasing.queue, task->tables[ORDER_TABLE].table,
                         &task->arena, item, error));
+    size_t changes_before = task->changes.count;
     if (task->sorting->releasing.queue != sorter->queue) {
         item->time_ms = item->key.time_ms;
         item->arrival |= DELETION_ARRIVAL;
@@ -839,6 +848,7 @@ enum status task_begin_release(struct instance *instance, struct error *error)
         TRY(sort_tombstones_release(instance, sorter->name, item, &task->sorting->postponed_ms,
                                     error));
     }
+    task->sorting->entry_count += task->changes.count > changes_before;
     complete_item(task, item);
     task->work->releasing = instance;
     task->work->timer = release_identity(instance, item);
