@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Whole jobs through the `topology` program. Some use the operators of tests/engine.
-foreach(part advice busy_end changed_kinds clauses clusters deletions key_guard last_warnings late_joins likely_errors local_days long_keys look_ahead lookups names natural order partials plan plugin_calls large_result removal reset_times reset_wait seconds source_fields standby task_locks time_ahead time_warnings tombstone_order)
+foreach(part advice busy_end changed_kinds clauses clusters deletions key_guard last_warnings late_joins likely_errors local_days long_keys look_ahead lookups names natural order partials plan plugin_calls large_result removal reset_times reset_wait seconds source_fields standby task_locks time_ahead time_warnings)
     leat_add_script_test(engine_${part} LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/${part}.py")
 endforeach()
 add_executable(broker_tool broker_tool.c)
@@ -8,6 +8,11 @@ target_link_libraries(broker_tool PRIVATE leat_flags leat_broker)
 set_target_properties(broker_tool PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests")
 leat_add_script_test(engine_assignment LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/assignment.py" Topic Instances)
 leat_add_script_test(engine_assignment_changes LABEL engine prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/assignment.py" Changes)
+leat_add_script_test(engine_tombstone_order LABEL engine
+    COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/tombstone_order.py" Places RandomChanges Warnings)
+leat_add_script_test(engine_tombstone_upgrade LABEL engine prove TIMEOUT 1200
+    COMMAND sh -c "scripts/build-release 264f446 \"$0\" && LEAT_OLD_BUILD=$0 tests/jobs/tombstone_upgrade.py"
+    "${PROJECT_SOURCE_DIR}/build/releases/264f446")
 leat_add_script_test(engine_reset_losses LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/reset_losses.py")
 leat_add_script_test(engine_backups LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/backups.py"
     UnreadRecords UnwrittenResults UnfinishedBatch)
@@ -26,6 +31,7 @@ leat_add_script_test(engine_try_large LABEL engine prove TIMEOUT 600 COMMAND "${
 if(NOT LEAT_SANITIZE)
     leat_add_script_test(engine_libraries LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/libraries.py")
     leat_add_script_test(engine_large_state LABEL engine prove TIMEOUT 600 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/large_state.py")
+    leat_add_script_test(engine_tombstone_cost LABEL engine prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/tombstone_order.py" Cost)
 endif()
 leat_add_script_test(engine_editor_schema LABEL engine
     COMMAND "${PROJECT_SOURCE_DIR}/build/tools/peers/bin/python3" -B "${CMAKE_CURRENT_SOURCE_DIR}/editor_schema.py")

@@ -1,7 +1,10 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """A duration delays the results of its node. The next one takes that back, also for tombstones (rule S13)."""
+import base64
+import collections
 import json
+import os
 import random
 import unittest
 
@@ -37,6 +40,26 @@ def value_of(record):
     return record["value"] and json.loads(record["value"])["v"]
 
 
+def deletions_before(changes):
+    """Returns for the value of each row how many tombstones of its key come before it."""
+    counts, rows = collections.Counter(), {}
+    for key, value in changes:
+        if value is None:
+            counts[key] += 1
+        else:
+            rows[value] = counts[key]
+    return rows
+
+
+def entries_left(job):
+    """Returns the names of the entries for records that the last node's sorter has not removed."""
+    prefix, live = b".order\0\0last\0", {}
+    for record in job.consume("t-last_by-changelog"):
+        key = base64.b64decode(record["key_base64"]) if "key_base64" in record else record["key"].encode()
+        live[record["partition"], key] = "value_base64" in record or record["value"] is not None
+    return [key for (_, key), is_live in live.items() if is_live and key.startswith(prefix) and key != prefix]
+
+
 def chain(first=PASS, last=PASS, orders=("20ms", "20ms"), also=()):
     return {"first": first | {"from": "in", "order": orders[0]}, "last": last | {"from": ["first", *also], "order": orders[1]}}
 
@@ -53,6 +76,7 @@ class Runs(harness.TestCase):
                 for topic, records in inputs.items():
                     job.produce(topic, records[len(records) * run // runs:len(records) * (run + 1) // runs])
                 log += job.run(*["--close-windows"] * (run == runs - 1))
+            self.assertEqual(entries_left(job), [])
             return job.consume("out"), log
 
     def expect(self, operators, changes, values, others=None, sources=SOURCES, runs=1, warning=None):
@@ -150,6 +174,15 @@ class Places(Runs):
         changes = [(100, 1), (122, 7, "other", 1), (105, None), (123, 8, "other", 1)]
         self.expect(chain(first=ROWS_LATER), changes, [1, None], runs=2, warning=POSTPONED)
 
+    def test_so_does_one_whose_place_has_passed(self):
+        before = [(100, 1), *((97, 7, f"other{i}", 1) for i in range(12)), (129, 8, "other", 1)]
+        after = [(105, None), *[(140, 8, "other", 1)] * (len(before) - 1)]
+        self.expect(chain(first=ROWS_LATER), before + after, [1, None], runs=2, warning=POSTPONED)
+
+    def test_it_stays_behind_a_row_that_is_dated_later_than_the_next_row(self):
+        first = dated("timestamp + CASE value->>'v' WHEN 1 THEN 15 WHEN 2 THEN 5 ELSE 0 END")
+        self.expect(chain(first=first), [(100, 1), (101, 2), (102, None)], [2, 1, None], warning=POSTPONED)
+
 
 class RandomChanges(Runs):
     def test_a_duration_upstream_changes_no_result_of_sorted_partitions(self):
@@ -170,6 +203,25 @@ class RandomChanges(Runs):
                         self.assertNotIn("overtakes", log)
                     self.assertGreater(len(results[0]), len(records))
                     self.assertEqual(results[1], results[0])
+
+    def test_no_tombstone_passes_an_earlier_row_whatever_the_dates_and_pauses(self):
+        for seed in range(8):
+            draw = random.Random(seed)
+            lead = f"coalesce(value->>'v' % {draw.choice([2, 7, 19])}, 0)"
+            orders = "20ms", draw.choice(["20ms", "30ms"])
+            # Each run gets the records of one partition, which is then often behind the other.
+            records, times, runs = [], [100, 100], 10
+            for run in range(runs):
+                for _ in range(12):
+                    times[run % 2] += draw.choice([0, 1, 2, 7])
+                    value = draw.choice([len(records) + 1] * 2 + [None])
+                    records.append(change(times[run % 2], value, f"k{run % 2}{draw.randrange(4)}", run % 2))
+            with self.subTest(seed=seed):
+                out, _ = self.run_job(chain(first=dated(f"timestamp + {lead}"), orders=orders), {"in": records}, runs=runs)
+                self.assertEqual(len(out), len(records))
+                given = deletions_before((one["key"], one["value"] and one["value"]["v"]) for one in records)
+                found = deletions_before((one["key"], value_of(one)) for one in out)
+                self.assertEqual([row for row in given if found[row] > given[row]], [])
 
 
 class Warnings(Runs):
@@ -244,6 +296,18 @@ class Warnings(Runs):
             log = self.log_of(chain(first=dated("timestamp + 10"), orders=("time", "20ms")), [(100, 1), (105, None)], source)
             self.assertRegex(log, r'node "last": the tombstone of key "k" overtakes an earlier row' + self.MARK)
         self.expect(chain(first=dated("timestamp + 10"), orders=("time", "20ms")), [(100, 1), (105, -1)], [1, -1])
+
+
+class Cost(Runs):
+    def test_the_tombstones_of_a_busy_key_take_no_longer_than_those_of_many_keys(self):
+        def cpu_seconds(first, keys):
+            records = [change(100 + i, i if i % 10 else None, f"k{i % keys}") for i in range(60000)]
+            before = os.times().children_user
+            out, _ = self.run_job(chain(first=first, orders=("1m", "1m")), {"in": records})
+            self.assertEqual(len(out), len(records))
+            return os.times().children_user - before
+        for first in dated("timestamp + 10"), dated("timestamp + CASE WHEN value IS NULL THEN 0 ELSE 30000 END"):
+            self.assertLess(cpu_seconds(first, 1), 1 + 4 * cpu_seconds(first, 6001))
 
 
 if __name__ == "__main__":

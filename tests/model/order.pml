@@ -38,11 +38,14 @@
  * DURATIONS: a node sends rows and tombstones of one key, whose sort times its duration has raised
  * by DURATIONS. Its timers may send rows too, and it may date a row later. The next sorter has the
  * same duration. No tombstone may pass an earlier row. Unless it follows a row that is dated later,
- * it must be at its own time, or 1 later if there are timers.
+ * it must be at its own time, or 1 later if there are timers. That does not hold if the sorter has
+ * passed that time, or while rows wait that an earlier release has admitted without entries.
  *   UNMOVED   a tombstone does not move back
  *   NOROW     a row that is dated later has no entry
  *   LATER     a tombstone also waits for a later row that has come first from another task
  *   NOTIE     a tombstone goes before the row of a timer with its own time
+ *   ATONCE    a tombstone whose place has passed looks at no entry
+ *   NOSTART   a tombstone moves back among the rows of an earlier release
  */
 #define MAX(a, b) ((a) > (b) -> (a) : (b))
 #define MIN(a, b) ((a) < (b) -> (a) : (b))
@@ -317,12 +320,15 @@ bool has_timers, dated_later;
 byte now = 1;  /* the time of the node's records */
 byte entry;    /* the largest sort time of a row with an entry, or 0 */
 byte last_row; /* the largest sort key of a row */
+byte passed;   /* The records before this sort time are released. */
+bool upgraded;
+byte start;    /* The rows from this sort time on have their entries. */
 
 inline admit_row(arrival, timestamp, of_timer)
 {
     last_row = MAX(last_row, (timestamp) * 2 + of_timer);
 #ifndef NOROW
-    entry = ((timestamp) > EARLIEST(arrival) -> MAX(entry, timestamp) : entry)
+    entry = (upgraded && (timestamp) > EARLIEST(arrival) -> MAX(entry, timestamp) : entry)
 #endif
 }
 
@@ -339,17 +345,29 @@ end:
     :: d_step { now < 6 && has_timers -> now++; admit_row(now - 1 + DURATIONS, now, 1) }
     :: d_step { admit_row(now + DURATIONS, now, 0) }
     :: d_step { dated_later = true; admit_row(now + DURATIONS, now + 2, 0) }
+    :: d_step { passed < now + DURATIONS -> passed++ }
+    :: d_step { !upgraded -> upgraded = true;
+#ifndef NOSTART
+                start = (last_row > 0 -> last_row / 2 + 1 : 0)
+#endif
+              }
 #ifdef LATER
     :: d_step { entry = MAX(entry, now + 3) }
 #endif
-    :: d_step {
+    :: d_step { upgraded ->
 #ifdef UNMOVED
                 place = now + DURATIONS;
 #else
-                place = MIN(MAX(EARLIEST(now + DURATIONS), entry + 1), now + DURATIONS);
+                place = MAX(EARLIEST(now + DURATIONS), start);
 #endif
+#ifdef ATONCE
+                place = (place < passed -> place : MAX(place, entry + 1));
+#else
+                place = MAX(place, entry + 1);
+#endif
+                place = MAX(MIN(place, now + DURATIONS), passed);
                 assert(place * 2 >= last_row);
-                assert(dated_later || place == now + has_timers); place = 0 }
+                assert(dated_later || place == MAX(now + has_timers, MAX(passed, start))); place = 0 }
     od
 }
 #endif

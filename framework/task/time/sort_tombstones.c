@@ -67,16 +67,21 @@ int64_t sort_tombstone_lateness(const struct instance *instance, const leat_reco
     return larger(smaller(most_ms, time_ms - record->timestamp_ms), 0);
 }
 
-/* ---- Entries ---- */
+/* ---- Names of entries ---- */
 
-/* The name of an item's entry ends with its kind, its sort time and a hash of its origin. */
-enum { KIND_ROW = 1, KIND_TOMBSTONE = 2, ITEM_SUFFIX_SIZE = 1 + 8 + 4 };
+/* The name of an item's entry ends with its kind, the sort time that it arrived with or 0, its own
+   sort time, and a hash of its origin. A row has two entries. It finds the one of KIND_ROW when it
+   leaves, and tombstones search those of KIND_ARRIVAL. */
+enum { KIND_ROW = 1, KIND_TOMBSTONE = 2, KIND_ARRIVAL = 3 };
+enum { AT_ARRIVAL_TIME = 1, AT_SORT_TIME = 9, AT_HASH = 17, ITEM_SUFFIX_SIZE = 21 };
+/* The input and the hash of a record's key follow the sorter's name. */
+enum { RECORD_KEY_SIZE = 8 };
 
 struct bytes sort_entry_name(const struct instance *instance, const char *sorter,
                              const leat_record *record, size_t room_size)
 {
     size_t text_size = strlen(sorter) + 2;
-    size_t size = text_size + 2 * sizeof(uint32_t) + room_size;
+    size_t size = text_size + RECORD_KEY_SIZE + room_size;
     uint8_t *name = arena_take(&instance->task->arena, size);
     name[0] = 0;
     memcpy(name + 1, sorter, text_size - 1);
@@ -86,32 +91,98 @@ struct bytes sort_entry_name(const struct instance *instance, const char *sorter
     return (struct bytes){name, size};
 }
 
-static struct bytes with_suffix(struct bytes name, uint8_t kind, int64_t time_ms, uint32_t hash)
+static uint8_t *suffix_of(struct bytes name)
 {
-    uint8_t *suffix = (uint8_t *)name.data + name.size - ITEM_SUFFIX_SIZE;
+    return (uint8_t *)name.data + name.size - ITEM_SUFFIX_SIZE;
+}
+
+/* Returns the smallest name of this kind and time of arrival for the record's key. */
+static struct bytes first_name(const struct instance *instance, const struct sort_entries *entries,
+                               const leat_record *record, uint8_t kind, uint64_t arrival_ms)
+{
+    const struct bytes name = sort_entry_name(instance, entries->sorter, record, ITEM_SUFFIX_SIZE);
+    uint8_t *suffix = suffix_of(name);
+    memset(suffix, 0, ITEM_SUFFIX_SIZE);
     suffix[0] = kind;
-    put_u64(suffix + 1, (uint64_t)time_ms);
-    put_u32(suffix + 1 + sizeof(uint64_t), hash);
+    put_u64(suffix + AT_ARRIVAL_TIME, arrival_ms);
+    return name;
+}
+
+static struct bytes with_item(struct bytes name, const struct sort_item *item, uint32_t copy)
+{
+    put_u64(suffix_of(name) + AT_SORT_TIME, (uint64_t)item->key.time_ms);
+    put_u32(suffix_of(name) + AT_HASH,
+            hash_crc32c(0, item->key.origin, item->key.origin_size) + copy);
     return name;
 }
 
 /* One record can cause several tombstones of a key. Each `copy` has an entry of its own. */
-static struct bytes item_name(const struct instance *instance, const char *sorter,
+static struct bytes item_name(const struct instance *instance, const struct sort_entries *entries,
                               const struct sort_item *item, uint32_t copy)
 {
-    return with_suffix(sort_entry_name(instance, sorter, &item->record, ITEM_SUFFIX_SIZE),
-                       item->record.value.data == NULL ? KIND_TOMBSTONE : KIND_ROW,
-                       item->key.time_ms,
-                       hash_crc32c(0, item->key.origin, item->key.origin_size) + copy);
+    uint8_t kind = item->record.value.data == NULL ? KIND_TOMBSTONE : KIND_ROW;
+    return with_item(first_name(instance, entries, &item->record, kind, 0), item, copy);
 }
 
+static struct bytes arrival_name(const struct instance *instance,
+                                 const struct sort_entries *entries, const struct sort_item *row,
+                                 const struct sort_key *from)
+{
+    return with_item(
+        first_name(instance, entries, &row->record, KIND_ARRIVAL, (uint64_t)from->time_ms), row, 0);
+}
+
+/* ---- Loading and saving ---- */
+
+void sort_entries_load(struct sort_entries *entries, struct bytes name, struct bytes value)
+{
+    size_t size = strlen(entries->sorter) + 2;
+    if (name.size < size || memcmp((const char *)name.data + 1, entries->sorter, size - 1) != 0) {
+        return;
+    }
+    if (name.size == size) {
+        struct sort_key start;
+        order_decode_key(&start, value);
+        entries->start_ms = start.time_ms;
+        entries->is_start_stored = true;
+    } else if (name.size == size + RECORD_KEY_SIZE + ITEM_SUFFIX_SIZE &&
+               suffix_of(name)[0] == KIND_ROW) {
+        entries->last_row_ms =
+            larger(entries->last_row_ms, (int64_t)get_u64(suffix_of(name) + AT_SORT_TIME));
+    }
+}
+
+void sort_entries_open(struct sort_entries *entries, const struct sort_queue *queue)
+{
+    if (!entries->is_start_stored && sort_queue_count(queue) > 0) {
+        entries->start_ms = smaller(sort_queue_newest_time(queue), INT64_MAX - 1) + 1;
+    }
+}
+
+enum status sort_entries_save(struct sort_entries *entries, const struct instance *instance,
+                              struct error *error)
+{
+    if (entries->is_start_stored) {
+        return STATUS_OK;
+    }
+    entries->is_start_stored = true;
+    struct bytes name = sort_entry_name(instance, entries->sorter, &(leat_record){0}, 0);
+    name.size -= RECORD_KEY_SIZE;
+    /* The value has the form of a last key, which must have an origin. */
+    const struct sort_key start = {.time_ms = entries->start_ms, .origin_size = 1};
+    return task_put(instance->task, ORDER_TABLE, name,
+                    order_encode_key(&start, &instance->task->arena), error);
+}
+
+/* ---- Items come and go ---- */
+
 /* Returns how many entries there are for the item and its copies, and the key in the last one. */
-static uint32_t count_entries(const struct instance *instance, const char *sorter,
+static uint32_t count_entries(const struct instance *instance, const struct sort_entries *entries,
                               const struct sort_item *item, struct sort_key *from)
 {
     uint32_t count = 0;
     struct bytes value;
-    while (task_read(instance->task, ORDER_TABLE, item_name(instance, sorter, item, count),
+    while (task_read(instance->task, ORDER_TABLE, item_name(instance, entries, item, count),
                      &value) == STATUS_OK) {
         order_decode_key(from, value);
         count += 1;
@@ -119,75 +190,97 @@ static uint32_t count_entries(const struct instance *instance, const char *sorte
     return count;
 }
 
-static int64_t time_in_name(struct bytes name)
+/* Rows with the same sort key leave together, so only the earliest of their arrivals counts. */
+static void admit_row(const struct instance *instance, struct sort_entries *entries,
+                      const struct sort_item *row, const struct sort_key *from)
 {
-    return (int64_t)get_u64((const uint8_t *)name.data + name.size - ITEM_SUFFIX_SIZE + 1);
+    struct task *task = instance->task;
+    struct sort_key other;
+    if (count_entries(instance, entries, row, &other) > 0) {
+        if (!sort_key_is_before(from, &other)) {
+            return;
+        }
+        (void)task_write(task, ORDER_TABLE, arrival_name(instance, entries, row, &other),
+                         (struct bytes){0});
+    }
+    const struct bytes value = order_encode_key(from, &task->arena);
+    (void)task_write(task, ORDER_TABLE, item_name(instance, entries, row, 0), value);
+    (void)task_write(task, ORDER_TABLE, arrival_name(instance, entries, row, from), value);
+    entries->last_row_ms = larger(entries->last_row_ms, row->key.time_ms);
 }
 
-bool sort_tombstones_admit(const struct instance *instance, const char *sorter,
+bool sort_tombstones_admit(const struct instance *instance, struct sort_entries *entries,
                            const struct sort_item *item, const struct sort_key *from)
 {
     int64_t earliest_ms = find_earliest_time(instance, from);
     bool is_row = item->record.value.data != NULL;
     bool needs_entry = is_row ? item->key.time_ms > earliest_ms && earliest_ms < from->time_ms
                               : item->key.time_ms < from->time_ms;
-    if (needs_entry) {
-        uint32_t copy = is_row ? 0 : count_entries(instance, sorter, item, &(struct sort_key){0});
-        (void)task_write(instance->task, ORDER_TABLE, item_name(instance, sorter, item, copy),
+    if (needs_entry && is_row) {
+        admit_row(instance, entries, item, from);
+    } else if (needs_entry) {
+        uint32_t copy = count_entries(instance, entries, item, &(struct sort_key){0});
+        (void)task_write(instance->task, ORDER_TABLE, item_name(instance, entries, item, copy),
                          order_encode_key(from, &instance->task->arena));
     }
     return needs_entry;
 }
 
-/* Postpones a tombstone behind the waiting rows of its key that arrived before it. It waits at most
-   for the sort time with which it arrived. A row with the same sort keys still waits only if it
-   came later. */
-static enum status follow_rows(const struct instance *instance, const char *sorter,
-                               const struct sort_item *item, const struct sort_key *from,
-                               int64_t *until_ms, struct error *error)
-{
-    const struct bytes first =
-        with_suffix(sort_entry_name(instance, sorter, &item->record, ITEM_SUFFIX_SIZE), KIND_ROW,
-                    item->key.time_ms, 0);
-    const struct bytes end =
-        with_suffix(sort_entry_name(instance, sorter, &item->record, ITEM_SUFFIX_SIZE), KIND_ROW,
-                    from->time_ms + instance->graph_node->waiting.order_ms + 1, 0);
-    struct store_cursor *cursor = NULL;
-    enum status status =
-        store_scan(instance->task->tables[ORDER_TABLE].table, first, end, 0, &cursor, error);
-    struct bytes name, value;
-    while (status == STATUS_OK && *until_ms < from->time_ms &&
-           (status = store_next(cursor, &name, &value, error)) == STATUS_OK) {
-        struct sort_key row;
-        order_decode_key(&row, value);
-        int64_t row_ms = time_in_name(name);
-        if (row_ms == item->key.time_ms ? sort_key_is_before(&row, from)
-                                        : !sort_key_is_before(from, &row)) {
-            *until_ms = smaller(row_ms + 1, from->time_ms);
-        }
-    }
-    store_cursor_close(cursor);
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-}
-
-/* A record arrives with a sort time that is at least its record time. That spares most rows the
-   search for an entry. */
-enum status sort_tombstones_release(const struct instance *instance, const char *sorter,
-                                    const struct sort_item *item, int64_t *until_ms,
+enum status sort_tombstones_release(const struct instance *instance,
+                                    const struct sort_entries *entries,
+                                    const struct sort_item *item, struct sort_key *from,
                                     struct error *error)
 {
     bool is_row = item->record.value.data != NULL;
-    int64_t added_ms = find_added_ms(instance, &item->key);
-    if (is_row && (added_ms == 0 || item->key.time_ms <= item->time_ms - added_ms)) {
-        return STATUS_OK;
-    }
-    struct sort_key from;
-    uint32_t count = count_entries(instance, sorter, item, &from);
+    from->time_ms = NO_TIME;
+    uint32_t count = is_row && item->key.time_ms > entries->last_row_ms
+                         ? 0
+                         : count_entries(instance, entries, item, from);
     if (count == 0) {
         return STATUS_OK;
     }
-    TRY(task_put_without_undo(instance->task, ORDER_TABLE,
-                              item_name(instance, sorter, item, count - 1), (struct bytes){0},
-                              error));
-    return is_row ? STATUS_OK : follow_rows(instance, sorter, item, &from, until_ms, error);
+    if (is_row) {
+        TRY(task_put_without_undo(instance->task, ORDER_TABLE,
+                                  arrival_name(instance, entries, item, from), (struct bytes){0},
+                                  error));
+    }
+    return task_put_without_undo(instance->task, ORDER_TABLE,
+                                 item_name(instance, entries, item, count - 1), (struct bytes){0},
+                                 error);
+}
+
+/* The search goes back from the tombstone's arrival, and ends at the first row that it must follow.
+   That row mostly has the latest sort time. If it has not, the tombstone finds the next one when it
+   is due again. A row with the same sort keys still waits only if it came later. */
+int64_t sort_tombstones_follow_row(const struct instance *instance,
+                                   const struct sort_entries *entries, const struct sort_item *item,
+                                   const struct sort_key *from)
+{
+    int64_t own_ms = item->key.time_ms, until_ms = own_ms;
+    if (own_ms > entries->last_row_ms) {
+        return own_ms;
+    }
+    const struct bytes first = first_name(instance, entries, &item->record, KIND_ARRIVAL, 0);
+    const struct bytes end =
+        first_name(instance, entries, &item->record, KIND_ARRIVAL, (uint64_t)from->time_ms + 1);
+    struct error error;
+    struct store_cursor *cursor = NULL;
+    enum status status = store_scan(instance->task->tables[ORDER_TABLE].table, first, end,
+                                    STORE_REVERSE, &cursor, &error);
+    struct bytes name, value;
+    while (status == STATUS_OK && until_ms == own_ms &&
+           (status = store_next(cursor, &name, &value, &error)) == STATUS_OK) {
+        struct sort_key row;
+        order_decode_key(&row, value);
+        int64_t row_ms = (int64_t)get_u64(suffix_of(name) + AT_SORT_TIME);
+        if (row_ms == own_ms ? sort_key_is_before(&row, from)
+                             : row_ms > own_ms && !sort_key_is_before(from, &row)) {
+            until_ms = smaller(row_ms, from->time_ms - 1) + 1;
+        }
+    }
+    store_cursor_close(cursor);
+    if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
+        (void)task_store_failed(instance->task, &error);
+    }
+    return until_ms;
 }

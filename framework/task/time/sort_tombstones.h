@@ -9,7 +9,8 @@
  * The rows before it move back at least as far, unless a node has dated them later. Such rows and
  * all moved tombstones have a stored entry with the sort key that they arrived with. When a
  * tombstone is due, all records before it have arrived, so these entries say whether it must wait
- * longer. A decision at its arrival would depend on which upstream task was read first.
+ * longer. A decision at its arrival would depend on which upstream task was read first, so only a
+ * tombstone whose place has passed gets one.
  */
 #ifndef LEAT_TASK_SORT_TOMBSTONES_H
 #define LEAT_TASK_SORT_TOMBSTONES_H
@@ -24,17 +25,42 @@ int64_t sort_tombstone_time(const struct instance *instance, const leat_record *
 int64_t sort_tombstone_lateness(const struct instance *instance, const leat_record *record,
                                 const struct sort_key *key, int64_t time_ms);
 
+/** What a sorter knows of its entries. */
+struct sort_entries {
+    const char *sorter; /* This is its name. */
+    /* Releases before 0.6.0 wrote no entries. The rows that they have left waiting are before this
+       sort time, so no tombstone moves back further. */
+    int64_t start_ms;
+    bool is_start_stored;
+    int64_t last_row_ms; /* No row with a later sort time has an entry. */
+};
+
+/** Takes an entry of ORDER_TABLE whose name begins with a zero byte. */
+void sort_entries_load(struct sort_entries *entries, struct bytes name, struct bytes value);
+/** Sets the start if none was stored. Call it once the entries and the queue are loaded. */
+void sort_entries_open(struct sort_entries *entries, const struct sort_queue *queue);
+/** Stores the start. Call it before each commit that leaves records waiting. */
+enum status sort_entries_save(struct sort_entries *entries, const struct instance *instance,
+                              struct error *error);
+
 /** Writes the entry of an item that has arrived with the key `from`, and returns whether it needed
- *  one. `sorter` is the name of the instance's sorter. A failure of the store aborts the running
- *  work item. */
-bool sort_tombstones_admit(const struct instance *instance, const char *sorter,
+ *  one. A failure of the store aborts the running work item. */
+bool sort_tombstones_admit(const struct instance *instance, struct sort_entries *entries,
                            const struct sort_item *item, const struct sort_key *from);
 
-/** Removes the entry of an item that is due. The item leaves even if it fails, so that is not
- *  undone. If it must wait again, `*until_ms` is raised to its new sort time. */
-enum status sort_tombstones_release(const struct instance *instance, const char *sorter,
-                                    const struct sort_item *item, int64_t *until_ms,
+/** Removes the entry of an item that is due, and gives the key that it arrived with. Its time is
+ *  NO_TIME if there was no entry. The item leaves even if it fails, so this is not undone. */
+enum status sort_tombstones_release(const struct instance *instance,
+                                    const struct sort_entries *entries,
+                                    const struct sort_item *item, struct sort_key *from,
                                     struct error *error);
+
+/** Returns the sort time behind a waiting row that has arrived before a moved tombstone, but at
+ *  most that of `from`. Without such a row, it is the tombstone's own. A failure of the store
+ *  aborts the running work item. */
+int64_t sort_tombstones_follow_row(const struct instance *instance,
+                                   const struct sort_entries *entries, const struct sort_item *item,
+                                   const struct sort_key *from);
 
 /** Returns the name of the entry for the deletions of a record's key, followed by `room_size` bytes
  *  that the caller fills. It has the form of a last key (order.c), which every release can read. */

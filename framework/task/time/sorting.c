@@ -39,9 +39,9 @@ enum { RELEASE_MARK = 0x40 }; /* It tells the identity of a release from that of
    those bytes several times, and `commit.size` does not count the copies. */
 enum { GROWTH_LIMIT = 16 << 20 };
 
-/* They also request one after this many records that write or remove a stored entry of their
+/* They also request one after this many records that write or remove stored entries of their
    own. Each such change is held in memory, and becomes a record of the changelog. */
-enum { ENTRY_LIMIT = 16 << 10 };
+enum { ENTRY_LIMIT = 8 << 10 };
 
 /* Each queue numbers its own items, so this tells the arrival of a deletion from that of a row. */
 #define DELETION_ARRIVAL (UINT64_C(1) << 62)
@@ -50,6 +50,7 @@ struct sorter {
     char *name;
     struct sort_queue *queue;
     struct sort_deletions deletions;
+    struct sort_entries entries;
     int64_t deleted_ms; /* The last release was that of a deletion at this time; or 0. */
     int64_t order_ms;   /* It also repairs this much disorder within a partition. */
     bool passes;        /* Records come in order anyway, so none waits. */
@@ -72,6 +73,7 @@ struct admitted {
 struct sorting {
     struct admitted *admitted, *last_admitted;
     struct sort_next releasing; /* The running release takes this. */
+    struct sort_key arrived;    /* It has arrived with this key, if it had an entry. */
     int64_t postponed_ms;       /* That record waits again for this sort time; or NO_TIME. */
     int64_t growth_size;        /* Bytes admitted less bytes released, since the last commit. */
     int64_t entry_count;        /* The records that count for ENTRY_LIMIT, since then. */
@@ -191,6 +193,7 @@ static void open_sorter(struct instance *instance)
     struct sorter *sorter = instance->sorter = memory_allocate(sizeof *sorter);
     sorter->name = sorter_name(instance->config);
     sorter->queue = sort_queue_create(sorter->name);
+    sorter->entries = (struct sort_entries){.sorter = sorter->name, .last_row_ms = NO_TIME};
     sorter->order_ms = node->waiting.order_ms;
     /* In the test of one operator, no record is ahead of the watermark. */
     bool in_turn = node->waiting.only_for_timers && task->takes_turns &&
@@ -226,6 +229,16 @@ static struct instance *find_owner(struct task *task, const char *name)
     return NULL;
 }
 
+static void load_entry_of_sorters(struct task *task, struct bytes key, struct bytes value)
+{
+    for (size_t i = 0; i < task->instance_count; i++) {
+        struct sorter *sorter = task->instances[i].sorter;
+        if (sorter != NULL) {
+            sort_entries_load(&sorter->entries, key, value);
+        }
+    }
+}
+
 /* Loads one entry of ORDER_TABLE. A sorter's keys begin with its name and a NUL. The first key ends
    there, and sets `*owner` for the blocks of records that follow. Keys with an empty name belong to
    order.c. A node that is no longer sorted gets a sorter if records still wait for it. */
@@ -237,6 +250,7 @@ static enum status load_entry(struct task *task, struct bytes key, struct bytes 
     bool good = end != NULL;
     if (end == name) {
         good = task->order == NULL || order_load(task->order, key, value);
+        load_entry_of_sorters(task, key, value);
     } else if (good && end == name + key.size - 1) {
         *owner = find_owner(task, name);
         struct sort_queue *probe = sort_queue_create(name);
@@ -317,6 +331,7 @@ enum status task_open_sorters(struct task *task, struct error *error)
         struct sort_key last;
         if (sorter != NULL) {
             report_waiting(task, sorter, count_waiting(sorter));
+            sort_entries_open(&sorter->entries, sorter->queue);
             sort_queue_last_key(sorter->queue, &last);
             order_load_release(task->order, task->instances[i].node, &last,
                                add_capped(last.time_ms, sorter->order_ms));
@@ -360,6 +375,9 @@ enum status task_save_sorters(struct task *task, struct error *error)
         if (sorter != NULL) {
             TRY(sort_queue_save(sorter->queue, writer, error));
             TRY(sort_deletions_save(&sorter->deletions, writer, error));
+            if (sorter->order_ms > 0 && sort_queue_count(sorter->queue) > 0) {
+                TRY(sort_entries_save(&sorter->entries, &task->instances[i], error));
+            }
             task->sorting->growth_size = 0;
             task->sorting->entry_count = 0;
             report_waiting(task, sorter, count_waiting(sorter));
@@ -538,7 +556,8 @@ static inline int64_t find_sort_time(const struct instance *instance, const leat
         return key->time_ms;
     }
     if (record->value.data == NULL) {
-        return sort_tombstone_time(instance, record, key);
+        int64_t start_ms = smaller(sorter->entries.start_ms, key->time_ms);
+        return larger(sort_tombstone_time(instance, record, key), start_ms);
     }
     if (record->timestamp_ms < 0 || record->timestamp_ms >= key->time_ms) {
         int64_t lead_ms = sort_key_lead(key, record->timestamp_ms);
@@ -648,6 +667,30 @@ static void order_by_microseconds(const struct instance *instance, const leat_re
     }
 }
 
+static void report_postponed(struct instance *instance, const leat_record *record)
+{
+    if (open_disorder(instance) != NULL) {
+        disorder_report_postponed(instance->sorter->disorder, record);
+        meters_add(instance->task->meters, instance->sorter->disorder_slot, 1);
+    }
+}
+
+/* A tombstone that has moved back to a place that has passed is due at once. So it must wait for an
+   earlier row of its key, like any other that is due. */
+__attribute__((noinline)) static void postpone_late_tombstone(struct instance *instance,
+                                                              struct sort_item *item,
+                                                              const struct sort_key *from)
+{
+    const struct sorter *sorter = instance->sorter;
+    if (item->key.time_ms < from->time_ms && sort_queue_has_passed(sorter->queue, &item->key)) {
+        int64_t until_ms = sort_tombstones_follow_row(instance, &sorter->entries, item, from);
+        if (until_ms > item->key.time_ms) {
+            item->key.time_ms = until_ms;
+            report_postponed(instance, &item->record);
+        }
+    }
+}
+
 static void admit(struct task *task, struct sort_queue *queue, struct bytes encoded)
 {
     struct sorting *sorting = task->sorting;
@@ -693,6 +736,9 @@ enum sort_outcome task_sort_record(struct instance *instance, const leat_record 
         item.pack_number =
             task->work->released != NULL ? task_released_number(task) : task->pack_number;
     }
+    if (record->value.data == NULL && follows_duration(instance)) {
+        postpone_late_tombstone(instance, &item, key);
+    }
     struct sort_queue *queue = sorter->queue;
     bool is_deletion =
         us == SORT_END_OF_MS || (item.deletion == DELETION_UNSORTED && !sorter->behind_timers);
@@ -706,7 +752,7 @@ enum sort_outcome task_sort_record(struct instance *instance, const leat_record 
         return SORT_OUT_OF_TURN;
     }
     if (follows_duration(instance) && queue == sorter->queue) {
-        sorting->entry_count += sort_tombstones_admit(instance, sorter->name, &item, key);
+        sorting->entry_count += sort_tombstones_admit(instance, &sorter->entries, &item, key);
     }
     admit(task, queue, encoded);
     return SORT_WAITS;
@@ -830,6 +876,20 @@ static enum status forget_deleted_key(struct instance *instance, const struct so
                                        error);
 }
 
+/* Removes the entry of a record that is due, and finds out whether a tombstone must wait again. */
+static enum status release_entry(struct instance *instance, const struct sort_item *item,
+                                 struct error *error)
+{
+    struct sorting *sorting = instance->task->sorting;
+    const struct sort_entries *entries = &instance->sorter->entries;
+    TRY(sort_tombstones_release(instance, entries, item, &sorting->arrived, error));
+    if (item->record.value.data == NULL && sorting->arrived.time_ms > item->key.time_ms) {
+        sorting->postponed_ms =
+            sort_tombstones_follow_row(instance, entries, item, &sorting->arrived);
+    }
+    return STATUS_OK;
+}
+
 enum status task_begin_release(struct instance *instance, struct error *error)
 {
     struct task *task = instance->task;
@@ -845,8 +905,7 @@ enum status task_begin_release(struct instance *instance, struct error *error)
         item->arrival |= DELETION_ARRIVAL;
         TRY(notes_deleted_keys(instance) ? forget_deleted_key(instance, item, error) : STATUS_OK);
     } else if (follows_duration(instance)) {
-        TRY(sort_tombstones_release(instance, sorter->name, item, &task->sorting->postponed_ms,
-                                    error));
+        TRY(release_entry(instance, item, error));
     }
     task->sorting->entry_count += task->changes.count > changes_before;
     complete_item(task, item);
@@ -890,11 +949,10 @@ __attribute__((noinline)) static void postpone_release(struct instance *instance
     struct task *task = instance->task;
     struct sort_item item = *task->work->released;
     item.key.time_ms = task->sorting->postponed_ms;
+    task->sorting->entry_count +=
+        sort_tombstones_admit(instance, &instance->sorter->entries, &item, &task->sorting->arrived);
     admit(task, instance->sorter->queue, sort_item_encode(&item, &task->arena));
-    if (open_disorder(instance) != NULL) {
-        disorder_report_postponed(instance->sorter->disorder, &item.record);
-        meters_add(task->meters, instance->sorter->disorder_slot, 1);
-    }
+    report_postponed(instance, &item.record);
 }
 
 /* Processes the released record. Its results get its sort time plus `order_ms`, or they would be
