@@ -404,23 +404,6 @@ __attribute__((noinline)) static enum status deliver_both(struct task *task,
     return STATUS_OK;
 }
 
-/* Returns whether a node gives the result of a sorted deletion another timestamp. */
-static bool dates_deletion(const struct work *work, const leat_record *result)
-{
-    return work->record_time.deletion == DELETION_SORTED && work->input != NULL &&
-           result->timestamp_ms != work->input->timestamp_ms;
-}
-
-/* Delivers such a result, which a later sorter then moves no further back than that timestamp. */
-__attribute__((noinline)) static enum status
-deliver_dated(struct task *task, const struct graph_output *output, const leat_record *record)
-{
-    task->work->record_time.deletion = DELETION_DATED;
-    enum status status = task_deliver(task, output, record);
-    task->work->record_time.deletion = DELETION_SORTED;
-    return status;
-}
-
 static bool is_in_dry_run(const struct task *task, uint32_t node)
 {
     const struct graph_emit *emit = &task->program->graph->nodes[node].emit;
@@ -433,9 +416,6 @@ static bool is_in_dry_run(const struct task *task, uint32_t node)
 enum status task_deliver(struct task *task, const struct graph_output *output,
                          const leat_record *record)
 {
-    if (dates_deletion(task->work, record)) {
-        return deliver_dated(task, output, record);
-    }
     const leat_record *row = row_check(task, output, record);
     if (row != record) {
         return deliver_both(task, output, record, row);

@@ -64,12 +64,16 @@ def chain(first=PASS, last=PASS, orders=("20ms", "20ms"), also=()):
     return {"first": first | {"from": "in", "order": orders[0]}, "last": last | {"from": ["first", *also], "order": orders[1]}}
 
 
+def topology(operators, topics, source=None):
+    return {"application": "t", "sources": {name: {"topic": name, **(source or {})} for name in topics},
+            "operators": operators, "sinks": {"out": {"topic": "out", "from": "last"}}}
+
+
 class Runs(harness.TestCase):
     def run_job(self, operators, inputs, source=None, runs=1):
         """Returns the output and the log. Each topic's records are spread over the runs, of which the last closes."""
         with harness.Job() as job:
-            job.write({"application": "t", "sources": {name: {"topic": name, **(source or {})} for name in inputs},
-                       "operators": operators, "sinks": {"out": {"topic": "out", "from": "last"}}})
+            job.write(topology(operators, inputs, source))
             job.create_topics(partitions=3)
             log = ""
             for run in range(runs):
@@ -134,7 +138,11 @@ class Places(Runs):
         self.expect(chain(first=TIMEOUT), [(100, 1), (110, None), (112, 2)], [1, -110, None, 2, -122])
 
     def test_it_stays_behind_a_row_that_is_dated_later(self):
-        self.expect(chain(first=dated("timestamp + 10")), [(100, 1), (105, None)], [1, None])
+        self.expect(chain(first=dated("timestamp + 10")), [(100, 1), (105, None)], [1, None], sources=[{}])
+        self.expect(chain(first=dated("timestamp + 10")), [(100, 1), (105, None), (106, 2)], [1, None, 2])
+        # The last deletion of a partition follows the last row at once, so its date gives it no place.
+        self.expect(chain(first=dated("timestamp + 10")), [(100, 1), (105, None)], [1, None], sources=SOURCES[1:],
+                    warning=POSTPONED + Warnings.MARK)
         self.expect(chain(first=ROWS_LATER), [(100, 1), (105, None)], [1, None], warning=POSTPONED)
 
     def test_so_do_its_copies(self):
@@ -178,6 +186,24 @@ class Places(Runs):
         before = [(100, 1), *((97, 7, f"other{i}", 1) for i in range(12)), (129, 8, "other", 1)]
         after = [(105, None), *[(140, 8, "other", 1)] * (len(before) - 1)]
         self.expect(chain(first=ROWS_LATER), before + after, [1, None], runs=2, warning=POSTPONED)
+
+    def test_a_deletion_that_is_ahead_of_the_next_row_stays_before_it_when_both_get_a_new_date(self):
+        for ms in 156, 9000:
+            self.expect(chain(first=dated("timestamp + 10")), [(100, 1), (ms, None), (149, 2)], [1, None, 2], sources=SOURCES[1:])
+
+    def test_a_change_of_the_duration_upstream_swaps_no_waiting_row_and_leaves_no_entry(self):
+        cases = [(ROWS_LATER, "time", "20ms", [(100, 1), (102, 7, "other", 1)], [(105, None)], [1, None]),
+                 (PASS, "time", "20ms", [(100, 1), (110, 7, "other")], [(110, None), (110, 2)], [1, None, 2]),
+                 (ROWS_LATER, "20ms", "time", [(100, 1), (101, None), (122, 7, "other", 1)], [(200, 2)], [1, None, 2])]
+        for first, old, new, before, after, values in cases:
+            with self.subTest(old=old, before=before), harness.Job() as job:
+                for order, changes, flags in (old, before, []), (new, after, ["--close-windows"]):
+                    job.write(topology(chain(first=first, orders=(order, "20ms")), ["in"]))
+                    job.create_topics(partitions=3)
+                    job.produce("in", [change(*one) for one in changes])
+                    job.run(*flags)
+                self.assertEqual([value_of(record) for record in job.consume("out") if record["key"] == "k"], values)
+                self.assertEqual(entries_left(job), [])
 
     def test_it_stays_behind_a_row_that_is_dated_later_than_the_next_row(self):
         first = dated("timestamp + CASE value->>'v' WHEN 1 THEN 15 WHEN 2 THEN 5 ELSE 0 END")
@@ -290,6 +316,13 @@ class Warnings(Runs):
         for order in "20ms", "5ms":
             log = self.log_of({"last": PASS | {"from": "in", "order": order}}, [(100, 1, "other"), (90, None), (92, 2)])
             self.assertRegex(log, self.ROW + self.MARK)
+
+    def test_a_longer_duration_moves_an_older_row_before_the_deletion_that_it_follows(self):
+        changes = [(100, 1), (100, None), (95, 2)]
+        self.assertRegex(self.log_of(chain(orders=("20ms", "30ms")), changes, SOURCES[1]), self.ROW)
+        out, log = self.run_job(chain(), {"in": [change(*one) for one in changes]}, SOURCES[1])
+        self.assertEqual([value_of(record) for record in out], [1, None, 2])
+        self.assertNotIn("overtakes", log)
 
     def test_a_tombstone_overtakes_a_row_that_is_moved_forward(self):
         for source in SOURCES:

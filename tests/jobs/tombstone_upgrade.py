@@ -5,10 +5,17 @@ import unittest
 
 import harness
 from standby import OLD_BUILD
-from tombstone_order import ROWS_LATER, chain, change, value_of
+from tombstone_order import ROWS_LATER, chain, change, topology, value_of
 
 
 class Upgrade(harness.TestCase):
+    def setUp(self):
+        super().setUp()
+        self.assertNotEqual(OLD_BUILD, harness.BUILD, __doc__)
+        self.job.program = OLD_BUILD / "topology"
+        self.job.write(topology(chain(first=ROWS_LATER), ["in"]))
+        self.job.create_topics(partitions=3)
+
     def run_with(self, build, changes, *flags):
         self.job.program = build / "topology"
         self.job.produce("in", [change(*one) for one in changes])
@@ -18,11 +25,6 @@ class Upgrade(harness.TestCase):
         return [value_of(record) for record in self.job.consume("out") if record["key"] == key]
 
     def test_a_tombstone_follows_a_row_that_has_waited_since_before(self):
-        self.assertNotEqual(OLD_BUILD, harness.BUILD, __doc__)
-        self.job.program = OLD_BUILD / "topology"
-        self.job.write({"application": "t", "sources": {"in": {"topic": "in"}}, "operators": chain(first=ROWS_LATER),
-                        "sinks": {"out": {"topic": "out", "from": "last"}}})
-        self.job.create_topics(partitions=3)
         self.run_with(OLD_BUILD, [(100, 1), (122, 7, "other", 1)])
         self.run_with(harness.BUILD, [(102, 3, "another"), (123, 8, "other", 1)])
         self.assertEqual(self.values("k"), [])
@@ -30,6 +32,12 @@ class Upgrade(harness.TestCase):
         self.run_with(harness.BUILD, changes, "--close-windows")
         self.assertEqual(self.values("k"), [1, None])
         self.assertEqual(self.values("later"), [None, 2])
+
+    def test_it_does_so_if_the_task_has_gone_back_to_the_old_release_for_a_while(self):
+        self.run_with(harness.BUILD, [(10, 5), (35, 6, "other", 1)])
+        self.run_with(OLD_BUILD, [(100, 1), (122, 7, "other", 1)])
+        self.run_with(harness.BUILD, [(105, None)], "--close-windows")
+        self.assertEqual(self.values("k"), [5, 1, None])
 
 
 if __name__ == "__main__":

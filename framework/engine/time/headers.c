@@ -66,7 +66,7 @@ struct record_time headers_take(leat_record *record, struct bytes *sort_key)
         uint8_t mark = *(const uint8_t *)value->data;
         time.counts = false;
         time.deletion =
-            mark == DELETION_UNSORTED || mark == DELETION_DATED ? mark : DELETION_SORTED;
+            mark == DELETION_UNSORTED || mark == DELETION_TIMELY ? mark : DELETION_SORTED;
     }
     return time;
 }

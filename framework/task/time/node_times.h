@@ -35,7 +35,7 @@ enum deletion {
     NO_DELETION,
     DELETION_UNSORTED, /* Its sort key is that of its place in its partition (sort_deletions.h). */
     DELETION_SORTED,   /* A node has put it in order with other records, and that order stays. */
-    DELETION_DATED     /* A node has changed its timestamp since then. */
+    DELETION_TIMELY    /* The same, and a sorter has released it no earlier than its timestamp. */
 };
 
 /** This is the record time, which is passed from node to node with the record. */

@@ -372,6 +372,11 @@ int64_t sort_queue_count(const struct sort_queue *queue)
     return queue->count;
 }
 
+uint64_t sort_queue_arrivals(const struct sort_queue *queue)
+{
+    return queue->arrivals;
+}
+
 int64_t sort_queue_first_time(const struct sort_queue *queue)
 {
     return queue->heap.count == 0 ? INT64_MAX : queue->heap.runs[0]->time_ms;

@@ -59,6 +59,8 @@ bool sort_queue_has_passed(const struct sort_queue *queue, const struct sort_key
 void sort_queue_add(struct sort_queue *queue, struct bytes encoded);
 
 int64_t sort_queue_count(const struct sort_queue *queue);
+/** Returns how many items were ever added. */
+uint64_t sort_queue_arrivals(const struct sort_queue *queue);
 /** Returns the sort time of the first item, or INT64_MAX. */
 int64_t sort_queue_first_time(const struct sort_queue *queue);
 /** These return fields of the first item, which must exist. */

@@ -37,7 +37,8 @@ static int64_t find_earliest_time(const struct instance *instance, const struct 
     return larger(key->time_ms - added_ms + (follows_timers ? 1 : 0), 0);
 }
 
-/* The first sorter puts a deletion before the next row, however much later its timestamp is. */
+/* The first sorter puts a deletion before the next row, however much later its timestamp is. That
+   timestamp then says nothing about its place, even if a node computes another one from it. */
 static bool may_pass_timestamp(const struct instance *instance)
 {
     return instance->task->work->record_time.deletion == DELETION_SORTED;
@@ -63,7 +64,8 @@ int64_t sort_tombstone_lateness(const struct instance *instance, const leat_reco
         return larger(delayed_ms, 0);
     }
     /* Otherwise it is late by the distance to its timestamp, as far as a row would have moved. */
-    int64_t most_ms = may_pass_timestamp(instance) ? delayed_ms : waiting->order_ms - moved_ms;
+    bool is_deletion = instance->task->work->record_time.deletion != NO_DELETION;
+    int64_t most_ms = is_deletion ? delayed_ms : waiting->order_ms - moved_ms;
     return larger(smaller(most_ms, time_ms - record->timestamp_ms), 0);
 }
 
@@ -134,6 +136,17 @@ static struct bytes arrival_name(const struct instance *instance,
 
 /* ---- Loading and saving ---- */
 
+static void note_entry(struct sort_entries *entries, bool is_row, int64_t time_ms)
+{
+    entries->last_ms = larger(entries->last_ms, time_ms);
+    entries->last_row_ms = larger(entries->last_row_ms, is_row ? time_ms : NO_TIME);
+}
+
+void sort_entries_skip(struct sort_entries *entries, int64_t time_ms)
+{
+    entries->start_ms = larger(entries->start_ms, smaller(time_ms, INT64_MAX - 1) + 1);
+}
+
 void sort_entries_load(struct sort_entries *entries, struct bytes name, struct bytes value)
 {
     size_t size = strlen(entries->sorter) + 2;
@@ -144,32 +157,32 @@ void sort_entries_load(struct sort_entries *entries, struct bytes name, struct b
         struct sort_key start;
         order_decode_key(&start, value);
         entries->start_ms = start.time_ms;
-        entries->is_start_stored = true;
-    } else if (name.size == size + RECORD_KEY_SIZE + ITEM_SUFFIX_SIZE &&
-               suffix_of(name)[0] == KIND_ROW) {
-        entries->last_row_ms =
-            larger(entries->last_row_ms, (int64_t)get_u64(suffix_of(name) + AT_SORT_TIME));
+        entries->arrivals = start.origin_size == sizeof(uint64_t) ? get_u64(start.origin) : 0;
+    } else if (name.size == size + RECORD_KEY_SIZE + ITEM_SUFFIX_SIZE) {
+        note_entry(entries, suffix_of(name)[0] != KIND_TOMBSTONE,
+                   (int64_t)get_u64(suffix_of(name) + AT_SORT_TIME));
     }
 }
 
+/* If the queue has counted other arrivals than the start, an earlier release has added records. */
 void sort_entries_open(struct sort_entries *entries, const struct sort_queue *queue)
 {
-    if (!entries->is_start_stored && sort_queue_count(queue) > 0) {
-        entries->start_ms = smaller(sort_queue_newest_time(queue), INT64_MAX - 1) + 1;
+    if (sort_queue_count(queue) > 0 && entries->arrivals != sort_queue_arrivals(queue)) {
+        sort_entries_skip(entries, sort_queue_newest_time(queue));
     }
 }
 
 enum status sort_entries_save(struct sort_entries *entries, const struct instance *instance,
-                              struct error *error)
+                              const struct sort_queue *queue, struct error *error)
 {
-    if (entries->is_start_stored) {
+    if (sort_queue_count(queue) == 0 || entries->arrivals == sort_queue_arrivals(queue)) {
         return STATUS_OK;
     }
-    entries->is_start_stored = true;
+    entries->arrivals = sort_queue_arrivals(queue);
     struct bytes name = sort_entry_name(instance, entries->sorter, &(leat_record){0}, 0);
     name.size -= RECORD_KEY_SIZE;
-    /* The value has the form of a last key, which must have an origin. */
-    const struct sort_key start = {.time_ms = entries->start_ms, .origin_size = 1};
+    struct sort_key start = {.time_ms = entries->start_ms, .origin_size = sizeof(uint64_t)};
+    put_u64(start.origin, entries->arrivals);
     return task_put(instance->task, ORDER_TABLE, name,
                     order_encode_key(&start, &instance->task->arena), error);
 }
@@ -191,7 +204,7 @@ static uint32_t count_entries(const struct instance *instance, const struct sort
 }
 
 /* Rows with the same sort key leave together, so only the earliest of their arrivals counts. */
-static void admit_row(const struct instance *instance, struct sort_entries *entries,
+static void admit_row(const struct instance *instance, const struct sort_entries *entries,
                       const struct sort_item *row, const struct sort_key *from)
 {
     struct task *task = instance->task;
@@ -206,7 +219,6 @@ static void admit_row(const struct instance *instance, struct sort_entries *entr
     const struct bytes value = order_encode_key(from, &task->arena);
     (void)task_write(task, ORDER_TABLE, item_name(instance, entries, row, 0), value);
     (void)task_write(task, ORDER_TABLE, arrival_name(instance, entries, row, from), value);
-    entries->last_row_ms = larger(entries->last_row_ms, row->key.time_ms);
 }
 
 bool sort_tombstones_admit(const struct instance *instance, struct sort_entries *entries,
@@ -223,6 +235,7 @@ bool sort_tombstones_admit(const struct instance *instance, struct sort_entries 
         (void)task_write(instance->task, ORDER_TABLE, item_name(instance, entries, item, copy),
                          order_encode_key(from, &instance->task->arena));
     }
+    note_entry(entries, is_row, needs_entry ? item->key.time_ms : NO_TIME);
     return needs_entry;
 }
 

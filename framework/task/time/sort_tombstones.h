@@ -28,20 +28,22 @@ int64_t sort_tombstone_lateness(const struct instance *instance, const leat_reco
 /** What a sorter knows of its entries. */
 struct sort_entries {
     const char *sorter; /* This is its name. */
-    /* Releases before 0.6.0 wrote no entries. The rows that they have left waiting are before this
-       sort time, so no tombstone moves back further. */
+    /* Rows before this sort time may lack their entries, so no tombstone moves back further.
+       Releases before 0.6.0 wrote none, and neither does a sorter that follows no duration. */
     int64_t start_ms;
-    bool is_start_stored;
-    int64_t last_row_ms; /* No row with a later sort time has an entry. */
+    uint64_t arrivals;            /* The queue had counted so many when the start was stored. */
+    int64_t last_ms, last_row_ms; /* No item, and no row, with a later sort time has an entry. */
 };
 
 /** Takes an entry of ORDER_TABLE whose name begins with a zero byte. */
 void sort_entries_load(struct sort_entries *entries, struct bytes name, struct bytes value);
-/** Sets the start if none was stored. Call it once the entries and the queue are loaded. */
+/** Raises the start if the stored one is out of date. Call it once all entries are loaded. */
 void sort_entries_open(struct sort_entries *entries, const struct sort_queue *queue);
-/** Stores the start. Call it before each commit that leaves records waiting. */
+/** Raises the start past a row of this sort time, which gets no entry. */
+void sort_entries_skip(struct sort_entries *entries, int64_t time_ms);
+/** Stores the start, if records wait. Call it before each commit. */
 enum status sort_entries_save(struct sort_entries *entries, const struct instance *instance,
-                              struct error *error);
+                              const struct sort_queue *queue, struct error *error);
 
 /** Writes the entry of an item that has arrived with the key `from`, and returns whether it needed
  *  one. A failure of the store aborts the running work item. */

@@ -193,7 +193,8 @@ static void open_sorter(struct instance *instance)
     struct sorter *sorter = instance->sorter = memory_allocate(sizeof *sorter);
     sorter->name = sorter_name(instance->config);
     sorter->queue = sort_queue_create(sorter->name);
-    sorter->entries = (struct sort_entries){.sorter = sorter->name, .last_row_ms = NO_TIME};
+    sorter->entries =
+        (struct sort_entries){.sorter = sorter->name, .last_ms = NO_TIME, .last_row_ms = NO_TIME};
     sorter->order_ms = node->waiting.order_ms;
     /* In the test of one operator, no record is ahead of the watermark. */
     bool in_turn = node->waiting.only_for_timers && task->takes_turns &&
@@ -375,8 +376,8 @@ enum status task_save_sorters(struct task *task, struct error *error)
         if (sorter != NULL) {
             TRY(sort_queue_save(sorter->queue, writer, error));
             TRY(sort_deletions_save(&sorter->deletions, writer, error));
-            if (sorter->order_ms > 0 && sort_queue_count(sorter->queue) > 0) {
-                TRY(sort_entries_save(&sorter->entries, &task->instances[i], error));
+            if (sorter->order_ms > 0) {
+                TRY(sort_entries_save(&sorter->entries, &task->instances[i], sorter->queue, error));
             }
             task->sorting->growth_size = 0;
             task->sorting->entry_count = 0;
@@ -440,6 +441,7 @@ __attribute__((noinline)) static void watch_move(struct instance *instance,
         move.to_ms = larger(time_ms, record->timestamp_ms);
     } else if (record->value.data == NULL) {
         move.late_ms = sort_tombstone_lateness(instance, record, key, time_ms);
+        move.is_deletion = instance->task->work->record_time.deletion != NO_DELETION;
     }
     if (disorder != NULL && disorder_take_move(disorder, record, move)) {
         meters_add(instance->task->meters, instance->sorter->disorder_slot, 1);
@@ -753,6 +755,8 @@ enum sort_outcome task_sort_record(struct instance *instance, const leat_record 
     }
     if (follows_duration(instance) && queue == sorter->queue) {
         sorting->entry_count += sort_tombstones_admit(instance, &sorter->entries, &item, key);
+    } else if (queue == sorter->queue && record->value.data != NULL && time_ms > key->time_ms) {
+        sort_entries_skip(&sorter->entries, time_ms); /* The job may get a duration upstream. */
     }
     admit(task, queue, encoded);
     return SORT_WAITS;
@@ -904,7 +908,7 @@ enum status task_begin_release(struct instance *instance, struct error *error)
         item->time_ms = item->key.time_ms;
         item->arrival |= DELETION_ARRIVAL;
         TRY(notes_deleted_keys(instance) ? forget_deleted_key(instance, item, error) : STATUS_OK);
-    } else if (follows_duration(instance)) {
+    } else if (item->key.time_ms <= sorter->entries.last_ms) {
         TRY(release_entry(instance, item, error));
     }
     task->sorting->entry_count += task->changes.count > changes_before;
@@ -955,6 +959,14 @@ __attribute__((noinline)) static void postpone_release(struct instance *instance
     report_postponed(instance, &item.record);
 }
 
+static uint8_t deletion_after_release(const struct sort_item *item, int64_t time_ms)
+{
+    if (item->deletion == NO_DELETION || item->deletion == DELETION_TIMELY) {
+        return item->deletion;
+    }
+    return time_ms >= item->record.timestamp_ms ? DELETION_TIMELY : DELETION_SORTED;
+}
+
 /* Processes the released record. Its results get its sort time plus `order_ms`, or they would be
    late for the next sorter. The record time advances by at most `order_ms`, so a record that came
    too late for an upstream sorter keeps a record time earlier than its sort time. */
@@ -987,7 +999,7 @@ enum status task_release(struct task *task, uint32_t flags)
         item->time_ms < 0 ? NO_TIME : smaller(time_ms, add_capped(item->time_ms, order_ms));
     task->work->record_time.counts = item->counts;
     task->work->record_time.deletion =
-        item->deletion == DELETION_UNSORTED ? DELETION_SORTED : item->deletion;
+        deletion_after_release(item, task->sorting->releasing.time_ms);
     /* In a test, a value that is not shared gets a copy of its exact size (loans.c). */
     task->shared.value = task->exact_loans ? (leat_bytes){0} : record.value;
     task->shared.picks.scanned = NULL;
