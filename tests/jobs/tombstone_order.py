@@ -191,6 +191,29 @@ class Places(Runs):
         for ms in 156, 9000:
             self.expect(chain(first=dated("timestamp + 10")), [(100, 1), (ms, None), (149, 2)], [1, None, 2], sources=SOURCES[1:])
 
+    def test_no_row_moves_back_past_the_deletion_that_it_follows_in_its_partition(self):
+        changes = [change(*one) for one in ((100, 1), (107, None), (110, 6, "other"), (105, 2))]
+        for orders in ("time", "20ms"), ("2ms", "20ms"), ("20ms", "30ms"):
+            for runs, filler in (1, []), (2, [change(111, 6, "other")] * 2):
+                with self.subTest(orders=orders, runs=runs):
+                    out, log = self.run_job(chain(orders=orders), {"in": changes + filler}, SOURCES[1], runs)
+                    self.assertEqual([value_of(record) for record in out if record["key"] == "k"], [1, None, 2])
+                    self.assertNotIn("overtakes", log)
+
+    def test_it_does_not_take_back_more_than_was_added_before_the_job_changed(self):
+        def nodes(order):
+            return {"first": PASS | {"from": "in", "order": order}, "middle": PASS | {"from": "first", "order": "5ms"},
+                    "last": PASS | {"from": "middle", "order": "50ms"}}
+        inputs = [(100, 1), (110, 5, "other"), (90, None)], [(100, 1), (112, None), (111, 5, "other")]
+        for source, changes in zip(SOURCES, inputs, strict=True):
+            with self.subTest(source=source), harness.Job(topology(nodes("time"), ["in"], source)) as job:
+                job.create_topics(partitions=3)
+                job.produce("in", [change(*one) for one in (*changes, (114, 6, "another", 2))])
+                job.run()
+                job.write(topology(nodes("30ms"), ["in"], source))
+                job.run("--close-windows")
+                self.assertEqual([value_of(record) for record in job.consume("out") if record["key"] == "k"], [1, None])
+
     def test_a_change_of_the_duration_upstream_swaps_no_waiting_row_and_leaves_no_entry(self):
         cases = [(ROWS_LATER, "time", "20ms", [(100, 1), (102, 7, "other", 1)], [(105, None)], [1, None]),
                  (PASS, "time", "20ms", [(100, 1), (110, 7, "other")], [(110, None), (110, 2)], [1, None, 2]),
@@ -267,8 +290,9 @@ class Warnings(Runs):
         return nodes | {"others": {"use": "sql", "from": "in", "params": {"select": ALL + " WHERE key = 'other'"}}}
 
     def test_one_source_comes_by_paths_with_different_durations(self):
+        self.assertRegex(self.log_of(self.diamond("20ms"), [(100, 1), (101, None), (102, 2)]), self.ROW + self.ORDER)
+        self.expect(self.diamond("20ms"), [(100, 1), (101, None), (102, 2)], [1, None, 2], sources=SOURCES[1:])
         for source in SOURCES:
-            self.assertRegex(self.log_of(self.diamond("20ms"), [(100, 1), (101, None), (102, 2)], source), self.ROW + self.ORDER)
             self.assertRegex(self.log_of(self.diamond("20ms", TIMEOUT), [(100, 1), (109, None)], source), self.TIMER + self.ORDER)
         self.expect(self.diamond("time"), [(100, 1), (101, None), (102, 2)], [1, None, 2])
         self.expect(self.diamond("20ms"), [(100, 1), (101, None), (122, 2)], [1, None, 2])
@@ -316,13 +340,6 @@ class Warnings(Runs):
         for order in "20ms", "5ms":
             log = self.log_of({"last": PASS | {"from": "in", "order": order}}, [(100, 1, "other"), (90, None), (92, 2)])
             self.assertRegex(log, self.ROW + self.MARK)
-
-    def test_a_longer_duration_moves_an_older_row_before_the_deletion_that_it_follows(self):
-        changes = [(100, 1), (100, None), (95, 2)]
-        self.assertRegex(self.log_of(chain(orders=("20ms", "30ms")), changes, SOURCES[1]), self.ROW)
-        out, log = self.run_job(chain(), {"in": [change(*one) for one in changes]}, SOURCES[1])
-        self.assertEqual([value_of(record) for record in out], [1, None, 2])
-        self.assertNotIn("overtakes", log)
 
     def test_a_tombstone_overtakes_a_row_that_is_moved_forward(self):
         for source in SOURCES:

@@ -45,6 +45,7 @@
  *   LATER     a tombstone also waits for a later row that has come first from another task
  *   NOTIE     a tombstone goes before the row of a timer with its own time
  *   ATONCE    a tombstone whose place has passed looks at no entry
+ *   NOHOLD    a row moves back past the deletion that it follows
  *   NOSTART   a tombstone moves back among the rows of an earlier release
  */
 #define MAX(a, b) ((a) > (b) -> (a) : (b))
@@ -322,6 +323,7 @@ byte entry;    /* the largest sort time of a row with an entry, or 0 */
 byte last_row; /* the largest sort key of a row */
 byte passed;   /* The records before this sort time are released. */
 bool upgraded;
+byte deleted;  /* the sort time of the last tombstone, which is a deletion */
 byte start;    /* The rows from this sort time on have their entries. */
 
 inline admit_row(arrival, timestamp, of_timer)
@@ -345,6 +347,14 @@ end:
     :: d_step { now < 6 && has_timers -> now++; admit_row(now - 1 + DURATIONS, now, 1) }
     :: d_step { admit_row(now + DURATIONS, now, 0) }
     :: d_step { dated_later = true; admit_row(now + DURATIONS, now + 2, 0) }
+    :: d_step { deleted > 0 ->
+#ifdef NOHOLD
+                place = now;
+#else
+                place = MAX(now, deleted);
+#endif
+                assert(place >= deleted); dated_later = dated_later || place > now;
+                admit_row(now + DURATIONS, place, 0); place = 0 }
     :: d_step { passed < now + DURATIONS -> passed++ }
     :: d_step { !upgraded -> upgraded = true;
 #ifndef NOSTART
@@ -367,7 +377,8 @@ end:
 #endif
                 place = MAX(MIN(place, now + DURATIONS), passed);
                 assert(place * 2 >= last_row);
-                assert(dated_later || place == MAX(now + has_timers, MAX(passed, start))); place = 0 }
+                assert(dated_later || place == MAX(now + has_timers, MAX(passed, start)));
+                deleted = place; place = 0 }
     od
 }
 #endif

@@ -29,9 +29,7 @@ enum { MOVED_KEYS = 256 };
 
 /* A record that waits in the sorter for a later time than its own place. */
 struct waiting_record {
-    bool is_deletion;
-    struct sort_source source; /* This is set only for a deletion. */
-    uint64_t hash;             /* It is 0 if the slot is empty. */
+    uint64_t hash; /* It is 0 if the slot is empty. */
     uint32_t input;
     int64_t from_ms, sort_ms; /* It arrived with the first sort time, and waits for the second. */
     int64_t place_ms;         /* A tombstone belongs no earlier than here. */
@@ -443,16 +441,13 @@ static void remember_waiting(struct waiting_record *table, const leat_record *re
                                                        .timestamp_ms = record->timestamp_ms,
                                                        .is_of_timer = is_of_timer(move.from),
                                                        .is_last = is_last_in_its_time(move.from)};
-    struct waiting_record *waiting = &table[hash % MOVED_KEYS];
-    waiting->is_deletion = move.is_deletion && sort_key_source(move.from, &waiting->source);
 }
 
 /* A tombstone waits for an earlier row at most until the sort time that it has arrived with. */
 static bool move_tombstone(struct disorder *disorder, const leat_record *record,
                            struct disorder_move move)
 {
-    if (move.late_ms > 0 || move.is_deletion ||
-        (move.to_ms < move.from->time_ms && is_of_timer(move.from))) {
+    if (move.late_ms > 0 || (move.to_ms < move.from->time_ms && is_of_timer(move.from))) {
         disorder->has_tombstones = true;
         remember_waiting(disorder->tombstones, record, move);
     }
@@ -469,14 +464,6 @@ static bool move_tombstone(struct disorder *disorder, const leat_record *record,
     return overtakes;
 }
 
-static bool follows_deletion(const struct waiting_record *tombstone, const struct sort_key *row)
-{
-    struct sort_source source;
-    return tombstone->is_deletion && sort_key_source(row, &source) &&
-           source.topic == tombstone->source.topic &&
-           source.partition == tombstone->source.partition;
-}
-
 static bool move_row(struct disorder *disorder, const leat_record *record,
                      struct disorder_move move)
 {
@@ -485,8 +472,7 @@ static bool move_row(struct disorder *disorder, const leat_record *record,
     }
     const struct waiting_record *tombstone = find_waiting(disorder, disorder->tombstones, record);
     if (tombstone == NULL || move.from->time_ms < tombstone->from_ms ||
-        (record->timestamp_ms < smaller(tombstone->place_ms, tombstone->timestamp_ms) &&
-         !follows_deletion(tombstone, move.from))) {
+        record->timestamp_ms < smaller(tombstone->place_ms, tombstone->timestamp_ms)) {
         return false;
     }
     bool wins_tie = move.to_ms == tombstone->sort_ms && tombstone->is_last &&

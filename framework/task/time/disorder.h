@@ -36,8 +36,7 @@ bool disorder_take_deletion(struct disorder *disorder, const leat_record *record
 struct disorder_move {
     const struct sort_key *from;
     int64_t to_ms;
-    int64_t late_ms;  /* A tombstone may then still be so far after its own place. */
-    bool is_deletion; /* No later row of its partition may pass it, however old that row is. */
+    int64_t late_ms; /* A tombstone may then still be so far after its own place. */
 };
 /** Returns whether the move swaps a row and a tombstone of one key. A row that is older than the
  *  tombstone may move back before it. The last such record of 256 hashed keys is remembered. */

@@ -11,21 +11,28 @@
 
 /* ---- Places ---- */
 
-/* Returns how much of the key's time the sorter may take back. If its duration is too short for the
-   delay of some rows, these stay late by the difference, and so must the tombstones. */
+/* Returns how much of the time that was added upstream the sorter may take back. If its duration is
+   too short for the delay of some rows, these stay late by the difference, and so must the
+   tombstones. */
+static int64_t find_removable_ms(const struct instance *instance, int64_t added_ms)
+{
+    const struct graph_waiting *waiting = &instance->graph_node->waiting;
+    int64_t left_ms =
+        larger(larger(waiting->input_delay_ms, waiting->added.most_ms) - waiting->order_ms, 0);
+    return larger(added_ms - left_ms, 0);
+}
+
+/* Returns the same for the source of this key. */
 static int64_t find_added_ms(const struct instance *instance, const struct sort_key *key)
 {
     const struct graph *graph = instance->task->program->graph;
-    const struct graph_waiting *waiting = &instance->graph_node->waiting;
-    const struct graph_added_time *added = &waiting->added;
+    const struct graph_added_time *added = &instance->graph_node->waiting.added;
     struct sort_source source;
     bool has_most =
         added->least_ms < added->most_ms && sort_key_source(key, &source) &&
         source.topic < graph->topic_count &&
         (added->sources_with_less & graph_source_bit(graph->topics[source.topic].node)) == 0;
-    int64_t left_ms =
-        larger(larger(waiting->input_delay_ms, added->most_ms) - waiting->order_ms, 0);
-    return larger((has_most ? added->most_ms : added->least_ms) - left_ms, 0);
+    return find_removable_ms(instance, has_most ? added->most_ms : added->least_ms);
 }
 
 /* Returns the earliest sort time of a tombstone that arrives with this key. A duration moves the
@@ -64,8 +71,8 @@ int64_t sort_tombstone_lateness(const struct instance *instance, const leat_reco
         return larger(delayed_ms, 0);
     }
     /* Otherwise it is late by the distance to its timestamp, as far as a row would have moved. */
-    bool is_deletion = instance->task->work->record_time.deletion != NO_DELETION;
-    int64_t most_ms = is_deletion ? delayed_ms : waiting->order_ms - moved_ms;
+    bool is_plain = instance->task->work->record_time.deletion == NO_DELETION;
+    int64_t most_ms = is_plain ? waiting->order_ms - moved_ms : delayed_ms;
     return larger(smaller(most_ms, time_ms - record->timestamp_ms), 0);
 }
 
@@ -73,8 +80,9 @@ int64_t sort_tombstone_lateness(const struct instance *instance, const leat_reco
 
 /* The name of an item's entry ends with its kind, the sort time that it arrived with or 0, its own
    sort time, and a hash of its origin. A row has two entries. It finds the one of KIND_ROW when it
-   leaves, and tombstones search those of KIND_ARRIVAL. */
-enum { KIND_ROW = 1, KIND_TOMBSTONE = 2, KIND_ARRIVAL = 3 };
+   leaves, and tombstones search those of KIND_ARRIVAL. A key has at most one entry of
+   KIND_DELETION, whose name ends with zeros. */
+enum { KIND_ROW = 1, KIND_TOMBSTONE = 2, KIND_ARRIVAL = 3, KIND_DELETION = 4 };
 enum { AT_ARRIVAL_TIME = 1, AT_SORT_TIME = 9, AT_HASH = 17, ITEM_SUFFIX_SIZE = 21 };
 /* The input and the hash of a record's key follow the sorter's name. */
 enum { RECORD_KEY_SIZE = 8 };
@@ -136,15 +144,29 @@ static struct bytes arrival_name(const struct instance *instance,
 
 /* ---- Loading and saving ---- */
 
-static void note_entry(struct sort_entries *entries, bool is_row, int64_t time_ms)
+/* The start is stored in the form of a last key, whose origin holds three numbers. */
+enum { AT_LEAST = 8, AT_MOST = 16, START_SIZE = 24 };
+
+static void note_entry(struct sort_entries *entries, uint8_t kind, int64_t time_ms)
 {
     entries->last_ms = larger(entries->last_ms, time_ms);
-    entries->last_row_ms = larger(entries->last_row_ms, is_row ? time_ms : NO_TIME);
+    if (kind == KIND_ROW) {
+        entries->last_row_ms = larger(entries->last_row_ms, time_ms);
+    } else if (kind == KIND_DELETION) {
+        entries->last_deletion_ms = larger(entries->last_deletion_ms, time_ms);
+    }
 }
 
-void sort_entries_skip(struct sort_entries *entries, int64_t time_ms)
+static void load_start(struct sort_entries *entries, struct bytes value)
 {
-    entries->start_ms = larger(entries->start_ms, smaller(time_ms, INT64_MAX - 1) + 1);
+    struct sort_key start;
+    order_decode_key(&start, value);
+    if (start.time_ms >= 0 && start.origin_size == START_SIZE) {
+        entries->start_ms = start.time_ms;
+        entries->arrivals = get_u64(start.origin);
+        entries->least_ms = (int64_t)get_u64(start.origin + AT_LEAST);
+        entries->most_ms = (int64_t)get_u64(start.origin + AT_MOST);
+    }
 }
 
 void sort_entries_load(struct sort_entries *entries, struct bytes name, struct bytes value)
@@ -154,22 +176,36 @@ void sort_entries_load(struct sort_entries *entries, struct bytes name, struct b
         return;
     }
     if (name.size == size) {
-        struct sort_key start;
-        order_decode_key(&start, value);
-        entries->start_ms = start.time_ms;
-        entries->arrivals = start.origin_size == sizeof(uint64_t) ? get_u64(start.origin) : 0;
+        load_start(entries, value);
     } else if (name.size == size + RECORD_KEY_SIZE + ITEM_SUFFIX_SIZE) {
-        note_entry(entries, suffix_of(name)[0] != KIND_TOMBSTONE,
-                   (int64_t)get_u64(suffix_of(name) + AT_SORT_TIME));
+        uint8_t kind = suffix_of(name)[0];
+        int64_t time_ms = (int64_t)get_u64(suffix_of(name) + AT_SORT_TIME);
+        if (kind == KIND_DELETION) {
+            struct sort_key key;
+            order_decode_key(&key, value);
+            time_ms = key.time_ms;
+        }
+        note_entry(entries, kind, time_ms);
     }
 }
 
-/* If the queue has counted other arrivals than the start, an earlier release has added records. */
-void sort_entries_open(struct sort_entries *entries, const struct sort_queue *queue)
+/* If the queue has counted other arrivals than the start, an earlier release has added records. If
+   tombstones now move further, rows may wait that needed no entry before the job was changed. At
+   equal times, a tombstone follows those by its origin, unless timers gave them. */
+void sort_entries_open(struct sort_entries *entries, const struct instance *instance,
+                       const struct sort_queue *queue)
 {
-    if (sort_queue_count(queue) > 0 && entries->arrivals != sort_queue_arrivals(queue)) {
-        sort_entries_skip(entries, sort_queue_newest_time(queue));
+    const struct graph_waiting *waiting = &instance->graph_node->waiting;
+    int64_t least_ms = find_removable_ms(instance, waiting->added.least_ms);
+    int64_t most_ms = find_removable_ms(instance, waiting->added.most_ms);
+    bool is_stale = entries->arrivals != sort_queue_arrivals(queue);
+    if (sort_queue_count(queue) > 0 &&
+        (is_stale || least_ms > entries->least_ms || most_ms > entries->most_ms)) {
+        int64_t newest_ms = smaller(sort_queue_newest_time(queue), INT64_MAX - 1);
+        entries->start_ms = newest_ms + (is_stale || waiting->follows_timers ? 1 : 0);
     }
+    entries->least_ms = least_ms;
+    entries->most_ms = most_ms;
 }
 
 enum status sort_entries_save(struct sort_entries *entries, const struct instance *instance,
@@ -181,10 +217,73 @@ enum status sort_entries_save(struct sort_entries *entries, const struct instanc
     entries->arrivals = sort_queue_arrivals(queue);
     struct bytes name = sort_entry_name(instance, entries->sorter, &(leat_record){0}, 0);
     name.size -= RECORD_KEY_SIZE;
-    struct sort_key start = {.time_ms = entries->start_ms, .origin_size = sizeof(uint64_t)};
+    struct sort_key start = {.time_ms = entries->start_ms, .origin_size = START_SIZE};
     put_u64(start.origin, entries->arrivals);
+    put_u64(start.origin + AT_LEAST, (uint64_t)entries->least_ms);
+    put_u64(start.origin + AT_MOST, (uint64_t)entries->most_ms);
     return task_put(instance->task, ORDER_TABLE, name,
                     order_encode_key(&start, &instance->task->arena), error);
+}
+
+/* ---- Deletions that a node upstream has sorted ---- */
+
+static bool is_deletion(const struct sort_item *item)
+{
+    return item->record.value.data == NULL && item->deletion != NO_DELETION;
+}
+
+static struct bytes deletion_name(const struct instance *instance,
+                                  const struct sort_entries *entries, const leat_record *record)
+{
+    return first_name(instance, entries, record, KIND_DELETION, 0);
+}
+
+/* Finds the sort key of the last deletion that waits for the record's key. It may be missing. */
+static void find_deletion(const struct instance *instance, const struct sort_entries *entries,
+                          const leat_record *record, struct sort_key *key)
+{
+    struct bytes value = {0};
+    (void)task_read(instance->task, ORDER_TABLE, deletion_name(instance, entries, record), &value);
+    order_decode_key(key, value);
+}
+
+bool sort_tombstones_admit_deletion(const struct instance *instance, struct sort_entries *entries,
+                                    const struct sort_item *item)
+{
+    if (!is_deletion(item)) {
+        return false;
+    }
+    (void)task_write(instance->task, ORDER_TABLE, deletion_name(instance, entries, &item->record),
+                     order_encode_key(&item->key, &instance->task->arena));
+    note_entry(entries, KIND_DELETION, item->key.time_ms);
+    return true;
+}
+
+/* At equal times the row follows by its offset, unless microseconds come before that. */
+int64_t sort_tombstones_follow_deletion(const struct instance *instance,
+                                        const struct sort_entries *entries, const leat_record *row,
+                                        const struct sort_key *key)
+{
+    struct sort_key deleted;
+    find_deletion(instance, entries, row, &deleted);
+    if (deleted.time_ms < 0 || !sort_key_same_source(sort_key_view(&deleted), sort_key_view(key)) ||
+        sort_key_has_lower_offset(sort_key_view(key), sort_key_view(&deleted))) {
+        return NO_TIME;
+    }
+    return smaller(deleted.time_ms, INT64_MAX - 1) + (sort_key_microseconds(&deleted) > 0 ? 1 : 0);
+}
+
+static enum status release_deletion(const struct instance *instance,
+                                    const struct sort_entries *entries,
+                                    const struct sort_item *item, struct error *error)
+{
+    struct sort_key last;
+    find_deletion(instance, entries, &item->record, &last);
+    return last.time_ms < 0 || sort_key_is_before(&item->key, &last)
+               ? STATUS_OK
+               : task_put_without_undo(instance->task, ORDER_TABLE,
+                                       deletion_name(instance, entries, &item->record),
+                                       (struct bytes){0}, error);
 }
 
 /* ---- Items come and go ---- */
@@ -235,7 +334,8 @@ bool sort_tombstones_admit(const struct instance *instance, struct sort_entries 
         (void)task_write(instance->task, ORDER_TABLE, item_name(instance, entries, item, copy),
                          order_encode_key(from, &instance->task->arena));
     }
-    note_entry(entries, is_row, needs_entry ? item->key.time_ms : NO_TIME);
+    note_entry(entries, is_row ? KIND_ROW : KIND_TOMBSTONE,
+               needs_entry ? item->key.time_ms : NO_TIME);
     return needs_entry;
 }
 
@@ -246,6 +346,7 @@ enum status sort_tombstones_release(const struct instance *instance,
 {
     bool is_row = item->record.value.data != NULL;
     from->time_ms = NO_TIME;
+    TRY(is_deletion(item) ? release_deletion(instance, entries, item, error) : STATUS_OK);
     uint32_t count = is_row && item->key.time_ms > entries->last_row_ms
                          ? 0
                          : count_entries(instance, entries, item, from);

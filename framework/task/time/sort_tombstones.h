@@ -11,6 +11,8 @@
  * tombstone is due, all records before it have arrived, so these entries say whether it must wait
  * longer. A decision at its arrival would depend on which upstream task was read first, so only a
  * tombstone whose place has passed gets one.
+ *
+ * A deletion keeps its place in its partition, so no later row of its key moves back past it (S15).
  */
 #ifndef LEAT_TASK_SORT_TOMBSTONES_H
 #define LEAT_TASK_SORT_TOMBSTONES_H
@@ -28,19 +30,20 @@ int64_t sort_tombstone_lateness(const struct instance *instance, const leat_reco
 /** What a sorter knows of its entries. */
 struct sort_entries {
     const char *sorter; /* This is its name. */
-    /* Rows before this sort time may lack their entries, so no tombstone moves back further.
-       Releases before 0.6.0 wrote none, and neither does a sorter that follows no duration. */
+    /* Rows before this sort time may lack their entries, so no tombstone moves back further. They
+       were admitted by a release before 0.6.0, or before the job's durations were changed. */
     int64_t start_ms;
-    uint64_t arrivals;            /* The queue had counted so many when the start was stored. */
-    int64_t last_ms, last_row_ms; /* No item, and no row, with a later sort time has an entry. */
+    uint64_t arrivals;         /* The queue had counted so many when the start was stored. */
+    int64_t least_ms, most_ms; /* Tombstones move back so far, depending on their source. */
+    /* No item, row or deletion with a later sort time has an entry. */
+    int64_t last_ms, last_row_ms, last_deletion_ms;
 };
 
 /** Takes an entry of ORDER_TABLE whose name begins with a zero byte. */
 void sort_entries_load(struct sort_entries *entries, struct bytes name, struct bytes value);
 /** Raises the start if the stored one is out of date. Call it once all entries are loaded. */
-void sort_entries_open(struct sort_entries *entries, const struct sort_queue *queue);
-/** Raises the start past a row of this sort time, which gets no entry. */
-void sort_entries_skip(struct sort_entries *entries, int64_t time_ms);
+void sort_entries_open(struct sort_entries *entries, const struct instance *instance,
+                       const struct sort_queue *queue);
 /** Stores the start, if records wait. Call it before each commit. */
 enum status sort_entries_save(struct sort_entries *entries, const struct instance *instance,
                               const struct sort_queue *queue, struct error *error);
@@ -49,6 +52,16 @@ enum status sort_entries_save(struct sort_entries *entries, const struct instanc
  *  one. A failure of the store aborts the running work item. */
 bool sort_tombstones_admit(const struct instance *instance, struct sort_entries *entries,
                            const struct sort_item *item, const struct sort_key *from);
+
+/** Writes the entry of a deletion that a node upstream has sorted, and returns whether the item is
+ *  one. A failure of the store aborts the running work item. */
+bool sort_tombstones_admit_deletion(const struct instance *instance, struct sort_entries *entries,
+                                    const struct sort_item *item);
+/** Returns the earliest sort time of a row that follows such a deletion of its key in its source
+ *  partition, or NO_TIME. The row arrives with `key`. */
+int64_t sort_tombstones_follow_deletion(const struct instance *instance,
+                                        const struct sort_entries *entries, const leat_record *row,
+                                        const struct sort_key *key);
 
 /** Removes the entry of an item that is due, and gives the key that it arrived with. Its time is
  *  NO_TIME if there was no entry. The item leaves even if it fails, so this is not undone. */

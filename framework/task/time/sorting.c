@@ -193,8 +193,10 @@ static void open_sorter(struct instance *instance)
     struct sorter *sorter = instance->sorter = memory_allocate(sizeof *sorter);
     sorter->name = sorter_name(instance->config);
     sorter->queue = sort_queue_create(sorter->name);
-    sorter->entries =
-        (struct sort_entries){.sorter = sorter->name, .last_ms = NO_TIME, .last_row_ms = NO_TIME};
+    sorter->entries = (struct sort_entries){.sorter = sorter->name,
+                                            .last_ms = NO_TIME,
+                                            .last_row_ms = NO_TIME,
+                                            .last_deletion_ms = NO_TIME};
     sorter->order_ms = node->waiting.order_ms;
     /* In the test of one operator, no record is ahead of the watermark. */
     bool in_turn = node->waiting.only_for_timers && task->takes_turns &&
@@ -332,7 +334,7 @@ enum status task_open_sorters(struct task *task, struct error *error)
         struct sort_key last;
         if (sorter != NULL) {
             report_waiting(task, sorter, count_waiting(sorter));
-            sort_entries_open(&sorter->entries, sorter->queue);
+            sort_entries_open(&sorter->entries, &task->instances[i], sorter->queue);
             sort_queue_last_key(sorter->queue, &last);
             order_load_release(task->order, task->instances[i].node, &last,
                                add_capped(last.time_ms, sorter->order_ms));
@@ -441,7 +443,6 @@ __attribute__((noinline)) static void watch_move(struct instance *instance,
         move.to_ms = larger(time_ms, record->timestamp_ms);
     } else if (record->value.data == NULL) {
         move.late_ms = sort_tombstone_lateness(instance, record, key, time_ms);
-        move.is_deletion = instance->task->work->record_time.deletion != NO_DELETION;
     }
     if (disorder != NULL && disorder_take_move(disorder, record, move)) {
         meters_add(instance->task->meters, instance->sorter->disorder_slot, 1);
@@ -566,7 +567,12 @@ static inline int64_t find_sort_time(const struct instance *instance, const leat
         return add_capped(key->time_ms, smaller(lead_ms, sorter->order_ms));
     }
     int64_t time_ms = larger(record->timestamp_ms, key->time_ms - sorter->order_ms);
-    return larger(time_ms, smaller(find_deletion_time(instance, record, key), key->time_ms));
+    int64_t deleted_ms = find_deletion_time(instance, record, key);
+    if (time_ms <= sorter->entries.last_deletion_ms) {
+        deleted_ms = larger(
+            deleted_ms, sort_tombstones_follow_deletion(instance, &sorter->entries, record, key));
+    }
+    return larger(time_ms, smaller(deleted_ms, key->time_ms));
 }
 
 static void report_missed_turn(struct instance *instance, const struct sort_item *item,
@@ -755,8 +761,9 @@ enum sort_outcome task_sort_record(struct instance *instance, const leat_record 
     }
     if (follows_duration(instance) && queue == sorter->queue) {
         sorting->entry_count += sort_tombstones_admit(instance, &sorter->entries, &item, key);
-    } else if (queue == sorter->queue && record->value.data != NULL && time_ms > key->time_ms) {
-        sort_entries_skip(&sorter->entries, time_ms); /* The job may get a duration upstream. */
+    }
+    if (sorter->order_ms > 0 && queue == sorter->queue) {
+        sorting->entry_count += sort_tombstones_admit_deletion(instance, &sorter->entries, &item);
     }
     admit(task, queue, encoded);
     return SORT_WAITS;
