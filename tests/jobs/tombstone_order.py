@@ -200,6 +200,37 @@ class Places(Runs):
                     self.assertEqual([value_of(record) for record in out if record["key"] == "k"], [1, None, 2])
                     self.assertNotIn("overtakes", log)
 
+    def test_which_rows_follow_a_deletion_does_not_depend_on_the_tasks_that_they_come_from(self):
+        groups = step(select="SELECT substr(key, 1, 3) AS key, value FROM record")
+        cases = [("time", [(0, 1, "a"), (7, None, "a"), (10, 2, "b"), (5, 3, "c")], [1, None, 3, 2]),
+                 ("20ms", [(0, 1, "a"), (10, 2, "b"), (11, None, "a"), (5, 3, "c")], [1, 3, 2, None])]
+        for order, changes, values in cases:
+            # The second row of key "a" gives the deletion its place in every task.
+            records = [change(100 * group + ms, v, f"g{group:02}{key}")
+                       for group in range(1, 13) for ms, v, key in (*changes, (50, 4, "a"))]
+            with self.subTest(order=order):
+                out, _ = self.run_job(chain(first=groups, orders=(order, "20ms")), {"in": records}, SOURCES[1])
+                for group in range(1, 13):
+                    self.assertEqual([value_of(one) for one in out if one["key"] == f"g{group:02}"], [*values, 4])
+
+    def test_a_deletion_from_another_source_does_not_hide_the_one_that_a_row_follows(self):
+        nodes = chain(orders=("time", "20ms"), also=["other"]) | {"other": PASS | {"from": "b", "order": "time"}}
+        portions = [("in", [(100, 1), (107, None), (110, 6, "o")]), ("b", [(103, None), (104, 8, "p")]), ("in", [(105, 2)])]
+        with harness.Job(topology(nodes, ["in", "b"], SOURCES[1])) as job:
+            job.create_topics(partitions=3)
+            for topic, changes in portions:
+                job.produce(topic, [change(*one) for one in changes])
+                job.run()
+            job.run("--close-windows")
+            self.assertEqual([value_of(one) for one in job.consume("out") if one["key"] == "k"], [1, None, None, 2])
+
+    def test_late_changes_keep_their_order_although_they_share_one_sort_key(self):
+        ahead = [*((150, 7, f"other{i}", 1) for i in range(12)), (200, 8, "other", 1)]
+        late = [(100, 1), (101, None), (102, 2), (103, None), (104, 3)]
+        changes = ahead + late + [(200, 8, "other", 1)] * (len(ahead) - len(late))
+        out, _ = self.run_job(chain(orders=("20ms", "100ms")), {"in": [change(*one) for one in changes]}, SOURCES[1], runs=2)
+        self.assertEqual([value_of(one) for one in out if one["key"] == "k"], [1, None, 2, None, 3])
+
     def test_it_does_not_take_back_more_than_was_added_before_the_job_changed(self):
         def nodes(order):
             return {"first": PASS | {"from": "in", "order": order}, "middle": PASS | {"from": "first", "order": "5ms"},
@@ -297,6 +328,14 @@ class Warnings(Runs):
         self.expect(self.diamond("time"), [(100, 1), (101, None), (102, 2)], [1, None, 2])
         self.expect(self.diamond("20ms"), [(100, 1), (101, None), (122, 2)], [1, None, 2])
 
+    def test_a_duration_is_shorter_than_the_delay_before_a_node_with_timers(self):
+        changes = [(100, 1), (109, 2), (115, 7, "other")]
+        self.expect(chain(last=TIMEOUT, orders=("20ms", "5ms")), changes, [1, -110, 2, -119], sources=[{}],
+                    warning='come up to 20ms after their timestamp.*write "order": "20ms" on "last"')
+        self.expect(chain(last=TIMEOUT), changes, [1, 2, -119], sources=[{}])
+        with harness.Job(topology(chain(last=TIMEOUT, orders=("20ms", "5ms")), ["in"])) as job:
+            self.assertTrue(json.loads(job.call("check", "--strict", "--json").stdout)["repeatable"])
+
     def test_a_timer_that_the_tombstone_sets_is_no_reason(self):
         self.expect(self.diamond("20ms", TIMEOUT), [(100, None), (500, 1)], [None, -110, 1, -510], sources=[{}])
 
@@ -340,6 +379,10 @@ class Warnings(Runs):
         for order in "20ms", "5ms":
             log = self.log_of({"last": PASS | {"from": "in", "order": order}}, [(100, 1, "other"), (90, None), (92, 2)])
             self.assertRegex(log, self.ROW + self.MARK)
+
+    def test_it_is_behind_its_partition_and_a_timer_of_the_second_node_passes_it(self):
+        log = self.log_of(chain(last=TIMEOUT), [(100, 1), (115, 7, "other"), (108, None)])
+        self.assertRegex(log, self.TIMER + self.MARK)
 
     def test_a_tombstone_overtakes_a_row_that_is_moved_forward(self):
         for source in SOURCES:

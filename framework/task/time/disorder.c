@@ -36,6 +36,8 @@ struct waiting_record {
     int64_t timestamp_ms;
     bool is_of_timer;
     bool is_last; /* It comes after the plain records of its sort time. */
+    bool is_deletion;
+    struct sort_source source; /* This is set only for a deletion. */
 };
 
 struct last_record {
@@ -441,6 +443,8 @@ static void remember_waiting(struct waiting_record *table, const leat_record *re
                                                        .timestamp_ms = record->timestamp_ms,
                                                        .is_of_timer = is_of_timer(move.from),
                                                        .is_last = is_last_in_its_time(move.from)};
+    struct waiting_record *waiting = &table[hash % MOVED_KEYS];
+    waiting->is_deletion = move.is_deletion && sort_key_source(move.from, &waiting->source);
 }
 
 /* A tombstone waits for an earlier row at most until the sort time that it has arrived with. */
@@ -464,6 +468,14 @@ static bool move_tombstone(struct disorder *disorder, const leat_record *record,
     return overtakes;
 }
 
+static bool waits_for_deletion(const struct waiting_record *tombstone, const struct sort_key *row)
+{
+    struct sort_source source;
+    return tombstone->is_deletion && sort_key_source(row, &source) &&
+           source.topic == tombstone->source.topic &&
+           source.partition == tombstone->source.partition;
+}
+
 static bool move_row(struct disorder *disorder, const leat_record *record,
                      struct disorder_move move)
 {
@@ -472,7 +484,8 @@ static bool move_row(struct disorder *disorder, const leat_record *record,
     }
     const struct waiting_record *tombstone = find_waiting(disorder, disorder->tombstones, record);
     if (tombstone == NULL || move.from->time_ms < tombstone->from_ms ||
-        record->timestamp_ms < smaller(tombstone->place_ms, tombstone->timestamp_ms)) {
+        record->timestamp_ms < smaller(tombstone->place_ms, tombstone->timestamp_ms) ||
+        waits_for_deletion(tombstone, move.from)) {
         return false;
     }
     bool wins_tie = move.to_ms == tombstone->sort_ms && tombstone->is_last &&

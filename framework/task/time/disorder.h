@@ -36,7 +36,8 @@ bool disorder_take_deletion(struct disorder *disorder, const leat_record *record
 struct disorder_move {
     const struct sort_key *from;
     int64_t to_ms;
-    int64_t late_ms; /* A tombstone may then still be so far after its own place. */
+    int64_t late_ms;  /* A tombstone may then still be so far after its own place. */
+    bool is_deletion; /* The later rows of its partition will wait for it. */
 };
 /** Returns whether the move swaps a row and a tombstone of one key. A row that is older than the
  *  tombstone may move back before it. The last such record of 256 hashed keys is remembered. */

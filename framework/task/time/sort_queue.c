@@ -32,7 +32,8 @@ enum {
     AT_ORIGIN = 31,
     HEAD_LIMIT = AT_ORIGIN + SORT_ORIGIN_LIMIT
 };
-/* These are byte offsets from the end of the head. The record's key, value and headers follow. */
+/* These are byte offsets from the end of the head. The record's key, value and headers follow,
+   and then `moved_ms` unless it is 0. Releases before 0.6.0 ignore that. */
 enum {
     AT_PORT = 0,
     AT_FLAGS = 2,
@@ -124,7 +125,7 @@ struct bytes sort_item_encode(const struct sort_item *item, struct arena *arena)
 {
     const leat_record *record = &item->record;
     size_t size = AT_ORIGIN + (size_t)item->key.origin_size + FIELDS_SIZE + size_of(record->key) +
-                  size_of(record->value);
+                  size_of(record->value) + (item->moved_ms > 0 ? sizeof(uint64_t) : 0);
     for (uint32_t i = 0; i < record->header_count; i++) {
         size += size_of(header_name(&record->headers[i])) + size_of(record->headers[i].value);
     }
@@ -153,6 +154,9 @@ struct bytes sort_item_encode(const struct sort_item *item, struct arena *arena)
         to = write_bytes(write_bytes(to, header_name(&record->headers[i])),
                          record->headers[i].value);
     }
+    if (item->moved_ms > 0) {
+        put_u64(to, (uint64_t)item->moved_ms);
+    }
     return (struct bytes){encoded, size};
 }
 
@@ -176,10 +180,12 @@ static bool decode_item(const uint8_t *encoded, struct arena *arena, struct sort
                                  .header_count = get_u32(fields + AT_HEADERS)};
     item->record.key = read_bytes(&rest);
     item->record.value = read_bytes(&rest);
-    if (item->record.header_count == 0 || item->record.header_count > rest.left) {
-        return !rest.bad && item->record.header_count == 0;
+    if (item->record.header_count > rest.left) {
+        return false;
     }
-    leat_header *headers = arena_take(arena, item->record.header_count * sizeof *headers);
+    leat_header *headers = item->record.header_count == 0
+                               ? NULL
+                               : arena_take(arena, item->record.header_count * sizeof *headers);
     item->record.headers = headers;
     for (uint32_t i = 0; i < item->record.header_count; i++) {
         leat_bytes name = read_bytes(&rest);
@@ -188,6 +194,9 @@ static bool decode_item(const uint8_t *encoded, struct arena *arena, struct sort
         }
         headers[i] = (leat_header){name.data, read_bytes(&rest)};
     }
+    uint64_t moved_ms = rest.left == sizeof(uint64_t) ? bytes_read_u64(&rest) : 0;
+    item->moved_ms =
+        moved_ms <= (uint64_t)(INT64_MAX - larger(item->key.time_ms, 0)) ? (int64_t)moved_ms : 0;
     return !rest.bad;
 }
 

@@ -31,6 +31,7 @@ struct sort_item {
     uint16_t input;       /* This is the task's input for `record.topic`. It is not stored. */
     uint64_t arrival;     /* The queue numbers its items in the order they are added. */
     int64_t time_ms;      /* This is the record time. */
+    int64_t moved_ms;     /* It has arrived with a sort time that is later by so much. */
     bool counts;          /* If false, the record moves no watermark, as with a deletion. */
     uint8_t deletion;     /* This is that of the record time. */
     uint32_t topic_hash;  /* It stands for `record.topic`, which is not stored. */

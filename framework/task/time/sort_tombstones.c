@@ -70,9 +70,9 @@ int64_t sort_tombstone_lateness(const struct instance *instance, const leat_reco
         (may_pass_timestamp(instance) && record->timestamp_ms > time_ms)) {
         return larger(delayed_ms, 0);
     }
-    /* Otherwise it is late by the distance to its timestamp, as far as a row would have moved. */
+    /* Otherwise it is late by the distance to its timestamp, as far as durations move a row. */
     bool is_plain = instance->task->work->record_time.deletion == NO_DELETION;
-    int64_t most_ms = is_plain ? waiting->order_ms - moved_ms : delayed_ms;
+    int64_t most_ms = is_plain ? waiting->order_ms + waiting->added.most_ms - moved_ms : delayed_ms;
     return larger(smaller(most_ms, time_ms - record->timestamp_ms), 0);
 }
 
@@ -80,8 +80,7 @@ int64_t sort_tombstone_lateness(const struct instance *instance, const leat_reco
 
 /* The name of an item's entry ends with its kind, the sort time that it arrived with or 0, its own
    sort time, and a hash of its origin. A row has two entries. It finds the one of KIND_ROW when it
-   leaves, and tombstones search those of KIND_ARRIVAL. A key has at most one entry of
-   KIND_DELETION, whose name ends with zeros. */
+   leaves, and tombstones search those of KIND_ARRIVAL. Rows search those of KIND_DELETION. */
 enum { KIND_ROW = 1, KIND_TOMBSTONE = 2, KIND_ARRIVAL = 3, KIND_DELETION = 4 };
 enum { AT_ARRIVAL_TIME = 1, AT_SORT_TIME = 9, AT_HASH = 17, ITEM_SUFFIX_SIZE = 21 };
 /* The input and the hash of a record's key follow the sorter's name. */
@@ -150,11 +149,15 @@ enum { AT_LEAST = 8, AT_MOST = 16, START_SIZE = 24 };
 static void note_entry(struct sort_entries *entries, uint8_t kind, int64_t time_ms)
 {
     entries->last_ms = larger(entries->last_ms, time_ms);
-    if (kind == KIND_ROW) {
-        entries->last_row_ms = larger(entries->last_row_ms, time_ms);
-    } else if (kind == KIND_DELETION) {
-        entries->last_deletion_ms = larger(entries->last_deletion_ms, time_ms);
-    }
+    entries->last_row_ms = larger(entries->last_row_ms, kind == KIND_ROW ? time_ms : NO_TIME);
+}
+
+/* A row that moves as far as a deletion follows it by its offset, unless that has microseconds. */
+static void note_deletion(struct sort_entries *entries, const struct sort_key *key,
+                          int64_t moved_ms)
+{
+    entries->deletion_move_ms =
+        smaller(entries->deletion_move_ms, moved_ms - (sort_key_microseconds(key) > 0 ? 1 : 0));
 }
 
 static void load_start(struct sort_entries *entries, struct bytes value)
@@ -183,7 +186,9 @@ void sort_entries_load(struct sort_entries *entries, struct bytes name, struct b
         if (kind == KIND_DELETION) {
             struct sort_key key;
             order_decode_key(&key, value);
-            time_ms = key.time_ms;
+            note_deletion(
+                entries, &key,
+                (int64_t)(get_u64(suffix_of(name) + AT_ARRIVAL_TIME) - (uint64_t)time_ms));
         }
         note_entry(entries, kind, time_ms);
     }
@@ -233,18 +238,11 @@ static bool is_deletion(const struct sort_item *item)
 }
 
 static struct bytes deletion_name(const struct instance *instance,
-                                  const struct sort_entries *entries, const leat_record *record)
+                                  const struct sort_entries *entries, const struct sort_item *item)
 {
-    return first_name(instance, entries, record, KIND_DELETION, 0);
-}
-
-/* Finds the sort key of the last deletion that waits for the record's key. It may be missing. */
-static void find_deletion(const struct instance *instance, const struct sort_entries *entries,
-                          const leat_record *record, struct sort_key *key)
-{
-    struct bytes value = {0};
-    (void)task_read(instance->task, ORDER_TABLE, deletion_name(instance, entries, record), &value);
-    order_decode_key(key, value);
+    uint64_t arrival_ms = (uint64_t)(item->key.time_ms + item->moved_ms);
+    return with_item(first_name(instance, entries, &item->record, KIND_DELETION, arrival_ms), item,
+                     0);
 }
 
 bool sort_tombstones_admit_deletion(const struct instance *instance, struct sort_entries *entries,
@@ -253,37 +251,11 @@ bool sort_tombstones_admit_deletion(const struct instance *instance, struct sort
     if (!is_deletion(item)) {
         return false;
     }
-    (void)task_write(instance->task, ORDER_TABLE, deletion_name(instance, entries, &item->record),
+    (void)task_write(instance->task, ORDER_TABLE, deletion_name(instance, entries, item),
                      order_encode_key(&item->key, &instance->task->arena));
     note_entry(entries, KIND_DELETION, item->key.time_ms);
+    note_deletion(entries, &item->key, item->moved_ms);
     return true;
-}
-
-/* At equal times the row follows by its offset, unless microseconds come before that. */
-int64_t sort_tombstones_follow_deletion(const struct instance *instance,
-                                        const struct sort_entries *entries, const leat_record *row,
-                                        const struct sort_key *key)
-{
-    struct sort_key deleted;
-    find_deletion(instance, entries, row, &deleted);
-    if (deleted.time_ms < 0 || !sort_key_same_source(sort_key_view(&deleted), sort_key_view(key)) ||
-        sort_key_has_lower_offset(sort_key_view(key), sort_key_view(&deleted))) {
-        return NO_TIME;
-    }
-    return smaller(deleted.time_ms, INT64_MAX - 1) + (sort_key_microseconds(&deleted) > 0 ? 1 : 0);
-}
-
-static enum status release_deletion(const struct instance *instance,
-                                    const struct sort_entries *entries,
-                                    const struct sort_item *item, struct error *error)
-{
-    struct sort_key last;
-    find_deletion(instance, entries, &item->record, &last);
-    return last.time_ms < 0 || sort_key_is_before(&item->key, &last)
-               ? STATUS_OK
-               : task_put_without_undo(instance->task, ORDER_TABLE,
-                                       deletion_name(instance, entries, &item->record),
-                                       (struct bytes){0}, error);
 }
 
 /* ---- Items come and go ---- */
@@ -345,8 +317,12 @@ enum status sort_tombstones_release(const struct instance *instance,
                                     struct error *error)
 {
     bool is_row = item->record.value.data != NULL;
-    from->time_ms = NO_TIME;
-    TRY(is_deletion(item) ? release_deletion(instance, entries, item, error) : STATUS_OK);
+    sort_key_at(from, &item->key, item->key.time_ms + item->moved_ms);
+    if (is_deletion(item)) {
+        TRY(task_put_without_undo(instance->task, ORDER_TABLE,
+                                  deletion_name(instance, entries, item), (struct bytes){0},
+                                  error));
+    }
     uint32_t count = is_row && item->key.time_ms > entries->last_row_ms
                          ? 0
                          : count_entries(instance, entries, item, from);
@@ -363,38 +339,68 @@ enum status sort_tombstones_release(const struct instance *instance,
                                  error);
 }
 
-/* The search goes back from the tombstone's arrival, and ends at the first row that it must follow.
-   That row mostly has the latest sort time. If it has not, the tombstone finds the next one when it
-   is due again. A row with the same sort keys still waits only if it came later. */
-int64_t sort_tombstones_follow_row(const struct instance *instance,
-                                   const struct sort_entries *entries, const struct sort_item *item,
-                                   const struct sort_key *from)
+/* ---- The turn of an item that is due ---- */
+
+/* Returns the sort time behind a row of this entry, if that has arrived before the tombstone. A row
+   with the same sort keys still waits only if it came later. */
+static int64_t time_behind_row(const struct sort_item *tombstone, const struct sort_key *from,
+                               const struct sort_key *row_from, int64_t row_ms)
 {
+    bool precedes = row_ms == tombstone->key.time_ms ? sort_key_is_before(row_from, from)
+                                                     : !sort_key_is_before(from, row_from);
+    return precedes ? smaller(row_ms, INT64_MAX - 1) + 1 : NO_TIME;
+}
+
+/* Returns the sort time behind a deletion, if the row follows it in its source partition. Late
+   records share the origin of their node's last key, so only their arrival tells their order. */
+static int64_t time_behind_deletion(const struct sort_item *row, const struct sort_key *deletion,
+                                    bool is_arriving)
+{
+    const struct sort_key_view own = sort_key_view(&row->key), other = sort_key_view(deletion);
+    bool follows =
+        sort_key_same_source(other, own) && (is_arriving ? !sort_key_has_lower_offset(own, other)
+                                                         : sort_key_has_lower_offset(other, own));
+    if (!follows) {
+        return NO_TIME;
+    }
+    struct sort_key beside;
+    sort_key_at(&beside, &row->key, deletion->time_ms);
+    return smaller(deletion->time_ms, INT64_MAX - 1) +
+           (sort_key_is_before(&beside, deletion) ? 1 : 0);
+}
+
+/* The search goes back from the item's arrival, and ends at the first record that it must follow.
+   That mostly has the latest sort time. If it has not, the item finds the next one when it is due
+   again. */
+int64_t sort_tombstones_find_turn(const struct instance *instance,
+                                  const struct sort_entries *entries, const struct sort_item *item,
+                                  const struct sort_key *from, bool is_arriving)
+{
+    bool is_row = item->record.value.data != NULL;
     int64_t own_ms = item->key.time_ms, until_ms = own_ms;
-    if (own_ms > entries->last_row_ms) {
+    if (is_row ? item->moved_ms <= entries->deletion_move_ms : own_ms > entries->last_row_ms) {
         return own_ms;
     }
-    const struct bytes first = first_name(instance, entries, &item->record, KIND_ARRIVAL, 0);
+    uint8_t kind = is_row ? KIND_DELETION : KIND_ARRIVAL;
+    const struct bytes first = first_name(instance, entries, &item->record, kind, 0);
     const struct bytes end =
-        first_name(instance, entries, &item->record, KIND_ARRIVAL, (uint64_t)from->time_ms + 1);
+        first_name(instance, entries, &item->record, kind, (uint64_t)from->time_ms + 1);
     struct error error;
     struct store_cursor *cursor = NULL;
     enum status status = store_scan(instance->task->tables[ORDER_TABLE].table, first, end,
                                     STORE_REVERSE, &cursor, &error);
     struct bytes name, value;
-    while (status == STATUS_OK && until_ms == own_ms &&
+    while (status == STATUS_OK && until_ms <= own_ms &&
            (status = store_next(cursor, &name, &value, &error)) == STATUS_OK) {
-        struct sort_key row;
-        order_decode_key(&row, value);
-        int64_t row_ms = (int64_t)get_u64(suffix_of(name) + AT_SORT_TIME);
-        if (row_ms == own_ms ? sort_key_is_before(&row, from)
-                             : row_ms > own_ms && !sort_key_is_before(from, &row)) {
-            until_ms = smaller(row_ms, from->time_ms - 1) + 1;
-        }
+        struct sort_key other;
+        order_decode_key(&other, value);
+        until_ms = is_row ? time_behind_deletion(item, &other, is_arriving)
+                          : time_behind_row(item, from, &other,
+                                            (int64_t)get_u64(suffix_of(name) + AT_SORT_TIME));
     }
     store_cursor_close(cursor);
     if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
         (void)task_store_failed(instance->task, &error);
     }
-    return until_ms;
+    return larger(smaller(until_ms, from->time_ms), own_ms);
 }

@@ -12,7 +12,8 @@
  * longer. A decision at its arrival would depend on which upstream task was read first, so only a
  * tombstone whose place has passed gets one.
  *
- * A deletion keeps its place in its partition, so no later row of its key moves back past it (S15).
+ * A deletion keeps its place in its partition, so a row that is due waits likewise behind the
+ * deletions of its key that it follows there (S15).
  */
 #ifndef LEAT_TASK_SORT_TOMBSTONES_H
 #define LEAT_TASK_SORT_TOMBSTONES_H
@@ -33,10 +34,10 @@ struct sort_entries {
     /* Rows before this sort time may lack their entries, so no tombstone moves back further. They
        were admitted by a release before 0.6.0, or before the job's durations were changed. */
     int64_t start_ms;
-    uint64_t arrivals;         /* The queue had counted so many when the start was stored. */
-    int64_t least_ms, most_ms; /* Tombstones move back so far, depending on their source. */
-    /* No item, row or deletion with a later sort time has an entry. */
-    int64_t last_ms, last_row_ms, last_deletion_ms;
+    uint64_t arrivals;            /* The queue had counted so many when the start was stored. */
+    int64_t least_ms, most_ms;    /* Tombstones move back so far, depending on their source. */
+    int64_t last_ms, last_row_ms; /* No item, and no row, with a later sort time has an entry. */
+    int64_t deletion_move_ms;     /* A row that moves back no further passes no deletion. */
 };
 
 /** Takes an entry of ORDER_TABLE whose name begins with a zero byte. */
@@ -57,25 +58,20 @@ bool sort_tombstones_admit(const struct instance *instance, struct sort_entries 
  *  one. A failure of the store aborts the running work item. */
 bool sort_tombstones_admit_deletion(const struct instance *instance, struct sort_entries *entries,
                                     const struct sort_item *item);
-/** Returns the earliest sort time of a row that follows such a deletion of its key in its source
- *  partition, or NO_TIME. The row arrives with `key`. */
-int64_t sort_tombstones_follow_deletion(const struct instance *instance,
-                                        const struct sort_entries *entries, const leat_record *row,
-                                        const struct sort_key *key);
 
-/** Removes the entry of an item that is due, and gives the key that it arrived with. Its time is
- *  NO_TIME if there was no entry. The item leaves even if it fails, so this is not undone. */
+/** Removes the entries of an item that is due, and gives the key that it arrived with if it has
+ *  moved back. The item leaves even if it fails, so this is not undone. */
 enum status sort_tombstones_release(const struct instance *instance,
                                     const struct sort_entries *entries,
                                     const struct sort_item *item, struct sort_key *from,
                                     struct error *error);
 
-/** Returns the sort time behind a waiting row that has arrived before a moved tombstone, but at
- *  most that of `from`. Without such a row, it is the tombstone's own. A failure of the store
- *  aborts the running work item. */
-int64_t sort_tombstones_follow_row(const struct instance *instance,
-                                   const struct sort_entries *entries, const struct sort_item *item,
-                                   const struct sort_key *from);
+/** Returns the sort time behind a waiting record that a moved item must follow, but at most that of
+ *  `from`. Without such a record, it is the item's own. The item is due, unless `is_arriving`. A
+ *  failure of the store aborts the running work item. */
+int64_t sort_tombstones_find_turn(const struct instance *instance,
+                                  const struct sort_entries *entries, const struct sort_item *item,
+                                  const struct sort_key *from, bool is_arriving);
 
 /** Returns the name of the entry for the deletions of a record's key, followed by `room_size` bytes
  *  that the caller fills. It has the form of a last key (order.c), which every release can read. */

@@ -73,7 +73,7 @@ struct admitted {
 struct sorting {
     struct admitted *admitted, *last_admitted;
     struct sort_next releasing; /* The running release takes this. */
-    struct sort_key arrived;    /* It has arrived with this key, if it had an entry. */
+    struct sort_key arrived;    /* It has arrived with this key, if it has moved back. */
     int64_t postponed_ms;       /* That record waits again for this sort time; or NO_TIME. */
     int64_t growth_size;        /* Bytes admitted less bytes released, since the last commit. */
     int64_t entry_count;        /* The records that count for ENTRY_LIMIT, since then. */
@@ -196,7 +196,7 @@ static void open_sorter(struct instance *instance)
     sorter->entries = (struct sort_entries){.sorter = sorter->name,
                                             .last_ms = NO_TIME,
                                             .last_row_ms = NO_TIME,
-                                            .last_deletion_ms = NO_TIME};
+                                            .deletion_move_ms = INT64_MAX};
     sorter->order_ms = node->waiting.order_ms;
     /* In the test of one operator, no record is ahead of the watermark. */
     bool in_turn = node->waiting.only_for_timers && task->takes_turns &&
@@ -443,6 +443,7 @@ __attribute__((noinline)) static void watch_move(struct instance *instance,
         move.to_ms = larger(time_ms, record->timestamp_ms);
     } else if (record->value.data == NULL) {
         move.late_ms = sort_tombstone_lateness(instance, record, key, time_ms);
+        move.is_deletion = instance->task->work->record_time.deletion != NO_DELETION;
     }
     if (disorder != NULL && disorder_take_move(disorder, record, move)) {
         meters_add(instance->task->meters, instance->sorter->disorder_slot, 1);
@@ -567,12 +568,7 @@ static inline int64_t find_sort_time(const struct instance *instance, const leat
         return add_capped(key->time_ms, smaller(lead_ms, sorter->order_ms));
     }
     int64_t time_ms = larger(record->timestamp_ms, key->time_ms - sorter->order_ms);
-    int64_t deleted_ms = find_deletion_time(instance, record, key);
-    if (time_ms <= sorter->entries.last_deletion_ms) {
-        deleted_ms = larger(
-            deleted_ms, sort_tombstones_follow_deletion(instance, &sorter->entries, record, key));
-    }
-    return larger(time_ms, smaller(deleted_ms, key->time_ms));
+    return larger(time_ms, smaller(find_deletion_time(instance, record, key), key->time_ms));
 }
 
 static void report_missed_turn(struct instance *instance, const struct sort_item *item,
@@ -675,28 +671,38 @@ static void order_by_microseconds(const struct instance *instance, const leat_re
     }
 }
 
-static void report_postponed(struct instance *instance, const leat_record *record)
+/* Gives a record a later sort time. A row that waits for a deletion is in its place there. */
+static void postpone(struct instance *instance, struct sort_item *item, int64_t until_ms)
 {
-    if (open_disorder(instance) != NULL) {
-        disorder_report_postponed(instance->sorter->disorder, record);
+    item->moved_ms -= until_ms - item->key.time_ms;
+    item->key.time_ms = until_ms;
+    if (item->record.value.data == NULL && open_disorder(instance) != NULL) {
+        disorder_report_postponed(instance->sorter->disorder, &item->record);
         meters_add(instance->task->meters, instance->sorter->disorder_slot, 1);
     }
 }
 
-/* A tombstone that has moved back to a place that has passed is due at once. So it must wait for an
-   earlier row of its key, like any other that is due. */
-__attribute__((noinline)) static void postpone_late_tombstone(struct instance *instance,
-                                                              struct sort_item *item,
-                                                              const struct sort_key *from)
+/* Puts a record that has moved back behind an earlier one of its key that waits. A row can do that
+   as it arrives. A tombstone does it only if its place has passed, so that it is due at once. */
+__attribute__((noinline)) static void
+postpone_arrival(struct instance *instance, struct sort_item *item, const struct sort_key *from)
 {
-    const struct sorter *sorter = instance->sorter;
-    if (item->key.time_ms < from->time_ms && sort_queue_has_passed(sorter->queue, &item->key)) {
-        int64_t until_ms = sort_tombstones_follow_row(instance, &sorter->entries, item, from);
-        if (until_ms > item->key.time_ms) {
-            item->key.time_ms = until_ms;
-            report_postponed(instance, &item->record);
-        }
+    int64_t until_ms =
+        sort_tombstones_find_turn(instance, &instance->sorter->entries, item, from, true);
+    if (until_ms > item->key.time_ms) {
+        postpone(instance, item, until_ms);
     }
+}
+
+/* Writes the entries of a record that joins the queue of a sorter with a duration. */
+static void write_entries(struct instance *instance, const struct sort_item *item,
+                          const struct sort_key *from)
+{
+    struct sort_entries *entries = &instance->sorter->entries;
+    bool has_entry =
+        follows_duration(instance) && sort_tombstones_admit(instance, entries, item, from);
+    has_entry |= sort_tombstones_admit_deletion(instance, entries, item);
+    instance->task->sorting->entry_count += has_entry;
 }
 
 static void admit(struct task *task, struct sort_queue *queue, struct bytes encoded)
@@ -744,8 +750,10 @@ enum sort_outcome task_sort_record(struct instance *instance, const leat_record 
         item.pack_number =
             task->work->released != NULL ? task_released_number(task) : task->pack_number;
     }
-    if (record->value.data == NULL && follows_duration(instance)) {
-        postpone_late_tombstone(instance, &item, key);
+    item.moved_ms = time_ms < 0 ? 0 : larger(key->time_ms - time_ms, 0);
+    if (item.moved_ms > 0 &&
+        (record->value.data != NULL || sort_queue_has_passed(sorter->queue, &item.key))) {
+        postpone_arrival(instance, &item, key);
     }
     struct sort_queue *queue = sorter->queue;
     bool is_deletion =
@@ -759,11 +767,8 @@ enum sort_outcome task_sort_record(struct instance *instance, const leat_record 
         report_missed_turn(instance, &item, item.key.time_ms);
         return SORT_OUT_OF_TURN;
     }
-    if (follows_duration(instance) && queue == sorter->queue) {
-        sorting->entry_count += sort_tombstones_admit(instance, &sorter->entries, &item, key);
-    }
     if (sorter->order_ms > 0 && queue == sorter->queue) {
-        sorting->entry_count += sort_tombstones_admit_deletion(instance, &sorter->entries, &item);
+        write_entries(instance, &item, key);
     }
     admit(task, queue, encoded);
     return SORT_WAITS;
@@ -887,16 +892,16 @@ static enum status forget_deleted_key(struct instance *instance, const struct so
                                        error);
 }
 
-/* Removes the entry of a record that is due, and finds out whether a tombstone must wait again. */
+/* Removes the entry of a record that is due, and finds out whether it must wait again. */
 static enum status release_entry(struct instance *instance, const struct sort_item *item,
                                  struct error *error)
 {
     struct sorting *sorting = instance->task->sorting;
     const struct sort_entries *entries = &instance->sorter->entries;
     TRY(sort_tombstones_release(instance, entries, item, &sorting->arrived, error));
-    if (item->record.value.data == NULL && sorting->arrived.time_ms > item->key.time_ms) {
+    if (item->moved_ms > 0) {
         sorting->postponed_ms =
-            sort_tombstones_follow_row(instance, entries, item, &sorting->arrived);
+            sort_tombstones_find_turn(instance, entries, item, &sorting->arrived, false);
     }
     return STATUS_OK;
 }
@@ -954,16 +959,14 @@ static void watch_deletion(struct instance *instance, const struct sort_item *it
     sorter->deleted_ms = larger(sorter->deleted_ms, released_ms);
 }
 
-/* Puts a tombstone that is due back into the queue, behind an earlier row of its key. */
+/* Puts a record that is due back into the queue, behind an earlier one of its key. */
 __attribute__((noinline)) static void postpone_release(struct instance *instance)
 {
     struct task *task = instance->task;
     struct sort_item item = *task->work->released;
-    item.key.time_ms = task->sorting->postponed_ms;
-    task->sorting->entry_count +=
-        sort_tombstones_admit(instance, &instance->sorter->entries, &item, &task->sorting->arrived);
+    postpone(instance, &item, task->sorting->postponed_ms);
+    write_entries(instance, &item, &task->sorting->arrived);
     admit(task, instance->sorter->queue, sort_item_encode(&item, &task->arena));
-    report_postponed(instance, &item.record);
 }
 
 static uint8_t deletion_after_release(const struct sort_item *item, int64_t time_ms)

@@ -109,21 +109,24 @@ static void warn_of_delay(struct planning *planning, uint32_t index, uint32_t in
         graph_orders_timers(node)
             ? !flow->at_close && !flow_takes_late(planning, index, input)
             : grace_ms < 0 && (graph_has_event_timers(node) || (needs_order && !flow->at_close));
-    if (!minds || flow->delay_ms <= node->waiting.order_ms ||
-        planning_given(planning, index)->order.kind != CONFIG_ORDER_ABSENT) {
+    bool is_given = planning_given(planning, index)->order.kind != CONFIG_ORDER_ABSENT;
+    bool is_too_short = is_given && node->waiting.order_ms > 0 && graph_has_event_timers(node);
+    if (!minds || flow->delay_ms <= node->waiting.order_ms || (is_given && !is_too_short)) {
         return;
     }
     struct duration_text delay = findings_duration(flow->delay_ms);
     bool table = flow->table_by != GRAPH_NONE;
-    findings_add(planning, PLAN_WARNING, index, "delay",
-                 "results of \"%s\" come up to %s after their timestamp, so it gets them after "
-                 "later records%s; %s\"order\": \"%s\" on \"%s\"%s",
-                 findings_name(planning, flow->delayed_by), delay.text,
-                 graph_orders_timers(node) ? "" : " and timers",
-                 table ? "updates of a table cannot be sorted back, so write " : "write ",
-                 table ? "time" : delay.text, findings_name(planning, index),
-                 table ? " if that is meant" : " to wait for them")
-        ->passes_strict = grace_ms >= 0;
+    struct plan_finding *finding =
+        findings_add(planning, PLAN_WARNING, index, "delay",
+                     "results of \"%s\" come up to %s after their timestamp, so it gets them after "
+                     "later records%s; %s\"order\": \"%s\" on \"%s\"%s",
+                     findings_name(planning, flow->delayed_by), delay.text,
+                     graph_orders_timers(node) ? "" : " and timers",
+                     table ? "updates of a table cannot be sorted back, so write " : "write ",
+                     table ? "time" : delay.text, findings_name(planning, index),
+                     table ? " if that is meant" : " to wait for them");
+    finding->passes_strict = grace_ms >= 0 || is_given;
+    finding->repeatable = is_given;
 }
 
 static void check_lookup(struct planning *planning, uint32_t index, uint32_t input)
