@@ -231,6 +231,16 @@ class Places(Runs):
         out, _ = self.run_job(chain(orders=("20ms", "100ms")), {"in": [change(*one) for one in changes]}, SOURCES[1], runs=2)
         self.assertEqual([value_of(one) for one in out if one["key"] == "k"], [1, None, 2, None, 3])
 
+    def test_a_row_that_another_task_makes_of_a_deletion_has_the_same_place_for_each_key(self):
+        marker = step(select="SELECT substr(key, 1, 3) AS key, json_object('v', -1) AS value FROM record WHERE value IS NULL")
+        nodes = chain(orders=("time", "20ms"), also=["marker"])
+        nodes["marker"] = marker | {"from": "in", "by": "key || 'x'", "order": "time"}
+        records = [change(100 * key + ms, v, f"k{key:02}")
+                   for key in range(1, 13) for ms, v in ((0, 1), (10, 2), (5, None), (50, 3))]
+        out, _ = self.run_job(nodes, {"in": records}, SOURCES[1])
+        for key in range(1, 13):
+            self.assertEqual([value_of(one) for one in out if one["key"] == f"k{key:02}"], [1, -1, 2, None, 3])
+
     def test_it_does_not_take_back_more_than_was_added_before_the_job_changed(self):
         def nodes(order):
             return {"first": PASS | {"from": "in", "order": order}, "middle": PASS | {"from": "first", "order": "5ms"},
@@ -401,6 +411,16 @@ class Cost(Runs):
             return os.times().children_user - before
         for first in dated("timestamp + 10"), dated("timestamp + CASE WHEN value IS NULL THEN 0 ELSE 30000 END"):
             self.assertLess(cpu_seconds(first, 1), 1 + 4 * cpu_seconds(first, 6001))
+
+    def test_nor_do_its_rows_that_come_late_among_deletions(self):
+        def cpu_seconds(orders, keys):
+            records = [change(100 + i - 3 * (i % 5 == 3), i if i % 10 else None, f"k{i % keys}") for i in range(90000)]
+            before = os.times().children_user
+            out, _ = self.run_job(chain(orders=orders), {"in": records}, SOURCES[1])
+            self.assertEqual(len(out), len(records))
+            return os.times().children_user - before
+        for orders in ("time", "2m"), ("1ms", "2m"):
+            self.assertLess(cpu_seconds(orders, 1), 1 + 2 * cpu_seconds(orders, 6001))
 
 
 if __name__ == "__main__":

@@ -352,14 +352,16 @@ static int64_t time_behind_row(const struct sort_item *tombstone, const struct s
 }
 
 /* Returns the sort time behind a deletion, if the row follows it in its source partition. Late
-   records share the origin of their node's last key, so only their arrival tells their order. */
+   records share the origin of their node's last key, so only their arrival tells their order. That
+   does not hold for a row that the deletion itself has caused, which another task may send. */
 static int64_t time_behind_deletion(const struct sort_item *row, const struct sort_key *deletion,
                                     bool is_arriving)
 {
     const struct sort_key_view own = sort_key_view(&row->key), other = sort_key_view(deletion);
+    bool by_arrival = is_arriving && row->deletion == NO_DELETION;
     bool follows =
-        sort_key_same_source(other, own) && (is_arriving ? !sort_key_has_lower_offset(own, other)
-                                                         : sort_key_has_lower_offset(other, own));
+        sort_key_same_source(other, own) && (by_arrival ? !sort_key_has_lower_offset(own, other)
+                                                        : sort_key_has_lower_offset(other, own));
     if (!follows) {
         return NO_TIME;
     }
@@ -382,7 +384,10 @@ int64_t sort_tombstones_find_turn(const struct instance *instance,
         return own_ms;
     }
     uint8_t kind = is_row ? KIND_DELETION : KIND_ARRIVAL;
-    const struct bytes first = first_name(instance, entries, &item->record, kind, 0);
+    /* A deletion that has arrived before a row's own time has left already. */
+    int64_t first_ms = is_arriving ? from->time_ms : is_row ? own_ms : 0;
+    const struct bytes first =
+        first_name(instance, entries, &item->record, kind, (uint64_t)first_ms);
     const struct bytes end =
         first_name(instance, entries, &item->record, kind, (uint64_t)from->time_ms + 1);
     struct error error;

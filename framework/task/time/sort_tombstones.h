@@ -67,8 +67,9 @@ enum status sort_tombstones_release(const struct instance *instance,
                                     struct error *error);
 
 /** Returns the sort time behind a waiting record that a moved item must follow, but at most that of
- *  `from`. Without such a record, it is the item's own. The item is due, unless `is_arriving`. A
- *  failure of the store aborts the running work item. */
+ *  `from`. Without such a record, it is the item's own. The item is due, or else it is a row that
+ *  `is_arriving` and looks only at deletions with the sort time of `from`. A failure of the store
+ *  aborts the running work item. */
 int64_t sort_tombstones_find_turn(const struct instance *instance,
                                   const struct sort_entries *entries, const struct sort_item *item,
                                   const struct sort_key *from, bool is_arriving);

@@ -682,13 +682,20 @@ static void postpone(struct instance *instance, struct sort_item *item, int64_t 
     }
 }
 
-/* Puts a record that has moved back behind an earlier one of its key that waits. A row can do that
-   as it arrives. A tombstone does it only if its place has passed, so that it is due at once. */
+/* Puts a record that has moved back behind an earlier one of its key that waits. If its place has
+   passed, it is due at once. */
 __attribute__((noinline)) static void
 postpone_arrival(struct instance *instance, struct sort_item *item, const struct sort_key *from)
 {
-    int64_t until_ms =
-        sort_tombstones_find_turn(instance, &instance->sorter->entries, item, from, true);
+    const struct sorter *sorter = instance->sorter;
+    int64_t until_ms = item->key.time_ms;
+    if (item->record.value.data != NULL) {
+        until_ms = sort_tombstones_find_turn(instance, &sorter->entries, item, from, true);
+    }
+    if (sort_queue_has_passed(sorter->queue, &item->key)) {
+        until_ms = larger(until_ms,
+                          sort_tombstones_find_turn(instance, &sorter->entries, item, from, false));
+    }
     if (until_ms > item->key.time_ms) {
         postpone(instance, item, until_ms);
     }
@@ -751,8 +758,7 @@ enum sort_outcome task_sort_record(struct instance *instance, const leat_record 
             task->work->released != NULL ? task_released_number(task) : task->pack_number;
     }
     item.moved_ms = time_ms < 0 ? 0 : larger(key->time_ms - time_ms, 0);
-    if (item.moved_ms > 0 &&
-        (record->value.data != NULL || sort_queue_has_passed(sorter->queue, &item.key))) {
+    if (item.moved_ms > 0 && sorter->entries.last_ms >= time_ms) {
         postpone_arrival(instance, &item, key);
     }
     struct sort_queue *queue = sorter->queue;
