@@ -3,6 +3,7 @@
 """A duration delays the results of its node. The next one takes that back, also for tombstones (rule S13)."""
 import base64
 import collections
+import itertools
 import json
 import os
 import random
@@ -223,6 +224,20 @@ class Places(Runs):
                 job.run()
             job.run("--close-windows")
             self.assertEqual([value_of(one) for one in job.consume("out") if one["key"] == "k"], [1, None, None, 2])
+
+    def test_nor_does_one_from_another_partition_in_the_first_sorter(self):
+        portions = [[(110, 1), (112, None), (114, 5, "o"), (101, 9, "o", 1)], [(111, None, "k", 1)], [(105, 2)]]
+        at_once = [[one for changes in portions for one in changes]]
+        for extra, runs in itertools.product(({}, {"order_field": "at"}), (portions, at_once)):
+            nodes = {"last": PASS | {"from": "in", "order": "20ms"} | extra}
+            with self.subTest(extra=extra, runs=runs), harness.Job(topology(nodes, ["in"], SOURCES[1])) as job:
+                job.create_topics(partitions=2)
+                for changes in runs:
+                    job.produce("in", [change(*one) for one in changes])
+                    job.run()
+                job.run("--close-windows")
+                self.assertEqual([value_of(one) for one in job.consume("out") if one["key"] == "k"], [1, None, 2, None])
+                self.assertEqual(entries_left(job), [])
 
     def test_late_changes_keep_their_order_although_they_share_one_sort_key(self):
         ahead = [*((150, 7, f"other{i}", 1) for i in range(12)), (200, 8, "other", 1)]

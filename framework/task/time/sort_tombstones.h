@@ -74,7 +74,7 @@ int64_t sort_tombstones_find_turn(const struct instance *instance,
                                   const struct sort_entries *entries, const struct sort_item *item,
                                   const struct sort_key *from, bool is_arriving);
 
-/** Returns the name of the entry for the deletions of a record's key, followed by `room_size` bytes
+/** Returns how the names of the entries for a record's key begin, followed by `room_size` bytes
  *  that the caller fills. It has the form of a last key (order.c), which every release can read. */
 struct bytes sort_entry_name(const struct instance *instance, const char *sorter,
                              const leat_record *record, size_t room_size);

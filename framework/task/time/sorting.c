@@ -498,19 +498,28 @@ static bool follows_duration(const struct instance *instance)
     return instance->sorter->order_ms > 0 && instance->graph_node->waiting.added.most_ms > 0;
 }
 
-static struct bytes deleted_key_name(const struct instance *instance, const leat_record *record)
+/* The name ends with the source partition of `key`, since several may delete one record key. */
+static struct bytes deleted_key_name(const struct instance *instance, const leat_record *record,
+                                     const struct sort_key *key)
 {
-    return sort_entry_name(instance, instance->sorter->name, record, 0);
+    enum { AT_PARTITION = 4, SOURCE_SIZE = 8 };
+    struct sort_source source = {.partition = -1};
+    (void)sort_key_source(key, &source);
+    struct bytes name = sort_entry_name(instance, instance->sorter->name, record, SOURCE_SIZE);
+    uint8_t *end = (uint8_t *)name.data + name.size - SOURCE_SIZE;
+    put_u32(end, source.topic);
+    put_u32(end + AT_PARTITION, (uint32_t)source.partition);
+    return name;
 }
 
-/* Finds the sort key of the last deletion that waits for the record's key. It may be missing. */
+/* Finds the sort key of the last deletion that waits for the record's key in the source partition
+   of `key`. It may be missing. */
 static void find_deleted_key(const struct instance *instance, const leat_record *record,
-                             struct sort_key *key)
+                             const struct sort_key *key, struct sort_key *deleted)
 {
-    struct task *task = instance->task;
     struct bytes value = {0};
-    (void)task_read(task, ORDER_TABLE, deleted_key_name(instance, record), &value);
-    order_decode_key(key, value);
+    (void)task_read(instance->task, ORDER_TABLE, deleted_key_name(instance, record, key), &value);
+    order_decode_key(deleted, value);
 }
 
 /* Gives a key the microseconds of the node's `order_field`. */
@@ -537,11 +546,9 @@ static int64_t find_deletion_time(const struct instance *instance, const leat_re
         set_microseconds(instance, record, SORT_END_OF_MS, &latest);
     }
     if (sort_deletions_precede(&instance->sorter->deletions, &latest)) {
-        find_deleted_key(instance, record, &deleted);
+        find_deleted_key(instance, record, key, &deleted);
     }
-    bool follows =
-        deleted.time_ms >= 0 && sort_key_same_source(sort_key_view(&deleted), sort_key_view(key));
-    return follows ? deleted.time_ms : NO_TIME;
+    return deleted.time_ms >= 0 ? deleted.time_ms : NO_TIME;
 }
 
 static bool is_of_record(const struct sort_key *key)
@@ -604,7 +611,8 @@ choose_deletion_queue(struct instance *instance, struct sort_item *item, bool is
         sort_deletions_hurry(&sorter->deletions, &item->key);
     }
     if (is_deletion && notes_deleted_keys(instance)) {
-        (void)task_write(instance->task, ORDER_TABLE, deleted_key_name(instance, &item->record),
+        (void)task_write(instance->task, ORDER_TABLE,
+                         deleted_key_name(instance, &item->record, &item->key),
                          order_encode_key(&item->key, &instance->task->arena));
         instance->task->sorting->entry_count += 1;
     }
@@ -890,12 +898,12 @@ static enum status forget_deleted_key(struct instance *instance, const struct so
                                       struct error *error)
 {
     struct sort_key last;
-    find_deleted_key(instance, &item->record, &last);
+    find_deleted_key(instance, &item->record, &item->key, &last);
     return last.time_ms < 0 || sort_key_is_before(&item->key, &last)
                ? STATUS_OK
                : task_put_without_undo(instance->task, ORDER_TABLE,
-                                       deleted_key_name(instance, &item->record), (struct bytes){0},
-                                       error);
+                                       deleted_key_name(instance, &item->record, &item->key),
+                                       (struct bytes){0}, error);
 }
 
 /* Removes the entry of a record that is due, and finds out whether it must wait again. */
