@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Everything is read with pread and bounds-checked. Usual depth: both meta pages, the tree of
- * databases, some of these whole, of the others the root page. Deep: every page that can be
- * reached, overflow pages and LMDB's own free list included.
+ * databases, some of these whole, of the others the root page, and LMDB's own free list. Deep:
+ * every page that can be reached, overflow pages included. No page may be found twice.
  */
 #include "base/lmdb_check.h"
 
 #include "base/lmdb_format.h"
+#include "base/try.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -25,13 +27,13 @@ struct check {
     struct error *error;
     uint32_t page_size;
     uint64_t last_page, file_size;
-    uint64_t visited; /* pages; more than the file has is a cycle */
+    uint8_t *found; /* One bit for each page of the file. */
     bool (*whole)(struct bytes name);
     uint64_t stored_size;
 };
 
 /* Where in the file a walk is. */
-enum level { LEVEL_MAIN, LEVEL_METADATA, LEVEL_TABLE, LEVEL_ROOT };
+enum level { LEVEL_MAIN, LEVEL_METADATA, LEVEL_TABLE, LEVEL_FREE_LIST, LEVEL_ROOT };
 
 static enum status refuse(const struct check *check, const char *what, uint64_t page)
 {
@@ -143,6 +145,22 @@ enum status lmdb_check_meta(const struct lmdb_file *file, struct lmdb_facts *fac
     return STATUS_OK;
 }
 
+/* Notes that a tree or the free list has this page. Returns false if no such page exists, or if it
+   was found before. A free page may lie beyond the end of the file. */
+static bool note_page(struct check *check, uint64_t number)
+{
+    if (number < 2 || number > check->last_page) {
+        return false;
+    }
+    if (number >= check->file_size / check->page_size) {
+        return true;
+    }
+    uint8_t bit = (uint8_t)(1U << number % CHAR_BIT);
+    bool is_new = (check->found[number / CHAR_BIT] & bit) == 0;
+    check->found[number / CHAR_BIT] |= bit;
+    return is_new;
+}
+
 static enum status check_database(struct check *check, const struct disk_database *database,
                                   enum level level);
 
@@ -165,8 +183,29 @@ static enum status check_overflow(struct check *check, uint64_t number, uint64_t
         (number + pages) * check->page_size > check->file_size) {
         return refuse(check, "a large value is damaged", number);
     }
-    check->visited += pages;
+    for (uint32_t i = 0; i < pages; i++) {
+        if (!note_page(check, number + i)) {
+            return refuse(check, "a large value is damaged", number);
+        }
+    }
     return STATUS_OK;
+}
+
+/* Checks a value of the free list, which is at `offset` in the file: a count, and then that many
+   page numbers in falling order. The next commits write to those pages without any check. */
+static enum status check_free_pages(struct check *check, uint64_t offset, uint64_t size,
+                                    uint64_t page)
+{
+    if (size < sizeof(uint64_t)) {
+        return refuse(check, "the list of free pages is damaged", page);
+    }
+    AUTO_FREE uint64_t *numbers = memory_allocate(size);
+    bool sound = read_exactly(check->file->file, numbers, size, offset) &&
+                 numbers[0] < size / sizeof *numbers;
+    for (uint64_t i = 1; sound && i <= numbers[0]; i++) {
+        sound = (i == 1 || numbers[i] < numbers[i - 1]) && note_page(check, numbers[i]);
+    }
+    return sound ? STATUS_OK : refuse(check, "the list of free pages is damaged", page);
 }
 
 /* Into a named database. Its value is not aligned. */
@@ -208,7 +247,13 @@ static enum status check_leaf_node(struct check *check, const uint8_t *page, siz
     if (big) {
         uint64_t first;
         memcpy(&first, page + begin, sizeof first);
-        return check_overflow(check, first, size);
+        TRY(check_overflow(check, first, size));
+        return level == LEVEL_FREE_LIST
+                   ? check_free_pages(check, first * check->page_size + PAGE_HEADER, size, number)
+                   : STATUS_OK;
+    }
+    if (level == LEVEL_FREE_LIST) {
+        return check_free_pages(check, number * check->page_size + begin, size, number);
     }
     if (level == LEVEL_MAIN) {
         return check_named(check, key, page + begin, size, number);
@@ -258,7 +303,7 @@ static enum status check_page(struct check *check, uint64_t number, unsigned dep
                               enum level level)
 {
     ensure(depth >= 1 && depth <= DEPTH_LIMIT);
-    if (number < 2 || number > check->last_page || ++check->visited > check->last_page + 1) {
+    if (!note_page(check, number)) {
         return refuse(check, "a page number is wrong", number);
     }
     uint8_t *page = memory_allocate(check->page_size);
@@ -307,14 +352,10 @@ enum status lmdb_check_tree(const struct lmdb_file *file, bool (*whole)(struct b
     check.page_size = meta.databases[0].pad;
     check.last_page = meta.last_page;
     check.file_size = (uint64_t)stat.st_size;
-    enum status status = check_database(&check, &meta.databases[1], LEVEL_MAIN);
-    if (status == STATUS_OK) {
-        status =
-            check_database(&check, &meta.databases[0], whole == NULL ? LEVEL_TABLE : LEVEL_ROOT);
-    }
-    if (status != STATUS_OK) {
-        return status;
-    }
+    AUTO_FREE uint8_t *found = memory_allocate(check.file_size / check.page_size / CHAR_BIT + 1);
+    check.found = found;
+    TRY(check_database(&check, &meta.databases[1], LEVEL_MAIN));
+    TRY(check_database(&check, &meta.databases[0], LEVEL_FREE_LIST));
     /* The size again, after the pages: a writer that lives makes the file longer, never shorter. */
     if (fstat(file->file, &stat) != 0) {
         return refuse(&check, "its size cannot be read", 0);

@@ -41,8 +41,8 @@ struct lmdb_facts {
 /** Both meta pages. STATUS_NOT_FOUND: the file is empty. ERROR_CORRUPT. */
 enum status lmdb_check_meta(const struct lmdb_file *file, struct lmdb_facts *facts,
                             struct error *error);
-/** The tree of databases, and of each database every page that can be reached, or only the root's
- * header where `whole` (NULL: all) answers false for its name. ERROR_CORRUPT. */
+/** The free list, the tree of databases, and of each database every page that can be reached, or
+ * only the root's header where `whole` (NULL: all) answers false for its name. ERROR_CORRUPT. */
 enum status lmdb_check_tree(const struct lmdb_file *file, bool (*whole)(struct bytes name),
                             struct lmdb_facts *facts, struct error *error);
 

@@ -47,6 +47,15 @@ static enum status no_log(const char *directory, struct error *error)
                      directory);
 }
 
+static enum status add_remedy(struct error *error)
+{
+    const struct error own = *error;
+    return error_set(error, own.status, own.code,
+                     "%s; put back a copy of the directory, or delete it to begin with an "
+                     "empty log",
+                     own.text);
+}
+
 static enum status databases_open(struct local_environment *environment, MDB_txn *txn,
                                   void *argument, struct error *error)
 {
@@ -60,10 +69,21 @@ static enum status databases_open(struct local_environment *environment, MDB_txn
         {"groups", &environment->groups}, {"offsets", &environment->offsets},
         {"facts", &environment->facts},   {"graves", &environment->graves},
     };
-    unsigned create = environment->read_only ? 0 : MDB_CREATE;
+    /* One transaction creates all databases, so a file that lacks only some is damaged. */
+    MDB_dbi names = 0;
+    MDB_stat facts = {0};
+    bool is_new = mdb_dbi_open(txn, NULL, 0, &names) == 0 && mdb_stat(txn, names, &facts) == 0 &&
+                  facts.ms_entries == 0;
+    unsigned create = is_new && !environment->read_only ? MDB_CREATE : 0;
     for (size_t i = 0; i < DATABASES; i++) {
         ensure(databases[i].name != NULL && databases[i].dbi != NULL);
         int result = mdb_dbi_open(txn, databases[i].name, create, databases[i].dbi);
+        if (result == MDB_NOTFOUND && !is_new) {
+            (void)error_set(error, STATUS_FATAL, ERROR_CORRUPT,
+                            "local broker %s cannot be trusted: its database \"%s\" is missing",
+                            environment->directory, databases[i].name);
+            return add_remedy(error);
+        }
         if (result != 0) {
             return local_failed(environment, result, "open a database", error);
         }
@@ -102,14 +122,7 @@ static enum status file_check(const struct local_environment *environment, int f
         bool whole = facts.file_size <= WHOLE_SIZE || facts.file_size < facts.claimed_size;
         status = lmdb_check_tree(&judged, whole ? NULL : is_small, &facts, error);
     }
-    if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
-        struct error own = *error;
-        return error_set(error, status, own.code,
-                         "%s; put back a copy of the directory, or delete it to begin with an "
-                         "empty log",
-                         own.text);
-    }
-    return status;
+    return status == STATUS_OK || status == STATUS_NOT_FOUND ? status : add_remedy(error);
 }
 
 /* STATUS_NOT_FOUND: there is none yet. */

@@ -159,6 +159,69 @@ Test(broker_local_damage, a_newest_transaction_in_the_wrong_meta_page_is_refused
     expect_refusal();
 }
 
+static struct disk_meta read_newest_meta(int data)
+{
+    struct disk_meta metas[2];
+    const ssize_t size = sizeof metas[0];
+    cr_assert_eq(pread(data, &metas[0], sizeof metas[0], PAGE_HEADER), size);
+    cr_assert_eq(pread(data, &metas[1], sizeof metas[1], PAGE + PAGE_HEADER), size);
+    return metas[metas[1].transaction > metas[0].transaction ? 1 : 0];
+}
+
+/* Returns where the key of a database's first entry is in the file. */
+static off_t find_first_key(int data, const struct disk_database *database)
+{
+    uint16_t offset = 0;
+    off_t page = (off_t)database->root * PAGE;
+    cr_assert_eq(database->depth, 1);
+    cr_assert_eq(pread(data, &offset, sizeof offset, page + PAGE_HEADER), (ssize_t)sizeof offset);
+    return page + offset + NODE_HEADER;
+}
+
+static void expect_refusal_of_number(int data, off_t at, uint64_t number)
+{
+    uint64_t old = 0;
+    struct broker *broker = NULL;
+    const ssize_t size = sizeof old;
+    cr_assert_eq(pread(data, &old, sizeof old, at), size);
+    cr_assert_eq(pwrite(data, &number, sizeof number, at), size);
+    expect_refusal();
+    cr_assert_eq(pwrite(data, &old, sizeof old, at), size);
+    cr_assert_eq(judge(&broker), STATUS_OK, "%s", error.text);
+    broker_close(broker);
+}
+
+/* The next commit would write to that page. An entry holds a count, and then falling numbers. */
+Test(broker_local_damage, a_free_list_with_a_page_that_is_not_free_is_refused)
+{
+    int data = open(file, O_RDWR);
+    const struct disk_meta meta = read_newest_meta(data);
+    const off_t word = sizeof(uint64_t);
+    off_t count_at = find_first_key(data, &meta.databases[0]) + word;
+    uint64_t count = 0, first = 0;
+    cr_assert_eq(pread(data, &count, sizeof count, count_at), word);
+    cr_assert_eq(pread(data, &first, sizeof first, count_at + word), word);
+    cr_assert_geq(count, 2);
+    expect_refusal_of_number(data, count_at + (off_t)count * word, 1);
+    expect_refusal_of_number(data, count_at + word, meta.last_page + 1);
+    expect_refusal_of_number(data, count_at + 2 * word, first);
+    expect_refusal_of_number(data, count_at, PAGE);
+    count = 1;
+    cr_assert_eq(pwrite(data, &count, sizeof count, count_at), word);
+    expect_refusal_of_number(data, count_at + word, meta.databases[1].root);
+    (void)close(data);
+}
+
+/* A writer would create the database again, without its rows. */
+Test(broker_local_damage, a_database_with_a_damaged_name_is_refused)
+{
+    int data = open(file, O_RDWR);
+    const struct disk_meta meta = read_newest_meta(data);
+    cr_assert_eq(pwrite(data, "e", 1, find_first_key(data, &meta.databases[1])), 1);
+    (void)close(data);
+    expect_refusal();
+}
+
 /* ---- Rows that no version can have written ---- */
 
 static enum status put_row(struct local_environment *environment, MDB_txn *txn, void *argument,
