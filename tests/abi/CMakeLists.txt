@@ -39,7 +39,7 @@ abi_module(abi_0_2 abi_plugin.c "${PROJECT_SOURCE_DIR}/tests/releases/4d16479/in
 abi_module(abi_0_3 abi_plugin.c "${PROJECT_SOURCE_DIR}/tests/releases/9a006e8/include" "ABI_NAME=\"abi_0_3\"")
 abi_module(abi_0_4 abi_plugin.c "${PROJECT_SOURCE_DIR}/tests/releases/55c1283/include" "ABI_NAME=\"abi_0_4\"")
 abi_module(abi_0_5 abi_plugin.c "${PROJECT_SOURCE_DIR}/tests/releases/264f446/include" "ABI_NAME=\"abi_0_5\"")
-abi_module(abi_0_6 abi_plugin.c "${PROJECT_SOURCE_DIR}/tests/releases/1a08c29/include" "ABI_NAME=\"abi_0_6\"")
+abi_module(abi_0_6 abi_plugin.c "${PROJECT_SOURCE_DIR}/tests/releases/ea9167e/include" "ABI_NAME=\"abi_0_6\"")
 abi_module(abi_today abi_plugin.c "${PROJECT_SOURCE_DIR}/include" "ABI_NAME=\"abi_today\"")
 abi_module(abi_next abi_plugin.c "${headers}/0_${next}" "ABI_NAME=\"abi_next\"")
 abi_module(abi_1_0 abi_plugin.c "${headers}/1_0" "ABI_NAME=\"abi_1_0\"")

@@ -153,7 +153,7 @@ leat_add_script_test(kafka_join_upgrade LABEL kafka prove TIMEOUT 1200
 leat_needs_fixture(kafka_join_upgrade kafka)
 
 # A rolling upgrade from each release. The other cases need what only one release has or lacks.
-foreach(release cdd1ed2 4d16479 9a006e8 55c1283 d6d3549 264f446 1a08c29)
+foreach(release cdd1ed2 4d16479 9a006e8 55c1283 d6d3549 264f446 ea9167e)
     set(cases "-k any_release")
     if(release STREQUAL "9a006e8")
         set(cases "-k release -k upgrade")
