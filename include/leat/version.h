@@ -8,8 +8,8 @@
 #define LEAT_VERSION_H
 
 #define LEAT_VERSION_MAJOR 0
-#define LEAT_VERSION_MINOR 6
+#define LEAT_VERSION_MINOR 7
 #define LEAT_VERSION_PATCH 0
-#define LEAT_VERSION "0.6.0"
+#define LEAT_VERSION "0.7.0"
 
 #endif
