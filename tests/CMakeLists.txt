@@ -32,6 +32,6 @@ if(LEAT_SANITIZE STREQUAL "address")
     foreach(library leat_base leat_state leat_simulation)
         target_compile_options(${library} PRIVATE -O1)
     endforeach()
-    set_source_files_properties(../framework/broker/local/batch.c ../framework/task/writes.c ../framework/testing/rows.c
+    set_source_files_properties(../framework/broker/local/batch.c ../framework/task/stores/writes.c ../framework/testing/rows.c
         TARGET_DIRECTORY leat_broker leat_task leat_testing PROPERTIES COMPILE_OPTIONS -O1)
 endif()

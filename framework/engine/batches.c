@@ -3,7 +3,7 @@
 
 #include "base/log.h"
 #include "engine/time/headers.h"
-#include "task/look_ahead.h"
+#include "task/host/look_ahead.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Batches: shows the nodes with leat_prepare their next records before these are processed
- * (task/look_ahead.h), and keeps their slow calls from costing transactions. No offset moves here,
- * so the commit protocol knows nothing of it.
+ * (task/host/look_ahead.h), and keeps their slow calls from costing transactions. No offset moves
+ * here, so the commit protocol knows nothing of it.
  */
 #ifndef LEAT_ENGINE_BATCHES_H
 #define LEAT_ENGINE_BATCHES_H

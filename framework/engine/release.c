@@ -2,8 +2,8 @@
 #include "engine/release.h"
 
 #include "engine/failures.h"
-#include "task/dead_letters.h"
-#include "task/held_results.h"
+#include "task/failures/dead_letters.h"
+#include "task/outputs/held_results.h"
 
 enum status release_run(struct environment *env, struct error_policy *policy, struct task *task,
                         struct error *error)

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Release: runs a held result (task/held_results.h) at the commit, under the error policy. */
+/*
+ * Release: runs a held result (task/outputs/held_results.h) at the commit, under the error policy.
+ */
 #ifndef LEAT_ENGINE_RELEASE_H
 #define LEAT_ENGINE_RELEASE_H
 

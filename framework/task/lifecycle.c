@@ -10,18 +10,18 @@
  *   plan      what Leat has derived from the operators' declarations when it loaded the job
  */
 #include "base/try.h"
-#include "task/crash.h"
-#include "task/guards.h"
-#include "task/held_results.h"
-#include "task/row_check.h"
-#include "task/shared.h"
-#include "task/source_fields.h"
+#include "task/failures/crash.h"
+#include "task/host/shared.h"
+#include "task/outputs/held_results.h"
+#include "task/rows/row_check.h"
+#include "task/rows/source_fields.h"
 #include "task/task.h"
 #include "task/time/late_rows.h"
 #include "task/time/sorting.h"
 #include "task/time/ticks.h"
 #include "task/time/timer.h"
 #include "task/time/timer_chains.h"
+#include "task/warnings/guards.h"
 #include "task/work.h"
 
 #include <inttypes.h>

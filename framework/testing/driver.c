@@ -3,9 +3,9 @@
 
 #include "base/try.h"
 #include "state/directory.h"
-#include "task/crash.h"
+#include "task/failures/crash.h"
+#include "task/host/shared.h"
 #include "task/keyed/layouts.h"
-#include "task/shared.h"
 
 #include <errno.h>
 #include <ftw.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "task/look_ahead.h"
+#include "task/host/look_ahead.h"
 #include "task/time/late_rows.h"
 #include "task/time/timer.h"
 #include "testing/driver.h"

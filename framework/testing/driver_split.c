@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Proves that a split of the state changes no result. A twin of the driver, the *whole*, repeats
- * the first calls. Its state then goes through task/transfer.h to two or three further twins, the
- * *heirs*, which each process their share of the keys. All repeat the other calls and end the
- * input. The heirs together must then have written what the whole has written since.
+ * the first calls. Its state then goes through task/stores/transfer.h to two or three further
+ * twins, the *heirs*, which each process their share of the keys. All repeat the other calls and
+ * end the input. The heirs together must then have written what the whole has written since.
  *
  * One sub-topology is split at a time. Each heir has a whole copy of the others, so that the same
  * records reach it.
  */
 #include "base/try.h"
 #include "task/split/placement.h"
-#include "task/transfer.h"
+#include "task/stores/transfer.h"
 #include "testing/driver.h"
 
 #include <inttypes.h>

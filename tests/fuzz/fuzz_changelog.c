@@ -6,7 +6,7 @@
  * by another text. The first byte chooses.
  */
 #include "engine/stores/changelog.h"
-#include "task/changes.h"
+#include "task/stores/changes.h"
 
 #include "fuzz_input.h"
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Writes the exported state to the changelogs (X4). The entry file of one exported task is read
- * once, and a transfer (task/transfer.h) hands each entry to the changelog partitions of its heirs.
+ * once, and a transfer (task/stores/transfer.h) hands each entry to the changelog partitions of its
+ * heirs.
  *
  * The transactions have a limited size. As in engine/recovery/replacement.c, only the last commit
  * marker of a task names offsets, so no run takes a part of the state for the whole.

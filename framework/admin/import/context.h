@@ -7,7 +7,7 @@
 #include "admin/reset_moves.h"
 #include "engine/setup/prepare.h"
 #include "leat/outlet.h"
-#include "task/transfer.h"
+#include "task/stores/transfer.h"
 
 struct import_options {
     const char *directory;

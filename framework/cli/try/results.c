@@ -7,7 +7,7 @@
 #include "cli/spool/external_sort.h"
 #include "engine/failures.h"
 #include "leat/json.h"
-#include "task/routes.h"
+#include "task/outputs/routes.h"
 
 #include <inttypes.h>
 

@@ -12,7 +12,7 @@
 #include "cli/try/workspace.h"
 #include "engine/runtime.h"
 #include "metrics/node_report.h"
-#include "task/crash.h"
+#include "task/failures/crash.h"
 #include "topology/sql_facts.h"
 
 #include <stdio.h>

@@ -3,9 +3,9 @@
 
 #include "base/try.h"
 #include "plugin/layout_change.h"
-#include "task/declare.h"
 #include "task/keyed/keyed.h"
 #include "task/keyed/layouts.h"
+#include "task/program/declare.h"
 
 #include <string.h>
 

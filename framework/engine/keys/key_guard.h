@@ -4,16 +4,17 @@
  * key's state, which gives partial sums and joins that miss. The causes are a forgotten
  * repartition, a lookup by a field, and writers with different partitioners.
  *
- * A process has one guard. It owns the samples of all tasks (task/key_sample.h) and compares them.
- * A key is *shared* if two tasks have used its state, or if one task has missed a row of a lookup
- * table that only another task has. A node's first shared key gives a warning. The second stops the
- * run, unless it may be on purpose. key_watch.h connects the guard with a task. Any thread.
+ * A process has one guard. It owns the samples of all tasks (task/warnings/key_sample.h) and
+ * compares them. A key is *shared* if two tasks have used its state, or if one task has missed a
+ * row of a lookup table that only another task has. A node's first shared key gives a warning. The
+ * second stops the run, unless it may be on purpose. key_watch.h connects the guard with a task.
+ * Any thread.
  */
 #ifndef LEAT_ENGINE_KEY_GUARD_H
 #define LEAT_ENGINE_KEY_GUARD_H
 
-#include "task/key_sample.h"
 #include "task/program.h"
+#include "task/warnings/key_sample.h"
 
 enum { KEY_GUARD_INTERVAL_US = 1000000 }; /* the least time between two comparisons */
 

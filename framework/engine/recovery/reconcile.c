@@ -10,7 +10,7 @@
 #include "engine/stores/audit.h"
 #include "engine/time/watermark.h"
 #include "policy/continuation.h"
-#include "task/store_format.h"
+#include "task/stores/store_format.h"
 #include "task/time/sorting.h"
 
 #include <inttypes.h>

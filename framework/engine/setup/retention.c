@@ -2,7 +2,7 @@
 #include "engine/setup/retention.h"
 
 #include "base/text.h"
-#include "task/routes.h"
+#include "task/outputs/routes.h"
 
 static void warn(const struct environment *env, const struct task_output *output,
                  int64_t retention_ms)

@@ -7,7 +7,7 @@
 #ifndef LEAT_ENGINE_STATE_PAGE_H
 #define LEAT_ENGINE_STATE_PAGE_H
 
-#include "task/reader.h"
+#include "task/stores/reader.h"
 
 /** The key that takes the keys and values of a page past this size is its last. */
 enum { STATE_PAGE_SIZE = 1 << 20 };

@@ -5,8 +5,8 @@
 #define LEAT_RECORD_FLAGS_H
 
 enum {
-    /* A change of a table, or merged records, whose result was refused (task/dead_letters.h).
-       `aggregate` applies it to its group, and forwards nothing. */
+    /* A change of a table, or merged records, whose result was refused
+       (task/failures/dead_letters.h). `aggregate` applies it to its group, and forwards nothing. */
     RECORD_WITHOUT_RESULT = 1
 };
 

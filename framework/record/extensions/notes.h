@@ -8,7 +8,7 @@
 
 /** A flag beside the LEAT_NODE_ flags. The records of a pack share an offset, so a job with such a
  *  node gets no packs (engine/packs/packer.c). */
-enum { NODE_READS_POSITION = 1 << 29 }; /* task/store_format.c uses the next bit. */
+enum { NODE_READS_POSITION = 1 << 29 }; /* task/stores/store_format.c uses the next bit. */
 
 /** Another such flag. The node sends requests to a service, of which `topology try` warns. */
 enum { NODE_SENDS_REQUESTS = 1 << 28 };

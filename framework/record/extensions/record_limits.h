@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Record limits: how a shipped operator takes part in the job's `limits` for one record or timer
- * (task/record_limits.h). It is an extension, and no part of the ABI: raise the number when it
- * changes.
+ * (task/failures/record_limits.h). It is an extension, and no part of the ABI: raise the number
+ * when it changes.
  */
 #ifndef LEAT_RECORD_RECORD_LIMITS_H
 #define LEAT_RECORD_RECORD_LIMITS_H

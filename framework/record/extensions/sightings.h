@@ -18,7 +18,7 @@ struct leat_sightings {
 };
 
 /** In `timer`: the node has forwarded the result of a window without records. The host warns if it
- *  begins after the input of all tasks has ended (task/input_end.h). */
+ *  begins after the input of all tasks has ended (task/warnings/input_end.h). */
 static inline void leat_report_empty_window(leat_context *ctx, int64_t start_ms)
 {
     const struct leat_sightings *sightings = leat_extension(ctx, LEAT_SIGHTINGS);

@@ -9,7 +9,6 @@
  */
 #include "task/keyed/calls.h"
 
-#include "task/guards.h"
 #include "task/keyed/broadcast.h"
 #include "task/keyed/expiry.h"
 #include "task/keyed/items.h"
@@ -17,6 +16,7 @@
 #include "task/keyed/timers.h"
 #include "task/time/late_rows.h"
 #include "task/time/timer.h"
+#include "task/warnings/guards.h"
 #include "task/work.h"
 
 #include <inttypes.h>

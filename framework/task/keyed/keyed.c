@@ -13,7 +13,6 @@
 
 #include "base/try.h"
 #include "record/utf8.h"
-#include "task/declare.h"
 #include "task/keyed/broadcast.h"
 #include "task/keyed/expiry.h"
 #include "task/keyed/fired_timers.h"
@@ -21,7 +20,8 @@
 #include "task/keyed/show.h"
 #include "task/keyed/timers.h"
 #include "task/keyed/upgrade.h"
-#include "task/store_format.h"
+#include "task/program/declare.h"
+#include "task/stores/store_format.h"
 #include "task/time/closing.h"
 #include "task/time/timer.h"
 #include "task/work.h"

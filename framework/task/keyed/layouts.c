@@ -3,7 +3,7 @@
 
 #include "base/try.h"
 #include "plugin/layout_change.h"
-#include "task/store_format.h"
+#include "task/stores/store_format.h"
 #include "task/work.h"
 
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Finds the *heirs* of an entry: the tasks that get it when the state of one task is split
- * (task/transfer.h). They are numbered from 0, and heir h has the partition p + h * N.
+ * (task/stores/transfer.h). They are numbered from 0, and heir h has the partition p + h * N.
  */
 #ifndef LEAT_TASK_SPLIT_HEIRS_H
 #define LEAT_TASK_SPLIT_HEIRS_H

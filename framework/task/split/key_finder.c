@@ -2,8 +2,8 @@
 #include "task/split/key_finder.h"
 
 #include "base/clock.h"
-#include "task/crash.h"
-#include "task/dry_run.h"
+#include "task/failures/crash.h"
+#include "task/program/dry_run.h"
 #include "task/split/placement.h"
 #include "task/work.h"
 

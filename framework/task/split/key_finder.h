@@ -2,7 +2,7 @@
 /*
  * Asks an operator for the record key of a store entry or timer, through its callback of
  * leat_declare_split. The callback runs in a separate task of one node, built as for a dry run
- * (task/dry_run.h), which has no store.
+ * (task/program/dry_run.h), which has no store.
  */
 #ifndef LEAT_TASK_SPLIT_KEY_FINDER_H
 #define LEAT_TASK_SPLIT_KEY_FINDER_H

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The options of a transfer (task/transfer.h). */
+/* The options of a transfer (task/stores/transfer.h). */
 #ifndef LEAT_TASK_SPLIT_OPTIONS_H
 #define LEAT_TASK_SPLIT_OPTIONS_H
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Transfers the table ".order" of a task (task/transfer.h), which has the records that wait in
- * sorters and continuations. Each record gets the present name of its topic, and goes to the heir
- * of its key. The table's other entries, such as ticks, are copied to all heirs.
+ * Transfers the table ".order" of a task (task/stores/transfer.h), which has the records that wait
+ * in sorters and continuations. Each record gets the present name of its topic, and goes to the
+ * heir of its key. The table's other entries, such as ticks, are copied to all heirs.
  */
 #ifndef LEAT_TASK_SPLIT_WAITING_H
 #define LEAT_TASK_SPLIT_WAITING_H

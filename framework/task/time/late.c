@@ -16,7 +16,7 @@
 #include "base/try.h"
 #include "metrics/node_report.h"
 #include "record/utf8.h"
-#include "task/table_cause.h"
+#include "task/warnings/table_cause.h"
 
 #include <inttypes.h>
 #include <stdatomic.h>

@@ -17,9 +17,9 @@
 
 #include "base/try.h"
 #include "task/continuation.h"
+#include "task/failures/record_limits.h"
 #include "task/keyed/expiry.h"
 #include "task/keyed/keyed.h"
-#include "task/record_limits.h"
 #include "task/time/closing.h"
 #include "task/time/holds.h"
 #include "task/time/order.h"

@@ -9,7 +9,7 @@
 #ifndef LEAT_TASK_TIME_TIMER_HEAP_H
 #define LEAT_TASK_TIME_TIMER_HEAP_H
 
-#include "task/changes.h"
+#include "task/stores/changes.h"
 
 struct deferred_timer {
     int64_t time_ms;

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * task/transfer.h with single entries, as docs/internals/stored-formats.md lays them out. That
- * covers what a test of results seldom meets: old layouts, work that is half done, and refusals.
- * In the texts of topologies, ' stands for ".
+ * task/stores/transfer.h with single entries, as docs/internals/stored-formats.md lays them out.
+ * That covers what a test of results seldom meets: old layouts, work that is half done, and
+ * refusals. In the texts of topologies, ' stands for ".
  */
 #include "base/hash.h"
 #include "base/try.h"
 #include "task/continuation.h"
+#include "task/stores/transfer.h"
 #include "task/time/sort_queue.h"
-#include "task/transfer.h"
 #include "testing/driver.h"
 
 #include <criterion/criterion.h>

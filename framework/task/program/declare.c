@@ -1,0 +1,357 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Implements the leat_declare_ functions, by which an operator describes its ports, its state and
+ * its use of time in init. Every init has its arguments checked. The dry run also records them.
+ *
+ *   dry run    a call of init and close on empty stores, while the job is loaded
+ *   plan       what Leat derives from all declarations, such as where to sort or repartition
+ *   part       a node that Leat adds for a clause of a node, such as `where`, under the same name
+ *   signature  a number that stands for the meaning of a node's stored values
+ */
+#include "task/program/declare.h"
+
+#include "base/bytes.h"
+#include "base/hash.h"
+#include "base/log.h"
+#include "record/extensions/notes.h"
+#include "task/task.h"
+#include "task/warnings/guards.h"
+#include "task/work.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    INPUT_FLAGS = LEAT_PORT_TABLE | LEAT_PORT_NEEDS_ORDER | LEAT_PORT_ADDS_UP | LEAT_PORT_ANY_KEY,
+    OUTPUT_FLAGS = LEAT_PORT_TABLE | LEAT_PORT_KEEPS_KEY | LEAT_PORT_AT_CLOSE,
+    NODE_FLAGS = LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE | LEAT_NODE_PURE | NODE_READS_POSITION |
+                 NODE_SENDS_REQUESTS | NODE_IGNORES_TIES | NODE_COMPUTES_KEY
+};
+
+/* Returns where a declaration is recorded, or NULL outside the dry run. It fails the task outside
+   init. */
+static struct declared *declared_of(const leat_context *context, const char *call)
+{
+    const struct instance *instance = context->instance;
+    if (instance->phase != INSTANCE_INIT) {
+        (void)task_fail(instance->task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
+                        "%s is not allowed here (see operator.h for when each call is)", call);
+        return NULL;
+    }
+    return instance->task->program->declaring;
+}
+
+void declare_time(leat_context *context, leat_time_use use, uint32_t port)
+{
+    struct instance *instance = context->instance;
+    (void)declared_of(context, "leat_declare_time");
+    if (instance->keyed != NULL && (use == LEAT_TIME_UNUSED || use == LEAT_TIME_EXPIRES)) {
+        /* This replaces the host's assumption that the timers of a keyed operator give results. */
+        instance->time_use.releases = false;
+    } else {
+        (void)instance_may_call(instance, "leat_declare_time", "no declaration");
+    }
+    uint32_t ports = use == LEAT_TIME_LOOKUP    ? instance->plugin->input_count
+                     : use == LEAT_TIME_ASSIGNS ? instance->plugin->output_count
+                                                : 1;
+    if (use < LEAT_TIME_UNUSED || use > LEAT_TIME_ASSIGNS || port >= ports ||
+        port >= GRAPH_TIME_PORTS) {
+        (void)task_fail(instance->task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
+                        "leat_declare_time has no use %d with port %u", use, port);
+    } else if (instance->phase == INSTANCE_INIT) {
+        struct graph_time_use *time =
+            &instance->time_use; /* Each task compares it with the plan. */
+        time->declared = true;
+        time->expires |= use == LEAT_TIME_EXPIRES;
+        time->releases |= use == LEAT_TIME_RELEASES;
+        time->unused = !time->releases && (time->unused || use == LEAT_TIME_UNUSED);
+        time->lookups |= use == LEAT_TIME_LOOKUP ? UINT64_C(1) << port : 0;
+        time->assigns |= use == LEAT_TIME_ASSIGNS ? UINT64_C(1) << port : 0;
+    }
+}
+
+void declare_input(leat_context *context, uint32_t input, uint32_t flags, int64_t grace_ms)
+{
+    struct instance *instance = context->instance;
+    struct declared *declared = declared_of(context, "leat_declare_input");
+    (void)instance_may_call(instance, "leat_declare_input", "no declaration");
+    instance->declarations += 1;
+    if (input >= instance->plugin->input_count || (flags & ~(uint32_t)INPUT_FLAGS) != 0 ||
+        grace_ms < -1) {
+        (void)task_fail(instance->task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
+                        "leat_declare_input needs an input below %u, flags of an input and a "
+                        "grace_ms of at least -1; found %u, %u and %" PRId64,
+                        instance->plugin->input_count, input, flags, grace_ms);
+    } else if (declared != NULL) {
+        declared->has_input = true;
+        declared->inputs[input].flags |= flags;
+        declared->inputs[input].grace_ms = grace_ms;
+    }
+}
+
+void declare_output(leat_context *context, uint32_t output, uint32_t flags, int64_t delay_ms)
+{
+    struct instance *instance = context->instance;
+    struct declared *declared = declared_of(context, "leat_declare_output");
+    instance->declarations += 1;
+    if (output >= instance->plugin->output_count || (flags & ~(uint32_t)OUTPUT_FLAGS) != 0 ||
+        delay_ms < 0) {
+        (void)task_fail(instance->task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
+                        "leat_declare_output needs an output below %u, flags of an output and a "
+                        "delay_ms of at least 0; found %u, %u and %" PRId64,
+                        instance->plugin->output_count, output, flags, delay_ms);
+    } else if (declared != NULL) {
+        declared->outputs[output].flags |= flags;
+        declared->outputs[output].delay_ms = delay_ms;
+    }
+}
+
+void declare_flags(leat_context *context, uint32_t flags)
+{
+    struct instance *instance = context->instance;
+    struct declared *declared = declared_of(context, "leat_declare_flags");
+    if (flags != NODE_IGNORES_TIES) { /* A shipped keyed operator declares this one. */
+        (void)instance_may_call(instance, "leat_declare_flags", "no declaration");
+    }
+    if ((flags & ~(uint32_t)NODE_FLAGS) != 0) {
+        (void)task_fail(instance->task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
+                        "leat_declare_flags needs LEAT_NODE_ flags; found %u", flags);
+        return;
+    }
+    instance->flags |= flags;
+    loans_note_flags(instance);
+    if (declared != NULL) {
+        declared->flags |= flags;
+    }
+}
+
+/* Copies `text` to `*kept` as one line without secrets, unless `*kept` is already set. */
+static void keep_text(char **kept, const char *text)
+{
+    if (*kept != NULL || text == NULL) {
+        return;
+    }
+    *kept = memory_format("%.1024s", text);
+    log_clean(*kept);
+}
+
+void declare_note(leat_context *context, const char *text)
+{
+    struct declared *declared = declared_of(context, "leat_declare_note");
+    if (declared != NULL) {
+        keep_text(&declared->note, text);
+    }
+}
+
+/* Returns the stored form of a state signature, which is never 0. The hash includes the plugin's
+   name, so that two plugins may use the same numbers. Existing state depends on this formula. */
+static uint32_t host_signature(const struct plugin *plugin, uint32_t signature)
+{
+    const char *name = plugin->descriptor.name;
+    uint8_t number[4];
+    put_u32(number, signature);
+    uint32_t mixed = hash_crc32c(hash_crc32c(0, name, strlen(name)), number, sizeof number);
+    return mixed == 0 ? 1 : mixed;
+}
+
+static void keep_signature(const struct instance *instance, struct graph_signature *kept,
+                           uint32_t signature, const uint32_t *older, uint32_t older_count)
+{
+    free(kept->older);
+    *kept = (struct graph_signature){
+        host_signature(instance->plugin, signature),
+        memory_allocate(((size_t)older_count + 1) * sizeof *kept->older), older_count,
+        .plugin = kept->plugin, .layout_hash = kept->layout_hash};
+    for (uint32_t i = 0; i < older_count; i++) {
+        kept->older[i] = host_signature(instance->plugin, older[i]);
+    }
+}
+
+void declare_state(leat_context *context, uint32_t signature, const uint32_t *older,
+                   uint32_t older_count)
+{
+    struct instance *instance = context->instance;
+    struct declared *declared = declared_of(context, "leat_declare_state");
+    instance->declarations += 1;
+    const leat_keyed_operator *keyed = &instance->plugin->keyed;
+    if (keyed->state_format != 0 && keyed->members == NULL && keyed->upgrade == NULL) {
+        (void)task_fail(instance->task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
+                        "leat_declare_state takes the place of \"state_format\"; remove that "
+                        "member, and make its number a part of the signature, or add \"upgrade\"");
+    } else if (older == NULL && older_count > 0) {
+        (void)task_fail(instance->task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
+                        "leat_declare_state needs %u older signatures; found NULL", older_count);
+    } else if (declared != NULL) {
+        keep_signature(instance, &declared->signature, signature, older, older_count);
+    }
+}
+
+/* The signature is a number for the plugin and its `state_format`, plus the size of the struct.
+   Existing state depends on this formula. */
+uint32_t declare_keyed_signature(const struct plugin *plugin, uint32_t format, uint32_t size)
+{
+    uint32_t mixed = hash_crc32c(host_signature(plugin, format), "keyed", 5);
+    return 1 + mixed % (UINT32_MAX - PLUGIN_STATE_LIMIT) + size;
+}
+
+static uint32_t hash_layout(const struct plugin *plugin)
+{
+    struct buffer text = {0};
+    layout_print(&plugin->layout, &text);
+    bool converts = plugin->layout.member_count > 0 || plugin->keyed.upgrade != NULL;
+    uint32_t hash = converts ? hash_crc32c(0, text.data, text.size) : 0;
+    buffer_finish(&text);
+    return hash;
+}
+
+void declare_keyed(leat_context *context)
+{
+    enum { EXPIRES_SINCE = 6 };
+    struct instance *instance = context->instance;
+    struct declared *declared = instance->task->program->declaring;
+    const struct plugin *plugin = instance->plugin;
+    instance->time_use.keyed = true;
+    instance->time_use.may_expire = plugin->keyed.abi_version >= EXPIRES_SINCE;
+    instance->time_use.broadcasts = plugin->keyed.broadcast != NULL;
+    instance->declarations += 1;
+    if (declared != NULL) {
+        declared->signature = (struct graph_signature){
+            .value = declare_keyed_signature(plugin, plugin->layout.format, plugin->layout.size),
+            .keyed = true,
+            .plugin = plugin,
+            .layout_hash = hash_layout(plugin)};
+    }
+}
+
+void declare_reader(leat_context *context,
+                    leat_status (*read)(void *, leat_context *, leat_bytes, leat_bytes))
+{
+    struct declared *declared = declared_of(context, "leat_declare_reader");
+    (void)instance_may_call(context->instance, "leat_declare_reader", "\"show\"");
+    context->instance->read = read;
+    if (declared != NULL) {
+        declared->readable = read != NULL;
+    }
+}
+
+void declare_split(leat_context *context, leat_find_key_fn *find_key)
+{
+    struct declared *declared = declared_of(context, "leat_declare_split");
+    (void)instance_may_call(context->instance, "leat_declare_split", "no declaration");
+    context->instance->find_key = find_key;
+    if (declared != NULL) {
+        declared->tells_keys = true;
+    }
+}
+
+/* Records which parts the operator wants the plan to add to its node. */
+static void ask_for_parts(leat_context *context, uint32_t flags, int64_t order_ms)
+{
+    struct declared *declared = declared_of(context, "leat_declare_parts");
+    if (declared != NULL) {
+        declared->parts |= flags;
+        declared->order_ms = order_ms > 0 ? order_ms : 0;
+    }
+}
+
+/* Records a warning that only `topology check` prints. */
+static void keep_advice(leat_context *context, const char *text)
+{
+    struct declared *declared = declared_of(context, "leat_advise");
+    if (declared != NULL) {
+        keep_text(&declared->advice, text);
+    }
+}
+
+/* Returns whether the node's records may come over several paths and are not sorted. */
+static bool is_mixed(leat_context *context)
+{
+    const struct instance *instance = context->instance;
+    const struct graph_node *node = instance->graph_node;
+    const struct task *task = instance->task;
+    return instance->phase == INSTANCE_CALLBACK && instance->config->owner == NULL &&
+           !node->has_ordered_input && !node->waiting.sorter &&
+           !graph_has_one_path(task->program->graph, instance->node, task->partitions);
+}
+
+/* Counts a record as filtered in the node's metrics. */
+static void count_filtered(leat_context *context)
+{
+    const struct instance *instance = context->instance;
+    if (instance->phase == INSTANCE_CALLBACK) {
+        meters_add(instance->task->meters, meter_slot(instance->node, METER_FILTERED), 1);
+    }
+}
+
+/* Records the parameters that the node's signature depends on. */
+static void keep_state_parameters(leat_context *context, const char *names)
+{
+    struct declared *declared = declared_of(context, "leat_name_state_parameters");
+    if (declared != NULL) {
+        declared->signature.parameters = names;
+    }
+}
+
+/* Records the id field: order matters to the operator only among records with the same id. If the
+   node is repartitioned by that field, the key is the id, which saves a scan of the value. */
+static void keep_id_field(leat_context *context, const char *path)
+{
+    const struct config_clauses *by = &context->instance->config->by;
+    bool is_key = by->count == 1 && by->items->given.value.item_count == 1 &&
+                  strcmp(by->items->given.value.items[0], path) == 0;
+    context->instance->id_field = is_key ? NULL : path;
+}
+
+const struct leat_parts declare_parts = {ask_for_parts,  keep_advice,           is_mixed,
+                                         count_filtered, keep_state_parameters, keep_id_field};
+
+/* Records which of the operator's timer ids Leat treats specially, such as those that expire
+   state. */
+static void keep_timer_roles(leat_context *context, const struct leat_timer_roles *roles)
+{
+    (void)declared_of(context, "leat_declare_timer_roles");
+    context->instance->time_use.timers = *roles;
+    context->instance->time_use.shipped = true;
+}
+
+static void note_user_timers(leat_context *context)
+{
+    (void)declared_of(context, "leat_declare_user_timers");
+    context->instance->time_use.user_timers = true;
+}
+
+/* Returns the time up to which the node's timers have fired, or a negative value if there is
+   none. */
+static int64_t fired_time(leat_context *context)
+{
+    const struct instance *instance = context->instance;
+    return instance_time(instance, node_times_fired(instance->task->times, instance->node));
+}
+
+const struct leat_timer_roles_extension declare_timer_roles = {keep_timer_roles, fired_time,
+                                                               note_user_timers};
+
+/* Records a field that the operator uses, and how. */
+static void keep_field(leat_context *context, enum leat_field_use use, const char *name,
+                       const char *text)
+{
+    struct declared *declared = declared_of(context, "leat_declare_field");
+    if (declared != NULL) {
+        declared->fields =
+            memory_resize(declared->fields, (declared->field_count + 1) * sizeof *declared->fields);
+        declared->fields[declared->field_count++] =
+            (struct declared_field){use, memory_text(name), memory_text(text)};
+    }
+}
+
+/* Records that an output passes the fields of the input on. */
+static void pass_fields(leat_context *context, uint32_t output)
+{
+    struct declared *declared = declared_of(context, "leat_declare_passes_fields");
+    if (declared != NULL && output < declared->output_count) {
+        declared->outputs[output].passes_fields = true;
+    }
+}
+
+const struct leat_fields declare_fields = {keep_field, pass_fields};

@@ -1,0 +1,274 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "task/rows/row_check.h"
+
+#include "base/try.h"
+#include "record/utf8.h"
+#include "task/rows/row_key.h"
+#include "task/rows/row_times.h"
+#include "task/work.h"
+
+#include <stdlib.h>
+
+/* A task has one for each node with `row` that has given a record. */
+struct row_check {
+    bool reads_fields; /* More than the shape is checked. */
+    bool has_cells;    /* The values are made of the cells of a line. */
+    bool fails_shapes; /* A value of another shape goes to the error policy. */
+    bool warned_of_shape, warned_of_tombstone;
+    const struct graph_node *node;
+    const struct config_row *row;
+    const struct config_source *source; /* It is NULL for an operator. */
+    struct row_key *key;                /* It is NULL for a stream. */
+    struct row_times *times;            /* It is NULL if no time is converted. */
+    struct row_field watched; /* It has a name while the time column is checked for microseconds. */
+    struct row_edits edits;
+    struct leat_picks own_picks; /* They scan a value that the task's nodes do not share. */
+    leat_record changed;
+    struct required_field {
+        struct row_field field;
+        bool has_warned;
+    } required[]; /* There is one for each column of `not_null`. */
+};
+
+__attribute__((cold)) static struct row_check *create(const struct program *program,
+                                                      const struct graph_output *output)
+{
+    const struct config *config = program->config;
+    const struct graph_node *node = output->rows_of;
+    const struct config_row *row = node->kind == GRAPH_SOURCE
+                                       ? &config->sources[node->config_index].row
+                                       : &config->operators[node->config_index].row;
+    struct row_check *check =
+        memory_allocate(sizeof *check + row->not_null.count * sizeof *check->required);
+    check->row = row;
+    check->node = node;
+    for (size_t i = 0; i < row->not_null.count; i++) {
+        const char *name = row->not_null.items[i].name;
+        check->required[i].field.name = (leat_bytes){name, strlen(name)};
+    }
+    if (node->kind == GRAPH_SOURCE) {
+        check->source = &config->sources[node->config_index];
+        check->times = check->row->times.count > 0 ? row_times_create(check->source) : NULL;
+        check->has_cells = format_has(check->source->formats.value.options.type, TAKES_COLUMNS);
+        check->fails_shapes = config->on_error != CONFIG_ON_ERROR_FAIL;
+        const char *time = check->source->timestamp;
+        if (check->row->whole_ms && time != NULL && row->time == NULL) {
+            size_t quote = time[0] == '"' && time[1] != 0;
+            check->watched.name = (leat_bytes){time + quote, strlen(time) - 2 * quote};
+        }
+    }
+    /* A failure would also take the record from the readers that want it unchecked. */
+    for (uint32_t i = 0; i < output->edge_count; i++) {
+        check->fails_shapes &= output->edges[i].takes_rows;
+    }
+    if (check->row->key.count > 0) {
+        check->key = row_key_create(&check->row->key, program->warnings, node->name);
+    }
+    check->reads_fields = check->key != NULL || check->times != NULL || check->has_cells ||
+                          check->row->whole_ms || row->not_null.count > 0;
+    return check;
+}
+
+void row_checks_destroy(struct task *task)
+{
+    for (uint32_t i = 0; task->row_checks != NULL && i < task->program->graph->node_count; i++) {
+        struct row_check *check = task->row_checks[i];
+        if (check != NULL) {
+            row_key_destroy(check->key);
+            row_times_destroy(check->times);
+            row_edits_finish(&check->edits);
+            leat_picks_clear(&check->own_picks);
+            free(check);
+        }
+    }
+    free((void *)task->row_checks);
+}
+
+/* ---- Shapes ---- */
+
+static void skip_tombstone(const struct task *task, struct row_check *check,
+                           const struct graph_node *node, leat_bytes key)
+{
+    if (!check->warned_of_tombstone) {
+        check->warned_of_tombstone = true;
+        warnings_once(task->program->warnings, node->name, "tombstone_in_stream",
+                      "the tombstone of key \"%s\" is skipped, as are all others, since a stream "
+                      "has no deletions; if it should delete a row, declare a PRIMARY KEY",
+                      key.data == NULL ? "" : leat_utf8_excerpt(key.data, key.size).text);
+    }
+}
+
+static void skip_shape(struct task *task, struct row_check *check, const struct graph_node *node,
+                       leat_bytes value)
+{
+    leat_json_field root;
+    (void)leat_json_check(value, &root, &(size_t){0});
+    leat_json_kind kind = root.kind;
+    const char *found = kind == LEAT_JSON_ARRAY    ? "an array"
+                        : kind == LEAT_JSON_STRING ? "a string"
+                                                   : "a single value";
+    const struct leat_excerpt excerpt = leat_utf8_excerpt(value.data, value.size);
+    if (check->fails_shapes) {
+        (void)task_fail(task, node->owner, STATUS_BAD_RECORD, ERROR_OTHER,
+                        "a row is a JSON object, but %s is %s", excerpt.text, found);
+    } else if (!check->warned_of_shape) {
+        check->warned_of_shape = true;
+        warnings_once(task->program->warnings, node->name, "row_shape",
+                      "a row is a JSON object, but %s is %s, so all such records are skipped; to "
+                      "make rows of them, read them with CREATE OPERATOR ... WITH (use = 'sql', "
+                      "from = '%s', params.select = 'SELECT %s')",
+                      excerpt.text, found, node->name,
+                      kind == LEAT_JSON_ARRAY
+                          ? "item.value AS value FROM record, json_each(record.value) item"
+                      : kind == LEAT_JSON_STRING ? "value ->> ''$'' AS value FROM record"
+                                                 : "value AS x FROM record");
+    }
+}
+
+/* ---- Fields ---- */
+
+static void keep_texts(struct row_check *check, leat_bytes value)
+{
+    const struct config_columns *columns = &check->row->columns;
+    leat_json_field name, field;
+    for (size_t at = 0; leat_json_next(value, &at, &name, &field);) {
+        for (size_t i = 0; field.kind == LEAT_JSON_NUMBER && i < columns->count; i++) {
+            if (columns->items[i].kind == COLUMN_TEXT &&
+                row_is_name(&name, columns->items[i].name)) {
+                struct buffer *text = row_edits_replace(&check->edits, &field);
+                buffer_append(text, "\"", 1);
+                buffer_append(text, field.text.data, field.text.size);
+                buffer_append(text, "\"", 1);
+            }
+        }
+    }
+}
+
+static void watch_time(const struct task *task, struct row_check *check,
+                       const leat_json_field *time)
+{
+    if (row_times_has_microseconds(check->source, time)) {
+        check->watched.name = (leat_bytes){0};
+        warnings_once(task->program->warnings, check->source->name, "whole_ms",
+                      "the time %s has microseconds, but SESSION and AS OF go by whole "
+                      "milliseconds; declare %s with the precision 3 if that is enough",
+                      leat_utf8_excerpt(time->text.data, time->text.size).text,
+                      check->source->timestamp);
+    }
+}
+
+/* Returns false if the record has failed. A change event may lack a large, unchanged column. */
+static bool check_not_null(struct task *task, struct row_check *check, struct leat_picks *picks,
+                           leat_bytes value)
+{
+    bool may_lack = check->source != NULL && check->source->formats.value.options.unwrap;
+    for (size_t i = 0; i < check->row->not_null.count; i++) {
+        struct required_field *required = &check->required[i];
+        const char *name = check->row->not_null.items[i].name;
+        leat_json_kind kind = row_field_find(&required->field, picks, value)->kind;
+        if (required->has_warned ||
+            (kind != LEAT_JSON_NULL && (kind != LEAT_JSON_ABSENT || may_lack))) {
+            continue;
+        }
+        const struct leat_excerpt excerpt = leat_utf8_excerpt(value.data, value.size);
+        if (check->fails_shapes) {
+            (void)task_fail(task, check->node->owner, STATUS_BAD_RECORD, ERROR_OTHER,
+                            "the column %s is declared NOT NULL, but has no value in %s", name,
+                            excerpt.text);
+            return false;
+        }
+        AUTO_FREE char *id = memory_format("not_null:%zu", i);
+        required->has_warned = true;
+        warnings_once(task->program->warnings, check->node->name, id,
+                      "the column %s is declared NOT NULL, but has no value in %s, so queries get "
+                      "NULL; remove NOT NULL, and drop such rows with WHERE %s IS NOT NULL",
+                      name, excerpt.text, name);
+    }
+    return true;
+}
+
+/* A value that is not JSON stays as it is. It fails in the first node that reads a column. */
+static const leat_record *check_fields(struct task *task, struct row_check *check,
+                                       const leat_record *record, leat_bytes value)
+{
+    struct leat_picks *picks = check->source != NULL ? &task->shared.picks : &check->own_picks;
+    check->own_picks.scanned = NULL;
+    if (!leat_picks_scan(picks, value)) {
+        return record;
+    }
+    if (!check_not_null(task, check, picks, value)) {
+        return NULL;
+    }
+    if (check->key != NULL) {
+        row_key_check(check->key, record->key, picks, value, &check->edits);
+    }
+    if (check->source != NULL && check->watched.name.data != NULL) {
+        leat_json_field time = *row_field_find(&check->watched, picks, value);
+        if (time.kind == LEAT_JSON_ABSENT) { /* The time lies within a ROW. */
+            time = (leat_json_field){.name = check->source->timestamp, .path = true};
+            (void)leat_json_find(value, &time, 1, &(size_t){0});
+        }
+        watch_time(task, check, &time);
+    }
+    if (check->times != NULL) {
+        row_times_convert(check->times, picks, value, &check->edits);
+    }
+    if (check->has_cells) {
+        keep_texts(check, value);
+    }
+    if (row_edits_are_empty(&check->edits)) {
+        return record;
+    }
+    check->changed = *record;
+    check->changed.value = row_edits_apply(&check->edits, value);
+    if (check->source != NULL) {
+        task->shared.value = check->changed.value;
+        task->shared.picks.scanned = NULL;
+    }
+    return &check->changed;
+}
+
+__attribute__((noinline)) static const leat_record *
+check_fully(struct task *task, const struct graph_output *output, const leat_record *record)
+{
+    const struct graph_node *node = output->rows_of;
+    if (task->row_checks == NULL) {
+        task->row_checks = (struct row_check **)memory_allocate(task->program->graph->node_count *
+                                                                sizeof(struct row_check *));
+    }
+    if (task->row_checks[node->owner] == NULL) {
+        task->row_checks[node->owner] = create(task->program, output);
+    }
+    struct row_check *check = task->row_checks[node->owner];
+    const leat_bytes value = record->value;
+    if (value.data == NULL) {
+        if (check->key == NULL) {
+            skip_tombstone(task, check, node, record->key);
+        }
+        return check->key == NULL ? NULL : record;
+    }
+    if (value.size > 0 && *(const char *)value.data == '{') {
+        return check_fields(task, check, record, value);
+    }
+    bool is_json = leat_json_scan(value, NULL, 0, &(size_t){0}) == NULL;
+    if (is_json && leat_json_root(value).kind == LEAT_JSON_OBJECT) {
+        return check_fields(task, check, record, value);
+    }
+    if (check->row->key.count == check->row->columns.count) { /* The key alone gives the row. */
+        return check_fields(task, check, record, (leat_bytes){"{}", 2});
+    }
+    if (is_json) {
+        skip_shape(task, check, node, value);
+    }
+    return is_json ? NULL : record;
+}
+
+const leat_record *row_check_declared(struct task *task, const struct graph_output *output,
+                                      const leat_record *record)
+{
+    const struct row_check *check =
+        task->row_checks == NULL ? NULL : task->row_checks[output->rows_of->owner];
+    bool is_plain = check != NULL && !check->reads_fields && record->value.data != NULL &&
+                    record->value.size > 0 && *(const char *)record->value.data == '{';
+    return is_plain ? record : check_fully(task, output, record);
+}
