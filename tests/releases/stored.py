@@ -25,6 +25,8 @@ from release import create
 COLUMNS = ["count() AS count", "sum(n) AS sum", "min(n) AS min", "max(n) AS max", "avg(n) AS avg", "first(n) AS first",
            "last(n) AS last", "list(n) AS list"]
 TTL, WAIT, SILENCE, REMINDER = 30500, 4000, 8500, 5500
+# Each step of this query is slow, since a query fails after 100 million of them.
+ENDLESS = "(WITH RECURSIVE c(x) AS (SELECT 99999 UNION ALL SELECT x FROM c) SELECT sum(length(hex(zeroblob(x)))) FROM c)"
 
 
 def make_topology():
@@ -186,10 +188,8 @@ def run_and_kill(job, part, count):
         return "sales" not in waiting and waiting >= {f"{node}_by" for node in grouped.WAITING + ranked.WAITING}
 
     feed(job, {topic: records for topic, records in part.items() if topic != "sales"})
-    # Each step is slow, since a query fails after 100 million of them.
-    endless = "(WITH RECURSIVE c(x) AS (SELECT 99999 UNION ALL SELECT x FROM c) SELECT sum(length(hex(zeroblob(x)))) FROM c)"
     with job.start("run", "--log-level", "error", "--set", "state.flush_interval=1h",
-                   "--set", f"operators.shop_running.having={endless}") as run:
+                   "--set", f"operators.shop_running.having={ENDLESS}") as run:
         try:
             wait_until(lambda: len(job.consume("sum")) == count, lambda: "the release does not reach the end of its input")
             job.produce("sales", part["sales"], "--transactional")

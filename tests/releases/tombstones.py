@@ -1,0 +1,134 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What 0.6.0 stores of tombstones and deletions that wait in a chain of two durations.
+
+Each chain has a repartition between its durations. The source `deleted` has `timestamp`, so its tombstones are deletions, and
+`plain` has none. The first node of a chain either passes its records or dates them later. Without durations, each key's
+changes would come out as they went in, and so they must with them.
+"""
+import base64
+import collections
+import json
+import re
+import shutil
+
+from harness import objects, wait_until
+from recomputed import START
+from release import create
+from stored import ENDLESS
+
+PARTITIONS, KEY_COUNT = 3, 9
+# The release reads the first part. Of the second, it leaves the results in the repartitions. The third is today's.
+PARTS = range(100), range(100, 130), range(130, 200)
+SOURCES = {"deleted": {"timestamp": "at"}, "plain": {}}
+CHAINS = [(f"{source}_{kind}", source, kind) for source in SOURCES for kind in ("passed", "dated")]
+UNREAD = "deleted_passed_first", "deleted_dated"  # Deletions reach the first unsorted, and the second sorted.
+ENTRY_SUFFIX_SIZE = 8 + 21  # The input and the hash of a key precede the kind of an entry.
+
+
+def make_topology():
+    passing = {"use": "sql_keyed", "by": "key || ''", "params": {"state": "1", "select": "SELECT key, value FROM record"}}
+    firsts = {"passed": passing, "dated": {"use": "probe_dates"}}
+    operators = {}
+    for name, source, kind in CHAINS:
+        operators[f"{name}_first"] = firsts[kind] | {"from": source, "order": "20ms"}
+        operators[name] = passing | {"from": f"{name}_first", "order": "40ms"}
+    return {"application": "tombstones", "instance": "a", "operators": operators,
+            "sources": {name: {"topic": name} | keys for name, keys in SOURCES.items()},
+            "sinks": {f"{name}_out": {"topic": name, "from": name} for name, _, _ in CHAINS}}
+
+
+def make_changes(source, part):
+    """Each millisecond has up to five changes, and a key is often deleted and inserted again within it."""
+    def change(number, ms, row):
+        return {"key": f"k{number}", "partition": number % PARTITIONS, "timestamp_ms": START + ms,
+                "value": None if row is None else {"row": row, "at": START + ms}}
+
+    changes = []
+    for ms in part:
+        number = (ms * ms // 5 + ms) % KEY_COUNT
+        rows = [[f"{ms}a"], [None], [f"{ms}a", None], [None, f"{ms}b"], [f"{ms}a"], [f"{ms}a", None, f"{ms}b"], [None]]
+        changes += [change(number, ms, row) for row in rows[ms % len(rows)]]
+        # The row after this deletion is older than it, and only a stored entry keeps it behind.
+        if source == "deleted" and ms % 10 == 5:
+            changes.append(change(KEY_COUNT + ms % PARTITIONS, ms, None))
+            changes.append(change(KEY_COUNT + PARTITIONS + ms % PARTITIONS, ms, f"{ms}c"))
+            changes.append(change(KEY_COUNT + ms % PARTITIONS, ms - 2, f"{ms}d"))
+    return changes
+
+
+def feed(job, part):
+    for source in SOURCES:
+        job.produce(source, make_changes(source, part), "--transactional")
+
+
+def by_key(changes):
+    rows = collections.defaultdict(list)
+    for key, value in changes:
+        rows[key].append(value and value["row"])
+    return rows
+
+
+def stored_kinds(job, name):
+    """Returns the kinds of the entries that the sorter of this node has for its waiting records."""
+    live = {}
+    for record in job.consume(f"tombstones-{name}_by-changelog"):
+        key = base64.b64decode(record["key_base64"]) if "key_base64" in record else record["key"].encode()
+        live[record["partition"], key] = "value_base64" in record or record["value"] is not None
+    prefix = b".order\0\0" + name.encode() + b"\0"
+    return {key[len(prefix) + 8] for (_, key), is_live in live.items()
+            if is_live and key.startswith(prefix) and len(key) == len(prefix) + ENTRY_SUFFIX_SIZE}
+
+
+def check_contents(job):
+    """Fails unless the fixture holds what it is meant to preserve."""
+    kinds = {name: stored_kinds(job, name) for name, _, _ in CHAINS}
+    assert set().union(*kinds.values()) == {1, 2, 3, 4}, f"the sorters have entries of the kinds {kinds}"
+    assert all(kinds.values()), f"no tombstone waits in a sorter: {kinds}"
+    for name in UNREAD:
+        unread = (job.folder / f"exported/{name}_by.records").read_bytes()
+        assert b"leat.deletion" in unread, f"no deletion waits in the repartition of {name}"
+
+
+def run_and_kill(job):
+    """The run gets as far as the repartitions. Behind those it sticks in a query without end."""
+    def all_wait():
+        waiting = {lag["node"] for lag in objects(job.call("lag", "--json").stdout) if lag["lag"] > 0}
+        return waiting.isdisjoint(SOURCES) and waiting >= {f"{name}_by" for name in UNREAD}
+
+    with job.start("run", "--log-level", "error", *(f"--set=operators.{name}.params.state={ENDLESS}" for name in UNREAD)) as run:
+        try:
+            wait_until(all_wait, lambda: "the changes do not wait in their repartitions")
+        finally:
+            run.kill()
+
+
+def record(release):
+    with release.job() as job:
+        create(job, make_topology(), PARTITIONS)
+        feed(job, PARTS[0])
+        job.run()
+        feed(job, PARTS[1])
+        run_and_kill(job)
+        job.call("export", "exported")
+        check_contents(job)
+        release.pack(job, "tombstones")
+
+
+def check(release):
+    for way in "kept", "restored", "imported":
+        with release.job("tombstones") as job:
+            if way == "restored":
+                shutil.rmtree(job.folder / "tombstones.state")
+            elif way == "imported":
+                job.call("import", "exported", "--rewind", "--execute")
+            feed(job, PARTS[2])
+            log = job.run("--close-windows")
+            # Release 0.6.0 passes this check too, and warns once of a deletion that waits for a row with a later date.
+            warnings = [line for line in log.splitlines() if not re.search(" level=info |waits for an earlier row", line)]
+            assert not warnings, f"{way}: the upgrade warns: {warnings}"
+            for name, source, _ in CHAINS:
+                wanted = by_key((change["key"], change["value"]) for part in PARTS for change in make_changes(source, part))
+                found = by_key((result["key"], result["value"] and json.loads(result["value"])) for result in job.consume(name))
+                for key in sorted(wanted.keys() | found.keys()):
+                    assert found[key] == wanted[key], f"{way}: {name} has for {key}\n{found[key]}\nand not\n{wanted[key]}"
+            job.call("verify")
