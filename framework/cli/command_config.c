@@ -6,6 +6,8 @@
 #include "cli/sql_wording/sql_wording.h"
 #include "cli/topic_lists.h"
 #include "task/program.h"
+#include "topology/config/sql.h"
+#include "topology/sql_statements.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -33,8 +35,14 @@ static enum status load(const struct command_line *line, size_t index, struct er
                                          .sets = sets,
                                          .set_count = count,
                                          .mistakes = mistakes};
+    if (config_is_sql(file)) {
+        wording_use_sql(NULL, 0); /* The errors of the file come before its nodes are known. */
+    }
     enum status status = config_load_for_try(file, &overrides, mode, config, error);
     free(sets);
+    if (status == STATUS_OK) {
+        sql_statements_publish(*config);
+    }
     sql_wording_begin(file, status == STATUS_OK ? *config : NULL);
     return status;
 }
