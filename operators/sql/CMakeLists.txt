@@ -14,10 +14,9 @@ if(LEAT_TESTS)
     target_link_libraries(test_probe PRIVATE leat_flags leat_testing)
     target_link_options(test_probe PRIVATE ${LEAT_TEST_LINKER})
     set_target_properties(test_probe PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests")
-    leat_add_script_test(sql_subqueries LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_released.py" 1 400)
-    leat_add_script_test(sql_released LABEL prove TIMEOUT 1500
-        COMMAND sh -c "scripts/build-release d6d35497 \"$0\" && operators/sql/test_released.py 1 100000 \"$0/operators/sql.so\""
-            "${PROJECT_SOURCE_DIR}/build/releases/d6d3549")
+    leat_add_script_test(sql_subqueries LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_subqueries.py" 1 400)
+    leat_add_script_test(sql_subqueries_long LABEL prove TIMEOUT 1500
+        COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_subqueries.py" 1 100000)
     find_program(LEAT_VALGRIND valgrind)
     if(LEAT_VALGRIND AND NOT LEAT_SANITIZE AND NOT LEAT_COVERAGE AND NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
         leat_add_script_test(sql_cost LABEL prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_cost.py")

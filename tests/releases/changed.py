@@ -32,7 +32,7 @@ def feed(job, part):
 
 def run_earlier_version(release, job):
     plugin = job.folder / "probe_layouts.so"
-    subprocess.run(["cc", "-shared", "-fPIC", "-DEARLIER", "-I", release.folder / "include",
+    subprocess.run(["cc", "-shared", "-fPIC", "-DEARLIER", "-I", release.include,
                     release.folder.parent / "probe_layouts.c", "-o", plugin], check=True)
     job.run("--set", f"operators.probed.use={plugin}")
     plugin.unlink()

@@ -83,5 +83,5 @@ def check(release):
                     records = {record["key"]: record for record in records}.values()
                 found = canonical(json.loads(record["value"]) for record in records)
                 assert found == canonical(rows), f"{view} has {found}"
-            if release.abi >= (0, 6):
+            if "best_out" in (job.folder / job.file).read_text(encoding="utf-8"):
                 check_ranking(job)

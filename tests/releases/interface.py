@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""No name of a release is gone: what the program and its headers offer, as one line for each name."""
+"""No name of the last release is gone: what the program and its headers offer, as one line for each name."""
 import json
 import re
 import socket
@@ -143,7 +143,7 @@ def check(release, unbuilt=()):
     """`unbuilt` are the sink plugins whose client libraries this build lacks."""
     released = {line for line in (release.folder / "interface.txt").read_text(encoding="utf-8").splitlines()
                 if not (line.startswith("plugin ") and line.split()[1] in unbuilt)}
-    released.update(header_names(release.folder / "include"))
+    released.update(header_names(release.include))
     live = {line for line in released if line.startswith(("status ", "metric "))}
     gone = released - program_names(release, live) - set(header_names(ROOT / "include"))
     assert not gone, f"gone since {release.name}:\n" + "\n".join(sorted(gone))

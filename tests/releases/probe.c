@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * An operator that is built against the header of each release. It uses every call of ABI 0.1 and
- * forwards what it saw. The stored fixtures hold its stores and timers, so their layout is frozen.
+ * An operator that uses the basic calls of leat/operator.h and forwards what it saw.
+ * The stored fixtures hold its stores and timers, so their layout is frozen.
  */
 #include "leat/operator.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* SQL functions that are built against the header of each release which has one. */
+/* SQL functions that use the calls of leat/function.h. */
 #include "leat/function.h"
 
 static leat_value twice(leat_call *call, const leat_value *arguments)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A keyed operator that is built against the header of each release which has one. It keeps a
- * struct, a list, a map, a periodic timer, and more timers than a head has room for. The stored
- * fixtures hold that state, so its layout is frozen. typed.py recomputes the results.
+ * A keyed operator that keeps a struct, a list, a map, a periodic timer, and more timers than a
+ * head has room for. The stored fixtures hold that state, so its layout is frozen. typed.py
+ * recomputes the results.
  */
 #include "leat/keyed.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A sink plugin that is built against the header of each release. It appends values to a file. */
+/* A sink plugin that appends values to a file. */
 #include "leat/outlet.h"
 
 static leat_status sink_open(leat_context *ctx, void **self)

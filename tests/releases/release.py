@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 """A folder that scripts/record-release made, and jobs that run with its plugins and on its archives."""
-import re
 import subprocess
 
 import harness
@@ -10,13 +9,14 @@ class Release:
     def __init__(self, name):
         self.name = name
         self.folder = harness.ROOT / "tests" / "releases" / name
-        header = (self.folder / "include/leat/operator.h").read_text(encoding="utf-8")
-        self.abi = tuple(int(re.search(rf"define LEAT_ABI_{part} (\d+)", header)[1]) for part in ("MAJOR", "MINOR"))
+        # Only the last release keeps its headers. The probes of the others are built with today's.
+        has_headers = (self.folder / "include").exists()
+        self.include = (self.folder if has_headers else harness.ROOT) / "include"
+        self.probes = harness.BUILD / "release_probes" / (name if has_headers else "today")
 
     def job(self, archive=None):
-        """Its folder is empty or has the contents of the archive. It finds the probes that have this release's ABI."""
-        job = harness.Job(file="topology.json", environment={
-            "LC_ALL": "C", "LEAT_OPERATOR_PATH": str(harness.BUILD / "release_probes" / self.name)})
+        """Its folder is empty or has the contents of the archive. It finds the probes."""
+        job = harness.Job(file="topology.json", environment={"LC_ALL": "C", "LEAT_OPERATOR_PATH": str(self.probes)})
         if archive is not None:
             subprocess.run(["tar", "--no-same-owner", "-xzf", self.folder / f"{archive}.tar.gz", "-C", job.folder], check=True)
         return job

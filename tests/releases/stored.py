@@ -24,6 +24,7 @@ from release import create
 
 COLUMNS = ["count() AS count", "sum(n) AS sum", "min(n) AS min", "max(n) AS max", "avg(n) AS avg", "first(n) AS first",
            "last(n) AS last", "list(n) AS list"]
+FIRST_RELEASE = "cdd1ed2"
 TTL, WAIT, SILENCE, REMINDER = 30500, 4000, 8500, 5500
 # Each step of this query is slow, since a query fails after 100 million of them.
 ENDLESS = "(WITH RECURSIVE c(x) AS (SELECT 99999 UNION ALL SELECT x FROM c) SELECT sum(length(hex(zeroblob(x)))) FROM c)"
@@ -104,7 +105,8 @@ def make_input():
     return parts
 
 
-def recompute(parts, abi):
+def recompute(parts, reached):
+    """`reached` are the reminders that have seen their own time as the event time."""
     topics = collections.defaultdict(list)
     for part in parts:
         for topic, records in part.items():
@@ -120,8 +122,8 @@ def recompute(parts, abi):
         "sum": [(key, {"outputs": len(records), "last": columns(records)["sum"]})
                 for key, records in dict(so_far(groups)).items()],
         "once": distinct(events, END), "recent": distinct(events, TTL),
-        "reminders": [(record.key, f"{record.time + REMINDER} {'reached' if abi == (0, 1) else 'ahead'}")
-                      for record in events if record.time < END],
+        "reminders": [(record.key, f"{due} {'reached' if (record.key, f'{due} reached') in reached else 'ahead'}")
+                      for record in events if record.time < END for due in [record.time + REMINDER]],
         "running": [(key, columns(records)) for key, records in so_far(events)],
         "tumbling": windows([record for record in readings if record not in late], SIZE),
         "late": [(record.key, record.value) for record in late],
@@ -240,6 +242,8 @@ def check(release, ending, keep_state=True, imports=False):
         if imports:
             job.call("import", "exported", "--rewind", "--execute")
         parts = load(job, "input.json")
+        # In a timer, the first release gave its plugins a later event time than all others do.
+        reached = set(read_output(job, "reminders")) if release.name == FIRST_RELEASE else set()
         feed(job, parts[3])
         log = job.run()
         # The input leaves windows and the probes' timers open, with or without an upgrade.
@@ -249,7 +253,7 @@ def check(release, ending, keep_state=True, imports=False):
         assert all(any(text in line for text in harmless) for line in log.splitlines()), f"the upgrade warns:\n{log}"
         restored = any(" restored records=" in line and " records=0 " not in line for line in log.splitlines())
         assert keep_state or restored, f"nothing was restored from the changelogs:\n{log}"
-        expected = recompute(parts, release.abi)
+        expected = recompute(parts, reached)
         for name in sorted({sink.get("topic", name) for name, sink in load(job, job.file)["sinks"].items()}):
             found, wanted = canonical(read_output(job, name)), canonical(expected[name])
             assert wanted and found == wanted, f"{name} lacks {list(wanted - found)}\nand has too many: {list(found - wanted)}"

@@ -14,7 +14,7 @@
 
 #include <stdlib.h>
 
-enum { REINIT_SINCE = 4 /* the ABI that has LEAT_NODE_NO_CACHE */, WARN_AFTER_US = 1000000 };
+enum { WARN_AFTER_US = 1000000 };
 
 /* Returns whether the failed work item wrote to a store of the instance. */
 static bool has_written(const struct instance *instance)
@@ -73,8 +73,7 @@ void task_reinit_writers(struct task *task)
     ensure(task->work->failed && task->abort_reason == STATUS_OK);
     for (size_t i = 0; i < task->instance_count && task->abort_reason == STATUS_OK; i++) {
         struct instance *instance = &task->instances[i];
-        if ((instance->flags & LEAT_NODE_NO_CACHE) != 0 ||
-            instance->plugin->descriptor.abi_version < REINIT_SINCE || !has_written(instance)) {
+        if ((instance->flags & LEAT_NODE_NO_CACHE) != 0 || !has_written(instance)) {
             continue;
         }
         struct error error;

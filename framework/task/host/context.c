@@ -12,7 +12,6 @@
  *   view         bytes read from a store, which are valid only within the callback (loans.c)
  */
 #include "base/log.h"
-#include "base/secret_source.h"
 #include "plugin/secret_calls.h"
 #include "record/extensions/sightings.h"
 #include "task/continuation.h"
@@ -102,13 +101,6 @@ static struct instance *instance_of(const leat_context *context)
 {
     ensure(context->host == &context_host);
     return context->instance;
-}
-
-/* Returns whether the plugin was built for ABI 0.1. Such a plugin keeps the old behaviour of
-   leat_forward and leat_stream_time, which ABI 0.2 changed. */
-static bool has_abi_0_1(const struct instance *instance)
-{
-    return instance->plugin->descriptor.abi_version == 1;
 }
 
 /* Converts bytes of an operator. They are null if their data are NULL, whatever their size says. */
@@ -357,12 +349,7 @@ static leat_status host_forward(leat_context *context, uint32_t output, const le
         return LEAT_ERR_RECORD;
     }
     leat_record passed = *record;
-    if (record->timestamp_ms <= 0 && has_abi_0_1(instance)) { /* In ABI 0.1, 0 means 1970. */
-        if (record->timestamp_ms < 0) {
-            return to_leat_status(task_fail(task, instance->node, STATUS_BAD_RECORD, ERROR_OPERATOR,
-                                            "forwards a record with a timestamp below 0"));
-        }
-    } else if (record->timestamp_ms == 0) {
+    if (record->timestamp_ms == 0) {
         passed.timestamp_ms = instance->time_ms;
     }
     if (passed.header_count > 0 && task->work->input != NULL) {
@@ -617,10 +604,8 @@ static int64_t host_stream_time(leat_context *context)
 {
     const struct instance *instance = instance_of(context);
     int64_t time = task_event_time(instance->task, instance->node);
-    /* In init, in a state query and under ABI 0.1, the result is at least the watermark. An ABI 0.1
-       timer callback may close windows by comparing their end with the result. */
-    if (has_abi_0_1(instance) || instance->phase == INSTANCE_INIT ||
-        instance->phase == INSTANCE_READING) {
+    /* In init and in a state query, the result is at least the watermark. */
+    if (instance->phase == INSTANCE_INIT || instance->phase == INSTANCE_READING) {
         int64_t watermark = node_times_watermark(instance->task->times, instance->node);
         time = watermark > time ? watermark : time;
     }
@@ -704,31 +689,20 @@ static unsigned host_sight(leat_context *context, const char *id, unsigned flags
     return warnings_sight(instance_of(context)->task->program->warnings, host_node(context), id,
                           flags);
 }
-static const char *host_secret_file(leat_context *context, const char *name)
-{
-    return parameters_secret_file(instance_of(context)->parameters, name);
-}
-static const char *host_directory(leat_context *context)
-{
-    return instance_of(context)->task->program->config->directory;
-}
 static leat_status host_secret_read(leat_context *context, const char *name, const char **text)
 {
-    return secret_calls_read(context, host_secret_file(context, name), text);
+    const char *file = parameters_secret_file(instance_of(context)->parameters, name);
+    return secret_calls_read(context, file, text);
 }
 static leat_status host_secret_run(leat_context *context, const char *command, const char **text)
 {
-    return secret_calls_run(context, host_directory(context), command, text);
+    return secret_calls_run(context, instance_of(context)->task->program->config->directory,
+                            command, text);
 }
 
 /* Returns the table of further functions that has this id (record/extensions/), or NULL. */
 static const void *host_extension(leat_context *context, const char *id)
 {
-    static const struct released_secrets secrets = {host_secret_file, host_directory,
-                                                    secret_source_file, secret_source_shell};
-    if (strcmp(id, RELEASED_SECRETS) == 0) {
-        return &secrets;
-    }
     static const struct leat_sightings sightings = {host_sight, input_end_report_empty_window};
     if (strcmp(id, LEAT_CALL_LIMIT) == 0) {
         return &call_limit_extension;

@@ -3,22 +3,13 @@
 
 #include "record/extensions/notes.h"
 
-enum { FIRST_ABI_WITH_PACKS = 4, IMITATED_PACK_RECORDS = 100 };
+enum { IMITATED_PACK_RECORDS = 100 };
 
-/* The records of a pack share an offset. SQL that reads it, and a plugin from before there were
-   packs, may rely on it to tell records apart. */
-static bool needs_own_offsets(const struct program *program, const struct graph_topic *topic)
+/* The records of a pack share an offset. SQL that reads it may rely on it to tell records apart. */
+static bool needs_own_offsets(const struct program *program)
 {
     for (uint32_t i = 0; i < program->graph->node_count; i++) {
         if ((program->graph->nodes[i].flags & NODE_READS_POSITION) != 0) {
-            return true;
-        }
-    }
-    const struct graph_sub_topology *sub = &program->graph->sub_topologies[topic->sub_topology];
-    for (uint32_t i = 0; i < sub->node_count; i++) {
-        const struct graph_node *node = &program->graph->nodes[sub->nodes[i]];
-        if (node->kind == GRAPH_OPERATOR &&
-            program->plugins[node->config_index]->descriptor.abi_version < FIRST_ABI_WITH_PACKS) {
             return true;
         }
     }
@@ -27,7 +18,7 @@ static bool needs_own_offsets(const struct program *program, const struct graph_
 
 bool shared_offsets_allowed(const struct program *program, const struct graph_topic *topic)
 {
-    return topic->role == TOPIC_REPARTITION && !needs_own_offsets(program, topic);
+    return topic->role == TOPIC_REPARTITION && !needs_own_offsets(program);
 }
 
 int64_t shared_offsets_imitate(const struct program *program, const leat_record *record)

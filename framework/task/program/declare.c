@@ -207,12 +207,10 @@ static uint32_t hash_layout(const struct plugin *plugin)
 
 void declare_keyed(leat_context *context)
 {
-    enum { EXPIRES_SINCE = 6 };
     struct instance *instance = context->instance;
     struct declared *declared = instance->task->program->declaring;
     const struct plugin *plugin = instance->plugin;
     instance->time_use.keyed = true;
-    instance->time_use.may_expire = plugin->keyed.abi_version >= EXPIRES_SINCE;
     instance->time_use.broadcasts = plugin->keyed.broadcast != NULL;
     instance->declarations += 1;
     if (declared != NULL) {

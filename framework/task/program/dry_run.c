@@ -13,8 +13,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { DECLARES_SINCE = 3 }; /* The first ABI version that has leat_declare_time. */
-
 /* Adds the location in the topology file to a failure of init. A failure that begins with "NAME: "
    is reported at the parameter of that name, and any other at the node. */
 static enum status locate_failure(const struct config_operator *node, const char *why,
@@ -106,11 +104,8 @@ enum status dry_run_learn(const struct program *program, size_t index, struct de
                           struct error *error)
 {
     dry_run_describe(program, index, declared);
-    enum status status = program->plugins[index]->descriptor.abi_version < DECLARES_SINCE
-                             ? STATUS_OK
-                             : run_dry_run(program, index, declared, error);
+    enum status status = run_dry_run(program, index, declared, error);
     plan_complete(&program->config->operators[index], declared);
-    plan_complete_released(&program->config->operators[index], declared);
     return status;
 }
 

@@ -16,7 +16,7 @@
 /** Checks that init accepts the parameters. The operator's log lines and warnings are written. */
 enum status dry_run_check(const struct program *program, size_t index, struct error *error);
 /** Collects the operator's declarations. It fills `declared` anew, also after a failure, and drops
- *  what the operator logs or warns of. A plugin of an ABI without declarations is not called. */
+ *  what the operator logs or warns of. */
 enum status dry_run_learn(const struct program *program, size_t index, struct declared *declared,
                           struct error *error);
 /** Resets `declared` to what the plugin's static descriptor says, without calling init. */

@@ -8,8 +8,6 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { WARNS_SINCE = 5 }; /* A plugin of an earlier ABI gets no new warning. */
-
 bool instance_may_call(struct instance *instance, const char *call, const char *instead)
 {
     if (instance->keyed != NULL) {
@@ -25,8 +23,7 @@ void instance_warn_of_ignored_failure(struct instance *instance)
 {
     const struct program *program = instance->task->program;
     const char *call = instance->failed_call;
-    if (call == NULL || program->declaring != NULL ||
-        instance->plugin->descriptor.abi_version < WARNS_SINCE) {
+    if (call == NULL || program->declaring != NULL) {
         return;
     }
     if (strcmp(call, "leat_fail") == 0) {
@@ -58,8 +55,7 @@ static bool is_high_address(uintptr_t word)
 void instance_warn_of_stored_pointer(struct instance *instance, const void *data, size_t size)
 {
     enum { SEARCHED_SIZE = 4096 };
-    if (plugin_is_shipped(instance->plugin) ||
-        instance->plugin->descriptor.abi_version < WARNS_SINCE) {
+    if (plugin_is_shipped(instance->plugin)) {
         return;
     }
     for (size_t at = 0; at + sizeof(uintptr_t) <= size && at < SEARCHED_SIZE;
