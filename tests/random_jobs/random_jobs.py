@@ -17,9 +17,11 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import harness
 from agreement import Agreement
 from backups import BackupJudge
+from chains import ChainJudge
 from changes import Changes, draw_changes
 from deletions import DeletionJudge, draw_deletion_job
 from draw import KeyedDrawing, PluginDrawing, SwarmDrawing, draw_job
+from draw_chain import draw_chain
 from draw_graph import draw_graph
 from draw_versions import draw_version_job
 from emitting import EmitJudge, draw_emit_job
@@ -34,7 +36,8 @@ KINDS = {"oracle": (draw_job, Judge), "swarm": (functools.partial(draw_job, draw
          "plugin_graphs": (functools.partial(draw_graph, with_plugin=True), Agreement), "changes": (draw_changes, Changes),
          "backups": (draw_split_job, BackupJudge), "emit": (draw_emit_job, EmitJudge),
          "splits": (draw_split_job, SplitJudge), "split_graphs": (draw_split_graph, SplitAgreement),
-         "deletions": (draw_deletion_job, DeletionJudge), "versions": (draw_version_job, VersionJudge)}
+         "deletions": (draw_deletion_job, DeletionJudge), "versions": (draw_version_job, VersionJudge),
+         "chains": (draw_chain, ChainJudge)}
 
 
 def seeds(text):

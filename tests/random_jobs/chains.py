@@ -1,0 +1,248 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The kind `chains`: durations in `order` delay the results of a chain of nodes, and change none of them.
+
+With LEAT_OLD_BUILD, each chain also begins with the program of that build, and goes on with this one.
+"""
+import collections
+import itertools
+import os
+import pathlib
+import re
+import subprocess
+
+import harness
+import ways
+from data import START_MS
+from draw_chain import MARKS, MOST_SKEW_MS, NAMES, PARTITIONS, as_job, has_timers, is_valid, needs_whole_delay
+from running import Trial
+from verdict import Failure, is_false
+
+OLD_BUILD = os.environ.get("LEAT_OLD_BUILD") and pathlib.Path(os.environ["LEAT_OLD_BUILD"]).resolve()
+Result = collections.namedtuple("Result", "ms v notes")
+
+
+class Objection(Exception):
+    """The program has refused the job, or has stopped at a record, with a message that names `order`."""
+
+    def __init__(self, text, is_refusal):
+        super().__init__(text)
+        self.is_refusal = is_refusal
+
+
+# ---- What the manual says of a chain ----
+
+def durations_after(chain, is_cause):
+    return any(step["duration"] for number, cause in enumerate(chain["steps"]) if is_cause(cause)
+               for step in chain["steps"][number + 1:])
+
+
+def must_be_refused(chain):
+    """SQL computes `timestamp` and passes tombstones, upstream of a duration."""
+    return durations_after(chain, lambda step: step["kind"] == "later")
+
+
+def may_be_refused(chain):
+    """The `order` of a node with timers or two paths is shorter than its input's delay, which the sorter may also take."""
+    delays = itertools.accumulate((step["duration"] for step in chain["steps"]), max)
+    return must_be_refused(chain) or any(needs_whole_delay(step) and step["duration"] < delay_ms
+                                         for step, delay_ms in zip(chain["steps"], delays, strict=True))
+
+
+def may_stop(chain):
+    """A timer of its key can pass a deletion that is behind its partition."""
+    return any(change["skew"] < 0 for change in chain["changes"]) and any(map(has_timers, chain["steps"]))
+
+
+def has_two_paths(chain):
+    """A second path can join the source and a repartition in one task, so they need the same number of partitions."""
+    return any(step["side"] for step in chain["steps"])
+
+
+def has_skew(chain):
+    return any(change["skew"] for change in chain["changes"])
+
+
+def has_disorder(chain):
+    """A node makes rows from the time of a deletion that is off. They are out of order, so a duration rightly moves them."""
+    return has_skew(chain) and durations_after(chain, lambda step: step["kind"] == "revive" or has_timers(step))
+
+
+def without_durations(chain):
+    """A node without a sorter gets a deletion at once, ahead of its timers. So `by` keeps the sorter of a duration."""
+    by = "key" if chain["has_field"] and any(map(has_timers, chain["steps"])) else None
+    steps = [step | {"duration": 0, "by": step["by"] or by} if step["duration"] else step for step in chain["steps"]]
+    return chain | {"steps": steps}
+
+
+# ---- Running ----
+
+def way_of(partitions, tasks, builds=("new",)):
+    """`partitions` are those of the source, and `tasks` those of each repartition. A second build takes over at the pause."""
+    name = f"{partitions} source partitions, {tasks} after each `by`" + ", upgraded at the pause" * (len(builds) > 1)
+    return {"name": name, "partitions": partitions, "tasks": tasks, "builds": list(builds)}
+
+
+class ChainTrial(Trial):
+    def __init__(self, chain, way, kafka):
+        super().__init__(as_job(chain, way["tasks"]), kafka)
+        self.programs = [(OLD_BUILD if build == "old" else harness.BUILD) / "topology" for build in way["builds"]]
+        ends = [START_MS + chain["pause"], None][-len(self.programs):]
+        self.way = ways.backlog(way["partitions"]) | {"rounds": list(map(ways.plain_round, ends)),
+                                                      "settings": {"commit.interval": "2ms"}}
+        self.program.program = self.programs[0]
+
+    def before_round(self, _):
+        self.program.program = self.programs.pop(0)
+
+    def results(self):
+        """The results of each key, in their order."""
+        try:
+            records = self.run(self.way)["out"]
+        except AssertionError as error:
+            said = "\n".join(line for line in str(error).splitlines()[1:] if not re.search("level=(info|warn)", line))
+            if "order" not in said:
+                raise
+            self.program.program = harness.BUILD / "topology"
+            raise Objection(said, self.program.call("check", code=None).returncode != 0) from None
+        results = collections.defaultdict(list)
+        for key, value, timestamp_ms, _ in records:
+            notes = {name: note for name, note in (value or {}).items() if name not in ("v", "at")}
+            results[key].append(Result(timestamp_ms - START_MS, value and value["v"], notes))
+        return results
+
+
+# ---- Failures in words ----
+
+def shown(result):
+    notes = "".join(f"({name} after {note})" for name, note in result.notes.items())
+    return f"{'deleted' if result.v is None else result.v}{notes}:{result.ms}"
+
+
+def differences(expected, written):
+    lines = []
+    for key in sorted(expected.keys() | written.keys()):
+        one, other = expected.get(key, []), written.get(key, [])
+        if one != other:
+            first = next(place for place, pair in enumerate(itertools.zip_longest(one, other)) if pair[0] != pair[1])
+            start = max(first - 3, 0)
+            lines += [f"{key}, from result {start + 1}, as value:ms",
+                      "  expected " + " ".join(map(shown, one[start:start + 12])),
+                      "  written  " + " ".join(map(shown, other[start:start + 12]))]
+    return lines
+
+
+def described(chain):
+    lines = ["source " + ("with" if chain["has_field"] else "without") + f" `timestamp`, pause after {chain['pause']}"]
+    for name, step in zip(NAMES, chain["steps"], strict=False):
+        words = [step["kind"] + f" {step['timeout']}ms" * (has_timers(step) or step["kind"] == "later"),
+                 step["side"] and "a second path from the source", step["by"] and f"by {step['by']}",
+                 f"order {step['duration']}ms" if step["duration"] else "order time"]
+        lines.append(f"{name}: {', '.join(filter(None, words))}")
+    changes = [change for change in chain["changes"] if change["key"] not in MARKS or change["partition"] == 0]
+    for change in changes if len(changes) <= 20 else []:
+        time_ms = change["ms"] + change["skew"]
+        lines.append(f"{time_ms}: a row in each partition" if change["key"] in MARKS else
+                     f"{time_ms}: {change['key']} {change['v'] or 'deleted'}, partition {change['partition']} of {PARTITIONS}")
+    return lines
+
+
+def smaller_chains(chain):
+    steps, changes = chain["steps"], chain["changes"]
+    for number, step in enumerate(steps):
+        for others in [], *([step | plain] for plain in ({"side": False}, {"kind": "pass"}, {"by": None}, {"duration": 0})):
+            if others != [step] and is_valid(fewer := steps[:number] + others + steps[number + 1:]):
+                yield chain | {"steps": fewer}
+    size = len(changes)
+    while size > 1:
+        size = (size + 1) // 2
+        for start in range(0, len(changes), size):
+            fewer = [one for place, one in enumerate(changes) if one["key"] in MARKS or not start <= place < start + size]
+            if fewer != changes:
+                yield chain | {"changes": fewer}
+
+
+class ChainJudge:
+    def __init__(self, kafka=None):
+        self.kafka = kafka
+        self.events = collections.Counter()
+        self.references = {}
+
+    def run(self, chain, way):
+        with ChainTrial(chain, way, self.kafka) as trial:
+            return trial.results(), trial.log[trial.last_run_begins:]
+
+    def expected(self, chain, way):
+        """A deletion that is off takes its place from the next row of its partition, so then the source keeps its partitions."""
+        partitions = way["partitions"] if has_skew(chain) else 1
+        plain = way_of(partitions, partitions if has_two_paths(chain) else 1)
+        reference = chain if has_disorder(chain) else without_durations(chain), plain
+        if (name := repr(reference)) not in self.references:
+            self.references[name] = self.run(*reference)[0]
+        return self.references[name]
+
+    def wrong_after_upgrade(self, chain, way, expected, written):
+        """The old release may have decided on a wrong order before the pause. It has done so for a key if it gives wrong
+        results for the first part alone. With too short an `order`, it may also have fired any timer early. Such a key must
+        still get each row of the source, and the right values once all timers of the first part are over.
+        The other keys must be exact."""
+        first = chain | {"changes": [change for change in chain["changes"] if change["ms"] <= chain["pause"]]}
+        right, old = self.expected(first, way), self.run(first, way | {"builds": ["old"]})[0]
+        settled_ms = chain["pause"] + MOST_SKEW_MS + sum(step["timeout"] for step in chain["steps"])
+        spoilt = {key for key in right.keys() | old.keys() if right.get(key) != old.get(key) or may_be_refused(chain)}
+        self.events["upgrades after a wrong order"] += bool(spoilt)
+
+        def certain(results):
+            rows = sorted(result._replace(notes={}) for result in results if isinstance(result.v, int))
+            return rows + [result._replace(notes={}) for result in results if result.ms > settled_ms]
+
+        return differences(*({key: certain(results) if key in spoilt else results for key, results in side.items()}
+                             for side in (expected, written)))
+
+    def find_fault(self, chain, way):
+        """The kind of the fault and its lines, or None."""
+        try:
+            written, log = self.run(chain, way)
+            if must_be_refused(chain):
+                return "the job is not refused", []
+            expected = self.expected(chain, way)
+            lines = differences(expected, written)
+            if lines and "old" in way["builds"]:
+                lines = self.wrong_after_upgrade(chain, way, expected, written)
+        except Objection as objection:
+            kind = "refusals" if objection.is_refusal else "stops"
+            self.events[kind] += 1
+            is_right = may_be_refused(chain) if objection.is_refusal else may_stop(chain) and not must_be_refused(chain)
+            return None if is_right else (f"one of the {kind} that name `order` is needless", [str(objection)])
+        except (AssertionError, subprocess.TimeoutExpired) as error:
+            return "a command fails", [line for line in str(error).splitlines() if "level=info" not in line][:20]
+        self.events["compared results"] += sum(map(len, expected.values()))
+        warnings = [line.partition("level=warn ")[2][:600] for line in log.splitlines() if "level=warn" in line]
+        if lines:
+            return "results differ", lines + warnings[:3]
+        if not has_skew(chain) and "old" not in way["builds"] and (wrong := list(filter(is_false, warnings))):
+            return "a false warning", wrong
+        return None
+
+    def try_way(self, chain, way):
+        fault = self.find_fault(chain, way)
+        return fault and Failure(fault[0], "\n".join([*fault[1], *described(chain)]), chain, way)
+
+    def try_job(self, chain, seed):
+        self.events["jobs"] += 1
+        layouts = [(1, 1), (PARTITIONS, PARTITIONS), *[(1, PARTITIONS)] * (has_skew(chain) and not has_two_paths(chain))]
+        chosen = [way_of(*layout) for layout in layouts]
+        if OLD_BUILD:
+            chosen.append(way_of(*layouts[seed % len(layouts)], builds=("old", "new")))
+        for way in chosen:
+            if (failure := self.try_way(chain, way)) or self.events["refusals"]:
+                return failure
+        return None
+
+    def shrink(self, failure, most_trials=300):
+        chains = smaller_chains(failure.job)
+        for _ in range(most_trials):
+            if (chain := next(chains, None)) is None:
+                break
+            if (other := self.try_way(chain, failure.way)) and other.kind == failure.kind:
+                failure, chains = other, smaller_chains(chain)
+        return failure
