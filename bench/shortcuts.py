@@ -54,7 +54,7 @@ def stores(bench: Any) -> Figures:
 
 
 WORKLOADS: dict[Callable[[Any], Figures], list[str]] = {
-    drain: ["header_check", "record_pool", "send_wait", "all"],
+    drain: ["header_check", "record_pool", "all"],
     live: ["fetch_hold", "backoff_guess", "timer_sleep", "all"],
     idle: ["idle_fetch"],
     stores: ["store_memory"],

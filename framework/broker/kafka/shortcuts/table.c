@@ -28,8 +28,6 @@ static const struct row rows[SHORTCUT_COUNT] = {
                               kafka_wrap_allocator},
     /* From 2.4.0 on, the main thread does not spin. */
     [SHORTCUT_TIMER_SLEEP] = {"timer_sleep", LIBRARY_KAFKA, "2.0.2 2.3.0", kafka_wrap_clock},
-    [SHORTCUT_SEND_WAIT] = {"send_wait", LIBRARY_KAFKA, "2.0.2 2.3.0 2.8.0 2.14.1 2.16.0",
-                            kafka_wrap_poll},
     [SHORTCUT_STORE_MEMORY] = {"store_memory", LIBRARY_LMDB, "0.9.24 0.9.31 0.9.35",
                                store_memory_start},
 };

@@ -20,7 +20,6 @@ enum shortcut {
     SHORTCUT_QUEUE_IDENTITY, /* fetch_queues.h */
     SHORTCUT_RECORD_POOL,    /* pool.h */
     SHORTCUT_TIMER_SLEEP,    /* timing.h */
-    SHORTCUT_SEND_WAIT,      /* timing.h */
     SHORTCUT_STORE_MEMORY,   /* store_memory.h */
     SHORTCUT_COUNT
 };

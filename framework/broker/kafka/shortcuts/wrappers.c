@@ -18,7 +18,7 @@
 static int read_clock_or_pause(clockid_t clock, struct timespec *now)
 {
     int result = clock_gettime(clock, now);
-    if (result != 0 || clock != CLOCK_MONOTONIC || kafka_timing.mode != KAFKA_TIMING_MAIN_THREAD) {
+    if (result != 0 || clock != CLOCK_MONOTONIC || !kafka_timing.is_main_thread) {
         return result;
     }
     int64_t pause_us =
@@ -35,12 +35,12 @@ bool kafka_wrap_clock(void)
     return REDIRECT(LIBRARY_KAFKA, "clock_gettime", read_clock_or_pause) == REDIRECT_DONE;
 }
 
+/* ---- Memory ---- */
+
 static int waiting_poll(struct pollfd *fds, nfds_t count, int timeout_ms)
 {
     kafka_pool_wanted = false; /* A fetching thread has parsed its response. */
-    int ready = poll(fds, count, kafka_timing_poll_ms(&kafka_timing, timeout_ms));
-    kafka_timing_note_poll(&kafka_timing, timeout_ms, ready);
-    return ready;
+    return poll(fds, count, timeout_ms);
 }
 
 static int checked_poll(struct pollfd *fds, nfds_t count, int timeout_ms, size_t size)
@@ -50,15 +50,13 @@ static int checked_poll(struct pollfd *fds, nfds_t count, int timeout_ms, size_t
 }
 
 /* A library that was built with _FORTIFY_SOURCE may call poll by the second name. */
-bool kafka_wrap_poll(void)
+static bool wrap_poll(void)
 {
     enum redirect_result plain = REDIRECT(LIBRARY_KAFKA, "poll", waiting_poll);
     enum redirect_result checked = REDIRECT(LIBRARY_KAFKA, "__poll_chk", checked_poll);
     return plain != REDIRECT_REFUSED && checked != REDIRECT_REFUSED &&
            (plain == REDIRECT_DONE || checked == REDIRECT_DONE);
 }
-
-/* ---- Memory ---- */
 
 static void *pool_malloc(size_t size)
 {
@@ -105,7 +103,7 @@ static size_t pool_usable_size(void *block)
 /* No block is handed out until each function that can receive one is redirected. */
 bool kafka_wrap_allocator(void)
 {
-    return kafka_wrap_poll() && REDIRECT(LIBRARY_KAFKA, "free", pool_free) == REDIRECT_DONE &&
+    return wrap_poll() && REDIRECT(LIBRARY_KAFKA, "free", pool_free) == REDIRECT_DONE &&
            REDIRECT(LIBRARY_KAFKA, "realloc", pool_realloc) == REDIRECT_DONE &&
            REDIRECT(LIBRARY_KAFKA, "malloc_usable_size", pool_usable_size) != REDIRECT_REFUSED &&
            REDIRECT(LIBRARY_KAFKA, "malloc", pool_malloc) == REDIRECT_DONE &&

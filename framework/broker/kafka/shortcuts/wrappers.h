@@ -10,7 +10,6 @@
 
 /** Each returns false if the calls cannot be redirected. */
 bool kafka_wrap_clock(void);
-bool kafka_wrap_poll(void);
 bool kafka_wrap_allocator(void);
 
 #endif
