@@ -80,6 +80,44 @@ static void sort_updates(struct job *job, const struct updating_node *updater)
     sort_updates(job, updater->inputs[1]);
 }
 
+/* With `wait`, the table moves the node's time while the left input is idle. Records that are held
+ * upstream meanwhile need their versions for longer. */
+static int64_t history_ms(const struct relation *left, const struct relation *right)
+{
+    int64_t behind_ms = larger(larger(left->disorder_ms, right->disorder_ms), left->delay_ms);
+    if (left->is_held && right->disorder_ms > 0) {
+        behind_ms += IDLE_HISTORY_MS;
+    }
+    return larger(behind_ms, 1);
+}
+
+/*
+ * Sets how long records wait for rows, and how long versions are kept. For example, orders are up
+ * to 10 s out of order, and look up rates that are up to 3 s out of order, AS OF their time:
+ *
+ *   wait      3 s   The rate of an order's time may come that much later.
+ *   history   10 s  An order may be that far behind the newest one, and must still find its rate.
+ *   disorder  10 s  The results are as far out of order as the orders.
+ *   delay     3 s   They come later by the wait, after any delay of the inputs.
+ */
+static void set_times(struct join *join, struct entry *node, bool has_history)
+{
+    const struct relation *left = &join->left, *right = &join->right;
+    struct entry *params = entry_member(join->job->tree, node, "params");
+    if (has_history) {
+        entry_set_duration(join->job->tree, params, "history", history_ms(left, right));
+    }
+    /* The plan lets records wait for a table that is sorted upstream, also while its source is
+     * idle. `wait` would end once another source has moved the stream on. */
+    bool is_sorted = has_history && right->updater != NULL;
+    if (right->disorder_ms > 0 && !is_sorted) {
+        entry_set_duration(join->job->tree, params, "wait", right->disorder_ms);
+    }
+    join->result.disorder_ms = left->disorder_ms;
+    join->result.delay_ms = larger(left->delay_ms, right->delay_ms) + right->disorder_ms;
+    join->result.is_held = left->is_held || right->is_held || right->disorder_ms > 0 || is_sorted;
+}
+
 static void look_up(struct join *join, const struct equality *const *parts)
 {
     struct job *job = join->job;
@@ -95,31 +133,14 @@ static void look_up(struct join *join, const struct equality *const *parts)
     }
     struct entry *node = join_add_node(join, "join_table");
     set_keys(job, node, foreign_key(join, parts), table_key_sql(job, &join->right));
-    struct entry *params = entry_member(job->tree, node, "params");
-    int64_t left_ms = join->left.disorder_ms, right_ms = join->right.disorder_ms;
+    set_times(join, node, has_history);
     if (has_history) {
-        /* With `wait`, the table moves the node's time while the left input is idle. Records that
-         * are held upstream meanwhile need their versions for longer. */
-        int64_t history_ms = larger(larger(left_ms, right_ms), join->left.delay_ms) +
-                             (join->left.is_held && right_ms > 0 ? IDLE_HISTORY_MS : 0);
-        entry_set_duration(job->tree, params, "history", history_ms > 0 ? history_ms : 1);
         join->result.late_node = node->key;
-    }
-    if (has_history) {
         sort_updates(job, join->right.updater);
         /* The versions of a computed table have no column, so the stream's time stands for them. */
         const struct relation *timed = join->right.updater != NULL ? &join->left : &join->right;
         precision_warn_of_milliseconds(job, timed, "AS OF", as_of->text.data);
     }
-    /* The plan lets records wait for a table that is sorted upstream, also while its source is
-     * idle. `wait` would end once another source has moved the stream on. */
-    bool is_sorted = has_history && join->right.updater != NULL;
-    if (right_ms > 0 && !is_sorted) {
-        entry_set_duration(job->tree, params, "wait", right_ms);
-    }
-    join->result.disorder_ms = left_ms;
-    join->result.delay_ms = larger(join->left.delay_ms, join->right.delay_ms) + right_ms;
-    join->result.is_held = join->left.is_held || join->right.is_held || right_ms > 0 || is_sorted;
 }
 
 /* ---- Two tables ---- */

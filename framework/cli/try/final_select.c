@@ -39,28 +39,41 @@ static void invert_from(struct buffer *key, size_t start)
     }
 }
 
-/* A number is its sign, the place of its first digit, and all its digits. */
+/* Returns the power of ten by which 0.DIGITS gives the number. It is 2 for 12.5, and -1 for 0.05.
+   `first` is the first digit that is not 0. */
+static uint64_t exponent_of(const char *text, const char *first)
+{
+    const char *point = text + strcspn(text, ".eE"), *letter = strpbrk(text, "eE");
+    int64_t shift = first < point ? point - first : point + 1 - first;
+    return (uint64_t)shift + (letter == NULL ? 0 : (uint64_t)strtoll(letter + 1, NULL, 10));
+}
+
+/* A number is its sign, its exponent, and its digits without the zeros at both ends. */
 static void append_number(struct buffer *key, leat_bytes number)
 {
     AUTO_FREE char *text = memory_format("%.*s", (int)number.size, (const char *)number.data);
-    const char *first = text + strspn(text, "-0."), *point = text + strcspn(text, ".eE");
-    const char *end = text + strcspn(text, "eE");
-    append_byte(key, first == end ? CLASS_ZERO : *text == '-' ? CLASS_NEGATIVE : CLASS_POSITIVE);
+    const char *first = text + strspn(text, "-0."), *end = text + strcspn(text, "eE");
     if (first == end) {
+        append_byte(key, CLASS_ZERO);
         return;
     }
-    uint64_t place = (uint64_t)(point - first + (first > point)) +
-                     (uint64_t)(*end == 0 ? 0 : strtoll(end + 1, NULL, 10));
+    bool is_negative = *text == '-';
+    append_byte(key, is_negative ? CLASS_NEGATIVE : CLASS_POSITIVE);
     size_t start = key->size;
-    put_u64(buffer_extend(key, sizeof place), place ^ (UINT64_C(1) << 63));
+    /* With the sign bit inverted, negative exponents come first. */
+    put_u64(buffer_extend(key, sizeof(uint64_t)), exponent_of(text, first) ^ (UINT64_C(1) << 63));
     while (end[-1] == '0' || end[-1] == '.') {
         end--;
     }
-    for (; first < end; first++) {
-        buffer_append(key, first, *first != '.');
+    for (const char *digit = first; digit < end; digit++) {
+        if (*digit != '.') {
+            append_byte(key, (uint8_t)*digit);
+        }
     }
     append_byte(key, 0);
-    invert_from(key, *text == '-' ? start : key->size);
+    if (is_negative) {
+        invert_from(key, start);
+    }
 }
 
 /* UTF-8 has no byte 0xff, so adding 1 leaves 0 for the end. An instant loses its Z, which would
@@ -69,7 +82,9 @@ static void append_text(struct buffer *key, const leat_json_field *field, bool i
 {
     AUTO_FREE char *text = memory_allocate(field->text.size + 1);
     size_t size = leat_json_unescape(field->text, text);
-    size -= is_time && size > 0 && text[size - 1] == 'Z';
+    if (is_time && size > 0 && text[size - 1] == 'Z') {
+        size--;
+    }
     append_byte(key, CLASS_TEXT);
     for (size_t i = 0; i < size; i++) {
         append_byte(key, (uint8_t)(text[i] + 1));
@@ -102,7 +117,9 @@ static void append_term(struct buffer *key, const struct leat_sql_order_term *te
     } else {
         append_text(key, &field, term->is_time);
     }
-    invert_from(key, term->descending ? start : key->size);
+    if (term->descending) {
+        invert_from(key, start);
+    }
 }
 
 /* Returns the row without the fields that only serve its order. */
@@ -112,8 +129,8 @@ static struct bytes shown_fields(struct sorting *sorting, struct bytes row)
     if (last.kind == LEAT_JSON_ABSENT) {
         return row;
     }
-    const uint8_t *end =
-        (const uint8_t *)last.text.data + last.text.size + (last.kind == LEAT_JSON_STRING);
+    size_t quote_size = last.kind == LEAT_JSON_STRING ? 1 : 0;
+    const uint8_t *end = (const uint8_t *)last.text.data + last.text.size + quote_size;
     sorting->value.size = 0;
     buffer_append(&sorting->value, row.data, (size_t)(end - (const uint8_t *)row.data));
     buffer_append_text(&sorting->value, "}");

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The number of an entry is twice the value, plus 1 if the task has state from before that value.
- *
  * The entries of a task begin with a *summary* of each node, which hashes the values that are read.
  * The *details* of each node follow, with the first dependency last. So if that one has found room
  * in the metadata, all of the node's details have.
@@ -30,48 +28,76 @@ static struct leat_sql_dependency summary_of(const struct sql_dependent *node)
                                         .is_read = true};
 }
 
-static bool has_entry(const char *metadata, const struct leat_sql_dependency *item)
+/* What a task has committed for one dependency. */
+struct entry {
+    bool exists;
+    int64_t value;
+    bool is_stale; /* The task has state from before this value. */
+};
+
+/* The stored number is twice the value, plus 1 if it is stale. */
+static struct entry find_entry(const char *metadata, const struct leat_sql_dependency *item)
 {
-    return metadata_find(metadata, METADATA_DEPENDENCY, item->id, -1) >= 0;
+    int64_t number = metadata_find(metadata, METADATA_DEPENDENCY, item->id, -1);
+    return number < 0 ? (struct entry){0} : (struct entry){true, number / 2, number % 2 == 1};
+}
+
+static void append_entry(struct buffer *entries, struct leat_sql_dependency item, bool is_stale)
+{
+    char text[BROKER_METADATA_SIZE];
+    text[0] = 0;
+    (void)metadata_add(text, METADATA_DEPENDENCY, item.id, 2 * item.value + (is_stale ? 1 : 0));
+    buffer_append_text(entries, text);
 }
 
 bool dependencies_are_recorded(const struct sql_dependent *node, const char *metadata)
 {
     const struct leat_sql_dependency summary = summary_of(node);
-    return has_entry(metadata, &summary);
+    return find_entry(metadata, &summary).exists;
 }
 
 /* The nearest outer part that was recorded decides. If there is none, the column itself is new. */
 static bool is_within_whole_part(const struct sql_dependent *node,
                                  const struct leat_sql_dependency *item, const char *metadata)
 {
-    enum { WHOLE_AND_NOT_STALE = 2 };
+    enum { STORED_WHOLE = 1 }; /* The value of a part is this, or 0. */
     for (const struct leat_sql_dependency *outer = item; outer > node->items;) {
         outer--;
         if (outer->is_part && outer->id == item->outer_id) {
-            int64_t number = metadata_find(metadata, METADATA_DEPENDENCY, outer->id, -1);
-            return number < 0 ? is_within_whole_part(node, outer, metadata)
-                              : number == WHOLE_AND_NOT_STALE;
+            const struct entry entry = find_entry(metadata, outer);
+            return entry.exists ? entry.value == STORED_WHOLE && !entry.is_stale
+                                : is_within_whole_part(node, outer, metadata);
         }
     }
     return true;
 }
 
+static bool fits(const struct leat_sql_dependency *item, int64_t stored)
+{
+    switch (item->comparison) {
+    case LEAT_SQL_AT_MOST:
+        return item->value <= stored;
+    case LEAT_SQL_MORE_BITS:
+        return (stored & ~item->value) == 0;
+    default:
+        return item->value == stored;
+    }
+}
+
 static enum staleness compare_item(const struct sql_dependent *node,
                                    const struct leat_sql_dependency *item, const char *metadata)
 {
-    int64_t number = metadata_find(metadata, METADATA_DEPENDENCY, item->id, -1),
-            stored = number / 2;
-    if (number < 0 && item->is_part && is_within_whole_part(node, item, metadata)) {
+    const struct entry entry = find_entry(metadata, item);
+    if (!entry.exists && item->is_part && is_within_whole_part(node, item, metadata)) {
         return STALE_NOT;
     }
-    if (number < 0) {
+    if (!entry.exists) {
         return item->may_be_appended ? STALE_APPENDED : STALE_MISSING;
     }
-    bool fits = item->comparison == LEAT_SQL_AT_MOST     ? item->value <= stored
-                : item->comparison == LEAT_SQL_MORE_BITS ? (stored & ~item->value) == 0
-                                                         : item->value == stored;
-    return !fits ? STALE_CHANGED : number % 2 == 1 ? STALE_EARLIER : STALE_NOT;
+    if (!fits(item, entry.value)) {
+        return STALE_CHANGED;
+    }
+    return entry.is_stale ? STALE_EARLIER : STALE_NOT;
 }
 
 static void describe(struct buffer *text, const char *subject, enum staleness staleness)
@@ -89,7 +115,7 @@ enum staleness dependencies_compare(const struct sql_dependent *node, const char
     const struct leat_sql_dependency summary = summary_of(node);
     AUTO_FREE enum staleness *found = memory_allocate((node->count + 1) * sizeof *found);
     for (size_t m = 0; m < count; m++) {
-        bool has_details = has_entry(metadata[m], &node->items[0]);
+        bool has_details = find_entry(metadata[m], &node->items[0]).exists;
         for (size_t i = 0; has_details && i < node->count; i++) {
             enum staleness own = compare_item(node, &node->items[i], metadata[m]);
             found[i] = own > found[i] ? own : found[i];
@@ -109,14 +135,6 @@ enum staleness dependencies_compare(const struct sql_dependent *node, const char
     return worst;
 }
 
-static void append_entry(struct buffer *entries, struct leat_sql_dependency item, bool is_stale)
-{
-    char entry[BROKER_METADATA_SIZE];
-    entry[0] = 0;
-    (void)metadata_add(entry, METADATA_DEPENDENCY, item.id, 2 * item.value + is_stale);
-    buffer_append_text(entries, entry);
-}
-
 char *dependencies_make_entries(const struct graph *graph, const struct graph_sub_topology *sub,
                                 const char *committed)
 {
@@ -130,7 +148,7 @@ char *dependencies_make_entries(const struct graph *graph, const struct graph_su
             continue;
         }
         bool has_state =
-            has_entry(committed, &node->items[0]) &&
+            find_entry(committed, &node->items[0]).exists &&
             metadata_find(committed, METADATA_STATE, graph->nodes[index].name_hash, 0) % 2 == 1;
         append_entry(&summaries, summary_of(node), false);
         for (size_t i = node->count; i-- > 0;) {

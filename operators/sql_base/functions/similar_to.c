@@ -9,27 +9,47 @@
 
 enum { NO_ESCAPE = -1, MOST_GROWTH = 2 };
 
+/* Where a character of the pattern stands. */
+enum place {
+    PLACE_OUTSIDE,
+    PLACE_IN_BRACKETS,
+    PLACE_IN_CLASS_NAME /* In [[:ALPHA:]], the inner brackets hold such a name. */
+};
+
 static char *put_literal(char *to, char character)
 {
-    *to = '\\';
-    to += ispunct((unsigned char)character) != 0;
-    *to = character;
-    return to + 1;
+    if (ispunct((unsigned char)character)) {
+        *to++ = '\\';
+    }
+    *to++ = character;
+    return to;
 }
 
-/* `*depth` is 1 within square brackets, and 2 within a name such as [:ALPHA:]. */
-static char *put_translation(char *to, const char *at, const char *end, int *depth)
+static enum place place_after(enum place place, const char *at, const char *end)
 {
-    if (*at == '\\' || (*depth == 0 && (*at == '^' || *at == '$'))) {
+    if (*at == ']') {
+        return place == PLACE_IN_CLASS_NAME ? PLACE_IN_BRACKETS : PLACE_OUTSIDE;
+    }
+    if (*at == '[' && place == PLACE_OUTSIDE) {
+        return PLACE_IN_BRACKETS;
+    }
+    if (*at == '[' && at + 1 < end && at[1] == ':') {
+        return PLACE_IN_CLASS_NAME;
+    }
+    return place;
+}
+
+static char *put_translation(char *to, const char *at, const char *end, enum place *place)
+{
+    if (*at == '\\' || (*place == PLACE_OUTSIDE && (*at == '^' || *at == '$'))) {
         return put_literal(to, *at);
     }
-    if (*depth == 0 && (*at == '%' || *at == '_')) {
+    if (*place == PLACE_OUTSIDE && (*at == '%' || *at == '_')) {
         return stpcpy(to, *at == '%' ? ".*" : ".");
     }
-    *depth += *at == '[' && (*depth == 0 || (at + 1 < end && at[1] == ':'));
-    *depth -= *at == ']' && *depth > 0;
-    *to = (char)(*depth > 1 ? tolower((unsigned char)*at) : *at);
-    return to + 1;
+    *place = place_after(*place, at, end);
+    *to++ = (char)(*place == PLACE_IN_CLASS_NAME ? tolower((unsigned char)*at) : *at);
+    return to;
 }
 
 static struct sql_regexp *compile(struct sql_call *call, leat_bytes pattern, int escape)
@@ -38,10 +58,10 @@ static struct sql_regexp *compile(struct sql_call *call, leat_bytes pattern, int
     if (translation == NULL) {
         return NULL;
     }
-    int depth = 0;
+    enum place place = PLACE_OUTSIDE;
     for (const char *at = pattern.data, *end = at + pattern.size; at < end; at++) {
         if ((unsigned char)*at != escape) {
-            to = put_translation(to, at, end, &depth);
+            to = put_translation(to, at, end, &place);
         } else if (++at < end) {
             to = put_literal(to, *at);
         } else {

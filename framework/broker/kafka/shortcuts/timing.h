@@ -2,7 +2,8 @@
 /*
  * Saves the CPU time that librdkafka's main thread spends in a busy wait. It rounds the time to the
  * next timer down to milliseconds, and spins through the rest. A transaction sets several such
- * timers. No setting changes that, so librdkafka's clock_gettime (wrappers.h) lets the thread sleep.
+ * timers. No setting changes that, so librdkafka's clock_gettime (wrappers.h) lets the thread
+ * sleep.
  */
 #ifndef LEAT_BROKER_KAFKA_SHORTCUTS_TIMING_H
 #define LEAT_BROKER_KAFKA_SHORTCUTS_TIMING_H
@@ -12,7 +13,7 @@
 
 struct kafka_timing {
     bool is_main_thread; /* No other thread is affected. */
-    unsigned readings; /* The clock was read so often since `since_us`. */
+    unsigned readings;   /* The clock was read so often since `since_us`. */
     int64_t since_us;
 };
 
