@@ -73,15 +73,6 @@ static const leat_store_spec stores[] = {
     {0},
 };
 
-static const leat_operator hello = {
-    LEAT_OPERATOR_SIZES, .name = "hello",
-    .version = "1.0.0",  .summary = "greets whom a record names, and counts the greetings",
-    .params = params,    .stores = stores,
-    .init = hello_init,  .process = hello_process,
-    .close = free,
-};
-
-const leat_operator *leat_operator_entry(void)
-{
-    return &hello;
-}
+LEAT_OPERATOR(.name = "hello", .version = "1.0.0",
+              .summary = "greets whom a record names, and counts the greetings", .params = params,
+              .stores = stores, .init = hello_init, .process = hello_process, .close = free);

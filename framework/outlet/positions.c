@@ -51,7 +51,6 @@ enum status positions_commit(struct positions *positions, const struct progress 
     for (size_t i = 0; i < count; i++) {
         struct progress item = items[i];
         item.has_time = dated ? item.has_time != 0 : -1;
-        item.has_revision = sink->has_revisions;
         progress_write(&item, sink->options.graph->config->instance, &offsets[i]);
     }
     enum status status = consumer_commit(sink->consumer, offsets, count, timeout_ms, error);

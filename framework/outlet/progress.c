@@ -19,7 +19,7 @@ void progress_write(const struct progress *progress, const char *instance,
     if (progress->intent > 0) {
         (void)snprintf(intent, sizeof intent, " intent=%" PRId64, progress->intent);
     }
-    if (progress->has_revision) {
+    if (progress->revision > 0) {
         (void)snprintf(revision, sizeof revision, " revision=%d", progress->revision);
     }
     *offset = (struct broker_offset){progress->topic, progress->partition, progress->offset, ""};
@@ -49,8 +49,9 @@ void progress_read(struct progress *progress, const struct broker_offset *commit
                      &progress->intent);
     }
     const char *revision = fields >= 3 ? strstr(committed->metadata, " revision=") : NULL;
-    progress->has_revision =
-        revision != NULL && sscanf(revision, " revision=%d", &progress->revision) == 1;
+    if (revision != NULL) {
+        (void)sscanf(revision, " revision=%d", &progress->revision);
+    }
 }
 
 /* W13: under its old version, a batch could not win over what was written since. */
@@ -63,8 +64,7 @@ void progress_reset(struct progress *progress, int64_t offset)
                                   .mark = -1,
                                   .has_time = -1,
                                   .version = progress->version,
-                                  .revision = progress->revision,
-                                  .has_revision = progress->revision > 0};
+                                  .revision = progress->revision};
 }
 
 static uint32_t hash_number(uint32_t crc, int64_t number)

@@ -17,7 +17,6 @@ struct progress {
     int has_time;            /* as in struct source_reading; -1: the metadata do not say */
     int64_t version, intent; /* as `version` and `end` of struct intent */
     int revision;            /* of the last intent */
-    bool has_revision;       /* The metadata name it, as those of 0.3.0 never do. */
     struct log_note note;
 };
 

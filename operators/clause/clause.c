@@ -191,15 +191,6 @@ static leat_status open_select(struct clause *clause, leat_context *ctx)
     return LEAT_OK;
 }
 
-/* Files of release 0.5.0 have this comment in place of the key `same_key`. */
-static bool keeps_same_key(const struct clause *clause, leat_context *ctx)
-{
-    static const char comment[] = "/* the same key */";
-    return (clause->table && leat_param_bool(ctx, "same_key")) ||
-           (clause->by_count == 1 &&
-            strncmp(leat_param_item(ctx, "by", 0), comment, strlen(comment)) == 0);
-}
-
 static leat_status clause_init(leat_context *ctx, void **self)
 {
     leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE | LEAT_NODE_PURE);
@@ -229,9 +220,9 @@ static leat_status clause_init(leat_context *ctx, void **self)
     if (!selects) {
         leat_declare_passes_fields(ctx, 0);
     }
+    bool same_key = clause->table && leat_param_bool(ctx, "same_key");
     bool sets_key =
-        (clause->by_count > 0 && !clause->group_header && !keeps_same_key(clause, ctx)) ||
-        clause->select.names_key;
+        (clause->by_count > 0 && !clause->group_header && !same_key) || clause->select.names_key;
     leat_declare_flags(ctx, clause->select.computes_key ? NODE_COMPUTES_KEY : 0);
     leat_declare_output(ctx, 0, sets_key ? 0 : LEAT_PORT_KEEPS_KEY, 0);
     *self = clause;

@@ -91,7 +91,7 @@ rare=yes reads=$packaged load=alone part portable/archive dev 'the archive and t
 rare=yes reads=. load=alone part portable/clone dev 'scripts/demo and scripts/test in a bare Debian 11' tests/package/portable/check clone
 rare=yes load=alone part portable/speed dev 'Nexmark from the archive and from the Debian package' \
     sh -c 'scripts/package && scripts/package --portable && tests/package/portable/speed --records 500000'
-each_test kafka 'on a real Kafka' '_(random_jobs|rollout_more|queries|operations|cdd1ed2|4d16479)$' asan
+each_test kafka 'on a real Kafka' '_(random_jobs|rollout_more|queries|operations)$' asan
 
 # libraries LIBRDKAFKA LMDB: the tests on Kafka with these versions. They are those of framework/broker/kafka/shortcuts/table.c.
 # The routine part has the shortcuts, restarts of the broker, recreated topics, backups and kills. The rare ones have most others,
@@ -100,7 +100,7 @@ libraries() {
     local with=(scripts/prove.d/with-libraries "$1" "$2") name=librdkafka-$1 what="librdkafka $1 and LMDB $2" test
     local run=("${with[@]}" "${ctest[@]}" --test-dir build/dev)
     local core='^(kafka_(shortcuts|assignment|restarts|recreated|replaced|contract|backups|quiet|refused_settings)|kills_kafka|shortcuts)$'
-    local left_out='_(upgrade.*|packs|newer_library|hangs|example_.*|random_jobs|rollout_more|queries)$'
+    local left_out='_(upgrade|packs|newer_library|hangs|example_.*|random_jobs|rollout_more|queries)$'
     local fixtures='^kafka_(up|down)$' # They have the label too, and would stop the Kafka of the other parts.
     part "$name/core" dev "$what" "${run[@]}" -R "$core"
     local product=framework/broker/kafka

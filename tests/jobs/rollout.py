@@ -209,42 +209,39 @@ class Rollout(harness.TestCase):
         joined = harness.objects(self.job.call("consume", f"{self.name}-joined", "--format", "json", "--count", len(KEYS)).stdout)
         self.assertEqual([json.loads(record["value"])["right"] for record in joined], [1] * len(KEYS))
 
-    @unittest.skipIf(OLD_BUILD == harness.BUILD, "it needs the program of a release")
-    def test_static_instances_of_any_release_are_replaced_one_at_a_time(self):
-        """The first release has no status port, so its log tells when an instance runs."""
-        def start(name, build):
-            log = self.job.folder / f"{name}-{len(self.job.started)}.log"
-            program, self.job.program = self.job.program, build / "topology"
-            with open(log, "w", encoding="utf-8") as file:
-                process = self.job.start("run", "--set", f"instance={name}", stderr=file)
-            self.job.program = program
-            harness.wait_until(lambda: "running ms=" in log.read_text(encoding="utf-8"), log.read_text)
-            return process
-        job = self.topology()
-        del job["callback_timeout"]
-        job["broker"]["session_timeout"] = "30s"
+    def roll_from_last_release(self, membership):
+        """Records pass a repartition between both releases, and some are under way at each restart."""
+        job = self.topology(membership=membership)
         job["repartitions"] = {"keyed": {"from": "orders"}}
         job["operators"]["count"]["from"] = "keyed"
         self.job.write(job)
-        processes = {name: start(name, OLD_BUILD) for name in "ab"}
-        for name in "ba":
+        instances = {name: Instance(self.job, name, build=OLD_BUILD) for name in "ab"}
+
+        def settle_and_count():
+            for instance in instances.values():
+                instance.wait(lambda status: [task["state"] for task in status["tasks"]] == ["running"] * PARTITIONS)
             self.feed()
             self.assert_exact()
+
+        for name in "ba":
+            settle_and_count()
             self.feed()
-            processes[name].terminate()
-            self.assertEqual(processes[name].wait(harness.HANG_SECONDS), 0)
-            start(name, harness.BUILD)
-        self.feed()
-        self.assert_exact()
+            instances[name].stop()
+            instances[name] = Instance(self.job, name)
+        settle_and_count()
+
+    @unittest.skipIf(OLD_BUILD == harness.BUILD, "it needs the program of a release")
+    def test_static_instances_of_the_last_release_are_replaced_one_at_a_time(self):
+        self.roll_from_last_release("static")
+
+    @unittest.skipIf(OLD_BUILD == harness.BUILD, "it needs the program of a release")
+    def test_dynamic_instances_of_the_last_release_are_replaced_one_at_a_time(self):
+        self.roll_from_last_release("dynamic")
 
     def test_the_first_marked_state_of_sql_keyed_raises_its_format(self):
-        """A release before 0.5.0 would fail each record of such a key, and here skip it. The format makes it stop."""
-        def run(amount, build, code=0):
+        def run(amount):
             self.job.produce(f"{self.name}-orders", [{"key": "k", "value": f'{{"amount":{amount}}}'}])
-            self.job.program = build / "topology"
-            log = self.job.run(code=code)
-            self.job.program = harness.BUILD / "topology"
-            return log
+            self.job.run()
 
         def has_format():
             keys = [record.get("key") for record in self.job.consume(f"{self.name}-orders-changelog")]
@@ -254,46 +251,13 @@ class Rollout(harness.TestCase):
                                      "params": {"state": "amount", "select": "SELECT state || '' AS value FROM record"}}}
         job["sinks"]["out"]["from"] = "last"
         self.job.write(job)
-        amounts = ["1", "2", "12.50", "3"]
-        run(amounts[0], harness.BUILD)
-        run(amounts[1], OLD_BUILD)
+        run("1")
+        run("2")
         self.assertFalse(has_format())
-        run(amounts[2], harness.BUILD)
+        run("12.50")
         self.assertTrue(has_format())
-        if OLD_BUILD != harness.BUILD:
-            self.assertIn("holds data of format 1", run(amounts[3], OLD_BUILD, code=2))
-            self.job.run()
-        else:
-            run(amounts[3], harness.BUILD)
+        run("3")
         self.assertEqual([float(record["value"]) for record in self.job.consume(f"{self.name}-out")], [1, 2, 12.5, 3])
-
-    @unittest.skipIf(OLD_BUILD == harness.BUILD, "it needs the program of a release")
-    def test_an_unchanged_file_rolls_from_a_release_and_back(self):
-        self.job.write(self.topology(membership="dynamic"))
-        instances = dict(zip("ab", self.start("a", "b", build=OLD_BUILD), strict=True))
-        self.assertIn("count  unknown\nrestart: one at a time\n", self.job.call("check", "--online").stdout)
-        for build in harness.BUILD, OLD_BUILD:
-            for name in "ba":
-                instances[name].stop()
-                instances[name] = Instance(self.job, name, build=build)
-                instances[name].wait(lambda status: [task["state"] for task in status["tasks"]] == ["running"] * 2)
-                self.feed()
-                self.assert_exact()
-
-    @unittest.skipIf(OLD_BUILD == harness.BUILD, "it needs the program of a release")
-    def test_a_file_that_changes_with_the_upgrade_does_not_lock_out_the_old_one(self):
-        def run(size, code=0):
-            job = self.topology()
-            job["operators"]["count"]["params"] = {"window": "tumbling", "size": size, "columns": ["count(*) AS n"]}
-            self.job.write(job)
-            return self.job.run(code=code)
-        self.feed()
-        program, self.job.program = self.job.program, OLD_BUILD / "topology"
-        run("1h")
-        self.job.program = program
-        self.assertIn("init of node", run("2h", code=2))
-        run("1h")
-        self.assertIn("Nothing was processed", run("2h", code=2))
 
 
 if __name__ == "__main__":

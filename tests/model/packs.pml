@@ -2,18 +2,16 @@
 /*
  * Packs in a repartition (docs/internals/protocol.md, "Packs"): one writer and one reader with a state. Both
  * may commit after any record, and abort or die. protocol.pml shows that a commit is atomic, so
- * here it is one step. Records that are deleted once read, and a worker of an older release that
- * takes the reader's task, are in the model too.
+ * here it is one step. Records that are deleted once read are in the model too.
  *
- * What must hold: the reader's state counts each record once and in order, and the older release
- * meets no pack. check-model runs this, and each shortcut that must break it:
+ * What must hold: the reader's state counts each record once and in order.
+ * check-model runs this, and each shortcut that must break it:
  *
  *   OPENPACK  an open pack waits for the next transaction
  *   KEPTPACK  the open pack of an aborted transaction is kept
  *   PASSED    the offset moves past a pack with its first record
  *   NODONE    the commit does not say how many records of the pack are done
  *   STALE     that number stays when the offset moves on
- *   UNASKED   packs are written although the group has a member of an older release
  */
 #define RECORDS 5
 #define FULL 3
@@ -23,11 +21,9 @@
 byte head[2 * RECORDS], size[2 * RECORDS], start, end, sent;
 /* The writer: its next record, that of its last commit, and its open pack. */
 byte pos, cpos, first, held, aborts;
-bool packs;
+bool packs; /* The broker has told that the topic takes packs. */
 /* The reader: its position and state, and those of its last commit. */
 byte offset, done, state, coffset, cdone, cstate, crashes;
-/* The group has a member of an older release. It does not come back once it has left. */
-bool older = true;
 
 inline close_pack()
 {
@@ -56,11 +52,7 @@ active proctype writer()
                 held = 0;
 #endif
                 sent = end; pos = cpos; aborts++ }
-#ifdef UNASKED
     :: d_step { !packs && pos == cpos -> packs = true }
-#else
-    :: d_step { !packs && pos == cpos && !older -> packs = true }
-#endif
     :: cpos == RECORDS -> break
     od
 }
@@ -69,7 +61,7 @@ active proctype reader()
 {
     do
     :: d_step { offset < end ->
-                assert(offset >= start && (!older || size[offset] == 1));
+                assert(offset >= start);
                 assert(done < size[offset] && head[offset] + done == state);
                 state++; done++;
                 if
@@ -91,7 +83,6 @@ active proctype reader()
               }
     :: d_step { start < coffset -> start = coffset }
     :: d_step { crashes < 2 -> offset = coffset; done = cdone; state = cstate; crashes++ }
-    :: d_step { older -> older = false }
     :: atomic { cpos == RECORDS && offset == end -> assert(state == RECORDS); break }
     od
 }

@@ -235,8 +235,10 @@ def record(release):
                 precise.check_contents(job)
 
 
-def check(release, ending, keep_state=True, imports=False):
+def check(release, ending, keep_state=True, imports=False, tries_resized=False):
     with release.job(ending) as job:
+        if tries_resized:  # State without a signature refuses other windows too, and the unchanged file still runs then.
+            assert "init of node" in job.run("--set", f"operators.tumbling.params.size={2 * SIZE}", code=2)
         if not keep_state:
             shutil.rmtree(job.folder / "upgrade.state")
         if imports:

@@ -144,9 +144,13 @@ static void log_sql_notes(const struct config *config)
 /* These lines grow with the partitions, and on a terminal the status line tells the same. */
 static void hide_routine_on_terminal(const struct command_line *line)
 {
-    static const char *const routine[] = {
-        "topics created ",    "group assigned ", "group revoked", "group all members read packs",
-        "recovery restored ", "task running ",   "task resumed ", NULL};
+    static const char *const routine[] = {"topics created ",
+                                          "group assigned ",
+                                          "group revoked",
+                                          "recovery restored ",
+                                          "task running ",
+                                          "task resumed ",
+                                          NULL};
     if (isatty(STDERR_FILENO) && command_choice(line, "log-format") == 0 &&
         command_option(line, "log-level") == NULL && command_option(line, "debug") == NULL) {
         log_hide(routine);
