@@ -6,7 +6,6 @@
  */
 #include "base/bytes.h"
 #include "base/hash.h"
-#include "record/extensions/replaced_rows.h"
 #include "topology/by_hash.h"
 #include "topology/graph_build.h"
 
@@ -60,9 +59,7 @@ void graph_find_groupings(struct graph *graph)
         struct graph_node *node = &graph->nodes[index];
         if (node->kind == GRAPH_REPARTITION) {
             hashes[index] = hash_repartition(graph, hashes, index);
-        } else if (node->has_store && !graph_is_part(graph, index) &&
-                   strcmp(graph->config->operators[node->config_index].use, LEAT_UPSERT_PLUGIN) !=
-                       0) {
+        } else if (node->has_store && !graph_is_part(graph, index)) {
             bool table = graph->config->operators[node->config_index].inputs[0].rows != NULL;
             node->grouping = table + hash_inputs(graph, hashes, index);
         }

@@ -12,6 +12,7 @@
 #include "old_rows.h"
 #include "reader.h"
 #include "record/extensions/flags.h"
+#include "record/extensions/notes.h"
 #include "record/extensions/parts.h"
 #include "record/extensions/store_format.h"
 #include "record_keys.h"
@@ -128,7 +129,7 @@ static leat_status open_extensions(leat_context *ctx, struct aggregate *aggregat
 static leat_status aggregate_init(leat_context *ctx, void **self)
 {
     leat_declare_older_formats(ctx);
-    leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE);
+    leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE | NODE_TAKES_MERGED);
     int64_t ttl = leat_param_int(ctx, "ttl");
     /* A key lives for up to an eighth longer, since its time is rounded up. */
     leat_declare_keys(ctx, ttl > TIME_LIMIT_MS ? 0 : ttl + ttl / 8);

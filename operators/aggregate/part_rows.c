@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The first half of an aggregate over a table (tables.h). The plan puts it in place. */
 #include "base/stored.h"
+#include "record/extensions/notes.h"
 #include "tables.h"
 
 #include <stdlib.h>
@@ -19,7 +20,7 @@ static void rows_close(void *self)
 
 static leat_status rows_init(leat_context *ctx, void **self)
 {
-    leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE);
+    leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE | NODE_IS_INTERNAL);
     struct rows *rows = calloc(1, sizeof *rows);
     if (rows == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");

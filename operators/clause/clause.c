@@ -193,7 +193,8 @@ static leat_status open_select(struct clause *clause, leat_context *ctx)
 
 static leat_status clause_init(leat_context *ctx, void **self)
 {
-    leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE | LEAT_NODE_PURE);
+    leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE | LEAT_NODE_PURE |
+                                NODE_IS_INTERNAL);
     struct clause *clause = calloc(1, sizeof *clause);
     if (clause == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");

@@ -9,6 +9,7 @@
 #include "base/stored.h"
 #include "base/try.h"
 #include "record/extensions/fields.h"
+#include "record/extensions/notes.h"
 #include "record/extensions/parts.h"
 #include "record/extensions/timer_roles.h"
 
@@ -130,6 +131,7 @@ static leat_status distinct_init(leat_context *ctx, void **self)
     leat_declare_output(ctx, 0, LEAT_PORT_KEEPS_KEY, 0);
     const char *field = leat_param_string(ctx, "field");
     if (field[0] != 0) {
+        leat_declare_flags(ctx, NODE_STATE_BY_FIELD);
         leat_name_id_field(ctx, fields_without_root(field));
     }
     struct distinct *distinct = calloc(1, sizeof *distinct);

@@ -90,7 +90,7 @@ static void remember_rows(struct job *job, struct entry *sink, const struct rela
 {
     struct tree *tree = job->tree;
     const char *name = job_free_name(job, tree_format(tree, "%s_written", sink->key));
-    struct entry *node = job_add_stateful(job, name, LEAT_UPSERT_PLUGIN, sink->at);
+    struct entry *node = job_add_stateful(job, name, "part_upsert", sink->at);
     (void)entry_set_text(tree, node, "from", entry_find(sink, "from")->text);
     (void)entry_set_text(tree, sink, "from", name);
     (void)entry_set_text(tree, node, "by", "key");

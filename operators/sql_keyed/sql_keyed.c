@@ -75,7 +75,7 @@ static leat_status keyed_read(void *self, leat_context *ctx, leat_bytes from, le
 static leat_status keyed_init(leat_context *ctx, void **self)
 {
     leat_declare_older_formats(ctx);
-    leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE);
+    leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE | NODE_QUERIES_AT_TIMERS);
     leat_declare_time(ctx,
                       is_given(ctx, "end")     ? LEAT_TIME_RELEASES
                       : is_given(ctx, "until") ? LEAT_TIME_EXPIRES

@@ -5,6 +5,7 @@
 #include "base/scratch.h"
 #include "base/try.h"
 #include "ranking.h"
+#include "record/extensions/notes.h"
 
 #include <stdlib.h>
 
@@ -27,7 +28,7 @@ static void rows_close(void *self)
 
 static leat_status rows_init(leat_context *ctx, void **self)
 {
-    leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE);
+    leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE | NODE_IS_INTERNAL);
     leat_declare_keys(ctx, 0);
     leat_declare_split(ctx, stored_find_plain_key);
     leat_declare_input(ctx, 0, LEAT_PORT_TABLE, INT64_MAX);

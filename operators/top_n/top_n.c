@@ -216,7 +216,7 @@ static void declare_ports(const struct ranking *ranking, leat_context *ctx)
                      (leat_param_given(ctx, "table") ? 0 : LEAT_PORT_ADDS_UP) |
                      (ranking->ttl_ms > 0 ? LEAT_PORT_NEEDS_ORDER : 0);
     uint32_t no_rows = ranking->has_windows || ranking->ttl_ms > 0 ? LEAT_PARTS_NO_ROWS : 0;
-    leat_declare_parts(ctx, ranking->is_table ? LEAT_PARTS_ROWS : no_rows, 0);
+    leat_declare_parts(ctx, LEAT_PARTS_RANKS | (ranking->is_table ? LEAT_PARTS_ROWS : no_rows), 0);
     leat_declare_parts(ctx, ranking->emits_at_commit ? LEAT_PARTS_AT_COMMIT : 0, 0);
     leat_declare_timer_roles(ctx, (struct leat_timer_roles){.first_expiry_id = TIMER_REMOVE});
     if (ranking->has_windows) {

@@ -16,6 +16,7 @@
 #include "base/try.h"
 #include "leat/json.h"
 #include "record/extensions/fields.h"
+#include "record/extensions/notes.h"
 #include "record/extensions/parts.h"
 #include "record/extensions/replaced_rows.h"
 
@@ -39,7 +40,7 @@ static leat_status upsert_find_key(void *self, leat_context *ctx, leat_stored *s
 
 static leat_status upsert_init(leat_context *ctx, void **self)
 {
-    leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE);
+    leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE | NODE_MIRRORS_SINK);
     leat_declare_parts(ctx, LEAT_PARTS_KEY_HEADER, 0);
     leat_declare_time(ctx, LEAT_TIME_UNUSED, 0);
     leat_declare_input(ctx, 0, LEAT_PORT_TABLE, INT64_MAX);

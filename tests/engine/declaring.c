@@ -43,6 +43,7 @@ static const leat_param params[] = {
     {"grace", LEAT_PARAM_INT, "-1", ""},
     {"output_flags", LEAT_PARAM_INT, "0", ""},
     {"delay", LEAT_PARAM_INT, "0", ""},
+    {"field", LEAT_PARAM_STRING, "", "it has no effect, unlike that of `distinct`"},
     {"note", LEAT_PARAM_STRING, "", ""},
     {"period", LEAT_PARAM_PERIOD, "1y", "init warns with its value"},
     {"too_late", LEAT_PARAM_BOOL, "false", "it declares its output in process"},

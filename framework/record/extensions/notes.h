@@ -1,23 +1,36 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Declarations of shipped operators that consist of a flag for the framework and a note for users.
+/* Declarations of shipped operators that consist of a flag for the framework, or a note for users.
  * The flags are no part of the ABI. */
 #ifndef LEAT_RECORD_NOTES_H
 #define LEAT_RECORD_NOTES_H
 
 #include "leat/operator.h"
 
-/** A flag beside the LEAT_NODE_ flags. The records of a pack share an offset, so a job with such a
- *  node gets no packs (engine/packs/packer.c). */
-enum { NODE_READS_POSITION = 1 << 29 }; /* task/stores/store_format.c uses the next bit. */
-
-/** Another such flag. The node sends requests to a service, of which `topology try` warns. */
-enum { NODE_SENDS_REQUESTS = 1 << 28 };
-
-/** Another such flag. The node needs its records in order, but not those of one timestamp. */
-enum { NODE_IGNORES_TIES = 1 << 27 };
-
-/** Another such flag. The node's SQL computes a new key, as `c AS key` does. */
-enum { NODE_COMPUTES_KEY = 1 << 26 };
+/** Flags beside the LEAT_NODE_ flags. task/stores/store_format.c uses bit 30. */
+enum {
+    /* The records of a pack share an offset, so a job with such a node gets no packs
+     * (engine/packs/packer.c). */
+    NODE_READS_POSITION = 1 << 29,
+    /* The node sends requests to a service, of which `topology try` warns. */
+    NODE_SENDS_REQUESTS = 1 << 28,
+    /* The node needs its records in order, but not those of one timestamp. */
+    NODE_IGNORES_TIES = 1 << 27,
+    /* The node's SQL computes a new key, as `c AS key` does. */
+    NODE_COMPUTES_KEY = 1 << 26,
+    /* The plugin is meant for the parts that the plan adds, and not for topology files. */
+    NODE_IS_INTERNAL = 1 << 25,
+    /* The node only annotates the rows of a sink. Its state mirrors the sink's table, so it stays
+     * valid when the keys upstream change. */
+    NODE_MIRRORS_SINK = 1 << 24,
+    /* The node reads the records that part_combine has merged (partials.h). */
+    NODE_TAKES_MERGED = 1 << 23,
+    /* The node passes only the records that meet a condition. */
+    NODE_FILTERS = 1 << 22,
+    /* The node's timers run a user's query, whose results have the time of the timer. */
+    NODE_QUERIES_AT_TIMERS = 1 << 21,
+    /* The node finds its state by a field of the value, and not by the key. */
+    NODE_STATE_BY_FIELD = 1 << 20
+};
 
 /** The id of a warning begins with this if the job may be right, and `check --strict` of a release
  *  passed it. */

@@ -6,7 +6,7 @@
  *
  * The plan first calls init with the parameters of the file. If it then hands over `by` or
  * `having`, it calls init again, and the second declarations count. So an operator must declare
- * LEAT_PARTS_CLAUSES and LEAT_PARTS_ROWS even if init fails.
+ * LEAT_PARTS_CLAUSES, LEAT_PARTS_RANKS and LEAT_PARTS_ROWS even if init fails.
  */
 #ifndef LEAT_RECORD_PARTS_H
 #define LEAT_RECORD_PARTS_H
@@ -43,7 +43,10 @@ enum {
     /* A result may fail although its records are good: it has a formula, or may grow too large. */
     LEAT_PARTS_RESULT_MAY_FAIL = 1 << 10,
     /* Its first output gets one record for each row, which depends on key and value alone. */
-    LEAT_PARTS_MAPS_ROWS = 1 << 11
+    LEAT_PARTS_MAPS_ROWS = 1 << 11,
+    /* It ranks the rows of each group, and gets `by` as a parameter to name the fields of its keys.
+     * With LEAT_PARTS_ROWS, part_top_n takes the place of part_rows, and keeps whole rows. */
+    LEAT_PARTS_RANKS = 1 << 12
 };
 
 struct leat_parts {

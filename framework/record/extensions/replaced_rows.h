@@ -3,9 +3,6 @@
 #ifndef LEAT_RECORD_REPLACED_ROWS_H
 #define LEAT_RECORD_REPLACED_ROWS_H
 
-/** Its state mirrors the sink's table, so it stays valid when the keys upstream change. */
-#define LEAT_UPSERT_PLUGIN "part_upsert"
-
 /** This is the row that the record's key had until now. It is empty if none is known. */
 #define LEAT_REPLACES_HEADER "leat.replaces"
 /** A tombstone whose key has no known row also has this: what the key tells of that row. */

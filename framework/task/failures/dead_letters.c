@@ -14,6 +14,7 @@
 #include "task/failures/dead_letters.h"
 
 #include "record/extensions/flags.h"
+#include "record/extensions/notes.h"
 #include "record/extensions/partials.h"
 #include "task/continuation.h"
 #include "task/time/scheduler.h"
@@ -96,11 +97,8 @@ bool task_keeps_failed_record(const struct task *task, uint32_t node, const leat
         return false;
     }
     const struct config_operator *owner = program->config->repartitions[from->config_index].owner;
-    return owner != NULL &&
-           (owner->inputs[0].rows != NULL ||
-            (strcmp(program->plugins[owner - program->config->operators]->descriptor.name,
-                    "aggregate") == 0 &&
-             is_merged(record)));
+    bool takes_merged = (program->graph->nodes[from->owner].flags & NODE_TAKES_MERGED) != 0;
+    return owner != NULL && (owner->inputs[0].rows != NULL || (takes_merged && is_merged(record)));
 }
 
 /* Makes the failure of a table's change fatal, since skipping the change would leave its group

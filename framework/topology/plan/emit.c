@@ -5,8 +5,6 @@
 #include "topology/config/tree.h"
 #include "topology/plan/findings.h"
 
-#include <string.h>
-
 static bool has_part_flag(const struct planning *planning, uint32_t node, uint32_t flag)
 {
     const struct declared *declared = planning_declared(planning, node);
@@ -45,9 +43,11 @@ static bool goes_by_time(const struct planning *planning, const struct graph_edg
 }
 
 /* Such a node may pass an update that a later one replaces, as an alarm for a count of 100 does. */
-static bool has_condition(const struct config_operator *node)
+static bool has_condition(const struct planning *planning, uint32_t index)
 {
-    bool has = node->where.count + node->having.count > 0 || strcmp(node->use, "filter") == 0;
+    const struct config_operator *node = planning_given(planning, index);
+    bool has = node->where.count + node->having.count > 0 ||
+               (planning->graph->nodes[index].flags & NODE_FILTERS) != 0;
     const struct named_value *select = config_find_param(node, "select");
     if (has || select == NULL || select->value.kind != VALUE_STRING) {
         return has;
@@ -62,8 +62,7 @@ static bool has_condition(const struct config_operator *node)
 static bool takes_events(const struct planning *planning, const struct graph_edge *edge)
 {
     return planning_is_operator(planning, edge->node) &&
-           (planning->graph->nodes[edge->node].has_store ||
-            has_condition(planning_given(planning, edge->node))) &&
+           (planning->graph->nodes[edge->node].has_store || has_condition(planning, edge->node)) &&
            (flow_input_flags(planning, edge->node, edge->input) & LEAT_PORT_TABLE) == 0;
 }
 

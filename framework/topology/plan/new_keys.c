@@ -11,8 +11,6 @@
 #include "topology/by_advice.h"
 #include "topology/plan/findings.h"
 
-#include <string.h>
-
 /* The compiler of a job in SQL adds the repartitions that its own nodes need. */
 static bool sets_key(const struct planning *planning, uint32_t index, uint32_t output)
 {
@@ -48,7 +46,7 @@ static bool needs_whole_keys(const struct planning *planning, uint32_t index)
             return false;
         }
     }
-    return strcmp(given->use, "distinct") != 0 || config_find_param(given, "field") == NULL;
+    return (node->flags & NODE_STATE_BY_FIELD) == 0;
 }
 
 static void warn(struct planning *planning, uint32_t index, const char *setter)
