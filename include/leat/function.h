@@ -17,7 +17,7 @@
  * from several threads at once, more than once for a record, and for constant arguments only once,
  * when the job is loaded. It hides all shipped functions of its name.
  *
- * The plugin links against nothing. Compiles as C11 and as C++17. Since ABI 0.5.
+ * The plugin links against nothing. Compiles as C11 and as C++17.
  */
 #ifndef LEAT_FUNCTION_H
 #define LEAT_FUNCTION_H

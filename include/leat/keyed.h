@@ -28,7 +28,7 @@
  * **Limits.** A key and a name of a map's entry have at most 64 KiB together. A value or item has
  * at most 16 MiB, and the struct at most 8 MiB.
  *
- * Compiles as C11 and as C++17, for which leat/operator.hpp describes exceptions. Since ABI 0.5.
+ * Compiles as C11 and as C++17, for which leat/operator.hpp describes exceptions.
  */
 #ifndef LEAT_KEYED_H
 #define LEAT_KEYED_H
@@ -43,7 +43,7 @@
 extern "C" {
 #endif
 
-/* ---- The members of a key's struct: since ABI 0.6 -------------------------------------------- */
+/* ---- The members of a key's struct ----------------------------------------------------------- */
 
 /** The kind of a member, or of the items of an array. */
 enum {
@@ -166,7 +166,6 @@ typedef struct leat_keyed_operator {
      *  lists, and can change nothing. NULL = a key has one row, with its `members` as a JSON
      *  object, or else with the bytes of its struct. */
     leat_status (*show)(leat_context *ctx, void *state);
-    /* Since 0.6. */
     /** All members of the struct: see LEAT_MEMBER. NULL = the struct is stored as bytes. */
     const leat_member *members;
     /** Fills the zeroed `state` of a key that was stored with a lower `state_format`, which may be
@@ -228,7 +227,6 @@ typedef struct leat_keyed_host {
     void (*list_drop)(leat_context *, uint32_t list, int64_t count);
     leat_bytes (*list_get)(leat_context *, uint32_t list, int64_t index);
     int64_t (*list_size)(leat_context *, uint32_t list);
-    /* Since 0.6. */
     void (*key_expire)(leat_context *, int64_t time_ms);
     void (*map_put_until)(leat_context *, uint32_t map, leat_bytes name, const void *from,
                           size_t size, int64_t time_ms);
@@ -266,7 +264,7 @@ static inline void leat_key_clear(leat_context *ctx)
 /** Does leat_key_clear at this event time, after the key's timers of that time. So a record before
  *  the time finds the state, and one at or after it does not. A later call moves the time, and
  *  INT64_MAX cancels it. A time in the past applies after the callback. It needs no `timer`, and
- *  the end of the input does not bring it about. Since ABI 0.6. */
+ *  the end of the input does not bring it about. */
 static inline void leat_key_expire(leat_context *ctx, int64_t time_ms)
 {
     LEAT_KEYED(ctx)->key_expire(ctx, time_ms);
@@ -294,7 +292,7 @@ static inline void leat_key_every(leat_context *ctx, uint32_t id, int64_t interv
 }
 /** Sets or moves the key's timer with this id, by the wall clock. It needs `.clock = true`. It
  *  fires once, also while the input is idle and after a restart, but not at the end of the input.
- *  `timer` gets it as LEAT_WALL_TIME, and its results have the node's event time. Since ABI 0.6. */
+ *  `timer` gets it as LEAT_WALL_TIME, and its results have the node's event time. */
 static inline void leat_key_clock_timer(leat_context *ctx, uint32_t id, int64_t delay_ms)
 {
     LEAT_KEYED(ctx)->key_clock_timer(ctx, id, delay_ms);
@@ -314,8 +312,7 @@ static inline void leat_map_put(leat_context *ctx, uint32_t map, leat_bytes name
     LEAT_KEYED(ctx)->map_put(ctx, map, name, from, size);
 }
 /** Puts an entry that is removed at this event time, by the rules of leat_key_expire. A later call
- *  replaces value and time, and leat_map_put removes the time, except in `upgrade`.
- *  Since ABI 0.6. */
+ *  replaces value and time, and leat_map_put removes the time, except in `upgrade`. */
 static inline void leat_map_put_until(leat_context *ctx, uint32_t map, leat_bytes name,
                                       const void *from, size_t size, int64_t time_ms)
 {
@@ -379,7 +376,7 @@ static inline int64_t leat_list_size(leat_context *ctx, uint32_t list)
     return LEAT_KEYED(ctx)->list_size(ctx, list);
 }
 
-/* ---- The broadcast table: since ABI 0.6 ------------------------------------------------------ */
+/* ---- The broadcast table --------------------------------------------------------------------- */
 
 /** The value of the row with this key in the input that `broadcast` names, or null bytes. If the
  *  table's source has `timestamp`, a record sees the changes up to and including its time, and a

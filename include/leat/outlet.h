@@ -35,7 +35,7 @@
  * leat_count, leat_warn_once, leat_expect, leat_expect_text, leat_scratch, leat_secret_read,
  * leat_secret_run, leat_wall_time and leat_node, which is the name of the sink. Four parameters
  * come from the host: `application` (a string), `directory` (a string: that of the topology file,
- * where relative paths begin), `timeout` (ms) and, since ABI 0.3, `delivery` (a string, as in the
+ * where relative paths begin), `timeout` (ms) and `delivery` (a string, as in the
  * topology file). An instance is called by one thread; instances run in parallel.
  *
  * leat_outlet_prove (leat/testing.h) tries an outlet on its real destination.
@@ -53,10 +53,10 @@ extern "C" {
 enum { LEAT_MOVED = 2 };
 /** A flag: the outlet keeps positions, so it is exactly once. */
 enum { LEAT_OUTLET_POSITIONS = 1 };
-/** A flag, since ABI 0.3: `topology check` and `run` first call `open` with NULL for `self`. It
+/** A flag: `topology check` and `run` first call `open` with NULL for `self`. It
  *  then only refuses parameters that cannot work, without connecting, and no `close` follows. */
 enum { LEAT_OUTLET_CHECKS = 2 };
-/** A flag, since ABI 0.4: the outlet writes under batch intents, and has no `position`. `delivery`
+/** A flag: the outlet writes under batch intents, and has no `position`. `delivery`
  *  is exactly_once, unless `open` refuses that, or at_least_once; the host does the same for both.
  */
 enum { LEAT_OUTLET_INTENTS = 4 };
@@ -88,14 +88,13 @@ typedef struct leat_batch {
      *  ones; with LEAT_OK too, if there was no time for the others. With LEAT_ERR_RETRY `bad` is
      *  then the one that may be, if none behind it is. */
     size_t written;
-    /** Out, with LEAT_ERR_RETRY: the destination has asked for a pause of this length. Since ABI
-     *  0.3. */
+    /** Out, with LEAT_ERR_RETRY: the destination has asked for a pause of this length. */
     int64_t retry_after_ms;
     /** Out, with LEAT_ERR_RETRY while no position is kept: no byte has left of the records from
-     *  `written` on. So at_most_once tries them again. Since ABI 0.4. */
+     *  `written` on. So at_most_once tries them again. */
     bool unsent;
 
-    /* Since ABI 0.4, for LEAT_OUTLET_INTENTS. There `from.offset` is LEAT_NOT_KEPT, `to.offset` is
+    /* These are for LEAT_OUTLET_INTENTS. There `from.offset` is LEAT_NOT_KEPT, `to.offset` is
      * B, `count` is not 0, no record lies below B - 2^20, and `written` and `unsent` are unused. */
 
     /** V: the wall clock in ms, or the partition's last V plus 2 if that is more. */
@@ -111,13 +110,13 @@ typedef struct leat_batch {
 /** In `write`, with LEAT_OUTLET_INTENTS: applies `on_error` to `records[index]` now, dead letter
  *  included. After LEAT_OK go on without the record; return any other answer from `write`.
  * `records` stays as it is in this call, and later tries of this writer lack the record. A NULL
- * `text` is that of the last leat_fail. Since ABI 0.4. */
+ * `text` is that of the last leat_fail. */
 static inline leat_status leat_outlet_reject(leat_context *ctx, size_t index, const char *text)
 {
     return LEAT_HOST(ctx)->outlet_reject(ctx, index, text);
 }
 
-/* ---- Checks and messages: in `open`, since ABI 0.5 ------------------------------------------- */
+/* ---- Checks and messages: in `open` ---------------------------------------------------------- */
 
 /** Whether `topology check --online` has called `open`. If that succeeds, the destination counts as
  *  checked. So an `open` that connects to nothing should now send a request without an effect. */
@@ -172,7 +171,7 @@ typedef struct leat_outlet {
     leat_status (*write)(void *self, leat_context *, leat_batch *);
     /** Frees what open made. NULL = nothing to do. */
     void (*close)(void *self);
-    /** Defaults of the sink's `commit`; 0 keeps those of the host. Since ABI 0.4. */
+    /** Defaults of the sink's `commit`; 0 keeps those of the host. */
     int64_t commit_interval_ms, commit_records, commit_size;
 } leat_outlet;
 

@@ -158,10 +158,10 @@ typedef struct leat_outlet_trial {
     bool keyed;
     /** The destination is memory of this process, so no process is killed while it writes. */
     bool in_memory;
-    /** Only with LEAT_OUTLET_INTENTS: values are `{"n":5}` in place of `5`. Since ABI 0.4. */
+    /** Only with LEAT_OUTLET_INTENTS: values are `{"n":5}` in place of `5`. */
     bool objects;
     /** Only with LEAT_OUTLET_INTENTS and without `keyed`: the destination holds no keys, so `read`
-     * adds null for them. Since ABI 0.4. */
+     * adds null for them. */
     bool values_only;
 } leat_outlet_trial;
 

@@ -179,7 +179,7 @@ enum change_verdict keyed_build_compare(const struct graph_node *node, const cha
                                  "operator; " LAYOUT_START_EMPTY);
         if (stored.signature != 0 && !stored.is_described && plugin->keyed.upgrade != NULL) {
             buffer_append_text(text, ". If Leat 0.5.0 wrote a far lower \"state_format\", first "
-                                     "run the old plugin once with this release");
+                                     "build the old plugin with this release, and run it once");
         }
         return VERDICT_REFUSED;
     }

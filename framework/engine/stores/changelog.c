@@ -69,7 +69,7 @@ static void encode_text(struct buffer *buffer, const char *text)
     buffer_append(buffer, text, size);
 }
 
-/* The lowest format that can say it all, since older releases refuse the others. */
+/* The lowest format that can say it all is also the shortest. */
 static uint8_t format_of(const struct commit_marker *marker)
 {
     for (uint32_t i = 0; i < marker->offset_count; i++) {

@@ -359,8 +359,7 @@ static const char *make_base(const struct layout *layout, leat_context *ctx,
 leat_status layout_divide(struct layout *layout, leat_context *ctx, const leat_batch *batch,
                           struct file **files, size_t *count)
 {
-    const struct leat_sink_revision *revision = layout->revision;
-    bool as_0_3 = revision != NULL && revision->of_batch(ctx) == LEAT_REVISION_0_3;
+    bool as_0_3 = layout->revision->of_batch(ctx) == LEAT_REVISION_0_3;
     template_set_rules(layout->path, as_0_3 ? &rules_of_0_3 : &rules);
     struct division division = {
         .layout = layout,

@@ -12,8 +12,8 @@ struct layout {
     bool values; /* The lines are values, so each must be JSON, and tombstones are skipped. */
     const char *suffix; /* of each name */
     size_t prefix_size; /* The destination puts so many bytes before each name. */
-    const struct leat_sink_revision *revision; /* It is NULL with an older host. */
-    struct row_reader *reader;                 /* NULL for JSON Lines */
+    const struct leat_sink_revision *revision;
+    struct row_reader *reader; /* NULL for JSON Lines */
     struct query query;
     struct template *path;
     bool binds_value; /* `path` has a field of the value, so binding it checks the JSON. */
