@@ -30,10 +30,11 @@ def feed(job, part):
     job.produce("visits", [{"key": key, "value": value, "timestamp_ms": time} for key, value, time in part])
 
 
-def run_earlier_version(release, job):
-    plugin = job.folder / "probe_layouts.so"
-    subprocess.run(["cc", "-shared", "-fPIC", "-DEARLIER", "-I", release.include,
-                    release.folder.parent / "probe_layouts.c", "-o", plugin], check=True)
+def run_earlier_version(release, job, probe):
+    """Runs the job with the first version of the probe in its node "probed"."""
+    plugin = job.folder / f"{probe}.so"
+    subprocess.run(["cc", "-shared", "-fPIC", "-DEARLIER", "-I", release.include, release.folder.parent / f"{probe}.c",
+                    "-o", plugin], check=True)
     job.run("--set", f"operators.probed.use={plugin}")
     plugin.unlink()
 
@@ -46,7 +47,7 @@ def record(release):
     with release.job() as job:
         create(job, make_topology("probed", "count"), 1)
         feed(job, PARTS[0])
-        run_earlier_version(release, job)
+        run_earlier_version(release, job, "probe_layouts")
         job.write(make_topology("probed"))
         assert re.search(r"probed +converted", job.check("--online")), "the versions have the same layout"
         feed(job, PARTS[1])
@@ -63,12 +64,14 @@ def recompute():
             "count": [(key, len(seen)) for key, seen in so_far(PARTS[0] + PARTS[2])]}
 
 
-def run_until_fired(job):
+def run_until(job, condition):
+    """Runs the job until its clock timers have met the condition, and returns the warnings."""
     run = job.start("run", "--log-level", "warn", stderr=subprocess.PIPE, text=True)
-    wait_until(lambda: has_fired(job) or run.poll() is not None, lambda: "the clock timer does not fire")
+    wait_until(lambda: condition(job) or run.poll() is not None, lambda: "a clock timer does not fire")
     run.terminate()
     log = run.communicate(timeout=HANG_SECONDS)[1]
     assert run.returncode == 0, log
+    return log
 
 
 def check(release):
@@ -78,7 +81,7 @@ def check(release):
                 shutil.rmtree(job.folder / "changed.state")
             elif way == "imported":
                 job.call("import", "exported", "--rewind", "--execute")
-            run_until_fired(job)
+            run_until(job, has_fired)
             job.write(make_topology("probed", "count"))
             feed(job, PARTS[2])
             warnings = [line for line in job.run().splitlines() if not re.search(" level=info |recovery .* nodes changed", line)]
