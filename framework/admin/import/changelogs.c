@@ -8,6 +8,12 @@
  * marker of a task names offsets, so no run takes a part of the state for the whole.
  *
  * A kept changelog (topics.c) first gets a tombstone for each key, and its sequence goes on.
+ *
+ * Invariants
+ *  - An entry goes only to an heir of the task that is being read.
+ *  - No transaction deletes the old keys of two partitions, or has both old keys and imported
+ *    entries.
+ *  - A task's last transaction is committed before the next task is read.
  */
 #include "admin/import/parts.h"
 
@@ -57,6 +63,9 @@ static void changelog_writer_finish(struct changelog_writer *writer)
 static enum status send_record(struct changelog_writer *writer, int32_t partition,
                                struct bytes value, bool is_marker, struct error *error)
 {
+    ensure(partition >= 0 && partition < writer->task_count);
+    ensure(partition % writer->parent_count == writer->parent);
+    ensure(writer->emptied == NULL || writer->emptied == &writer->heirs[partition]);
     struct heir *heir = &writer->heirs[partition];
     const struct header headers[] = {{CHANGELOG_HEADER, bytes_of(heir->marker.transactional_id)},
                                      {CHANGELOG_BEGINS, bytes_of("1")}};
@@ -127,6 +136,7 @@ static enum status check_continuity(const struct changelog_writer *writer, int32
 
 static enum status commit_batch(struct changelog_writer *writer, bool is_last, struct error *error)
 {
+    ensure(!is_last || writer->emptied == NULL);
     const struct admin *admin = &writer->import->admin;
     FOR_EACH_HEIR(partition, writer)
     {
@@ -191,6 +201,7 @@ static enum status send_entry(void *self, int32_t partition, const char *table, 
 static enum status delete_old_keys(struct changelog_writer *writer, int32_t partition,
                                    struct error *error)
 {
+    ensure(writer->is_kept && !writer->in_transaction);
     AUTO(old_changelog_finish) struct old_changelog old = {0};
     struct commit_marker *marker = &writer->heirs[partition].marker;
     TRY(old_changelog_read(&old, writer->import,
@@ -256,6 +267,7 @@ static enum status take_entry(void *self, struct bytes record_key, struct bytes 
 static enum status transfer_task(struct changelog_writer *writer, const char *verb,
                                  struct error *error)
 {
+    ensure(writer->transfer == NULL && !writer->in_transaction);
     const struct import *import = writer->import;
     const struct transfer_options options = {.program = import->admin.program,
                                              .sub_topology = writer->sub_topology,
@@ -298,6 +310,7 @@ static struct changelog_writer writer_of(struct import *import, uint32_t index,
 
 enum status changelogs_try_split(struct import *import, struct error *error)
 {
+    ensure(import->step == IMPORT_PLANNING);
     for (uint32_t s = 0; s < import->admin.program->graph->sub_topology_count; s++) {
         AUTO(changelog_writer_finish) struct changelog_writer writer = writer_of(import, s, NULL);
         bool splits = writer.state != NULL && writer.task_count > writer.state->task_count;
@@ -374,6 +387,7 @@ static enum status write_state(struct changelog_writer *writer, struct random *r
 
 enum status changelogs_write(struct import *import, struct producer *producer, struct error *error)
 {
+    ensure(import->step == IMPORT_RENEWED);
     uint32_t count = import->admin.program->graph->sub_topology_count;
     struct random random;
     random_init(&random, import->options.seed);

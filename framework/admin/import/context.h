@@ -58,12 +58,23 @@ struct import_sink {
     size_t move_count;
 };
 
+/** How far an import has come. Each of its files asserts the step in which it may act. */
+enum import_step {
+    IMPORT_PLANNING,
+    IMPORT_PLANNED, /* Nothing has been changed so far. */
+    IMPORT_MARKED,
+    IMPORT_FENCED, /* A failed attempt to write the state comes back to this step. */
+    IMPORT_RENEWED,
+    IMPORT_WRITTEN /* The internal topics have all state and unread records. */
+};
+
 /** The caller sets the first two fields, and zeroes the others. */
 struct import {
     struct admin admin;
     struct import_options options;
 
     /* import.c writes these. */
+    enum import_step step;
     struct manifest manifest;
     struct consumer *reader;
     size_t *largest_entries; /* These are sizes in bytes, by exported state. */

@@ -70,6 +70,7 @@ static enum status check_transactions(const struct admin *admin, struct error *e
 
 enum status import_plan(struct import *import, struct error *error)
 {
+    ensure(import->step == IMPORT_PLANNING);
     struct manifest *manifest = &import->manifest;
     uint32_t broker = 0;
     manifest_init(manifest);
@@ -89,7 +90,9 @@ enum status import_plan(struct import *import, struct error *error)
     TRY(read_present_offsets(import, error));
     TRY(topics_plan(import, error));
     TRY(check_transactions(&import->admin, error));
-    return offsets_check(import, error);
+    TRY(offsets_check(import, error));
+    import->step = IMPORT_PLANNED;
+    return STATUS_OK;
 }
 
 enum status import_check_rewind(const struct import *import, struct error *error)
@@ -103,6 +106,7 @@ enum status import_check_rewind(const struct import *import, struct error *error
    worker, and its pending offsets would block the imported job until the transaction's timeout. */
 static enum status fence_old_job(const struct import *import, struct error *error)
 {
+    ensure(import->step == IMPORT_MARKED);
     const struct admin *admin = &import->admin;
     const struct graph *graph = admin->program->graph;
     TRY(admin_fence_workers(admin, import->present, import->present_count, error));
@@ -122,8 +126,10 @@ static enum status write_topics(struct import *import, struct error *error)
     AUTO_FREE char *id = memory_format("%s" IMPORT_ID_SUFFIX, admin->program->config->application);
     AUTO(producer_close_at) struct producer *producer = NULL;
     TRY(admin_open_producer(admin, id, &producer, error));
+    import->step = IMPORT_FENCED;
     TRY(topics_renew(import, error));
     TRY(offsets_mark_repartitions(import, error));
+    import->step = IMPORT_RENEWED;
     TRY(changelogs_write(import, producer, error));
     TRY(records_write_repartitions(import, producer, error));
     return resume_positions_import(admin, &import->manifest, import->options.directory, producer,
@@ -150,6 +156,7 @@ static enum status replace_state(struct import *import, struct error *error)
         log_warn("import", "the state is written again: %s", error->text);
         import->options.seed += 1;
     }
+    import->step = IMPORT_WRITTEN;
     TRY(sinks_move(import, error));
     TRY(records_write_sinks(import, error));
     TRY(admin_report(admin, "committing", application, 0, 1, error));
@@ -158,6 +165,7 @@ static enum status replace_state(struct import *import, struct error *error)
 
 enum status import_execute(struct import *import, struct error *error)
 {
+    ensure(import->step == IMPORT_PLANNED);
     const struct admin *admin = &import->admin;
     AUTO(instance_locks_finish) struct instance_locks locks = {0};
     TRY(empty_groups_await(admin, &locks, error));
@@ -165,6 +173,7 @@ enum status import_execute(struct import *import, struct error *error)
     TRY(import_check_rewind(import, error));
     TRY_PATIENTLY(admin, stand_ins_create(admin->program->config, admin->broker, error));
     TRY(offsets_mark(import, error));
+    import->step = IMPORT_MARKED;
     if (replace_state(import, error) == STATUS_OK) {
         return STATUS_OK;
     }

@@ -13,6 +13,14 @@
  *   offsets.c     commits the marks and the imported offsets
  *   changelogs.c  splits the state, and writes it
  *   old_changelog.c  reads the keys of a changelog that is overwritten
+ *
+ * Invariants
+ *  - The plan (X1) changes nothing. Whatever it can refuse is refused before the first mark.
+ *  - No topic is deleted or written before the offsets have their marks (X2) and the old job is
+ *    fenced (X3). So no job runs on a part of the state.
+ *  - Only a repartition or a changelog is deleted, and none that the plan keeps.
+ *  - The imported offsets (X5) come last, and name the last commit marker of each imported task.
+ *  - A source partition whose place is proved never goes back, since the state has those records.
  */
 #ifndef LEAT_ADMIN_IMPORT_IMPORT_H
 #define LEAT_ADMIN_IMPORT_IMPORT_H

@@ -361,6 +361,7 @@ static int32_t default_count(const struct import *import, uint32_t index)
 
 enum status job_change_plan_topics(struct import *import, struct error *error)
 {
+    ensure(import->step == IMPORT_PLANNING && import->inputs != NULL);
     const struct admin *admin = &import->admin;
     const struct graph *graph = admin->program->graph;
     import->default_counts =

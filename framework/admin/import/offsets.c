@@ -156,6 +156,7 @@ static enum status count_partitions(const struct import *import, size_t index, i
 /* A mark keeps the offset and the transactional id, which a second try needs as the first does. */
 enum status offsets_mark(struct import *import, struct error *error)
 {
+    ensure(import->step == IMPORT_PLANNED);
     AUTO(offset_list_finish) struct offset_list list = {0};
     const struct job_shape shape = next_shape(import);
     int32_t count = 0;
@@ -184,6 +185,7 @@ enum status offsets_mark(struct import *import, struct error *error)
 
 enum status offsets_mark_repartitions(struct import *import, struct error *error)
 {
+    ensure(import->step == IMPORT_FENCED);
     AUTO(offset_list_finish) struct offset_list list = {0};
     add_marks(import, TOPIC_REPARTITION, &list);
     return commit(import, &list, error);
@@ -312,6 +314,7 @@ static enum status add_input(const struct import *import, uint32_t index, struct
         import_state_of(import, &graph->sub_topologies[topic->sub_topology]);
     const int64_t *sequences =
         import->sequences == NULL ? NULL : import->sequences[topic->sub_topology];
+    ensure(state == NULL || sequences != NULL || import->step == IMPORT_PLANNING);
     for (int32_t p = 0; p < import_count(import, index); p++) {
         struct broker_offset *offset =
             add_offset(list, topic->name, p, import_offset(import, index, p));
@@ -389,6 +392,7 @@ enum status offsets_check(struct import *import, struct error *error)
 
 enum status offsets_commit(struct import *import, struct error *error)
 {
+    ensure(import->step == IMPORT_WRITTEN);
     AUTO(offset_list_finish) struct offset_list list = {0};
     TRY(add_inputs(import, &list, error));
     TRY(add_former_inputs(import, &list, error));

@@ -27,6 +27,7 @@ enum status old_changelog_read(struct old_changelog *old, const struct import *i
                                struct broker_partition partition, bool is_passive,
                                struct error *error)
 {
+    ensure(old->keys == NULL);
     arena_init(&old->arena, 0);
     audit_init(&old->audit, partition.topic, partition.partition);
     old->keys = sorted_load_create(import->options.temporary_directory, SORT_SIZE);

@@ -65,6 +65,7 @@ static enum status collect_match(void *self, const struct broker_record *record,
     (void)error;
     struct search *search = self;
     if (matches(search, record)) {
+        ensure(search->found_count < 2);
         search->found[search->found_count++] = record->offset;
     }
     return search->found_count < 2 ? STATUS_OK : STATUS_NOT_FOUND;
@@ -313,6 +314,7 @@ static enum status search_all(const struct comparison *comparison, struct error 
 enum status places_find(struct places *places, const struct import *import, const char *topic,
                         const struct exported_input *exported, struct error *error)
 {
+    ensure(places->items == NULL && places->why.size == 0);
     TRY(ask_ranges(&import->admin, topic, places, error));
     if (exported == NULL) {
         return STATUS_OK;

@@ -52,6 +52,7 @@ static struct record_writer writer_of(const struct import *import, size_t input)
 
 static const struct graph_topic *topic_of(const struct record_writer *writer)
 {
+    ensure(writer->topic != GRAPH_NONE);
     return &writer->import->admin.program->graph->topics[writer->topic];
 }
 
@@ -141,6 +142,7 @@ static enum status take_entry(void *self, struct bytes key, struct bytes value, 
 static enum status write_records(struct record_writer *writer, struct producer *producer,
                                  struct error *error)
 {
+    ensure(producer != NULL && writer->batch_records == 0);
     const char *name = topic_of(writer)->name;
     writer->producer = producer;
     TRY_PATIENTLY(&writer->import->admin,
@@ -175,6 +177,7 @@ enum status records_check(const struct import *import, struct error *error)
 enum status records_write_repartitions(const struct import *import, struct producer *producer,
                                        struct error *error)
 {
+    ensure(import->step == IMPORT_RENEWED);
     for (size_t i = 0; i < import->manifest.input_count; i++) {
         struct record_writer writer = writer_of(import, i);
         if (writer.exported->unread.name != NULL && writer.exported->sink == NULL &&
@@ -341,6 +344,7 @@ static enum status write_sink(struct record_writer *writer, struct error *error)
 
 enum status records_write_sinks(const struct import *import, struct error *error)
 {
+    ensure(import->step == IMPORT_WRITTEN);
     for (size_t i = 0; i < import->manifest.input_count; i++) {
         struct record_writer writer = writer_of(import, i);
         if (writer.exported->unread.name != NULL && writer.exported->sink != NULL &&

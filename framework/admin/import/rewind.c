@@ -198,6 +198,7 @@ static void log_kept_rows(const struct import *import)
 
 enum status rewind_check(const struct import *import, struct error *error)
 {
+    ensure(import->step == IMPORT_PLANNED);
     if (import->options.rewind) {
         log_kept_rows(import);
         AUTO_FREE char *warning = reset_merged_updates_warning(import->admin.program->graph);

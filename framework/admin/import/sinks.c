@@ -332,6 +332,7 @@ static enum status plan_own_topic(const struct import *import, const struct grap
 
 enum status sinks_plan(struct import *import, struct error *error)
 {
+    ensure(import->step == IMPORT_PLANNING);
     const struct graph *graph = import->admin.program->graph;
     import->sinks =
         manifest_allocate(&import->manifest, graph->outlet_count, sizeof *import->sinks);
@@ -407,6 +408,7 @@ static enum status move_sink(const struct import *import, uint32_t index, struct
 
 enum status sinks_move(const struct import *import, struct error *error)
 {
+    ensure(import->step == IMPORT_WRITTEN);
     for (uint32_t i = 0; i < import->admin.program->graph->outlet_count; i++) {
         TRY_PATIENTLY(&import->admin, move_sink(import, i, error));
     }

@@ -123,6 +123,8 @@ static enum status plan_partition(struct import *import, uint32_t index,
         input->is_found |= old >= 0 && offset != old;
         input->continues[partition] = old >= 0;
     }
+    ensure(place->kind != PLACE_PROVED || offset >= place->offset);
+    ensure(!input->continues[partition] || exported != NULL);
     input->offsets[partition] = offset;
     if (place->kind == PLACE_PROVED && offset == place->offset) {
         input->notes[partition] = place->note;
@@ -272,6 +274,7 @@ static enum status check_backlog(const struct import *import, uint32_t index, st
 /* --sources ends the search, so a refusal comes with all places that were found. */
 enum status sources_plan(struct import *import, struct error *error)
 {
+    ensure(import->step == IMPORT_PLANNING);
     const struct graph *graph = import->admin.program->graph;
     AUTO(buffer_finish) struct buffer found = {0};
     struct error refusal = {0};

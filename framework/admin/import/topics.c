@@ -275,6 +275,7 @@ static enum status check_further_topic(const struct admin *admin, const char *na
 
 enum status topics_plan(struct import *import, struct error *error)
 {
+    ensure(import->step == IMPORT_PLANNING);
     const struct admin *admin = &import->admin;
     const struct graph *graph = admin->program->graph;
     import->internal_topics =
@@ -331,6 +332,8 @@ static enum status delete_topic(const struct admin *admin, const char *topic, st
 /* A cluster may protect single topics, which the plan cannot find out. */
 static enum status delete_or_keep(struct import *import, uint32_t index, struct error *error)
 {
+    ensure(graph_holds_state(&import->admin.program->graph->topics[index]));
+    ensure(import->internal_topics[index].why_kept == NULL);
     const char *topic = import->admin.program->graph->topics[index].name;
     int32_t count = 0;
     TRY(admin_count_partitions(&import->admin, topic, &count, error));
@@ -371,6 +374,7 @@ static enum status create_topic(const struct import *import, uint32_t index, str
 /* The old job is fenced, so it can commit no record after these ends. */
 static enum status skip_old_records(struct import *import, uint32_t index, struct error *error)
 {
+    ensure(import->step == IMPORT_FENCED && import->internal_topics[index].why_kept != NULL);
     const struct admin *admin = &import->admin;
     int64_t *ends =
         manifest_allocate(&import->manifest, (size_t)import_count(import, index), sizeof *ends);
@@ -384,6 +388,7 @@ static enum status skip_old_records(struct import *import, uint32_t index, struc
 
 enum status topics_renew(struct import *import, struct error *error)
 {
+    ensure(import->step == IMPORT_FENCED);
     const struct graph *graph = import->admin.program->graph;
     for (uint32_t t = 0; t < graph->topic_count; t++) {
         if (graph_holds_state(&graph->topics[t]) && import->internal_topics[t].why_kept == NULL) {

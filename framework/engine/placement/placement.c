@@ -89,16 +89,18 @@ static const char *copy_text(struct placement *placement, const char *text)
 
 void placement_begin(struct placement *placement, const struct consumer_event *event)
 {
+    ensure(placement->writer == NULL);
     ensure(!placement->pending);
     arena_reset(&placement->arena);
     struct broker_partition *partitions =
         arena_take(&placement->arena, event->partition_count * sizeof *partitions);
-    bool writes = false;
+    bool writes =
+        false; /* Whoever gets partition 0 of the placement topic writes the table (A1). */
     for (size_t p = 0; p < event->partition_count; p++) {
         partitions[p] = event->partitions[p];
         partitions[p].topic = copy_text(placement, partitions[p].topic);
-        writes |= partitions[p].partition == 0 &&
-                  strcmp(partitions[p].topic, placement->topic) == 0; /* A1 */
+        writes |=
+            partitions[p].partition == 0 && strcmp(partitions[p].topic, placement->topic) == 0;
     }
     placement->share = (struct group_share){event->generation, placement->static_name, partitions,
                                             event->partition_count};
@@ -147,8 +149,8 @@ static struct placement_outcome run_share(struct placement *placement)
     return (struct placement_outcome){PLACEMENT_RUN, inputs, count};
 }
 
-/* A5. The cause may last, as with two versions of a file. The others then work while this worker
-   stays away. */
+/* A table is never corrected, so the worker forces a new generation (A5). The cause may last, as
+   with two versions of a file. The others then work while this worker stays away. */
 static struct placement_outcome rejoin(struct placement *placement, const char *reason)
 {
     int64_t absence_ms = placement->absence_ms;
@@ -189,6 +191,7 @@ static const char *find_other_input(const struct placement *placement,
 static struct placement_outcome run_owned(struct placement *placement,
                                           const struct placement_table *table, int32_t self)
 {
+    ensure(table->kind == PLACEMENT_OWNERS);
     const struct graph *graph = placement->env->graph;
     const char *other = find_other_input(placement, table);
     AUTO(buffer_finish) struct buffer list = {0};
@@ -217,10 +220,12 @@ static struct placement_outcome run_owned(struct placement *placement,
         list.size / sizeof(struct broker_partition)};
 }
 
-/* A3, for the committed table of this worker's generation. */
+/* Takes this worker's tasks from the committed table of its generation (A3). */
 static struct placement_outcome adopt_table(struct placement *placement,
                                             const struct placement_table *table)
 {
+    ensure(placement->follows_tables && placement->answered);
+    ensure(table->generation == placement->share.generation);
     if (table->kind == PLACEMENT_NOTHING) {
         placement->offers_roundrobin = false;
         return rejoin(
@@ -256,6 +261,7 @@ static enum status answer_group(struct placement *placement, struct error *error
 static enum status step_without_table(struct placement *placement,
                                       struct placement_outcome *outcome, struct error *error)
 {
+    ensure(placement->writer == NULL);
     const struct environment *env = placement->env;
     enum placement_topic_state state = placement_topic_find(env->config, env->broker, error);
     if (state == PLACEMENT_TOPIC_ABSENT) {
@@ -311,8 +317,8 @@ static bool names_generation(const struct broker_offset *parts, int32_t generati
     return named;
 }
 
-/* A2 and A3. The fetch is stable, so no earlier writer can still commit a table (I4). The writer
-   too runs only what it has read back. */
+/* Fetches the table, and writes it if that is this worker's job and there is none (A2, A3). The
+   fetch waits for open transactions, so no earlier writer can still commit a table (I4). */
 static enum status step_with_table(struct placement *placement, struct placement_outcome *outcome,
                                    struct error *error)
 {
@@ -392,6 +398,10 @@ enum status placement_step(struct placement *placement, struct placement_outcome
     }
     if (outcome->action == PLACEMENT_RUN) {
         placement->absence_ms = 0;
+    }
+    for (size_t p = 0; p < outcome->partition_count; p++) {
+        ensure(outcome->action == PLACEMENT_RUN);
+        ensure(graph_find_input(placement->env->graph, outcome->partitions[p].topic) != GRAPH_NONE);
     }
     if (outcome->action != PLACEMENT_WAIT) {
         placement_cancel(placement);

@@ -6,6 +6,15 @@
  * In a job without a placement topic (topic.h), they are those that the group has assigned. With
  * that topic, the worker *follows tables*: it runs only what the committed table of its own
  * generation gives it (table.h), and waits until one worker has written that table (writer.h).
+ *
+ * Invariants
+ *  - A generation has one outcome. Between placement_begin and that outcome, the worker runs no
+ *    task that the generation gives it.
+ *  - A worker that follows tables runs only a committed table of its own generation. The writer too
+ *    runs only what it has read back.
+ *  - Only the worker whose share has partition 0 of the placement topic has a writer, and only
+ *    while its placement is pending.
+ *  - An outcome names only topics that the job reads.
  */
 #ifndef LEAT_ENGINE_PLACEMENT_PLACEMENT_H
 #define LEAT_ENGINE_PLACEMENT_PLACEMENT_H

@@ -11,6 +11,10 @@
  * Weights are compared by the tasks of the sub-topology in question, first of the worker and then
  * of its instance, and after that by all tasks in the same way. A task moves only to a worker that
  * is lighter than its owner would be without it. So each move improves the balance, and moves end.
+ *
+ * Invariants
+ *  - From step 2 on, each task has a present owner, and is counted once in the load of that worker.
+ *  - In the end, a task's home is its owner or an absent member.
  */
 #include "engine/placement/policy.h"
 
@@ -107,10 +111,12 @@ static struct load *row_of(const struct plan *plan, int32_t sub)
 
 static void count_task(struct plan *plan, int32_t sub, int32_t worker, int32_t change)
 {
+    ensure(worker >= 0 && worker < plan->worker_count);
     struct load *rows[] = {row_of(plan, sub), row_of(plan, plan->next->sub_topology_count)};
     for (size_t r = 0; r < 2; r++) {
         rows[r][worker].worker += change;
         rows[r][plan->workers[worker].first].instance += change;
+        ensure(rows[r][worker].worker >= 0);
     }
 }
 
@@ -337,6 +343,7 @@ static bool move_one(struct plan *plan, enum arrival receivers)
         }
     }
     if (best.task != NULL) {
+        ensure(best.to != best.task->owner);
         count_task(plan, best.sub, best.task->owner, -1);
         count_task(plan, best.sub, best.to, 1);
         best.task->owner = best.to;
@@ -358,6 +365,8 @@ static void set_home(struct plan *plan, int32_t sub, int32_t partition)
                    plan->workers[task->owner].arrival != NEW;
     task->home = awaited ? placement_table_add_home(plan->next, plan->previous->members[home].name)
                          : task->owner;
+    ensure(plan->next->members[task->owner].present);
+    ensure(task->home == task->owner || !plan->next->members[task->home].present);
 }
 
 static void for_each_task(struct plan *plan, void (*step)(struct plan *, int32_t, int32_t))

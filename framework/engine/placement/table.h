@@ -7,7 +7,12 @@
  *
  * A task is one partition number of all topics of a sub-topology. Its *owner* runs it. Its *home*
  * is the member that it returns to, and differs from the owner only while that member is absent.
- * A topic is in at most one sub-topology, so no partition has two owners.
+ *
+ * Invariants
+ *  - A topic is in at most one sub-topology, so no partition has two owners.
+ *  - An owner is a present member. With PLACEMENT_OWNERS, each task has one.
+ *  - Decoding takes a table that breaks these rules for damaged. So the writer asserts that it can
+ *    decode what it is about to commit.
  */
 #ifndef LEAT_ENGINE_PLACEMENT_TABLE_H
 #define LEAT_ENGINE_PLACEMENT_TABLE_H

@@ -51,7 +51,7 @@ static const char *name_of(const struct broker_member *member)
     return member->instance[0] != '\0' ? member->instance : member->id;
 }
 
-/* A4. A description names no generation. One of a later generation does no harm, since the commit
+/* A description names no generation. One of a later generation does no harm, since the commit
    then fails. But a deposed coordinator may describe an earlier one, with another vote. */
 enum broker_protocol group_share_vote(const struct group_share *share,
                                       const struct broker_member *members, size_t count)
@@ -145,6 +145,7 @@ static void record_ranges(struct placement_table *table, struct description grou
 static void propose(const struct table_writer *writer, const struct placement_table *previous,
                     struct description group, struct broker_offset *offsets)
 {
+    ensure(group.count > 0);
     struct environment *env = writer->env;
     AUTO(placement_table_finish)
     struct placement_table table = {.generation = writer->share->generation};
@@ -163,6 +164,7 @@ static void propose(const struct table_writer *writer, const struct placement_ta
             .generation = table.generation, .kind = places ? PLACEMENT_NOTHING : PLACEMENT_RANGES};
         ensure(placement_table_encode(&empty, offsets));
     }
+    ensure(placement_table_decode(&table, offsets) == PLACEMENT_DECODED);
 }
 
 /* ---- The commit ---- */
@@ -188,6 +190,7 @@ enum status table_writer_fence(struct table_writer *writer, struct error *error)
 static enum status commit_offsets(const struct table_writer *writer,
                                   const struct broker_offset *offsets, struct error *error)
 {
+    ensure(writer->producer != NULL && offsets[0].offset == writer->share->generation);
     TRY(producer_begin(writer->producer, error));
     TRY(producer_send_offsets(writer->producer, assignment_consumer(writer->assignment), offsets,
                               PLACEMENT_PARTITIONS, error));
@@ -197,6 +200,7 @@ static enum status commit_offsets(const struct table_writer *writer,
 enum status table_writer_commit(struct table_writer *writer, const struct placement_table *previous,
                                 struct error *error)
 {
+    ensure(writer->share->generation >= 0 && previous->generation != writer->share->generation);
     const struct environment *env = writer->env;
     AUTO(arena_finish) struct arena arena = {0};
     struct description group = {0};

@@ -5,6 +5,10 @@
  * All writers of a job have the transactional id APPLICATION/placement. So each ends the open
  * transaction of the last one, which would otherwise keep all workers from reading a table. A
  * producer makes one attempt only, so no late request can reach a later transaction (step 8).
+ *
+ * Invariants
+ *  - A writer commits only a table of its own generation, and only while a fetch shows none.
+ *  - No producer outlasts the attempt in which it has begun a transaction.
  */
 #ifndef LEAT_ENGINE_PLACEMENT_WRITER_H
 #define LEAT_ENGINE_PLACEMENT_WRITER_H

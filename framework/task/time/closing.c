@@ -1,10 +1,4 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * Implements `--close-windows`. When the input is complete, no record will move the watermark past
- * the last windows. So each node's watermark is moved from one pending result to the next, and its
- * timers fire as usual. A node is *closed* once it has no pending result. Upstream nodes are closed
- * first, so that their results are not late downstream.
- */
 #include "task/time/closing.h"
 
 #include "task/time/sorting.h"
@@ -45,6 +39,7 @@ static bool knows_end(const struct instance *instance)
    count, or its last timers would depend on which keys share a task. */
 static int64_t closed_upstream_time(const struct instance *instance)
 {
+    ensure(knows_end(instance));
     const struct task *task = instance->task;
     int64_t watermark = larger(instance->closed_upstream_ms, NO_TIME);
     for (size_t i = 0; i < task->instance_count; i++) {
@@ -151,6 +146,7 @@ void task_set_closing(struct task *task, bool closing)
    input, its last records leave the sorter without that step, which would fire later timers. */
 static void close_up_to(struct instance *instance, int64_t watermark)
 {
+    ensure(watermark != INT64_MAX && node_times_idle(instance->task->times, instance->node));
     const struct graph_node *node = instance->graph_node;
     if (graph_closes_to_end(node) && !node->time_use.releases &&
         watermark == task_next_release(instance) &&

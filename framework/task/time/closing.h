@@ -4,6 +4,12 @@
  * the last windows. So this moves the watermark of each node from one pending result to the next.
  * Upstream nodes go first, so that no result is late. A node is *closed* once it has no pending
  * result.
+ *
+ * Invariants
+ *  - A node's watermark is moved only while its inputs are idle, and the nodes upstream of it in
+ *    the task are closed.
+ *  - The end of a node's input counts only once it is known for all tasks, so no result depends on
+ *    which keys share a task.
  */
 #ifndef LEAT_TASK_CLOSING_H
 #define LEAT_TASK_CLOSING_H

@@ -7,6 +7,9 @@
  *
  * In the task's store, FORMAT_TABLE maps "=grace/NODE" to the node's extra grace and lower bound, 8
  * bytes each. No entry means 0 for both. An *instance* is the operator of one node in one task.
+ *
+ * Invariants
+ *  - The lower bound is never ahead of the node's watermark, so it makes no timer due early.
  */
 #include "base/try.h"
 #include "task/task.h"
@@ -42,6 +45,7 @@ static enum status load_bound(struct instance *instance, bool *same, struct erro
     if (instance->extra_grace_ms > extra_ms) {
         instance->least_time_ms = larger(instance->least_time_ms, watermark - extra_ms);
     }
+    ensure(instance->least_time_ms <= watermark || extra_ms < 0); /* The entry may be damaged. */
     *same = instance->extra_grace_ms == extra_ms && instance->least_time_ms == least_ms;
     return STATUS_OK;
 }

@@ -71,6 +71,7 @@ static void raise_to(atomic_llong *largest, int64_t value)
 
 void late_note(struct late *late, uint32_t node, int64_t lateness_ms, int64_t grace_ms)
 {
+    ensure(node < late->node_count);
     raise_to(&late->nodes[node].lateness_ms, lateness_ms);
     raise_to(&late->nodes[node].grace_ms, grace_ms);
 }
@@ -131,6 +132,8 @@ static uint32_t timed_reader(const struct graph *graph, const struct graph_outpu
 void late_warn_delay(struct late *late, struct warnings *warnings, uint32_t node,
                      const struct graph_output *output, int64_t delay_ms)
 {
+    ensure((size_t)(output - late->graph->nodes[node].outputs) <
+           late->graph->nodes[node].output_count);
     const struct graph *graph = late->graph;
     atomic_bool *seen = &late->nodes[node].delays[output - graph->nodes[node].outputs];
     uint32_t reader = is_first(seen) ? timed_reader(graph, output) : GRAPH_NONE;
@@ -215,6 +218,7 @@ static void append_needed_grace(struct buffer *text, const struct graph_node *no
 
 void late_note_disorder(struct late *late, uint32_t node, int64_t order_ms, bool warned)
 {
+    ensure(node < late->node_count);
     raise_to(&late->nodes[node].order_ms, order_ms);
     if (warned) {
         atomic_store(&late->nodes[node].disordered, true);
@@ -242,6 +246,7 @@ static void warn_of_disorder(struct late *late, struct warnings *warnings, uint3
 void late_warn(struct late *late, struct warnings *warnings, uint32_t node,
                struct late_counts counts, int64_t now_ms, bool end)
 {
+    ensure(node < late->node_count);
     const struct graph *graph = late->graph;
     struct late_node *own = &late->nodes[node];
     int64_t count = counts.dropped + counts.partial;
@@ -371,6 +376,7 @@ static void append_row_advice(const struct graph *graph, uint32_t index, const s
 void late_warn_row(struct late *late, struct warnings *warnings, uint32_t node,
                    const struct late_row *row)
 {
+    ensure(node < late->node_count);
     int64_t advised_ms = atomic_load(&late->nodes[node].wait_ms);
     int64_t wait_ms = round_duration_above(row->wait_ms);
     if (wait_ms <= advised_ms) {
@@ -393,6 +399,7 @@ void late_warn_row(struct late *late, struct warnings *warnings, uint32_t node,
 
 int64_t late_note_watermark(struct late *late, uint32_t node, int64_t watermark)
 {
+    ensure(node < late->node_count);
     raise_to(&late->nodes[node].watermark, watermark);
     return atomic_load(&late->nodes[node].watermark);
 }

@@ -119,6 +119,7 @@ void late_rows_note_record(struct instance *instance, const leat_record *record)
     int64_t *time_ms = waits ? &newest->waiting_ms : &newest->joined_ms;
     *time_ms = larger(*time_ms, record->timestamp_ms);
     instance->joined_ms = larger(instance->joined_ms, record->timestamp_ms);
+    ensure(*time_ms <= instance->joined_ms);
 }
 
 /* Returns the newest time at which one of these records may have been joined. */

@@ -5,7 +5,12 @@
  *
  * A write for each record would cost more than its lookup. So the keys are only in memory, in a
  * fixed table, and only the newest time of all, `joined_ms`, is committed. Where the keys are not
- * known, a row is compared with all records that may have had its key. No late row is missed.
+ * known, a row is compared with all records that may have had its key.
+ *
+ * Invariants
+ *  - Forgetting a key loses no time: the times of its records pass to its set. So no late row is
+ *    missed.
+ *  - No key has a later time than `joined_ms`, so a row from that time on needs no search.
  */
 #ifndef LEAT_TASK_LATE_ROWS_H
 #define LEAT_TASK_LATE_ROWS_H

@@ -392,6 +392,9 @@ static void move_to_timer(const struct due *due, const leat_timer *timer)
 static enum status call_timer(const struct due *due, const leat_timer *timer,
                               const struct failed_timer *failed_timers, struct error *error)
 {
+    ensure(due->instance->task->work->firing == NULL);
+    ensure(timer->kind != LEAT_STREAM_TIME ||
+           timer->time_ms <= present_time(due->instance, LEAT_STREAM_TIME, 0));
     struct instance *instance = due->instance;
     struct task *task = instance->task;
     task->work->given = (leat_record){
@@ -451,6 +454,7 @@ static void pass_tick(struct instance *instance, struct tick *tick)
 static enum status run_tick(const struct due *due, leat_time_kind kind,
                             const struct failed_timer *failed_timers, struct error *error)
 {
+    ensure(due->tick != NULL && due->instance->task->continuation_count == 0);
     struct task *task = due->instance->task;
     int64_t now_ms = present_time(due->instance, kind, task->wall_ms);
     const leat_timer timer = tick_begin(due->tick, skipping_time(due->instance, kind, now_ms));
@@ -470,6 +474,7 @@ static enum status run_tick(const struct due *due, leat_time_kind kind,
 static enum status run_stored_timer(const struct due *due, leat_time_kind kind,
                                     const struct failed_timer *failed_timers, struct error *error)
 {
+    ensure(due->what == DUE_TIMER && due->instance->task->continuation_count == 0);
     leat_timer timer;
     TRY(timer_take(due->instance, kind, &timer, error));
     enum status status = call_timer(due, &timer, failed_timers, error);
@@ -490,6 +495,7 @@ static enum status run_expiry(const struct due *due, struct error *error)
 static enum status run_release(struct instance *instance, const struct failed_timer *failed_timers,
                                struct error *error)
 {
+    ensure(instance->sorter != NULL && instance->task->continuation_count == 0);
     struct task *task = instance->task;
     if (task_begin_release(instance, error) != STATUS_OK) {
         return task_store_failed(task, error);

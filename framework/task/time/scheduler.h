@@ -13,6 +13,10 @@
  * so it *may lag* (record/extensions/timer_roles.h). The task counts the store writes of removals,
  * and pauses removals at a limit. All other work lowers the count by more than it writes, so
  * removals keep up with any input.
+ *
+ * Invariants
+ *  - No timer or tick of event time fires before its node's watermark has reached it.
+ *  - No timer, tick or release runs while a continuation waits, or within another one.
  */
 #ifndef LEAT_TASK_SCHEDULER_H
 #define LEAT_TASK_SCHEDULER_H

@@ -238,6 +238,7 @@ int64_t ticks_first(const struct instance *instance)
    partitions, that is the earliest one, which may still come until the tick has fired. */
 static void start_tick(const struct instance *instance, struct tick *tick)
 {
+    ensure(!tick->fixed);
     const struct node_times *times = instance->task->times;
     int64_t first_ms = node_times_earliest(times, instance->node);
     if (first_ms == INT64_MAX && tick->next_ms == NOT_STARTED) {
@@ -296,6 +297,7 @@ struct tick *ticks_next(struct instance *instance, leat_time_kind kind, int64_t 
 
 leat_timer tick_begin(struct tick *tick, int64_t now_ms)
 {
+    ensure(tick->next_ms != NOT_STARTED);
     tick->next_ms = firing_time(tick, now_ms);
     return (leat_timer){.kind = tick->kind, .id = tick->id, .time_ms = tick->next_ms};
 }
@@ -309,6 +311,7 @@ void tick_pass(struct tick *tick)
 
 void tick_note_exceeded(struct tick *tick)
 {
+    ensure(tick->fixed && !tick->awaited);
     tick->exceeded = true;
 }
 
@@ -326,6 +329,8 @@ int64_t tick_count_until(const struct tick *tick, int64_t until_ms)
 
 void tick_skip_gap(struct tick *tick, int64_t until_ms)
 {
-    tick->next_ms = newest_time(tick, until_ms);
+    int64_t next_ms = newest_time(tick, until_ms);
+    ensure(next_ms >= tick->next_ms && (next_ms - tick->next_ms) % tick->interval_ms == 0);
+    tick->next_ms = next_ms;
     tick->changed = true;
 }

@@ -8,6 +8,10 @@
  * A tick of event time counts from the first record, and is stored, so that no restart moves it.
  * Where only the records of one partition move the watermark, it skips missed intervals too. Any
  * other watermark advances in steps that depend on timing, so there it fires for each interval.
+ *
+ * Invariants
+ *  - A tick fires only once its first interval has begun.
+ *  - Once it has fired, its next time never goes back. Skipping moves it by whole intervals.
  */
 #ifndef LEAT_TASK_TICKS_H
 #define LEAT_TASK_TICKS_H

@@ -258,6 +258,7 @@ static enum status timer_write(struct instance *instance, leat_time_kind kind, u
    once. */
 static enum status hold_step(struct instance *instance, int64_t time_ms, leat_bytes key)
 {
+    ensure(instance->task->stepping == NULL);
     TRY(timer_check(instance, LEAT_STREAM_TIME, key));
     struct task *task = instance->task;
     struct bytes stored =
@@ -661,6 +662,7 @@ enum status timer_take(struct instance *instance, leat_time_kind kind, leat_time
     TRY(steps ? STATUS_OK
               : task_put(task, TIMER_TABLE, task->work->timer, (struct bytes){0}, error));
     (void)timer_parse(task, task->work->timer, timer);
+    ensure(timer->kind == kind);
     return STATUS_OK;
 }
 
@@ -668,6 +670,7 @@ enum status timer_take(struct instance *instance, leat_time_kind kind, leat_time
    memory. */
 enum status timer_put_back(struct task *task, struct error *error)
 {
+    ensure(task->work->timer.data != NULL && task->work->tick == NULL);
     return task_put_without_undo(task, TIMER_TABLE, task->work->timer, empty, error);
 }
 
@@ -677,6 +680,7 @@ void timer_drop(struct task *task)
 {
     leat_timer timer;
     struct instance *owner = timer_parse(task, task->work->timer, &timer);
+    ensure(owner != NULL && task->work->tick == NULL);
     const struct leat_timer_roles *roles = roles_of(owner);
     (void)task_write(task, TIMER_TABLE, task->work->timer, (struct bytes){0});
     if (has_role(timer.id, roles->step_id)) {
@@ -699,5 +703,6 @@ struct bytes timer_tick_identity(struct instance *instance, const leat_timer *ti
 
 struct bytes timer_tick_schedule(struct bytes identity)
 {
+    ensure(identity.size > TIMER_HEAD_SIZE + sizeof(uint64_t));
     return (struct bytes){identity.data, identity.size - sizeof(uint64_t)};
 }

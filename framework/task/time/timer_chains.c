@@ -47,6 +47,7 @@ struct timer_chains *timer_chains_create(const struct graph_node *node)
 
 void timer_chains_begin(struct timer_chains *chains, const leat_timer *timer)
 {
+    ensure(chains->firing.timer == NULL && timer != NULL);
     chains->firing = (struct firing){.timer = timer, .next_ms = INT64_MAX};
 }
 
@@ -166,6 +167,7 @@ static void watch_closing(struct instance *instance, const struct firing *firing
 
 void timer_chains_end(struct instance *instance)
 {
+    ensure(instance->chains->firing.timer != NULL);
     const struct firing firing = instance->chains->firing;
     instance->chains->firing.timer = NULL;
     if (instance->task->work->failed) {

@@ -7,6 +7,9 @@
  *    gets to no record.
  *  - A timer sets one for a later time, while `--close-windows` fires all timers. The run then
  *    writes results for the future.
+ *
+ * Invariants
+ *  - One timer of a node runs at a time, so timer_chains_begin and timer_chains_end alternate.
  */
 #ifndef LEAT_TASK_TIMER_CHAINS_H
 #define LEAT_TASK_TIMER_CHAINS_H

@@ -22,6 +22,7 @@ void timer_heap_finish(struct timer_heap *heap)
 void timer_heap_push(struct timer_heap *heap, const struct changes *changes,
                      struct deferred_timer timer)
 {
+    ensure(timer.change < changes->count && changes->items[timer.change].deferred);
     if (heap->count == heap->capacity) {
         heap->capacity = heap->capacity == 0 ? 16 : heap->capacity * 2;
         heap->items = memory_resize(heap->items, heap->capacity * sizeof *heap->items);
@@ -35,11 +36,14 @@ void timer_heap_push(struct timer_heap *heap, const struct changes *changes,
 
 static void remove_first(struct timer_heap *heap, const struct changes *changes)
 {
+    ensure(heap->count > 0);
     struct deferred_timer *items = heap->items;
     const struct deferred_timer last = items[--heap->count];
     size_t at = 0;
     for (size_t child = 1; child < heap->count; at = child, child = 2 * at + 1) {
-        child += child + 1 < heap->count && is_before(changes, items[child + 1], items[child]);
+        if (child + 1 < heap->count && is_before(changes, items[child + 1], items[child])) {
+            child++;
+        }
         if (!is_before(changes, items[child], last)) {
             break;
         }

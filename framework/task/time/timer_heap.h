@@ -3,8 +3,10 @@
  * Orders the deferred timers of one instance as the store would. They are entries of `changes` that
  * the store gets only at the commit (writes.c). During a backlog most of them fire before that.
  *
- * A timer that has fired, or was cancelled or undone, is no longer deferred. It stays in the heap
- * until it comes first. Empty the heap before `changes` is reset.
+ * Invariants
+ *  - A timer is deferred when it enters the heap. One that fires, or is cancelled or undone, stays
+ *    in the heap until it comes first.
+ *  - Each item names an entry of `changes`, so the heap is emptied before `changes` is reset.
  */
 #ifndef LEAT_TASK_TIME_TIMER_HEAP_H
 #define LEAT_TASK_TIME_TIMER_HEAP_H
