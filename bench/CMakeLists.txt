@@ -30,7 +30,7 @@ leat_add_bench(bench_load
     SOURCES load.c load_ids.c load_verify.c load_probe.c workload.c access_kafka.c access_local.c
     LINK leat_broker leat_base RdKafka::RdKafka)
 
-add_library(count_writes MODULE EXCLUDE_FROM_ALL count_writes.c)
+add_library(count_writes MODULE EXCLUDE_FROM_ALL state/count_writes.c)
 target_link_libraries(count_writes PRIVATE leat_flags)
 set_target_properties(count_writes PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 add_dependencies(bench_load count_writes)
@@ -40,7 +40,7 @@ leat_add_bench(bench_codec SOURCES ../tests/formats/codec_probe.c LINK leat_code
 leat_add_bench(bench_task SOURCES task.c LINK leat_task leat_state leat_topology leat_base)
 
 foreach(plugin count_keyed count_members count_plain expiring map_changes)
-    add_library(bench_${plugin} MODULE EXCLUDE_FROM_ALL ${plugin}.c)
+    add_library(bench_${plugin} MODULE EXCLUDE_FROM_ALL plugins/${plugin}.c)
     target_link_libraries(bench_${plugin} PRIVATE leat::operator leat_flags)
     set_target_properties(bench_${plugin} PROPERTIES PREFIX "" OUTPUT_NAME ${plugin} SUFFIX ".so"
         C_VISIBILITY_PRESET hidden LIBRARY_OUTPUT_DIRECTORY "${CMAKE_CURRENT_BINARY_DIR}")

@@ -13,9 +13,9 @@ import unittest
 from harness import ROOT
 
 sys.path.insert(0, str(ROOT / "bench"))
-chart = importlib.import_module("nexmark_chart")
-peers = importlib.import_module("nexmark_peers")
-flink = importlib.import_module("nexmark_flink")
+chart = importlib.import_module("flink.nexmark_chart")
+peers = importlib.import_module("flink.nexmark_peers")
+flink = importlib.import_module("flink.nexmark_flink")
 PAGE = chart.PAGE.read_text(encoding="utf-8")
 
 
@@ -36,7 +36,8 @@ def printed():
 
 class Chart(unittest.TestCase):
     def test_the_chart_is_that_of_the_table(self):
-        self.assertEqual(chart.CHART.read_text(encoding="utf-8"), chart.draw(chart.read_page(PAGE)), "run bench/nexmark_chart.py")
+        self.assertEqual(chart.CHART.read_text(encoding="utf-8"), chart.draw(chart.read_page(PAGE)),
+                         "run bench/flink/nexmark_chart.py")
 
     def test_a_new_run_replaces_the_table(self):
         page = chart.with_table(PAGE, chart.read_output(printed()))

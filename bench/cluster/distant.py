@@ -16,7 +16,8 @@ LIMIT_S = 300
 def behind_proxy(bench: Any) -> Any:
     """Returns the broker with the address of a new proxy, which ends with the benchmark."""
     broker = copy.copy(bench.broker("kafka"))
-    proxy = Process([sys.executable, ROOT / "bench/delay_proxy.py", broker.port, bench.options.round_trip], bench.log("proxy"))
+    proxy = Process([sys.executable, ROOT / "bench/cluster/delay_proxy.py", broker.port, bench.options.round_trip],
+                    bench.log("proxy"))
     while not proxy.tail().isdigit():
         if proxy.poll():
             raise Failure(f"the proxy has ended: {proxy.tail()}")

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""bench/nexmark_chart.py [OUTPUT]: draws the manual's chart of Nexmark beside Flink.
+"""bench/flink/nexmark_chart.py [OUTPUT]: draws the manual's chart of Nexmark beside Flink.
 
 OUTPUT is a file with what `bench/run nexmark --peers` has printed. Its figures replace the table in
 docs/reference/performance.md. The chart is always drawn from that table, so the two agree.
@@ -10,7 +10,7 @@ import re
 import sys
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parent.parent
+ROOT = Path(__file__).resolve().parents[2]
 PAGE = ROOT / "docs/reference/performance.md"
 CHART = ROOT / "docs/images/nexmark.svg"
 TABLE_ROWS = re.compile(r"(?:^\| q\d+ \|.*\n)+", re.MULTILINE)

@@ -16,8 +16,8 @@ from typing import Any, NamedTuple
 
 import nexmark
 from comparison import Figures, Rows, Runs, delete_topics, in_turn, median, print_ratio, same_rows
+from flink.nexmark_flink import Flink
 from measure import ROOT, Failure, now, output_lines
-from nexmark_flink import Flink
 
 QUERIES = nexmark.QUERIES
 JSON_JOBS = {query: json.loads((nexmark.FOLDER / f"{query}.json").read_text()) for query in QUERIES}

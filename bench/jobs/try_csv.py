@@ -6,9 +6,9 @@ import json
 from pathlib import Path
 from typing import Any
 
-import payments
 from comparison import Figures, Rows, Runs, median, print_ratio, same_rows
-from jobs import FOLDER, RUN_LIMIT_S, counted
+from jobs import payments
+from jobs.ordinary import FOLDER, RUN_LIMIT_S, counted
 from measure import ROOT, Failure, Process
 
 PYTHON = ROOT / "build/tools/peers/bin/python3"

@@ -8,7 +8,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any
 
-import failover
+from cluster import failover
 from measure import Failure, Process, now
 
 KEYS, RATE, CALM_S = 32000, 16, 2

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""bench/parquet.py TOPOLOGY [RECORDS...]: time, size and peak memory of the formats of the sink `files`.
+"""bench/sinks/parquet.py TOPOLOGY [RECORDS...]: time, size and peak memory of the formats of the sink `files`.
 
 TOPOLOGY is the program. For each backlog, the formats take turns three times on the embedded broker, and the medians are printed.
 Memory is the largest sample of RssAnon, which leaves out the broker's mapped log.

@@ -14,8 +14,8 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
 
-from cgroup import memory_limit
 from measure import ROOT, Failure, Process, now, timeline
+from state.cgroup import memory_limit
 
 Figures = dict[str, float]
 
