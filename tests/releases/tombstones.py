@@ -17,7 +17,7 @@ from release import create
 from stored import ENDLESS
 
 PARTITIONS, KEY_COUNT = 3, 9
-# The release reads the first part. Of the second, it leaves the results in the repartitions. The third is today's.
+# The release reads the first part. Of the second, it leaves deletions in the repartitions. The third is today's.
 PARTS = range(100), range(100, 130), range(130, 200)
 SOURCES = {"deleted": {"timestamp": "at"}, "plain": {}}
 CHAINS = [(f"{source}_{kind}", source, kind) for source in SOURCES for kind in ("passed", "dated")]
@@ -28,13 +28,14 @@ ENTRY_SUFFIX_SIZE = 8 + 21  # The input and the hash of a key precede the kind o
 def make_topology():
     passing = {"use": "sql_keyed", "by": "key || ''", "params": {"state": "1", "select": "SELECT key, value FROM record"}}
     firsts = {"passed": passing, "dated": {"use": "probe_dates"}}
-    operators = {}
+    # This node has no sorter, so a run can stick in it with the first record from the repartitions.
+    operators = {"brake": passing | {"from": "deleted", "order": "arrival"}}
     for name, source, kind in CHAINS:
         operators[f"{name}_first"] = firsts[kind] | {"from": source, "order": "20ms"}
         operators[name] = passing | {"from": f"{name}_first", "order": "40ms"}
     return {"application": "tombstones", "instance": "a", "operators": operators,
             "sources": {name: {"topic": name} | keys for name, keys in SOURCES.items()},
-            "sinks": {f"{name}_out": {"topic": name, "from": name} for name, _, _ in CHAINS}}
+            "sinks": {f"{name}_out": {"topic": name, "from": name} for name in ("brake", *(chain[0] for chain in CHAINS))}}
 
 
 def make_changes(source, part):
@@ -82,33 +83,38 @@ def stored_kinds(job, name):
 def check_contents(job):
     """Fails unless the fixture holds what it is meant to preserve."""
     kinds = {name: stored_kinds(job, name) for name, _, _ in CHAINS}
-    assert set().union(*kinds.values()) == {1, 2, 3, 4}, f"the sorters have entries of the kinds {kinds}"
     assert all(kinds.values()), f"no tombstone waits in a sorter: {kinds}"
     for name in UNREAD:
         unread = (job.folder / f"exported/{name}_by.records").read_bytes()
         assert b"leat.deletion" in unread, f"no deletion waits in the repartition of {name}"
 
 
-def run_and_kill(job):
-    """The run gets as far as the repartitions. Behind those it sticks in a query without end."""
+def run_and_kill(job, changes):
+    """The changes of `deleted` come once all tasks run, and get as far as their repartitions. There the run sticks in a query."""
     def all_wait():
         waiting = {lag["node"] for lag in objects(job.call("lag", "--json").stdout) if lag["lag"] > 0}
-        return waiting.isdisjoint(SOURCES) and waiting >= {f"{name}_by" for name in UNREAD}
+        return waiting == {f"{name}_by" for name in (*UNREAD, "brake")}
 
-    with job.start("run", "--log-level", "error", *(f"--set=operators.{name}.params.state={ENDLESS}" for name in UNREAD)) as run:
+    log = job.folder / "killed.log"
+    task_count = len(objects(job.call("lag", "--json").stdout))
+    settings = ["--set", f"operators.brake.params.state={ENDLESS}", "--set", "commit.interval=5s"]
+    with open(log, "w", encoding="utf-8") as file, job.start("run", *settings, stderr=file) as run:
         try:
+            wait_until(lambda: log.read_text(encoding="utf-8").count(" running ms=") == task_count, log.read_text)
+            job.produce("deleted", changes, "--transactional")
             wait_until(all_wait, lambda: "the changes do not wait in their repartitions")
         finally:
             run.kill()
+    log.unlink()
 
 
 def record(release):
     with release.job() as job:
         create(job, make_topology(), PARTITIONS)
         feed(job, PARTS[0])
+        job.produce("plain", make_changes("plain", PARTS[1]))
         job.run()
-        feed(job, PARTS[1])
-        run_and_kill(job)
+        run_and_kill(job, make_changes("deleted", PARTS[1]))
         job.call("export", "exported")
         check_contents(job)
         release.pack(job, "tombstones")
@@ -117,7 +123,9 @@ def record(release):
 def check(release):
     for way in "kept", "restored", "imported":
         with release.job("tombstones") as job:
-            if way == "restored":
+            if way == "kept" and release.name == "ea9167e":
+                assert stored_kinds(job, "deleted_dated") == {1, 2, 3, 4}, "the fixture of 0.6.0 lacks a kind of entry"
+            elif way == "restored":
                 shutil.rmtree(job.folder / "tombstones.state")
             elif way == "imported":
                 job.call("import", "exported", "--rewind", "--execute")
