@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/try.h"
+#include "base/wording.h"
 
 enum {
     PARTITIONERS = LEAT_PARTITIONER_FNV1A + 1,
@@ -108,13 +109,14 @@ static char *describe_fix(const struct sample *sample)
 {
     for (int p = 0; p < PARTITIONERS; p++) {
         if (sample->moved[p] == 0) {
-            return memory_format("set \"partitioner\": \"%s\" on the sink, which fits all of them",
-                                 leat_partitioner_names[p]);
+            return memory_format("set %s on the sink, which fits all of them",
+                                 wording_setting("partitioner", leat_partitioner_names[p]).text);
         }
     }
-    return memory_text("no partitioner fits all of them. If their writer kept the partition of its "
-                       "input, set \"partition\": \"source\" on the sink. Otherwise the topic has "
-                       "grown, or has had writers with different partitioners");
+    return memory_format("no partitioner fits all of them. If their writer kept the partition of "
+                         "its input, set %s on the sink. Otherwise the topic has grown, or has had "
+                         "writers with different partitioners",
+                         wording_setting("partition", "source").text);
 }
 
 void output_keys_check(const struct graph *graph, struct broker *broker, json_t *hints)

@@ -4,6 +4,7 @@
 #include "admin/source_use.h"
 #include "base/bounds.h"
 #include "base/log.h"
+#include "base/wording.h"
 #include "broker/log_check.h"
 
 #include <inttypes.h>
@@ -117,10 +118,10 @@ static void warn_of_gone(struct reset *reset, const struct loss *loss, const cha
 {
     if (node != NULL && loss->gone > 0) {
         reset_warn(reset,
-                   "the %s of \"%s\" cannot be rebuilt in full: topic %s no longer has up to "
-                   "%" PRId64 " record%s that the job has read, as after its retention. What those "
-                   "have added is lost with the reset, and later results lack it",
-                   kind, node, loss->topic, loss->gone, plural(loss->gone));
+                   "the %s of %s cannot be rebuilt in full: topic %s no longer has up to %" PRId64
+                   " record%s that the job has read, as after its retention. What those have added "
+                   "is lost with the reset, and later results lack it",
+                   kind, wording_name(node).text, loss->topic, loss->gone, plural(loss->gone));
     }
 }
 
@@ -134,10 +135,10 @@ static void warn_of_unknown_past(struct reset *reset, const struct loss *loss, c
     uint32_t sub_topology = graph->nodes[graph_find(graph, node)].sub_topology;
     if (has_topic(reset, graph->sub_topologies[sub_topology].changelog)) {
         reset_warn(reset,
-                   "the state of \"%s\" may not be rebuilt in full: the group has no offsets of "
-                   "topic %s. If that topic was recreated, or takes the place of another, all "
-                   "that the former one has added is lost with the reset",
-                   node, loss->topic);
+                   "the state of %s may not be rebuilt in full: the group has no offsets of topic "
+                   "%s. If that topic was recreated, or takes the place of another, all that the "
+                   "former one has added is lost with the reset",
+                   wording_name(node).text, loss->topic);
     }
 }
 
@@ -145,18 +146,21 @@ static void warn_of_passed(struct reset *reset, const struct loss *loss, const c
                            struct source_use use)
 {
     if (loss->passed > 0 && use.table_node != NULL) {
-        reset_warn(reset,
-                   "the table of \"%s\" loses up to %" PRId64 " row%s of topic %s that lie before "
-                   "the new offsets, because source \"%s\" is a stream too and so follows --to. To "
-                   "keep them, use --to beginning, or write the rows again",
-                   use.table_node, loss->passed, plural(loss->passed), loss->topic, source);
+        reset_warn(
+            reset,
+            "the table of %s loses up to %" PRId64
+            " row%s of topic %s that lie before the new offsets, because source \"%s\" is a stream "
+            "too and so follows --to. To keep them, use --to beginning, or write the rows again",
+            wording_name(use.table_node).text, loss->passed, plural(loss->passed), loss->topic,
+            source);
     }
     if (loss->passed > 0 && use.state_node != NULL) {
         reset_warn(reset,
-                   "the state of \"%s\" loses up to %" PRId64 " record%s of topic %s that lie "
-                   "before the new offsets, so later results lack them. --to beginning reads them "
-                   "again",
-                   use.state_node, loss->passed, plural(loss->passed), loss->topic);
+                   "the state of %s loses up to %" PRId64
+                   " record%s of topic %s that lie before the new offsets, so later results lack "
+                   "them. --to beginning reads them again",
+                   wording_name(use.state_node).text, loss->passed, plural(loss->passed),
+                   loss->topic);
     }
 }
 
@@ -175,10 +179,9 @@ static void warn_of_source(struct reset *reset, size_t first, size_t after, bool
     if (reset->moves[first].compacted && use.state_node != NULL &&
         loss.read > loss.gone + loss.passed) {
         reset_warn(reset,
-                   "topic %s is compacted, but \"%s\" does not take it as a table. Of up to "
-                   "%" PRId64 " record%s that it has read, its new state may get only the newest "
-                   "of each key",
-                   loss.topic, use.state_node, loss.read, plural(loss.read));
+                   "topic %s is compacted, but %s does not take it as a table. Of up to %" PRId64
+                   " record%s that it has read, its new state may get only the newest of each key",
+                   loss.topic, wording_name(use.state_node).text, loss.read, plural(loss.read));
     }
 }
 
@@ -271,10 +274,10 @@ char *reset_merged_updates_warning(const struct graph *graph)
     for (uint32_t n = 0; n < graph->node_count; n++) {
         if (graph->nodes[n].emit.holds) {
             return memory_format(
-                "emit \"commit\" sends nothing for a row that changes and changes back, so an "
-                "output may keep a row of an earlier run; run the job with %s until it has "
-                "caught up",
-                graph->config->sql != NULL ? "SET emit = 'update'" : "\"emit\": \"update\"");
+                "%s sends nothing for a row that changes and changes back, so an output may keep a "
+                "row of an earlier run; run the job with %s until it has caught up",
+                wording_either("emit \"commit\"", "SET emit = 'commit'"),
+                wording_is_sql() ? "SET emit = 'update'" : "\"emit\": \"update\"");
         }
     }
     return NULL;

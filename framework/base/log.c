@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 #include "base/status.h"
 #include "base/text.h"
-#include "base/wording.h"
 
 #include <pthread.h>
 #include <stdarg.h>
@@ -288,10 +287,6 @@ void log_write(enum log_level level, const char *component, const char *format, 
         return;
     }
     clean_line(line);
-    if (level != LOG_DEBUG) {
-        wording_apply(line + used, sizeof line - used - 1);
-        clean_line(line);
-    }
     if (sink.json) {
         struct buffer object = {0};
         line[used - 1] = 0; /* between head and text */

@@ -2,6 +2,7 @@
 #include "base/value.h"
 
 #include "base/bytes.h"
+#include "base/wording.h"
 #include "record/json/similar.h"
 
 #include <errno.h>
@@ -24,8 +25,13 @@ enum status place_error(const struct place *place, struct error *error, const ch
     } else if (place->line > 0) {
         (void)snprintf(line, sizeof line, ":%d", place->line);
     }
+    const char *path = place->path + (wording_is_sql() && place->path[1] == '.' ? strlen("$.") : 0);
+    if (place->view != NULL) { /* The user has not written that path. */
+        return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG, "%s%s: %s", place->source, line,
+                         text);
+    }
     return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG, "%s%s: %s: %s", place->source, line,
-                     place->path, text);
+                     path, text);
 }
 
 struct unit {

@@ -4,6 +4,8 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/status.h"
+#include "base/wording.h"
+#include "record/extensions/sightings.h"
 
 #include <pthread.h>
 #include <stdio.h>
@@ -90,7 +92,7 @@ static void raise_warning(const struct warnings *warnings, struct warning *warni
     if (warnings->log != NULL) {
         warnings_once(warnings->log, warning->node, warning->id, "%s", warning->text);
     } else {
-        log_warn("node", "node \"%s\": %s", warning->node, warning->text);
+        log_warn("node", "%s: %s", wording_node(warning->node).text, warning->text);
     }
 }
 
@@ -165,12 +167,13 @@ unsigned warnings_sight(struct warnings *warnings, const char *node, const char 
     return all;
 }
 
-void warnings_end(struct warnings *warnings)
+void warnings_end(struct warnings *warnings, bool is_complete)
 {
     pthread_mutex_lock(&warnings->lock);
     for (size_t i = 0; i < warnings->count; i++) {
         struct warning *warning = &warnings->items[i];
-        if (warning->state == WARNING_OPEN && warning->observations > 0) {
+        if (warning->state == WARNING_OPEN && warning->observations > 0 &&
+            (is_complete || warning->sightings != LEAT_SIGHTED_WAITING)) {
             raise_warning(warnings, warning);
         }
     }

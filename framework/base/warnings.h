@@ -38,8 +38,9 @@ void warnings_expect_text(struct warnings *warnings, const char *node, const cha
  *  settled. */
 unsigned warnings_sight(struct warnings *warnings, const char *node, const char *id,
                         unsigned flags);
-/** The input is at its end: raises every expectation that was observed and never met. */
-void warnings_end(struct warnings *warnings);
+/** The input is at its end: raises every expectation that was observed and never met. Unless the
+ *  input is complete, it spares those with LEAT_SIGHTED_WAITING alone. */
+void warnings_end(struct warnings *warnings, bool is_complete);
 
 /** Visits the raised warnings. The strings live as long as `warnings`. `visit` runs under the lock,
  * so it may call none of these functions. */

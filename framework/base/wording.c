@@ -1,15 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/wording.h"
 
-#include "base/bytes.h"
-#include "base/value.h"
-
-#include <inttypes.h>
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#define PARAMS "params."
 
 static struct {
     bool is_sql;
@@ -31,8 +26,7 @@ bool wording_is_sql(void)
     return job.is_sql;
 }
 
-/* Returns NULL for a job in JSON, and for a node that the file does not have. */
-static const struct wording_statement *find(const char *node)
+const struct wording_statement *wording_find(const char *node)
 {
     for (size_t i = 0; node != NULL && i < job.count; i++) {
         if (strcmp(job.statements[i].node, node) == 0) {
@@ -44,7 +38,7 @@ static const struct wording_statement *find(const char *node)
 
 bool wording_is_view(const char *node)
 {
-    const struct wording_statement *statement = find(node);
+    const struct wording_statement *statement = wording_find(node);
     return statement != NULL && statement->is_generated;
 }
 
@@ -62,19 +56,19 @@ struct leat_words wording_format(const char *format, ...)
 
 struct leat_words wording_node(const char *node)
 {
-    const struct wording_statement *statement = find(node);
+    const struct wording_statement *statement = wording_find(node);
     return statement == NULL ? wording_format("node \"%s\"", node)
                              : wording_format("%s \"%s\"", statement->kind, statement->name);
 }
 
 struct leat_words wording_name(const char *node)
 {
-    return find(node) == NULL ? wording_format("\"%s\"", node) : wording_node(node);
+    return wording_find(node) == NULL ? wording_format("\"%s\"", node) : wording_node(node);
 }
 
 struct leat_words wording_origins(const char *node)
 {
-    const struct wording_statement *statement = find(node);
+    const struct wording_statement *statement = wording_find(node);
     return wording_format("%s", statement == NULL ? "the source" : statement->origins);
 }
 
@@ -85,19 +79,35 @@ struct leat_words wording_setting(const char *key, const char *value)
     bool is_bare = strcmp(value, "true") == 0 || strcmp(value, "false") == 0 ||
                    (*value != 0 && value[strspn(value, "0123456789")] == 0);
     const char *quote = is_bare ? "" : wording_either("\"", "'");
-    if (!job.is_sql && strncmp(key, PARAMS, strlen(PARAMS)) == 0) {
-        key += strlen(PARAMS);
-    }
+    const char *dot = strchr(key, '.');
+    key = job.is_sql || dot == NULL ? key : dot + 1;
     return wording_format(wording_either("\"%s\": %s%s%s", "%s = %s%s%s"), key, quote, value,
                           quote);
 }
 
+/* Milliseconds are rounded up to whole seconds. */
+static struct leat_words print_watermark(const char *node, const char *duration)
+{
+    char *unit = NULL;
+    long long count = strtoll(duration, &unit, 10);
+    bool is_ms = strcmp(unit, "ms") == 0;
+    const char *name = is_ms || *unit == 's' ? "SECOND"
+                       : *unit == 'm'        ? "MINUTE"
+                       : *unit == 'h'        ? "HOUR"
+                                             : "DAY";
+    return wording_format("INTERVAL '%lld' %s in the WATERMARK of %s",
+                          is_ms ? (count + 999) / 1000 : count, name, wording_origins(node).text);
+}
+
 struct leat_words wording_setting_on(const char *node, const char *key, const char *value)
 {
-    const struct wording_statement *statement = find(node);
+    const struct wording_statement *statement = wording_find(node);
+    key = strcmp(key, "grace") == 0 ? "params.grace" : key; /* The plan has it by its bare name. */
     const struct leat_words setting = wording_setting(key, value);
     if (statement != NULL && statement->is_generated) {
-        return wording_format("SET %s.%s.%s", statement->section, node, setting.text);
+        return strcmp(key, "params.grace") == 0 || strcmp(key, "params.history") == 0
+                   ? print_watermark(node, value)
+                   : wording_format("SET %s.%s.%s", statement->section, node, setting.text);
     }
     return wording_format(wording_either("%s on %s", "%s in the WITH of %s"), setting.text,
                           wording_name(node).text);
@@ -109,35 +119,31 @@ struct leat_words wording_setting_here(const char *node, const char *key, const 
                       : wording_format("%s on this node", wording_setting(key, value).text);
 }
 
-/* The interval is rounded up to whole seconds. */
-struct leat_words wording_watermark(const char *node, const char *duration)
+struct leat_words wording_advise(const char *node, const char *key, const char *value)
 {
-    int64_t ms = 0;
-    ensure(value_parse_duration(duration, &ms));
-    int64_t seconds = ms / 1000 + (ms % 1000 != 0);
-    int64_t unit = seconds % 3600 == 0 ? 3600 : seconds % 60 == 0 ? 60 : 1;
-    const char *unit_name = unit == 1 ? "SECOND" : unit == 60 ? "MINUTE" : "HOUR";
-    return wording_format("INTERVAL '%" PRId64 "' %s in the WATERMARK of %s", seconds / unit,
-                          unit_name, wording_origins(node).text);
-}
-
-static char *(*translator)(const char *message);
-
-void wording_set(char *(*translate)(const char *message))
-{
-    translator = translate;
-}
-
-char *wording_of(const char *message)
-{
-    return translator == NULL ? memory_text(message) : translator(message);
-}
-
-void wording_apply(char *message, size_t size)
-{
-    if (translator != NULL) {
-        char *shown = translator(message);
-        (void)snprintf(message, size, "%s", shown);
-        free(shown);
+    const struct leat_words setting = wording_setting_here(node, key, value);
+    if (wording_is_view(node) && !wording_find(node)->has_own_order && strcmp(key, "order") == 0 &&
+        isdigit((unsigned char)*value)) {
+        return wording_format("write %s, or %s", print_watermark(node, value).text, setting.text);
     }
+    return wording_format(wording_either("set %s", "write %s"), setting.text);
+}
+
+struct leat_words wording_source_key(const char *node, const char *key)
+{
+    return wording_format(wording_either("\"%s\" of %s", "%s in the WITH of %s"), key,
+                          wording_origins(node).text);
+}
+
+struct leat_words wording_advise_source(const char *node, const char *key, const char *value)
+{
+    return job.is_sql ? wording_format("write %s in the WITH of %s",
+                                       wording_setting(key, value).text, wording_origins(node).text)
+                      : wording_format("set \"%s\" of the source to \"%s\"", key, value);
+}
+
+struct leat_words wording_advise_job(const char *key, const char *example)
+{
+    return job.is_sql ? wording_format("write SET %s", wording_setting(key, example).text)
+                      : wording_format("set \"%s\"", key);
 }

@@ -8,9 +8,6 @@ leat_room(input
     LINK leat_codec leat_json leat_base Jansson::Jansson ZLIB::ZLIB)
 
 # The messages of a job in SQL. Unit tests of the commands link them too.
-leat_room(sql_wording
-    SOURCES sql_wording/job_names.c sql_wording/phrase_table.c sql_wording/phrases.c sql_wording/quotations.c sql_wording/sql_wording.c
-    LINK leat_topology leat_json leat_base)
 
 # `topology`: main, and the commands in folders by subject.
 add_executable(topology
@@ -28,7 +25,7 @@ add_executable(topology
         topics/produce_target.c topics/time_sort.c topics/topic_format.c topics/topics.c
     try/arguments.c try/final_select.c try/job.c try/last.c try/origins.c try/print.c try/results.c try/sample.c try/sample_topics.c
         try/save.c try/table.c try/try.c try/workspace.c)
-target_link_libraries(topology PRIVATE leat_flags leat_admin leat_input leat_sql_wording leat_registry leat_testing leat_json leat_serve leat_outlet leat_engine leat_plugin leat_broker leat_state
+target_link_libraries(topology PRIVATE leat_flags leat_admin leat_input leat_registry leat_testing leat_json leat_serve leat_outlet leat_engine leat_plugin leat_broker leat_state
     leat_topology leat_base Jansson::Jansson)
 set_source_files_properties(new.c PROPERTIES COMPILE_DEFINITIONS LEAT_DATADIR="${CMAKE_INSTALL_DATADIR}")
 if(LEAT_RUNTIME) # See cmake/CondaToolchain.cmake.

@@ -67,6 +67,10 @@ bool command_flag(const struct command_line *line, const char *name);
 /** --json was given. */
 bool command_json(const struct command_line *line);
 
+/** As config_load_for_try. The first job that is loaded decides the language of all messages. */
+enum status command_config_load(const char *file, const struct config_overrides *overrides,
+                                enum config_try_mode mode, struct config **config,
+                                struct error *error);
 /** Loads argument `index` as the topology file with --broker and --set applied. */
 enum status command_config(const struct command_line *line, size_t index, struct config **config,
                            struct error *error);

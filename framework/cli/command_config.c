@@ -3,7 +3,6 @@
  * See cli.h. */
 #include "base/wording.h"
 #include "cli/command_line.h"
-#include "cli/sql_wording/sql_wording.h"
 #include "cli/topic_lists.h"
 #include "task/program.h"
 #include "topology/config/sql.h"
@@ -11,6 +10,20 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+
+enum status command_config_load(const char *file, const struct config_overrides *overrides,
+                                enum config_try_mode mode, struct config **config,
+                                struct error *error)
+{
+    if (config_is_sql(file)) {
+        wording_use_sql(NULL, 0); /* The errors of the file come before its nodes are known. */
+    }
+    enum status status = config_load_for_try(file, overrides, mode, config, error);
+    if (status == STATUS_OK) {
+        sql_statements_publish(*config);
+    }
+    return status;
+}
 
 static enum status load(const struct command_line *line, size_t index, struct error_list *mistakes,
                         enum config_try_mode mode, struct config **config, struct error *error)
@@ -35,15 +48,8 @@ static enum status load(const struct command_line *line, size_t index, struct er
                                          .sets = sets,
                                          .set_count = count,
                                          .mistakes = mistakes};
-    if (config_is_sql(file)) {
-        wording_use_sql(NULL, 0); /* The errors of the file come before its nodes are known. */
-    }
-    enum status status = config_load_for_try(file, &overrides, mode, config, error);
+    enum status status = command_config_load(file, &overrides, mode, config, error);
     free(sets);
-    if (status == STATUS_OK) {
-        sql_statements_publish(*config);
-    }
-    sql_wording_begin(file, status == STATUS_OK ? *config : NULL);
     return status;
 }
 
@@ -130,8 +136,7 @@ void command_print_json(json_t *json)
 
 int command_failed(const struct error *error)
 {
-    AUTO_FREE char *shown = wording_of(error->text);
-    (void)fprintf(stderr, "topology: %s\n", shown);
+    (void)fprintf(stderr, "topology: %s\n", error->text);
     return command_exit_code(error);
 }
 

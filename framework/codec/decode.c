@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Decodes the key and the value of a record: the frame, the format, and Debezium's envelope. */
 #include "base/log.h"
+#include "base/wording.h"
 #include "codec/codec.h"
 #include "record/schema_header.h"
 #include "record/utf8.h"
@@ -88,7 +89,9 @@ static bool take_frame(struct walk *walk, const struct format *format, const str
         bool may_be_bare = header == NULL && needs_schema(format);
         return walk_fail(walk, "%s; it begins with \"%s\"%s", wrong,
                          leat_utf8_excerpt(framed.data, framed.size).text,
-                         may_be_bare ? "; bare data needs \"framing\": \"none\"" : "");
+                         may_be_bare ? wording_either("; bare data needs \"framing\": \"none\"",
+                                                      "; bare data needs format.framing = 'none'")
+                                     : "");
     }
     if (needs_schema(format)) {
         if (schema == NULL) {
@@ -180,8 +183,8 @@ static enum status refuse(struct codec *codec, const struct format *format, bool
     }
     const struct error cause = *error;
     return error_set(error, status, cause.code,
-                     "%s; it begins like the frame of a registry, but \"framing\" is \"none\"",
-                     cause.text);
+                     "%s; it begins like the frame of a registry, but %s", cause.text,
+                     wording_either("\"framing\" is \"none\"", "format.framing is 'none'"));
 }
 
 static void warn_of_keyless(struct codec *codec, const char *topic)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The format csv: one row with named columns. */
 #include "base/log.h"
+#include "base/wording.h"
 #include "codec/columns.h"
 #include "codec/csv_rows.h"
 #include "record/utf8.h"
@@ -87,11 +88,14 @@ static bool warn_of_thousands(const struct type_field *column, leat_bytes cell)
     if (points == 0 || points > 2) {
         return false;
     }
-    log_warn("format",
-             "column \"%.100s\" has %s, whose point may group thousands, but is read as %s; set "
-             "\"decimal\" in the source's format to \"comma\" if it does, and else to \"point\"",
-             (const char *)column->name.data, leat_utf8_excerpt(cell.data, cell.size).text,
-             leat_json_is_number(cell) ? "the decimal sign" : "text");
+    log_warn(
+        "format",
+        "column \"%.100s\" has %s, whose point may group thousands, but is read as %s; %s",
+        (const char *)column->name.data, leat_utf8_excerpt(cell.data, cell.size).text,
+        leat_json_is_number(cell) ? "the decimal sign" : "text",
+        wording_either(
+            "set \"decimal\" in the source's format to \"comma\" if it does, and else to \"point\"",
+            "give the source format.decimal = 'comma' if it does, and else 'point'"));
     return true;
 }
 
@@ -137,8 +141,9 @@ static bool decode(struct codec *codec, const struct format *format, const struc
                          status == STATUS_BAD_RECORD ? error.text : "it has more than one row");
     }
     if (row.count != columns->count) {
-        return walk_fail(walk, "the row has %zu cell%s, but \"columns\" names %zu", row.count,
-                         row.count == 1 ? "" : "s", columns->count);
+        return walk_fail(walk, "the row has %zu cell%s, but %s names %zu", row.count,
+                         row.count == 1 ? "" : "s", wording_either("\"columns\"", "the source"),
+                         columns->count);
     }
     put_byte(walk, '{');
     for (size_t i = 0; i < row.count; i++) {

@@ -2,6 +2,7 @@
 #include "engine/batches.h"
 
 #include "base/log.h"
+#include "base/wording.h"
 #include "engine/time/headers.h"
 #include "task/host/look_ahead.h"
 
@@ -52,10 +53,10 @@ static void note_duration(struct batches *batches, const struct instance *instan
     if (took_ms > config->callback_timeout_ms && most_of(batches, instance) > 1) {
         pace->halvings += 1;
         log_warn("task",
-                 "node \"%s\" took %" PRId64 " ms to prepare a batch, callback_timeout is %" PRId64
+                 "%s took %" PRId64 " ms to prepare a batch, callback_timeout is %" PRId64
                  " ms; this worker now gives it at most %zu at a time",
-                 instance->graph_node->name, took_ms, config->callback_timeout_ms,
-                 most_of(batches, instance));
+                 wording_node(instance->graph_node->name).text, took_ms,
+                 config->callback_timeout_ms, most_of(batches, instance));
     }
 }
 

@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "base/try.h"
+#include "base/wording.h"
 
 #include <inttypes.h>
 
@@ -104,7 +105,7 @@ static void explain_timers(const struct graph_node *planned, const struct open_t
 static void explain_join(const struct node_figures *node, struct buffer *out)
 {
     if (node->filtered_by_where > 0) {
-        buffer_append_text(out, "its \"where\" has filtered out ");
+        buffer_format(out, "its %s has filtered out ", wording_either("\"where\"", "WHERE"));
         append_counted(out, node->filtered_by_where, "record", "records");
         buffer_append_text(out, ", and ");
     }
@@ -122,11 +123,11 @@ static void explain_operator(const struct graph *graph, const struct graph_node 
         counts[METER_FILTERED] - node->filtered_by_where - node->filtered_by_having;
     bool joins = given->input_count > 1;
     if (node->filtered_by_where > 0 && node->filtered_by_where >= counts[METER_IN]) {
-        buffer_append_text(out, "its \"where\" matched none of ");
+        buffer_format(out, "its %s matched none of ", wording_either("\"where\"", "WHERE"));
         append_counted(out, counts[METER_IN], "record", "records");
     } else if (given->having.count > 0 &&
                node->filtered_by_having + (joins ? 0 : own_filtered) > 0) {
-        buffer_append_text(out, "its \"having\" matched no result");
+        buffer_format(out, "its %s matched no result", wording_either("\"having\"", "HAVING"));
     } else if (node->sort_waiting > 0) {
         append_counted(out, node->sort_waiting, "record waits", "records wait");
         buffer_append_text(out, " in its sorter for the watermark");
@@ -155,7 +156,7 @@ static void explain_node(const struct node_report *report, uint32_t index, struc
 {
     const struct graph_node *planned = &report->graph->nodes[index];
     const struct node_figures *node = &report->nodes[index];
-    buffer_format(out, "in node \"%s\", ", planned->name);
+    buffer_format(out, "in %s, ", wording_node(planned->name).text);
     /* A record that fails after the repartition of `by` has counted as input already. */
     int64_t passed = node->counts[METER_IN] - node->filtered_by_where;
     bool holds_none = node->timers.event_time == 0 && node->sort_waiting == 0;

@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "base/try.h"
+#include "base/wording.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -128,12 +129,25 @@ static bool is_listed(const struct node_report *report, uint32_t index)
            (!routes || counts[METER_SKIPPED] + counts[METER_LETTERS] > 0);
 }
 
+/* A view has a row for each of its steps, such as "totals (groups)". */
+static void append_name(const char *node, struct buffer *cell)
+{
+    const char *name = wording_is_view(node) ? wording_find(node)->name : node;
+    const char *step = strncmp(node, name, strlen(name)) == 0 ? node + strlen(name) : node;
+    buffer_append_text(cell, name);
+    for (const char *before = " ("; *(step += strspn(step, "_")) != 0; before = " ") {
+        int size = (int)strcspn(step, "_");
+        buffer_format(cell, "%s%.*s%s", before, size, step, step[size] == 0 ? ")" : "");
+        step += size;
+    }
+}
+
 static void fill_row(const struct node_report *report, uint32_t index, struct buffer cells[COLUMNS])
 {
     const struct graph_node *planned = &report->graph->nodes[index];
     const struct open_timers *timers = &report->nodes[index].timers;
     struct numbers numbers = numbers_of(&report->nodes[index]);
-    buffer_append_text(&cells[NAME_COLUMN], planned->name);
+    append_name(planned->name, &cells[NAME_COLUMN]);
     for (int c = 0; c < NUMBER_COLUMNS; c++) {
         text_print_count(&cells[NAME_COLUMN + 1 + c], numbers.values[c]);
     }

@@ -5,6 +5,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/try.h"
+#include "base/wording.h"
 #include "outlet/intent.h"
 #include "outlet/queue.h"
 #include "topology/field_filter.h"
@@ -630,7 +631,9 @@ static void note_retry(struct input *input, const leat_batch *batch, size_t cove
     }
     int64_t offset = batch->records[0].offset;
     gauge_set(&input->queue.metrics->retried, offset);
-    char skip[96] = "running once with \"delivery\": \"at_most_once\"";
+    char skip[96];
+    (void)snprintf(skip, sizeof skip, "running once with %.60s",
+                   wording_setting("delivery", "at_most_once").text);
     if (sink_is_transactional(input->sink)) {
         (void)snprintf(skip, sizeof skip,
                        "setting next_offset to %" PRId64 " and last_hash to 0 in its position",
@@ -639,8 +642,9 @@ static void note_retry(struct input *input, const leat_batch *batch, size_t cove
     const struct error why = *error;
     (void)error_set(error, STATUS_RETRY, why.code,
                     "%.260s; the writer waits at topic %s partition %" PRId32 " offset %" PRId64
-                    "; if that record is the cause, raise \"timeout\", or skip it by %s",
-                    why.text, input->position.topic, input->position.partition, offset, skip);
+                    "; if that record is the cause, raise %s, or skip it by %s",
+                    why.text, input->position.topic, input->position.partition, offset,
+                    wording_key("timeout"), skip);
 }
 
 /* The limit grows back slowly, or every second batch would time out. */
@@ -719,8 +723,8 @@ static enum status reject(struct attempt *attempt, size_t index, const struct er
     if (attempt->rejecting_us >= sink->config->timeout_ms * 1000) {
         attempt->interrupted = true;
         return error_set(error, STATUS_RETRY, ERROR_TIMED_OUT,
-                         "sink \"%s\": the failed records of a batch outlast \"timeout\"",
-                         sink->config->name);
+                         "sink \"%s\": the failed records of a batch outlast %s",
+                         sink->config->name, wording_key("timeout"));
     }
     const leat_record record = queue_view(&input->queue, index);
     int64_t began_us = clock_monotonic_us(sink->options.clock);
@@ -804,9 +808,9 @@ static void note_open_retry(struct attempt *attempt, bool late, struct write_res
     const struct error why = *error;
     (void)error_set(error, STATUS_RETRY, why.code,
                     "%.260s; the writer waits at topic %s partition %" PRId32 " offset %" PRId64
-                    " with a batch of %zu records; if that takes too long, raise \"timeout\"",
+                    " with a batch of %zu records; if that takes too long, raise %s",
                     why.text, input->position.topic, input->position.partition, offset,
-                    attempt->batch.count);
+                    attempt->batch.count, wording_key("timeout"));
 }
 
 /* Writes the batch of the open intent. */

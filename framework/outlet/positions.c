@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/try.h"
+#include "base/wording.h"
 #include "policy/continuation.h"
 #include "policy/start.h"
 
@@ -183,10 +184,10 @@ static enum status store_first(struct positions *positions, const leat_position 
     if (!added && sink->source != NULL && first < end) {
         log_info("outlet",
                  "no position in topic %s partition %" PRId32
-                 ", as the sink is new or renamed, or its offsets have expired: by \"start\" it %s "
-                 "the records before offset %" PRId64 " sink=%s",
-                 none->topic, none->partition, offset == end ? "skips" : "also writes", end,
-                 sink->config->name);
+                 ", as the sink is new or renamed, or its offsets have expired: by %s it %s the "
+                 "records before offset %" PRId64 " sink=%s",
+                 none->topic, none->partition, wording_key("start"),
+                 offset == end ? "skips" : "also writes", end, sink->config->name);
     }
     return STATUS_OK;
 }

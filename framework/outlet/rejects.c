@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "base/log.h"
 #include "base/try.h"
+#include "base/wording.h"
 #include "outlet/positions.h"
 #include "policy/errors.h"
 
@@ -149,10 +150,10 @@ enum status rejects_handle(struct rejects *rejects, const leat_record *record,
                    record->topic, record->partition, record->offset);
     if (config->on_error == CONFIG_ON_ERROR_FAIL) {
         bool overrides = options->graph->config->on_error != CONFIG_ON_ERROR_FAIL;
-        (void)error_set(
-            error, STATUS_FATAL, ERROR_OTHER, "sink \"%s\": %s: %s (\"on_error\" of the sink %s)",
-            config->name, place, why->text,
-            overrides ? "is \"fail\", which overrides the file's" : "can leave such records out");
+        (void)error_set(error, STATUS_FATAL, ERROR_OTHER, "sink \"%s\": %s: %s (%s of the sink %s)",
+                        config->name, place, why->text, wording_key("on_error"),
+                        overrides ? "is \"fail\", which overrides the file's"
+                                  : "can leave such records out");
         return name_earlier_run(rejects->sink, record, true, error);
     }
     if (config->on_error == CONFIG_ON_ERROR_DEAD_LETTER) {

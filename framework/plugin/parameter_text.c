@@ -3,6 +3,7 @@
 
 #include "base/status.h"
 #include "base/value.h"
+#include "base/wording.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -153,6 +154,14 @@ void parameter_expectation(const leat_param *param, struct buffer *text)
     };
     if (param->type == LEAT_PARAM_ENUM) {
         expect_choices(param, text);
+        return;
+    }
+    if (wording_is_sql() && (param->type == LEAT_PARAM_LIST || param->type == LEAT_PARAM_SECRET)) {
+        buffer_format(text,
+                      param->type == LEAT_PARAM_LIST
+                          ? "a list of strings like params.%s = ARRAY['a', 'b']"
+                          : "a secret like params.%s.file = 'secrets/password'",
+                      param->name);
         return;
     }
     ensure(param->type >= 0 && (size_t)param->type < sizeof words / sizeof *words);

@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "base/wording.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -56,10 +57,9 @@ void error_policy_report(struct error_policy *policy, enum config_on_error on_er
 /* The node has a header of its own, so the reason need not begin with its name. */
 static const char *without_node(const char *why, const char *node)
 {
-    char prefix[128];
-    int size = snprintf(prefix, sizeof prefix, "node \"%s\": ", node);
-    ensure(size > 0 && (size_t)size < sizeof prefix);
-    return strncmp(why, prefix, (size_t)size) == 0 ? why + size : why;
+    const struct leat_words prefix = wording_format("%s: ", wording_node(node).text);
+    size_t size = strlen(prefix.text);
+    return strncmp(why, prefix.text, size) == 0 ? why + size : why;
 }
 
 leat_record dead_letter_build(const struct dead_letter *letter, struct arena *arena)

@@ -2,6 +2,7 @@
 #include "policy/start.h"
 
 #include "base/log.h"
+#include "base/wording.h"
 #include "broker/log_check.h"
 
 #include <inttypes.h>
@@ -13,18 +14,26 @@ enum status start_in_range(const struct partition_reader *reader, int64_t first,
     enum config_start start = source == NULL ? CONFIG_START_EARLIEST : source->start;
     if (start == CONFIG_START_STOP && reader->sink != NULL) {
         return error_set(error, STATUS_FATAL, ERROR_OFFSET_LOST,
-                         "sink \"%s\": topic %s has no position and \"start\" of source \"%s\" is "
+                         "sink \"%s\": topic %s has no position and %s of source \"%s\" is "
                          "\"stop\"; say \"earliest\" or \"latest\" once",
-                         reader->sink, reader->topic, source->name);
+                         reader->sink, reader->topic, wording_key("start"), source->name);
     }
     if (start == CONFIG_START_STOP) {
         return error_set(error, STATUS_FATAL, ERROR_OFFSET_LOST,
-                         "source \"%s\": topic %s has no committed offset and \"start\" is "
-                         "\"stop\"; say \"earliest\" or \"latest\" once",
-                         source->name, reader->topic);
+                         "source \"%s\": topic %s has no committed offset and %s is \"stop\"; say "
+                         "\"earliest\" or \"latest\" once",
+                         source->name, reader->topic, wording_key("start"));
     }
     *offset = start == CONFIG_START_LATEST ? end : first;
     return STATUS_OK;
+}
+
+static struct leat_words advise_earliest(const struct config_source *source)
+{
+    return wording_is_sql()
+               ? wording_advise_source(source->name, "on_offset_lost", "earliest")
+               : wording_format("set \"on_offset_lost\" of source \"%s\" to \"earliest\"",
+                                source->name);
 }
 
 enum status start_offset(const struct partition_reader *reader, struct broker *broker,
@@ -56,9 +65,9 @@ enum status start_after_loss(const struct partition_reader *reader, int64_t star
                   "topic %s partition %" PRId32 ": the next offset %" PRId64
                   " is not in the log (%" PRId64 " to %" PRId64 "): %s. %s%s%s",
                   reader->topic, reader->partition, *offset, start, end,
-                  explain_loss(reader, *offset > end),
-                  source ? "To go on without them set \"on_offset_lost\" of source \"" : remedy,
-                  source ? source->name : "", source ? "\" to \"earliest\" or \"latest\"" : "");
+                  explain_loss(reader, *offset > end), source ? "To go on without them " : remedy,
+                  source ? advise_earliest(source).text : "",
+                  source ? wording_either(" or \"latest\"", ", or 'latest'") : "");
         return sink ? error_prefix(error, "sink \"%s\"", sink) : STATUS_FATAL;
     }
     bool earliest = source->on_offset_lost == CONFIG_LOST_EARLIEST;
@@ -83,12 +92,13 @@ enum status start_after_change(const struct partition_reader *reader, int64_t st
                          cause.text);
     }
     if (source->on_offset_lost == CONFIG_LOST_STOP) {
-        (void)error_set(
-            error, STATUS_FATAL, ERROR_OFFSET_LOST,
-            "%s. Reading on would skip records. To read the log as it is now, set "
-            "\"on_offset_lost\" of source \"%s\" to \"earliest\"%s, or run topology reset",
-            cause.text, source->name,
-            source->start == CONFIG_START_LATEST ? " (and \"start\" too)" : "");
+        (void)error_set(error, STATUS_FATAL, ERROR_OFFSET_LOST,
+                        "%s. Reading on would skip records. To read the log as it is now, %s%s, or "
+                        "run topology reset",
+                        cause.text, advise_earliest(source).text,
+                        source->start == CONFIG_START_LATEST
+                            ? wording_either(" (and \"start\" too)", " (and start too)")
+                            : "");
         return sink ? error_prefix(error, "sink \"%s\"", sink) : STATUS_FATAL;
     }
     bool earliest = source->on_offset_lost == CONFIG_LOST_EARLIEST;

@@ -4,6 +4,7 @@
 #include "base/arena.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "base/wording.h"
 #include "leat/json.h"
 #include "record/net/percent.h"
 #include "record/utf8.h"
@@ -352,7 +353,9 @@ static enum status take_document(struct lookup *lookup, struct bytes body, struc
 static const char *advice_for(const struct lookup *lookup, int status, int32_t code)
 {
     if (code == CODE_NO_SUBJECT && lookup->kind == LOOKUP_VERSION && lookup->fetched == 0) {
-        return "; a sink with a \"schema\" and \"register\": true adds the subject";
+        return wording_either(
+            "; a sink with a \"schema\" and \"register\": true adds the subject",
+            "; a sink with format.schema and format.register = true adds the subject");
     }
     if (status == 401 || status == 403) {
         return "; check registry.user, registry.password or registry.token";

@@ -3,6 +3,7 @@
 
 #include "base/log.h"
 #include "base/try.h"
+#include "base/wording.h"
 #include "record/topic_name.h"
 #include "registry/lookup.h"
 
@@ -294,9 +295,10 @@ static enum status find_text(struct registry *registry, struct registry_patience
     if (!format->may_register) {
         return error_set(error, STATUS_FATAL, ERROR_OTHER,
                          "subject %s of the registry %.100s has no version with the text of %s; "
-                         "set \"register\": true to add it, or name a \"version\" in place of "
-                         "the file",
-                         question->subject, registry->settings->url, format->schema);
+                         "set %s to add it, or name a %s in place of the file",
+                         question->subject, registry->settings->url, format->schema,
+                         wording_setting("format.register", "true").text,
+                         wording_either("\"version\"", "format.version"));
     }
     question->kind = LOOKUP_REGISTER;
     status = await(registry, patience, question, result, error);

@@ -2,7 +2,6 @@
 /* Status: see answers.h. The page reads it, and so may others: docs/reference/metrics.md. */
 #include "base/text.h"
 #include "base/try.h"
-#include "base/wording.h"
 #include "leat/version.h"
 #include "serve/answers.h"
 
@@ -287,9 +286,7 @@ static void put_warning(void *opaque, const char *node, const char *id, const ch
     buffer_append_text(out, ",");
     put_text(out, "id", id);
     buffer_append_text(out, ",");
-    AUTO_FREE char *line = memory_format("node \"%s\": %s", node, text);
-    AUTO_FREE char *shown = wording_of(line); /* The wording depends on the node. */
-    put_text(out, "text", strstr(shown, "\": ") + strlen("\": "));
+    put_text(out, "text", text);
     buffer_append_text(out, "}");
 }
 

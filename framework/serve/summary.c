@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Summary: the one sentence that says how the process is. */
+#include "base/wording.h"
 #include "serve/view.h"
 
 #include <inttypes.h>
@@ -169,7 +170,10 @@ static void say_late(struct view *view)
     for (uint32_t n = 0; n < graph->node_count; n++) {
         const int64_t *counts = view->report.nodes[n].counts;
         if (counts[METER_LATE_DROPPED] * 100 > counts[METER_IN]) {
-            say(view, " Node %s has dropped %.0f %% of its records as late.", graph->nodes[n].name,
+            const char *name = graph->nodes[n].name;
+            say(view, " %s %s has dropped %.0f %% of its records as late.",
+                wording_is_view(name) ? "View" : "Node",
+                wording_is_view(name) ? wording_find(name)->name : name,
                 100 * (double)counts[METER_LATE_DROPPED] / (double)counts[METER_IN]);
             return;
         }

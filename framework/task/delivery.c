@@ -11,6 +11,7 @@
  *   record time  the largest timestamp in a record's source partition, up to that record
  */
 #include "base/try.h"
+#include "base/wording.h"
 #include "record/extensions/replaced_rows.h"
 #include "record/utf8.h"
 #include "task/continuation.h"
@@ -291,12 +292,13 @@ static leat_status process_tombstone(struct instance *instance, const leat_recor
     if (returned == LEAT_OK && node->passes_rows_to != NULL && record->key.data != NULL &&
         !instance->forwarded_tombstone && !instance->lost_tombstone) {
         instance->lost_tombstone = true;
-        warnings_once(
-            instance->task->program->warnings, node->name, "lost_tombstone",
-            "it took the tombstone of key \"%s\" and forwarded none, so that row stays in "
-            "the table of \"%s\"; let null values pass: in SQL, begin the condition with "
-            "\"value IS NULL OR\". On sql, \"table\": true passes them too",
-            leat_utf8_excerpt(record->key.data, record->key.size).text, node->passes_rows_to);
+        warnings_once(instance->task->program->warnings, node->name, "lost_tombstone",
+                      "it took the tombstone of key \"%s\" and forwarded none, so that row stays "
+                      "in the table of %s; let null values pass: in SQL, begin the condition with "
+                      "\"value IS NULL OR\". On sql, %s passes them too",
+                      leat_utf8_excerpt(record->key.data, record->key.size).text,
+                      wording_name(node->passes_rows_to).text,
+                      wording_setting("table", "true").text);
     }
     return returned;
 }

@@ -10,6 +10,7 @@
  *   plan      what Leat has derived from the operators' declarations when it loaded the job
  */
 #include "base/try.h"
+#include "base/wording.h"
 #include "task/failures/crash.h"
 #include "task/host/shared.h"
 #include "task/outputs/held_results.h"
@@ -294,12 +295,16 @@ enum status instance_open(struct instance *instance, struct error *error)
         *error = task->work->failure; /* Recovery needs this error code to repair the store. */
         return task->abort_reason;
     }
+    const char *name = instance->graph_node->name;
     const char *why = instance->fail_text[0] != 0 ? instance->fail_text
                       : task->work->failed        ? task->work->failure.text
                                                   : "it gave no reason";
     return error_set(error, returned == LEAT_ERR_RETRY ? STATUS_RETRY : STATUS_BAD_CONFIG,
-                     ERROR_OPERATOR, "init of node \"%s\" (operator %s) failed: %s",
-                     instance->graph_node->name, instance->plugin->descriptor.name, why);
+                     ERROR_OPERATOR, "init of %s%s failed: %s", wording_node(name).text,
+                     wording_is_view(name)
+                         ? ""
+                         : wording_format(" (operator %s)", instance->plugin->descriptor.name).text,
+                     why);
 }
 
 enum status task_open_instances(struct task *task, int64_t wall_ms, struct error *error)

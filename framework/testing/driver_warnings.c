@@ -13,7 +13,7 @@ void leat_driver_end(leat_driver *driver)
         late_warn(driver->program->late, driver->program->warnings, i, counts, 0, true);
     }
     if (driver->program != NULL) {
-        warnings_end(driver->program->warnings);
+        warnings_end(driver->program->warnings, true);
     }
 }
 

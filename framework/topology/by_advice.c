@@ -2,6 +2,7 @@
 #include "topology/by_advice.h"
 
 #include "base/try.h"
+#include "base/wording.h"
 
 #include <string.h>
 
@@ -61,18 +62,21 @@ void by_advice_append(const struct graph *graph, uint32_t node, const leat_port 
         uint32_t port = find_port(ports, port_count, given->inputs[i].port);
         unsigned feeds = feeds_of(graph, node, port);
         if (feeds == (PARTITIONED | ANY_KEY) && port_count > 1) {
-            buffer_format(&tables,
-                          ", and send \"%s\" through a repartition with \"partition\": \"all\"",
-                          ports[port].name);
+            buffer_format(&tables, ", and send \"%s\" through a repartition with %s",
+                          ports[port].name, wording_setting("partition", "all").text);
         } else if ((feeds & BROADCAST) == 0 && given->inputs[i].repartition == NULL) {
-            buffer_format(&items, "%s\"%s\": \"key\"", items.size > 0 ? ", " : "",
-                          ports[port].name);
+            buffer_format(&items, wording_either("%s\"%s\": \"key\"", "%sby.\"%s\" = 'key'"),
+                          items.size > 0 ? ", " : "", ports[port].name);
         }
     }
     if (items.size == 0) {
-        buffer_format(text, "a repartition for each feed directly before \"%s\"", given->name);
+        buffer_format(text, "a repartition for each feed directly before %s",
+                      wording_name(given->name).text);
     } else if (port_count == 1) {
-        buffer_format(text, "\"by\": \"key\" on \"%s\"", given->name);
+        buffer_append_text(text, wording_setting_on(given->name, "by", "key").text);
+    } else if (wording_is_sql()) {
+        buffer_format(text, "%s in the WITH of %s", buffer_text(&items),
+                      wording_name(given->name).text);
     } else {
         buffer_format(text, "\"by\": {%s%s} on \"%s\"", buffer_text(&items),
                       given->by.count > 0 ? ", ..." : "", given->name);

@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/value.h"
+#include "base/wording.h"
 #include "topology/graph_build.h"
 
 #include <stdio.h>
@@ -367,10 +368,13 @@ static enum status check_use(const struct graph_build *build)
         bool read = node->kind == GRAPH_SOURCE || node->kind == GRAPH_REPARTITION;
         ensure(!read || node->output_count == 1);
         if (read && node->outputs[0].edge_count == 0) {
-            status = place_error(node->place, build->error,
-                                 "expected somebody who reads it, found nobody; name \"%s\" in a "
-                                 "\"from\" or remove it",
-                                 node->name);
+            status = place_error(
+                node->place, build->error,
+                wording_either(
+                    "expected somebody who reads it, found nobody; name \"%s\" in a \"from\" or "
+                    "remove it",
+                    "nothing reads %s; name it in the FROM of a view or sink, or remove it"),
+                node->name);
             status = error_collect(config->mistakes, status, build->error);
         }
     }

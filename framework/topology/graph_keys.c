@@ -3,6 +3,7 @@
  * The rule on key formats. A topic is partitioned by the bytes of its keys, while a store sees the
  * decoded keys. So topics that feed one store must write equal keys as equal bytes.
  */
+#include "base/wording.h"
 #include "topology/graph_build.h"
 
 static enum format_type key_format(const struct graph *graph, const struct graph_topic *topic)
@@ -26,10 +27,10 @@ static enum status refuse(const struct graph *graph, uint32_t node, const struct
     return place_error(
         source->place, error,
         "expected equal keys to lie in equal partitions of the topics that feed the state of "
-        "\"%.60s\", found the key_format %s in %.80s and %s in %.80s%s; put a repartition after "
-        "source \"%.60s\"",
-        graph->nodes[node].name, format_name(key_format(graph, topic)), topic->name,
-        format_name(key_format(graph, other)), other->name,
+        "%.70s, found the key_format %s in %.80s and %s in %.80s%s; put a repartition after source "
+        "\"%.60s\"",
+        wording_name(graph->nodes[node].name).text, format_name(key_format(graph, topic)),
+        topic->name, format_name(key_format(graph, other)), other->name,
         key_format(graph, topic) == key_format(graph, other) ? ", whose bytes may differ" : "",
         source->name);
 }

@@ -3,6 +3,7 @@
  * Graph patterns: the topics of a source with a pattern come and go, and their partition counts
  * differ. So no state may lie in its tasks, and no internal topic may take its count from them.
  */
+#include "base/wording.h"
 #include "topology/graph_build.h"
 
 static enum status check_node(const struct graph_build *build, const struct graph_node *source,
@@ -17,7 +18,8 @@ static enum status check_node(const struct graph_build *build, const struct grap
                            "expected a repartition in front of it, since it keeps state and the "
                            "topics of the pattern of source \"%s\" may change; %s",
                            source->name,
-                           node == owner ? "set \"by\" and \"partitions\" on it"
+                           node == owner ? wording_either("set \"by\" and \"partitions\" on it",
+                                                          "write by and partitions in its WITH")
                                          : "feed it from a repartition with \"partitions\"");
     }
     bool is_internal =
@@ -26,8 +28,10 @@ static enum status check_node(const struct graph_build *build, const struct grap
     if (is_internal && graph->topics[node->topic].partitions == 0 &&
         graph_reaches(graph, (uint32_t)(source - graph->nodes), index, GRAPH_ANYWHERE)) {
         return place_error(owner->place, build->error,
-                           "expected the key \"partitions\", since the topics of the pattern of "
-                           "source \"%s\" may have any number of them; found none",
+                           "expected %s, since the topics of the pattern of source \"%s\" may have "
+                           "any number of them; found none",
+                           wording_either("the key \"partitions\"",
+                                          wording_setting_on(owner->name, "partitions", "8").text),
                            source->name);
     }
     return STATUS_OK;

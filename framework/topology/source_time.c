@@ -2,10 +2,12 @@
 #include "topology/source_time.h"
 
 #include "base/hash.h"
+#include "base/wording.h"
 #include "record/extensions/sql_time.h"
 #include "record/json/json.h"
 #include "record/json/similar.h"
 #include "record/utf8.h"
+#include "topology/wire_forms.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -27,27 +29,37 @@ static bool has_digit(leat_bytes text)
     return false;
 }
 
-static const char *cure_of(const struct config_source *source, const leat_json_field *field,
-                           leat_time_result result)
+static struct leat_words advise(const struct config_source *source, const leat_json_field *field,
+                                leat_time_result result)
 {
+    const struct leat_words zone = wording_source_key(source->name, "timestamp_zone");
     if (result == LEAT_TIME_NEEDS_ZONE && source->zone == NULL) {
-        return "; the date needs a time zone: set \"timestamp_zone\" of the source, such as "
-               "\"UTC\" or \"Europe/Berlin\"";
+        return wording_format(
+            "; the date needs a time zone: set %s, such as \"UTC\" or \"Europe/Berlin\"",
+            zone.text);
     }
     if (result == LEAT_TIME_NEEDS_ZONE) {
-        return "; \"timestamp_zone\" of the source does not have that abbreviation on that day";
+        return wording_format("; %s does not have that abbreviation on that day", zone.text);
     }
     if (result == LEAT_TIME_OUT_OF_RANGE) {
-        return "; the number is too large: see \"timestamp_unit\" of the source";
+        return wording_format("; the number is too large: see %s",
+                              wording_source_key(source->name, "timestamp_unit").text);
     }
     if (result > 0) {
-        return "; that is before 1970";
+        return wording_format("; that is before 1970");
     }
     if (source->timestamp_format == NULL && field->kind == LEAT_JSON_STRING &&
         has_digit(field->text)) {
-        return "; dates of another form need \"timestamp_format\" of the source";
+        return wording_format("; dates of another form need %s",
+                              wording_source_key(source->name, "timestamp_format").text);
     }
-    return "";
+    return (struct leat_words){""};
+}
+
+static struct leat_words name_time(const struct config_source *source)
+{
+    return wording_format(wording_either("timestamp \"%.100s\"", "the time column %.100s"),
+                          source->timestamp);
 }
 
 __attribute__((cold)) static enum status refuse(const struct config_source *source,
@@ -73,9 +85,8 @@ __attribute__((cold)) static enum status refuse(const struct config_source *sour
         found = leat_utf8_excerpt(field->text.data, field->text.size);
     }
     const char *quote = field->kind == LEAT_JSON_STRING ? "\"" : "";
-    return error_set(error, STATUS_BAD_RECORD, ERROR_OTHER,
-                     "timestamp \"%.100s\": expected %s, found %s%s%s%s", source->timestamp,
-                     expected, quote, found.text, quote, fix);
+    return error_set(error, STATUS_BAD_RECORD, ERROR_OTHER, "%s: expected %s, found %s%s%s%s",
+                     name_time(source).text, expected, quote, found.text, quote, fix);
 }
 
 __attribute__((cold)) static enum status refuse_absent(const struct config_source *source,
@@ -99,13 +110,20 @@ static enum status check_ahead(const struct config_source *source, int64_t now_m
     if (source->max_ahead_ms == 0 || ms <= now_ms || ms - now_ms <= source->max_ahead_ms) {
         return STATUS_OK;
     }
-    return error_set(error, STATUS_BAD_RECORD, ERROR_OTHER,
-                     "timestamp %" PRId64 " ms is %" PRId64
-                     " ms ahead of the clock; max_ahead of the source is %" PRId64 " ms%s",
-                     ms, ms - now_ms, source->max_ahead_ms,
-                     number ? "; if the number counts a finer unit, set \"timestamp_unit\" of the "
-                              "source to \"ms\", \"us\" or \"ns\""
-                            : "");
+    double count = (double)ms * (source->timestamp_unit == LEAT_TIME_S    ? 1e-3
+                                 : source->timestamp_unit == LEAT_TIME_US ? 1e3
+                                                                          : 1);
+    return error_set(
+        error, STATUS_BAD_RECORD, ERROR_OTHER,
+        "timestamp %" PRId64 " ms is %" PRId64
+        " ms ahead of the clock; max_ahead of the source is %" PRId64 " ms%s%s",
+        ms, ms - now_ms, source->max_ahead_ms,
+        number ? "; if the number counts a finer unit, " : "",
+        !number ? ""
+                : wording_either("set \"timestamp_unit\" of the source to \"ms\", \"us\" or \"ns\"",
+                                 wording_advise_source(source->name, "timestamp_unit",
+                                                       wire_forms_time_unit(count))
+                                     .text));
 }
 
 /* A small number is more often seconds, or a day like 20240501, than a time in 1970. */
@@ -113,19 +131,21 @@ static enum status check_small(const struct config_source *source, struct source
                                const leat_json_field *field, int64_t ms, struct error *error)
 {
     if (ms >= seconds_from && !reading.has_time) {
-        return refuse(source, field,
-                      "; that looks like seconds: set \"timestamp_unit\" of the source to \"s\", "
-                      "or to \"ms\" if it is a time in 1970",
-                      error);
+        return refuse(
+            source, field,
+            wording_format("; that looks like seconds: %s, or %s if it is a time in 1970",
+                           wording_advise_source(source->name, "timestamp_unit", "s").text,
+                           wording_either("to \"ms\"", "'ms'"))
+                .text,
+            error);
     }
     if (reading.warnings != NULL) {
         warnings_once(reading.warnings, source->name, "timestamp_unit",
-                      "timestamp \"%.100s\" is %" PRId64
-                      ", which as milliseconds is a time in 1970; "
-                      "set \"timestamp_unit\" of the source to \"s\" for seconds or to \"ms\" if "
-                      "that is meant, or "
-                      "\"timestamp_format\" for a date such as 20240501",
-                      source->timestamp, ms);
+                      "%s is %" PRId64 ", which as milliseconds is a time in 1970; %s for seconds "
+                      "or %s if that is meant, or %s for a date such as 20240501",
+                      name_time(source).text, ms,
+                      wording_advise_source(source->name, "timestamp_unit", "s").text,
+                      wording_either("to \"ms\"", "'ms'"), wording_key("timestamp_format"));
     }
     return STATUS_OK;
 }
@@ -138,10 +158,10 @@ static enum status read_field(const struct config_source *source, struct source_
     const char *wrong = reading.field != NULL ? NULL : leat_json_find(value, &field, 1, &at);
     field = reading.field != NULL ? *reading.field : field;
     if (wrong != NULL) {
-        return error_set(
-            error, STATUS_BAD_RECORD, ERROR_OTHER,
-            "timestamp \"%.100s\": the value is not JSON at byte %zu: %s; it begins with \"%s\"",
-            source->timestamp, at, wrong, leat_utf8_excerpt(value.data, value.size).text);
+        return error_set(error, STATUS_BAD_RECORD, ERROR_OTHER,
+                         "%s: the value is not JSON at byte %zu: %s; it begins with \"%s\"",
+                         name_time(source).text, at, wrong,
+                         leat_utf8_excerpt(value.data, value.size).text);
     }
     const leat_time_options options = {source->timestamp_unit, source->zone,
                                        source->timestamp_format};
@@ -150,7 +170,7 @@ static enum status read_field(const struct config_source *source, struct source_
         return refuse_absent(source, &field, value, error);
     }
     if (result < 0 || *ms < 0) {
-        return refuse(source, &field, cure_of(source, &field, result), error);
+        return refuse(source, &field, advise(source, &field, result).text, error);
     }
     bool number = result == LEAT_TIME_NUMBER;
     if (number && *ms < seconds_to && source->timestamp_unit == LEAT_TIME_NO_UNIT) {
@@ -180,8 +200,8 @@ static enum status compute(const struct config_source *source, struct source_rea
         return check_ahead(source, reading.now_ms, *ms, false, error);
     }
     return error_set(error, STATUS_BAD_RECORD, ERROR_OTHER,
-                     "timestamp \"%.100s\": expected a time of its expression, but %s",
-                     source->timestamp, has_time ? "that is before 1970" : wrong.text);
+                     "%s: expected a time of its expression, but %s", name_time(source).text,
+                     has_time ? "that is before 1970" : wrong.text);
 }
 
 bool source_time_used(const struct config_source *source)

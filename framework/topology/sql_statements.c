@@ -12,7 +12,7 @@ static size_t statement_count;
 
 static const struct wording_statement *find(const char *name, size_t size)
 {
-    for (size_t i = 0; i < statement_count; i++) {
+    for (size_t i = 0; statements != NULL && i < statement_count; i++) {
         if (bytes_equal(bytes_of(statements[i].node), (struct bytes){name, size})) {
             return &statements[i];
         }
@@ -116,6 +116,8 @@ void sql_statements_publish(const struct config *config)
                                  sizeof *statements);
     for (size_t i = 0; i < config->operator_count; i++) {
         add(config->operators[i].name, "operators", "operator", config->operators[i].place);
+        const char *use = config->operators[i].use;
+        statements[i].has_own_order = use != NULL && strcmp(use, "aggregate") == 0;
     }
     for (size_t i = 0; i < config->repartition_count; i++) {
         add(config->repartitions[i].name, "repartitions", "view", config->repartitions[i].place);

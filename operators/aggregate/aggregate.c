@@ -212,7 +212,8 @@ static leat_status running_process(struct aggregate *aggregate, leat_context *ct
                                    const struct arrivals *arrivals)
 {
     const leat_record *record = arrivals->record;
-    TRY(stored_check_key(ctx, record->key, "aggregate" STORED_WORKS_PER_KEY));
+    TRY(record->key.data == NULL ? stored_refuse_null_key(ctx, "aggregate")
+                                 : stored_check_key(ctx, record->key, ""));
     if (aggregate->sum && record->value.data == NULL) {
         return totals_refuse_null(ctx);
     }

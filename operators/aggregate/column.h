@@ -8,6 +8,7 @@
 
 #include "arguments.h"
 #include "exact.h"
+#include "record/extensions/wording.h"
 #include "values.h"
 
 /** The members of a total that the store keeps, in this order. */
@@ -192,6 +193,14 @@ static inline leat_status column_add_sum(const struct call *call, const struct t
     call->total->count += later->count;
     call->total->set = call->total->set || later->set;
     return numbers_add(&call->column->numbers, call->ctx, &call->total->number, later->number);
+}
+
+/** Gives the column's name in quotes, or the call that the user has written in a view. */
+static inline struct leat_words column_words(leat_context *ctx, const struct column *column)
+{
+    char quoted[208];
+    (void)snprintf(quoted, sizeof quoted, "\"%.200s\"", column->name);
+    return leat_is_view(ctx) ? leat_spell(ctx, quoted, "") : leat_spell(ctx, column->name, "\"");
 }
 
 #endif

@@ -3,6 +3,7 @@
 
 #include "base/periods.h"
 #include "base/try.h"
+#include "record/extensions/wording.h"
 
 #include <string.h>
 
@@ -138,16 +139,22 @@ static leat_status check_durations(leat_context *ctx, enum window_kind kind)
 static const char *mistake_of_mode(leat_context *ctx, enum window_kind kind)
 {
     if (kind != WINDOW_NONE && leat_param_bool(ctx, "table")) {
-        return "a window does not work with \"table\": true, since a row counts for as long as it "
-               "exists; remove one of them";
+        return leat_words_either(
+            ctx,
+            "a window does not work with \"table\": true, since a row counts for as long as it "
+            "exists; remove one of them",
+            "a window does not work on a table; remove params.window, or table = true");
     }
     if (leat_param_int(ctx, "ttl") > 0 && kind != WINDOW_NONE) {
         return "`ttl` does not work with a window, whose state ends when it closes; remove one of "
                "them";
     }
     if (leat_param_int(ctx, "ttl") > 0 && leat_param_bool(ctx, "table")) {
-        return "`ttl` does not work with \"table\": true, since a row counts for as long as it "
-               "exists; remove `ttl`, and delete rows with tombstones";
+        return leat_words_either(
+            ctx,
+            "`ttl` does not work with \"table\": true, since a row counts for as long as it "
+            "exists; remove `ttl`, and delete rows with tombstones",
+            "params.ttl does not work on a table; remove it, and delete rows with tombstones");
     }
     if ((kind != WINDOW_NONE || leat_param_count(ctx, "columns") > 0) &&
         strcmp(leat_param_string(ctx, "function"), "sum") == 0) {

@@ -2,6 +2,7 @@
 #include "fields.h"
 
 #include "base/try.h"
+#include "record/extensions/wording.h"
 #include "record/json/path.h"
 #include "unchanged.h"
 
@@ -41,6 +42,13 @@ static const char *hint_for_column(const char *name)
     return NULL;
 }
 
+/* The compiler of SQL reads a column of a join through its side. */
+static const char *without_side(const char *name)
+{
+    bool has_side = strncmp(name, "left.", 5) == 0 || strncmp(name, "right.", 6) == 0;
+    return has_side ? without_side(strchr(name, '.') + 1) : name;
+}
+
 void fields_observe(leat_context *ctx, struct field_watch *watch, leat_bytes text,
                     const leat_json_field *field)
 {
@@ -54,7 +62,8 @@ void fields_observe(leat_context *ctx, struct field_watch *watch, leat_bytes tex
     bool found = field->kind != LEAT_JSON_ABSENT;
     if (!found && (leat_json_similar(text, field->name, &watch->similar) || !watch->described)) {
         const char *own_name = hint_for_column(field->name);
-        leat_expect_text(ctx, id, "no record had the field \"%s%s\"%s", prefix, field->name,
+        leat_expect_text(ctx, id, "no record had the field \"%s%s\"%s", prefix,
+                         leat_is_view(ctx) ? without_side(field->name) : field->name,
                          own_name != NULL ? own_name : hint_of(prefix, &watch->similar).text);
         watch->described = true;
     }

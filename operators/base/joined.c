@@ -2,6 +2,7 @@
 #include "joined.h"
 
 #include "base/try.h"
+#include "record/extensions/wording.h"
 #include "record/schema_header.h"
 #include "record/utf8.h"
 
@@ -195,7 +196,12 @@ void joined_declare_fields(leat_context *ctx)
 
 void joined_warn_keyless(leat_context *ctx)
 {
-    leat_warn_once(ctx, "keyless",
-                   "records without a key match nothing and are dropped; give them one with "
-                   "produce --key FIELD or with \"by\", or leave them out with \"where\"");
+    leat_warn_once(
+        ctx, "keyless", "records without a key match nothing and are dropped%s",
+        leat_is_view(ctx)
+            ? ""
+            : leat_words_either(ctx,
+                                "; give them one with produce --key FIELD or with \"by\", or leave "
+                                "them out with \"where\"",
+                                "; give them one with produce --key FIELD or with by in the WITH"));
 }

@@ -5,7 +5,8 @@
  *
  * A left record that can still get a partner is no evidence of that: orders come before their
  * payments, and one table is loaded before the other. Such a record is *deferred*, and counts when
- * its chance has passed. Only the first one counts at once, so that the end of a run warns.
+ * its chance has passed. Only the first one counts at once. For that one, the end of a run warns if
+ * the input is complete, or if the keys of the two sides differ in their form.
  */
 #ifndef LEAT_OPERATORS_MATCHING_H
 #define LEAT_OPERATORS_MATCHING_H
@@ -23,7 +24,9 @@ struct matching_key {
 struct matching {
     bool settled; /* The node has had a match, or has warned. */
     bool described;
-    bool expired; /* A `ttl` has removed a row. */
+    bool waits;        /* It has deferred a record. */
+    bool forms_differ; /* The keys of the two sides look as if none could ever be equal. */
+    bool expired;      /* A `ttl` has removed a row. */
     uint64_t deferred;
     struct matching_key left, right;
 };

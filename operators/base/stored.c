@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "stored.h"
 
+#include "record/extensions/wording.h"
+
 #include <string.h>
 
 enum { NULL_SIZE = -1 /* as 32 bits: ffffffff */ };
@@ -32,10 +34,22 @@ leat_status stored_find_any(leat_store *store)
 
 /* ---- Keys ---- */
 
+leat_status stored_refuse_null_key(leat_context *ctx, const char *name)
+{
+    return leat_fail(
+        ctx, LEAT_ERR_RECORD, "the key is null; %s works per key, so %s for one total", name,
+        leat_words_either(ctx, "give the node \"by\" with a field, or \"by\": \"'all'\"",
+                          "write by = 'FIELD' in the WITH, or by = '1'"));
+}
+
 leat_status stored_check_key(leat_context *ctx, leat_bytes key, const char *need)
 {
     if (key.data == NULL) {
-        return leat_fail(ctx, LEAT_ERR_RECORD, "the key is null; %s", need);
+        return leat_is_view(ctx) ? leat_fail(ctx, LEAT_ERR_RECORD,
+                                             "the key is null; write the records of %s with their "
+                                             "PRIMARY KEY as the key",
+                                             leat_wording(ctx)->origins(leat_node(ctx)).text)
+                                 : leat_fail(ctx, LEAT_ERR_RECORD, "the key is null; %s", need);
     }
     if (key.size > STORED_KEY_LIMIT) {
         return leat_fail(ctx, LEAT_ERR_RECORD, "the key has %zu bytes; a store takes 1 to %d",

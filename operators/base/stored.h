@@ -15,10 +15,6 @@
 
 #include "leat/operator.h"
 
-/** Follows the name of an operator in the message on a null key. */
-#define STORED_WORKS_PER_KEY                                                                       \
-    " works per key, so give the node \"by\" with a field, or \"by\": \"'all'\" for one total"
-
 #include <string.h>
 
 /** Converts between the machine's byte order and big-endian. */
@@ -68,6 +64,8 @@ static inline leat_bytes stored_record_key(leat_bytes key)
 
 /** LEAT_ERR_RECORD if there is no key, or one that is too long for a store. `need` says why. */
 leat_status stored_check_key(leat_context *ctx, leat_bytes key, const char *need);
+/** Fails a record without a key, in the operator of that name, which groups records by key. */
+leat_status stored_refuse_null_key(leat_context *ctx, const char *name);
 
 /** The first argument of stored_hash for the first text. */
 #define STORED_HASH_START UINT32_C(2166136261)

@@ -12,6 +12,7 @@
 #include "record/extensions/notes.h"
 #include "record/extensions/partials.h"
 #include "record/extensions/parts.h"
+#include "record/extensions/wording.h"
 #include "sql_base/expressions.h"
 #include "sql_base/statement.h"
 
@@ -59,13 +60,14 @@ static leat_status check_by(const struct clause *clause, leat_context *ctx)
 {
     for (size_t i = 0; clause->table && !clause->group_header && i < clause->by_count; i++) {
         if (!expressions_read_key_only(clause->expressions, i)) {
-            return leat_fail(ctx, LEAT_ERR_FATAL,
-                             "by: \"%.100s\" reads more than the key, but this input is a table, "
-                             "and the tombstone that deletes a row has only its key; write key or "
-                             "key.NAME. To join by a field, make this the left input of "
-                             "join_tables, and name the field in its parameter key; or group the "
-                             "rows by it first, with aggregate and \"table\": true",
-                             leat_param_item(ctx, "by", i));
+            return leat_fail(
+                ctx, LEAT_ERR_FATAL,
+                "by: \"%.100s\" reads more than the key, but this input is a table, and the "
+                "tombstone that deletes a row has only its key; write key or key.NAME. To join by "
+                "a field, make this the left input of join_tables, and name the field in its "
+                "parameter key; or group the rows by it first, with aggregate and %s",
+                leat_param_item(ctx, "by", i),
+                leat_words_either(ctx, "\"table\": true", "table = true"));
         }
     }
     return LEAT_OK;
@@ -236,7 +238,11 @@ static void observe_item(const struct clause *clause, leat_context *ctx, size_t 
     const char *item = leat_param_item(ctx, "by", index);
     char id[128];
     (void)snprintf(id, sizeof id, "by:%.120s", item);
-    if (is_null) {
+    if (is_null && leat_is_view(ctx)) {
+        leat_expect_text(ctx, id, "%s was NULL for every record, so %s",
+                         clause->join ? "a side of an equality in ON" : "the key of the groups",
+                         clause->join ? "none can match" : "it tells no groups apart");
+    } else if (is_null) {
         leat_expect_text(ctx, id, "by: \"%.100s\" was NULL for every record, so %s%s", item,
                          clause->join ? "none can match" : "it tells no groups apart",
                          (expressions_uses(clause->expressions, index) & USES_DATES) != 0

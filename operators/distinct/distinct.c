@@ -12,6 +12,7 @@
 #include "record/extensions/notes.h"
 #include "record/extensions/parts.h"
 #include "record/extensions/timer_roles.h"
+#include "record/extensions/wording.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -55,8 +56,9 @@ static leat_status check_ttl(struct distinct *distinct, leat_context *ctx)
     }
     if (status == LEAT_OK && before != distinct->ttl) {
         leat_warn_once(ctx, "ttl",
-                       "`ttl` was changed, so what the node has seen is forgotten, and a duplicate "
-                       "of an earlier record may pass once more");
+                       "%s was changed, so what the node has seen is forgotten, and a duplicate of "
+                       "an earlier record may pass once more",
+                       leat_words_either(ctx, "`ttl`", "params.ttl"));
     }
     distinct->note_ttl = before != distinct->ttl || (!noted && distinct->ttl > 0);
     return status;
@@ -166,7 +168,10 @@ static leat_status identity_of(struct distinct *distinct, leat_context *ctx,
     const char *what = by_field ? "the field" : "the key";
     if (identity->data == NULL) {
         return leat_fail(ctx, LEAT_ERR_RECORD, "%s is null; distinct has nothing to tell it by%s",
-                         what, by_field ? "" : ", so give the node \"by\" with a field");
+                         what,
+                         by_field ? ""
+                                  : leat_words_either(ctx, ", so give the node \"by\" with a field",
+                                                      ", so write by = 'FIELD' in the WITH"));
     }
     int limit = distinct->ttl > 0 ? KEY_LIMIT - TIME_SIZE : KEY_LIMIT;
     if (identity->size > (size_t)limit) {

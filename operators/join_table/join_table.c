@@ -4,6 +4,7 @@
 #include "base/joined.h"
 #include "base/try.h"
 #include "record/extensions/parts.h"
+#include "record/extensions/wording.h"
 #include "versions.h"
 
 #include <inttypes.h>
@@ -27,6 +28,14 @@ struct join_table {
     struct matching matching;
 };
 
+#define AS_OF "FOR SYSTEM_TIME AS OF the stream's time column"
+
+static const char *name_wait(leat_context *ctx)
+{
+    return leat_is_view(ctx) ? "the interval in the table's WATERMARK"
+                             : leat_words_either(ctx, "\"wait\"", "params.wait");
+}
+
 static leat_status open_versions(struct join_table *join, leat_context *ctx)
 {
     leat_cursor *cursor = NULL;
@@ -42,14 +51,47 @@ static leat_status open_versions(struct join_table *join, leat_context *ctx)
         status = versions_any(&join->versions, &cursor, &key);
     }
     if (status == LEAT_OK && join->history == 0) {
-        status = leat_fail(ctx, LEAT_ERR_FATAL,
-                           "the table was stored with \"history\", which cannot be removed; put it "
-                           "back, or read the input again after topology reset");
+        status = leat_fail(
+            ctx, LEAT_ERR_FATAL,
+            "the table was stored with %s, which cannot be removed; put it back, or read the input "
+            "again after topology reset",
+            leat_is_view(ctx) ? AS_OF : leat_words_either(ctx, "\"history\"", "params.history"));
     } else if (status == LEAT_OK) {
         matching_right(&join->matching, ctx, key);
     }
     leat_cursor_close(cursor);
     return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+}
+
+static void declare_note(const struct join_table *join, leat_context *ctx)
+{
+    bool is_view = leat_is_view(ctx);
+    const char *history = leat_words_either(ctx, "\"history\"", "params.history");
+    char note[400];
+    if (leat_param_int(ctx, "ttl") > 0) {
+        (void)snprintf(note, sizeof note,
+                       "a record is joined with the row that has arrived by then; to join the row "
+                       "of its time, %s, which keeps the newest rows for ever",
+                       is_view ? "leave params.ttl out, and write " AS_OF
+                               : leat_words_either(ctx, "replace \"ttl\" by \"history\"",
+                                                   "replace params.ttl by params.history"));
+    } else if (join->history == 0) {
+        (void)snprintf(note, sizeof note,
+                       "a record is joined with the row that has arrived by then, which is right "
+                       "for a fixed table that is loaded before the first run; if rows change, %s "
+                       "%s to join the row of its time",
+                       is_view ? "declare WATERMARK FOR in both inputs, and write"
+                               : "and have the timestamp from which they hold, set",
+                       is_view ? AS_OF : history);
+    } else if (join->wait > 0) {
+        (void)snprintf(note, sizeof note,
+                       "with %s, the time of the table releases records too, so a result can "
+                       "depend on which input was read first; remove %s unless rows come late",
+                       name_wait(ctx), name_wait(ctx));
+    } else {
+        return;
+    }
+    leat_declare_note(ctx, note);
 }
 
 static void declare_ports(const struct join_table *join, leat_context *ctx)
@@ -59,20 +101,7 @@ static void declare_ports(const struct join_table *join, leat_context *ctx)
     leat_declare_input(ctx, JOINED_RIGHT, LEAT_PORT_TABLE | any_key, INT64_MAX);
     leat_declare_output(ctx, OUT, LEAT_PORT_KEEPS_KEY, join->wait);
     leat_declare_output(ctx, LATE, LEAT_PORT_KEEPS_KEY, 0);
-    if (leat_param_int(ctx, "ttl") > 0) {
-        leat_declare_note(
-            ctx, "a record is joined with the row that has arrived by then; to join the row of its "
-                 "time, replace \"ttl\" by \"history\", which keeps the newest rows for ever");
-    } else if (join->history == 0) {
-        leat_declare_note(
-            ctx, "a record is joined with the row that has arrived by then, which is right for a "
-                 "fixed table that is loaded before the first run; if rows change, and have the "
-                 "timestamp from which they hold, set \"history\" to join the row of its time");
-    } else if (join->wait > 0) {
-        leat_declare_note(ctx, "with \"wait\", the time of the table releases records too, so a "
-                               "result can depend on which input was read first; remove \"wait\" "
-                               "unless rows come late");
-    }
+    declare_note(join, ctx);
 }
 
 static void declare_time(leat_context *ctx)
@@ -247,11 +276,15 @@ static void observe_version(struct join_table *join, leat_context *ctx, leat_byt
         return;
     }
     if (!found) {
-        leat_expect_text(ctx, "no_version",
-                         "the join has matched no left record, since the rows, such as '%s', are "
-                         "all later than the records; give the table's source a \"timestamp\" from "
-                         "which each row holds, or leave out \"history\"",
-                         leat_utf8_excerpt(key.data, key.size).text);
+        leat_expect_text(
+            ctx, "no_version",
+            "the join has matched no left record, since the rows, such as '%s', are all later than "
+            "the records; give the table's source a %s from which each row holds, or %s",
+            leat_utf8_excerpt(key.data, key.size).text,
+            leat_words_either(ctx, "\"timestamp\"", "WATERMARK FOR a time"),
+            leat_is_view(ctx)
+                ? "write FOR SYSTEM_TIME AS OF PROCTIME()"
+                : leat_words_either(ctx, "leave out \"history\"", "leave out params.history"));
     }
     join->versions_match = !leat_expect(ctx, "no_version", found);
 }
@@ -286,10 +319,11 @@ static void warn_if_behind(struct join_table *join, leat_context *ctx, const lea
         join->warned_behind = true;
         leat_warn_once(ctx, "behind_ttl",
                        "a left record came %" PRId64
-                       " s after its wait had ended and found no row; "
-                       "the row may have expired meanwhile. Raise \"ttl\" by that much, or remove "
-                       "\"wait\", with which the time of the table expires rows too",
-                       (behind_ms - 1) / 1000 + 1);
+                       " s after its wait had ended and found no row; the row may have expired "
+                       "meanwhile. Raise %s by that much, or remove %s, with which the time of the "
+                       "table expires rows too",
+                       (behind_ms - 1) / 1000 + 1, leat_words_either(ctx, "\"ttl\"", "params.ttl"),
+                       name_wait(ctx));
     }
 }
 

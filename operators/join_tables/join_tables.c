@@ -115,18 +115,14 @@ static leat_status report(struct join_tables *join, leat_context *ctx, const lea
     return before ? leat_forward(ctx, 0, &none) : LEAT_OK;
 }
 
-/* A new row has no partner. While the right table is empty it may only be loaded later than the
- * left one, so then each of its rows counts for one left row. */
+/* A new row has no partner. That may come at any time, so the row counts as unmatched only if the
+ * keys of the two tables differ in their form. */
 static void note_unmatched(struct join_tables *join, leat_context *ctx, uint32_t input,
                            leat_bytes key)
 {
-    if (input == JOINED_RIGHT) {
-        matching_right(&join->matching, ctx, key);
+    (input == JOINED_RIGHT ? matching_right : matching_defer)(&join->matching, ctx, key);
+    if (join->matching.forms_differ) {
         matching_give_up(&join->matching, ctx);
-    } else if (join->matching.right.kind == MATCHING_KEY) {
-        matching_missed(&join->matching, ctx, key);
-    } else {
-        matching_defer(&join->matching, ctx, key);
     }
 }
 

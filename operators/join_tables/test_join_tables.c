@@ -251,6 +251,19 @@ Test(join_tables, does_not_warn_of_a_left_table_that_is_loaded_first)
     }
 }
 
+Test(join_tables, does_not_warn_while_partners_with_keys_of_the_same_form_may_come)
+{
+    leat_driver *driver = open_driver(PARAMS("key", ""));
+    send_at(driver, "right", 1, "8", "1");
+    for (int i = 0; i < 1100; i++) {
+        send_at(driver, "left", 2, "7", "{}");
+    }
+    expect_warning(driver, "no_match", NULL);
+    leat_driver_end(driver);
+    expect_warning(driver, "no_match", "a left key is '7', and a right key is '8'");
+    leat_driver_destroy(driver);
+}
+
 Test(join_tables, warns_when_a_thousand_left_rows_have_no_partner)
 {
     for (int foreign = 0; foreign < 2; foreign++) {

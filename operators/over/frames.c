@@ -19,6 +19,7 @@
 #include "base/joined.h"
 #include "base/try.h"
 #include "leat/keyed.h"
+#include "record/extensions/wording.h"
 #include "record/utf8.h"
 
 enum {
@@ -298,9 +299,10 @@ static bool beats(leat_context *ctx, struct over_column *column, leat_bytes valu
             column->warned_of_order = true;
             leat_warn_once(
                 ctx, "texts_and_numbers",
-                "the column \"%.100s\" has got both numbers and other values, which "
-                "count only where the frame has no number; cast its argument to one type",
-                column->name);
+                "%s %s has got both numbers and other values, which count only where the frame has "
+                "no number; cast its argument to one type",
+                leat_is_view(ctx) ? "the frame of" : "the column",
+                leat_spell(ctx, leat_is_view(ctx) ? column->argument : column->name, "\"").text);
         }
         return is_number(value);
     }
@@ -338,10 +340,10 @@ static leat_status advance_extreme(leat_context *ctx, struct over_column *column
                                    struct over_row row, leat_bytes *result)
 {
     if (first_byte(row.value) == '{' || first_byte(row.value) == '[') {
-        return leat_fail(ctx, LEAT_ERR_RECORD,
-                         "%s: the argument is %s; %s needs a number, a time or a text",
-                         column->label, leat_utf8_excerpt(row.value.data, row.value.size).text,
-                         column->numbers.function);
+        return leat_fail(
+            ctx, LEAT_ERR_RECORD, "%s: the argument is %s; %s needs a number, a time or a text",
+            leat_is_view(ctx) ? leat_spell(ctx, column->argument, "").text : column->label,
+            leat_utf8_excerpt(row.value.data, row.value.size).text, column->numbers.function);
     }
     const leat_bytes name = summary_name(ctx, column);
     struct queue candidates = load_queue(ctx, name); /* The oldest is the best. */

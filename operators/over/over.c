@@ -8,6 +8,7 @@
 #include "record/extensions/fields.h"
 #include "record/extensions/notes.h"
 #include "record/extensions/parts.h"
+#include "record/extensions/wording.h"
 #include "sql_base/expressions.h"
 #include "sql_base/json_text.h"
 #include "sql_base/values/times.h"
@@ -317,10 +318,13 @@ static leat_status send_late(struct over *over, leat_context *ctx, const leat_re
     if (!over->warned_of_disorder) {
         int64_t now_ms = leat_partition_time(ctx), newest_ms = peers_newest_us(ctx) / 1000;
         over->warned_of_disorder = true;
-        leat_warn_once(ctx, "range_disorder",
-                       "a late row came after a newer one of its key, so a RANGE leaves it out; "
-                       "set \"order\": \"%" PRId64 "s\" on this node",
+        char order[24], json[64];
+        (void)snprintf(order, sizeof order, "%" PRId64 "s",
                        ((now_ms > newest_ms ? now_ms : newest_ms) - row->timestamp_ms) / 1000 + 1);
+        (void)snprintf(json, sizeof json, "set \"order\": \"%s\" on this node", order);
+        leat_warn_once(ctx, "range_disorder",
+                       "a late row came after a newer one of its key, so a RANGE leaves it out; %s",
+                       leat_words_advise(ctx, "order", order, json).text);
     }
     leat_count(ctx, "late", 1);
     return leat_forward(ctx, LATE, row);

@@ -5,6 +5,8 @@
  */
 #include "leat/operator.h"
 
+#include "record/extensions/wording.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -32,13 +34,19 @@ static leat_status split_init(leat_context *ctx, void **self)
     const char *separator = leat_param_string(ctx, "separator");
     bool by_separator = strcmp(by, "separator") == 0;
     if (by_separator && separator[0] == 0) {
-        return leat_fail(ctx, LEAT_ERR_FATAL,
-                         "\"by\": \"separator\" needs a \"separator\" of at least one byte");
+        return leat_fail(
+            ctx, LEAT_ERR_FATAL,
+            leat_words_either(
+                ctx, "\"by\": \"separator\" needs a \"separator\" of at least one byte",
+                "params.by = 'separator' needs a params.separator of at least one byte"));
     }
     if (!by_separator && separator[0] != 0) {
-        return leat_fail(ctx, LEAT_ERR_FATAL,
-                         "\"separator\" has an effect only with \"by\": \"separator\", not \"%s\"",
-                         by);
+        return leat_fail(
+            ctx, LEAT_ERR_FATAL,
+            leat_words_either(
+                ctx, "\"separator\" has an effect only with \"by\": \"separator\", not \"%s\"",
+                "params.separator has an effect only with params.by = 'separator', not '%s'"),
+            by);
     }
     struct split *split = calloc(1, sizeof *split);
     if (split == NULL) {

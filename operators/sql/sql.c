@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* sql: runs one SELECT for each record and forwards its rows. See README.md. */
+#include "base/stored.h"
 #include "record/extensions/fields.h"
 #include "record/extensions/notes.h"
 #include "record/extensions/parts.h"
@@ -86,9 +87,8 @@ static leat_status sql_process(void *self, leat_context *ctx, const leat_record 
     struct sql *sql = self;
     uint64_t count;
     if (sql->table && record->key.data == NULL) {
-        return leat_fail(
-            ctx, LEAT_ERR_RECORD,
-            "the key is null; a row of a table needs one, which --key gives in produce and try");
+        return stored_check_key(ctx, record->key,
+                                "a row of a table needs one, which --key gives in produce and try");
     }
     if (sql->table && record->value.data == NULL) {
         return leat_forward(ctx, OUT, record);

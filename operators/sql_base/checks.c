@@ -4,6 +4,7 @@
 #include "functions/arguments.h"
 #include "functions/arrays.h"
 #include "record/extensions/sightings.h"
+#include "record/extensions/wording.h"
 #include "record/utf8.h"
 
 #include <string.h>
@@ -38,14 +39,15 @@ void checks_warn_of_division(leat_context *ctx, const struct sql_site *site)
     struct sql_quotation sql = sql_quote(site->text);
     bool is_whole = strlen(sql.text) == site->text.size &&
                     memcmp(sql.text, site->text.data, site->text.size) == 0;
-    const char *example = is_whole ? sql.text : "a / b";
     char id[512];
     (void)snprintf(id, sizeof id, "division:%.300s:%s", site->label, sql.text);
+    const struct sql_quotation written = sql_quote_written(ctx, site->text);
+    const char *example = is_whole ? written.text : "a / b";
     leat_warn_once(
         ctx, id,
-        "%s: in the division %s, whole numbers divide without a fraction, and 41.0 may "
-        "come as 41; write 1.0 * %s to keep the fraction, or CAST(%s AS INTEGER) to drop it",
-        site->label, sql.text, example, example);
+        "%sin the division %s, whole numbers divide without a fraction, and 41.0 may come as 41; "
+        "write 1.0 * %s to keep the fraction, or CAST(%s AS INTEGER) to drop it",
+        sql_label(ctx, site->label).text, written.text, example, example);
 }
 
 static bool has_dropped_remainder(const struct node *check, struct sql_call *call)
@@ -128,8 +130,9 @@ static void examine_part_of_state(struct node *check, struct database *database)
         leat_warn_once(database->row.ctx, "null_state",
                        "state: %s gave NULL for a record, since the field %s is absent or null, "
                        "and that part of the state was lost; give the field a default with "
-                       "coalesce, or leave such records out with \"where\"",
-                       sql_quote(check->text).text, sql_quote(field->text).text);
+                       "coalesce, or leave such records out with %s",
+                       sql_quote(check->text).text, sql_quote(field->text).text,
+                       leat_words_either(database->row.ctx, "\"where\"", "WHERE"));
     }
 }
 
@@ -190,6 +193,7 @@ void checks_order_of_texts(struct node *comparison, struct database *database, c
     struct sql_quotation name = sql_quote(field->text);
     char id[256];
     (void)snprintf(id, sizeof id, "string:%s", name.text);
+    name = sql_quote_written(database->row.ctx, field->text);
     comparison->site.warned = true;
     leat_warn_once(database->row.ctx, id,
                    "the field %s is the string \"%s\", which SQL compares as a text and not as a "
@@ -222,11 +226,15 @@ void checks_numeral_in_key(struct node *carry, struct database *database,
                           : leat_json_compare(digits, text.text, &order) && order != 0;
     if (is_changed) {
         char problem[384];
-        (void)snprintf(problem, sizeof problem,
-                       "was written as %s, but this key keeps neither a final zero nor more than "
-                       "15 digits; use the field alone as the key, or compute the text in a node "
-                       "before",
-                       leat_utf8_excerpt(digits.data, digits.size).text);
+        (void)snprintf(
+            problem, sizeof problem,
+            "was written as %s, but this key keeps neither a final zero nor more than 15 digits; "
+            "%s",
+            leat_utf8_excerpt(digits.data, digits.size).text,
+            leat_is_view(database->row.ctx)
+                ? "let the producer write it as a JSON string, or declare the column as DECIMAL if "
+                  "such numbers are equal"
+                : "use the field alone as the key, or compute the text in a node before");
         sql_call_warn(&call, number, problem);
     }
 }

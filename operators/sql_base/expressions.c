@@ -144,7 +144,7 @@ static leat_status get_field(struct database *database, struct compiled *item, l
     const struct leat_json_pick *pick = NULL;
     const char *wrong = record_table_field(database, item->field, &pick);
     if (wrong != NULL) {
-        return leat_fail(ctx, LEAT_ERR_RECORD, "%s: %s", item->label, wrong);
+        return leat_fail(ctx, LEAT_ERR_RECORD, "%s%s", sql_label(ctx, item->label).text, wrong);
     }
     if (pick == NULL) {
         return LEAT_OK;

@@ -263,8 +263,8 @@ __attribute__((noinline)) static leat_status forward_rows(struct statement *stat
         leat_record out = kept;
         if (statement->one_row && *count > 0) {
             return leat_fail(ctx, LEAT_ERR_RECORD,
-                             "%s: the record gives a second row, but a table has one for a key",
-                             statement->tree->label);
+                             "%sthe record gives a second row, but a table has one for a key",
+                             sql_label(ctx, statement->tree->label).text);
         }
         if (!read_row(statement, has_gaps, headers, &out)) {
             return statement_fail(statement);

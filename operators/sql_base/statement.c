@@ -12,7 +12,8 @@ leat_status statement_fail(const struct statement *statement)
 {
     const struct sql_context *context = &statement->database->context;
     return leat_fail(context->row->ctx, context->out_of_memory ? LEAT_ERR_FATAL : LEAT_ERR_RECORD,
-                     "%s: %s", statement->tree->label, context->error);
+                     "%s%s", sql_label(context->row->ctx, statement->tree->label).text,
+                     context->error);
 }
 
 static void prepare_unescaping(struct statement *statement)

@@ -268,6 +268,7 @@ void groups_compile(struct selection *selection)
     }
     add_aggregates(&grouping, select->having);
     if (select->groups.count > 0 || grouping.calls.count > 0 || select->having != NULL) {
+        selection->groups_table = selection->relation.is_table;
         add_node(&grouping);
         selection->ungrouped = grouping.input.columns;
         selection->is_grouped = true;

@@ -219,8 +219,9 @@ static void print_name(struct printer *printer, const struct node *name)
     if (scope->ungrouped != NULL) {
         refuse(printer->tree, name->token.at,
                "\"%.*s\" is neither in GROUP BY nor in an aggregate; add it to GROUP BY, or write "
-               "latest(%.*s)",
-               name->token.size, name->token.at, name->token.size, name->token.at);
+               "%s(%.*s)",
+               name->token.size, name->token.at, scope->groups_table ? "max" : "latest",
+               name->token.size, name->token.at);
     }
     struct reference field = names_require(scope->job, scope->columns, name);
     add(printer,

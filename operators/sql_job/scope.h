@@ -10,6 +10,7 @@ struct scope {
     struct columns columns;
     /* After GROUP BY these are the columns before it, in which names are looked up. */
     const struct columns *ungrouped;
+    bool groups_table;   /* Those columns are of a table. */
     bool is_stateless;   /* No state is checked by the SQL, so that may differ between releases. */
     bool is_declaration; /* The expression is a computed column. */
 };

@@ -49,13 +49,14 @@ struct selection {
     struct relation relation;         /* This is the result of the steps so far. */
     const struct window_call *window; /* GROUP BY computes this window, or else it is NULL. */
     struct columns ungrouped;         /* After GROUP BY, these are the columns of FROM. */
-    bool is_grouped;
+    bool is_grouped, groups_table;
 };
 
 static inline struct scope selection_scope(const struct selection *selection)
 {
     return (struct scope){selection->job, selection->relation.columns,
-                          selection->is_grouped ? &selection->ungrouped : NULL};
+                          selection->is_grouped ? &selection->ungrouped : NULL,
+                          selection->groups_table};
 }
 
 /* select.c */

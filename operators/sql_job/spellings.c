@@ -22,8 +22,8 @@ void spellings_tell(const struct scope *scope, const struct node *node)
     const struct column *column = scope_column(scope, node);
     if (column != NULL) {
         job->host->spell(job->host, job->view, column_sql(job, column), sql_quote(node->text).text);
-        job->host->spell(job->host, job->view, tree_format(tree, "column \"%s\"", column->name),
-                         tree_format(tree, "column %s", sql_quote(node->text).text));
+        job->host->spell(job->host, job->view, tree_format(tree, "\"%s\"", column->name),
+                         sql_quote(node->text).text);
     }
     if (column != NULL || *spelled == node->text.size) {
         return;

@@ -10,8 +10,8 @@ struct key_field table_key_part(struct job *job, const struct relation *table, i
     const struct key_part *part = &table->key.items[index];
     struct column field = column_of_field(job, "key", part->name, part->type);
     if (!table->has_normalised_key && table->key.count == 1) {
-        field.before = "(CASE WHEN substr(record.key, 1, 1) = '{' AND json_valid(record.key) THEN ";
-        field.after = tree_format(job->tree, " ELSE record.key END)%s", part->type->cast);
+        field.before = LEAT_SQL_BARE_KEY_BEFORE;
+        field.after = tree_format(job->tree, LEAT_SQL_BARE_KEY_AFTER "%s", part->type->cast);
     }
     return (struct key_field){name, column_sql(job, &field), part->type};
 }

@@ -10,14 +10,12 @@ import harness
 SINK = " CREATE SINK out FROM v;"
 TIMED = "CREATE SOURCE s (n INT, t TIMESTAMP, WATERMARK FOR t AS t{}){}; CREATE VIEW v AS SELECT {};"
 GENERATED = re.compile(r'[ (]value\.\w|::|__|\$\.|"\w+": ("|true|false)|topology file|'
-                       r'\ba\d\b|leat_\w|: (select|by|columns): |record\.key')
-STRING = r'"(?:[^"\\\n]|\\.)*"'
+                       r'\ba\d\b|leat_\w|: (select|by|columns): |record\.key|node "|all_digits')
+DEBEZIUM = "CREATE SOURCE s (id INT PRIMARY KEY, {}) WITH (format.unwrap = 'debezium' {}); CREATE VIEW v AS SELECT {};"
 
 
-def texts_of(source):
-    """The string constants of C, each with those that it is joined to."""
-    return ["".join(part[1:-1] for part in re.findall(STRING, run)).replace('\\"', '"')
-            for run in re.findall(rf"(?:{STRING}\s*)+", source.replace("'\"'", ""))]
+def inserted(**columns):
+    return [{"op": "c", "after": {"id": 1, **columns}}]
 
 
 class Advice(unittest.TestCase):
@@ -29,7 +27,23 @@ class Advice(unittest.TestCase):
         done = self.job.call("try", self.job.write_file("s.jsonl", harness.json_lines(values)), "--keep-order", code=code)
         self.log = "\n".join(re.findall("^(?:time=|topology:).*", done.stderr, re.M))
         self.assertNotRegex(self.log, GENERATED)
+        self.assertNotRegex(done.stderr, r"(?m)^v_")
         return [list(result["value"].values()) for result in harness.objects(done.stdout)]
+
+    def feed(self, **topics):
+        for topic, values in topics.items():
+            self.job.call("topics", "create", topic, "--partitions", 1)
+            self.job.call("produce", topic, self.job.write_file(f"{topic}.jsonl", harness.json_lines(values)))
+
+    def produced(self, sql, records, code=0):
+        """Returns the last rows of a run, which decodes the keys and values as a topic has them."""
+        self.job = self.enterContext(harness.Job(file="job.sql"))
+        self.job.write_file("job.sql", sql + SINK)
+        self.feed(s=[], out=[])
+        lines = harness.json_lines([{"key": key, "value": json.dumps(value)} for key, value in records])
+        self.job.call("produce", "s", "--raw", "--format", "json", given=lines)
+        self.log = self.job.call("run", "--until-end", code=code).stderr
+        return [list(row.values()) for row in harness.objects(self.job.call("consume", "out", "--until-end").stdout)]
 
     def advice(self, pattern, sql, values, code=0):
         self.tried(sql, values, code)
@@ -128,7 +142,7 @@ class Advice(unittest.TestCase):
 
     def test_a_setting_gets_its_path(self):
         sql, values = TIMED.format("", "", "list(n) AS l FROM s"), [{"n": n, "t": f"2024-05-0{n}"} for n in (1, 2)]
-        path = self.advice(r"column list\(n\) was cut .* raise (SET \S+)",
+        path = self.advice(r"column list\(n\) was cut .* write (SET \S+)",
                            f"{sql} SET operators.v_groups.params.list_limit = 1;", values)
         self.expect(f"{sql} {path} = 2;", values, [[[1, 2]]])
         sql = TIMED.format("", "", "sum(n) AS n FROM s")
@@ -149,16 +163,111 @@ class Advice(unittest.TestCase):
                      WITH (use = 'aggregate', from = 's', by = 'boss', {table}, params.columns = ARRAY['count(*) AS n']);"""
         self.assertEqual(self.tried(sql.format(groups, """"from".right = 'g'"""), values), [[1, 2]])
 
-    def test_each_phrase_is_still_in_a_message(self):
-        """A message that is reworded must not lose its translation."""
-        table = harness.ROOT / "framework/cli/sql_wording/phrase_table.c"
-        files = [file for folder in ("framework", "operators") for file in (harness.ROOT / folder).rglob("*.c")
-                 if file != table and not file.name.startswith("test")]
-        messages = "\n".join(text for file in files for text in texts_of(file.read_text()))
-        # Names and keys are often filled in, so only the words between them are looked for.
-        pieces = [piece.strip(" ,.:;") for pattern in texts_of(table.read_text())[1::2] for piece in re.split('[%*"]', pattern)]
-        self.assertGreater(len(pieces), 100)
-        self.assertEqual([piece for piece in pieces if piece.count(" ") > 1 and piece not in messages], [])
+    def test_quoted_data_is_never_changed(self):
+        for text in 'see api-key.txt', 'value.n::bigint', 'node "v"', 'set "idle_advance"', 'in the topology file':
+            self.job.write_file("job.sql", "CREATE SOURCE s (n INT); CREATE VIEW v AS SELECT sum(n) AS n FROM s;" + SINK)
+            log = self.job.call("try", self.job.write_file("s.jsonl", harness.json_lines([{"n": text}])), code=1).stderr
+            self.assertIn(f'view "v": in the column n, the text "{text}" is not a number', log)
+        sql = "CREATE SOURCE s (k TEXT); CREATE VIEW v AS SELECT sqrt(k || 'a-key.txt') AS x FROM s;"
+        self.assertEqual(self.advice("in (sqrt.*), the text", sql, [{"k": "x"}]), "sqrt(k || 'a-key.txt')")
+
+    def test_a_decimal_in_base64_gets_the_settings_of_its_writer(self):
+        sql = DEBEZIUM.format("price DECIMAL(9,2)", "{}", "sum(price) AS total FROM s")
+        for price in "B9A=", "AYag", {"scale": 2, "value": "B9A="}:
+            option = self.advice(r"decimal.handling.mode=string .* write (.*) in the WITH", sql.format(""), inserted(price=price), 1)
+            self.assertNotIn("TRY_CAST", self.log)
+        self.expect(sql.format(""), inserted(price="20.00"), [[20]])
+        decimal = {"field": "price", "type": "bytes", "name": "org.apache.kafka.connect.data.Decimal", "parameters": {"scale": "2"}}
+        row = {"field": "after", "type": "struct", "fields": [{"field": "id", "type": "int32"}, decimal]}
+        event = {"schema": {"type": "struct", "fields": [{"field": "op", "type": "string"}, row]}, "payload": inserted(price="B9A=")[0]}
+        self.assertEqual(self.produced(sql.format(", " + option), [("1", event)]), [[20]])
+        self.advice(r"in the column (prices\[1\]), .* base64", "SET dialect = 'standard';"
+                    + DEBEZIUM.format("prices ARRAY<DECIMAL(9,2)>", "", "id, prices[1] AS p FROM s"), inserted(prices=["B9A="]), 1)
+
+    def test_the_counts_of_debezium_get_their_units(self):
+        for factor in 10**6, 10**9:
+            for watermark in "", ", WATERMARK FOR t AS t":
+                sql = DEBEZIUM.format("d DATE, t TIMESTAMP" + watermark, "{}", "t, d FROM s")
+                values = inserted(t=1714554000 * factor, d=19844)
+                option = self.advice(r'write (\S+ = \S+) in the WITH of source "s"', sql.format(""), values, 1)
+                self.expect(sql.format(", " + option), values, [["2024-05-01T09:00:00", "2024-05-01"]])
+        values = inserted(d=19844)
+        day = self.advice("declare that column as INT, and write (.*)", DEBEZIUM.format("d DATE", "", "d FROM s"), values)
+        self.expect(DEBEZIUM.format("d INT", "", f"{day} AS d FROM s"), values, [["2024-05-01"]])
+        values = inserted(i=90 * 10**6)
+        unit = self.advice("as BIGINT, and multiply .* (INTERVAL '.*?')", DEBEZIUM.format("i INTERVAL", "", "i FROM s"), values, 1)
+        self.expect(DEBEZIUM.format("i BIGINT", "", f"EXTRACT(EPOCH FROM i * {unit}) AS i FROM s"), values, [[90]])
+
+    def test_a_binary_key_gets_its_format(self):
+        for size in 2, 4, 8:
+            for query in "sum(n) AS n", "n":
+                sql = f"CREATE SOURCE s (id BIGINT PRIMARY KEY, n INT) {{}}; CREATE VIEW v AS SELECT {query} FROM s;"
+                records = [("\0" * (size - 1) + "\7", {"id": 7, "n": 5})]
+                self.produced(sql.format(""), records, code=None)
+                self.assertNotIn("as TEXT", self.log)
+                option = re.search(r'write (key_format = \S+) in the WITH of source "s"', self.log)[1]
+                self.assertEqual(self.produced(sql.format(f"WITH ({option})"), records), [[5]])
+                self.assertNotIn("level=warn", self.log)
+
+    def test_a_window_over_a_table_gets_its_groups(self):
+        sql = "CREATE SOURCE s (id INT PRIMARY KEY, n INT, t TIMESTAMP{}); CREATE VIEW v AS SELECT {};"
+        values = [{"id": 1, "n": 5, "t": "2024-05-01 09:10:00"}, {"id": 1, "n": 6, "t": "2024-05-01 09:10:00"}]
+        for size, start in [("'1' HOUR", "05-01T09:00"), ("'1' MONTH", "05-01T00:00"), ("'7' DAY", "04-25T00:00"),
+                            ("'2' MONTH", "05-01T00:00"), ("'1' HOUR, INTERVAL '20' MINUTE", "05-01T08:20")]:
+            window = f"sum(n) AS n FROM TUMBLE(s, t, INTERVAL {size}) GROUP BY window_start, window_end"
+            period = self.advice("write GROUP BY (.*?);", sql.format(", WATERMARK FOR t AS t", window), values, 2)
+            self.assertNotIn("stream", self.log)
+            self.expect(sql.format("", f"{period} AS p, sum(n) AS n FROM s GROUP BY {period}"), values, [[f"2024-{start}:00", 6]])
+
+    def test_a_column_outside_the_groups_gets_an_aggregate_that_fits_the_input(self):
+        for key in "", "PRIMARY KEY":
+            sql = f"CREATE SOURCE s (id INT {key}, name TEXT); CREATE VIEW v AS SELECT id, {{}} AS name FROM s GROUP BY id;"
+            values = [{"id": 1, "name": "a"}]
+            self.expect(sql.format(self.advice(r"or write (\w+\(name\))", sql.format("name"), values, 2)), values, [[1, "a"]])
+
+    def test_typographic_quotes_are_named(self):
+        sql, values = "CREATE SOURCE s (k TEXT); CREATE VIEW v AS SELECT {} FROM s WHERE k <> {};", [{"k": "a"}]
+        for column, text in ("k", "\u2018b c\u2019"), ("k", "\u2018b\u2019"), ("k", "'b\u2019"), ("\u201ck\u201d", "'b'"):
+            self.advice("(typographic quote).*\\^[\u2018\u2019\u201c]", sql.format(column, text), values, 2)
+        self.expect(sql.format('"k"', "'\u2018b\u2019'"), values, [["a"]])
+        self.tried(sql.format("nothing", "'\u2018b\u2019'"), values, 2)
+        self.assertNotIn("typographic", self.log)
+
+    def test_a_local_source_gets_the_zone_or_the_offset_of_its_windows(self):
+        values = [{"n": 1, "t": "2024-01-01 00:10:00"}, {"n": 2, "t": "2024-01-01 05:50:00"}]
+        sql = TIMED.format("", " WITH (timestamp_zone = 'Asia/Kolkata')", "sum(n) AS n FROM TUMBLE(s, t, {}) GROUP BY window_end")
+        for size in "INTERVAL '1' DAY", "INTERVAL '6' HOUR":
+            argument = self.advice(r"(time_zone => '\S+'|INTERVAL '\S+')", sql.format(size), values)
+            self.expect(sql.format(f"{size}, {argument}"), values, [[3]])
+
+    def test_a_dead_letter_has_the_users_words(self):
+        self.job.write_file("job.sql", "SET on_error = 'dead_letter'; SET dead_letter = 'failed'; CREATE SOURCE s (n INT);"
+                            "CREATE VIEW v AS SELECT sum(n) AS n FROM s;" + SINK)
+        self.feed(s=[{"n": "x"}], out=[], failed=[])
+        self.assertNotRegex(re.sub(r"\w+=\S+", "", self.job.call("run", "--until-end").stderr), GENERATED)
+        headers = harness.objects(self.job.call("consume", "failed", "--until-end", "--format", "json").stdout)[0]["headers"]
+        text = next(header["value"] for header in headers if header["name"] == "leat.error.text")
+        self.assertRegex(text, '^in the column n, the text "x" is not a number; declare')
+
+    def test_a_join_is_quiet_while_its_partners_may_come(self):
+        streams = "k INT, t TIMESTAMP, WATERMARK FOR t AS t", "AND p.t BETWEEN s.t AND s.t + INTERVAL '1' HOUR"
+        for columns, bounds in streams, ("k INT PRIMARY KEY, t TIMESTAMP", ""):
+            self.job = self.enterContext(harness.Job(file="job.sql"))
+            self.job.write_file("job.sql", f"CREATE SOURCE s ({columns}); CREATE SOURCE p ({columns});"
+                                f"CREATE VIEW v AS SELECT s.k FROM s JOIN p ON s.k = p.k {bounds};" + SINK)
+            self.feed(s=[{"k": k, "t": "2024-05-01"} for k in range(1, 1200)], p=[{"k": 0, "t": "2024-05-01"}], out=[])
+            self.assertNotIn("matched no left", self.job.call("run", "--until-end").stderr)
+            self.assertIn("matched no left", self.job.call("try").stderr)
+
+    def test_a_query_that_is_added_is_named_by_its_view(self):
+        sql = "CREATE SOURCE s (n INT PRIMARY KEY); CREATE VIEW v AS SELECT n, count(*) AS c FROM s GROUP BY n;" + SINK
+        self.job.write_file("job.sql", sql)
+        self.feed(s=[{"n": 1}], out=[], best=[])
+        self.job.call("run", "--until-end")
+        self.job.write_file("job.sql", sql + "CREATE VIEW w AS SELECT * FROM v ORDER BY c DESC, n LIMIT 1; CREATE SINK best FROM w;")
+        warnings = "".join(re.findall("level=warn.*", self.job.call("run", "--until-end").stderr))
+        self.assertRegex(warnings, 'view "w": .*starts empty')
+        self.assertNotRegex(warnings, "aggregate/|v_groups")
 
 
 if __name__ == "__main__":

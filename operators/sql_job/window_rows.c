@@ -31,6 +31,47 @@ void window_rows_move_time(struct selection *selection, struct relation *relatio
     }
 }
 
+/* Gives the SQL for the start of the period in which a tumbling window of this size has a row. */
+static const char *period_sql(struct tree *tree, const struct window_call *window)
+{
+    static const struct {
+        int months;
+        int64_t size_ms;
+        const char *name;
+    } units[] = {{0, 60000, "minute"}, {0, 3600000, "hour"}, {0, 86400000, "day"},
+                 {1, 0, "month"},      {3, 0, "quarter"},    {12, 0, "year"}};
+    const char *time = tree_format(tree, "%.*s", (int)window->time->text.size,
+                                   (const char *)window->time->text.data);
+    for (size_t i = 0; i < sizeof units / sizeof *units && window->offset_ms == 0; i++) {
+        if (units[i].months == window->months && units[i].size_ms == window->size_ms) {
+            return tree_format(tree, "date_trunc('%s', %s%s)", units[i].name, time,
+                               window->zone == NULL ? ""
+                                                    : tree_format(tree, ", '%s'", window->zone));
+        }
+    }
+    const char *size = window->months > 0
+                           ? tree_format(tree, "'%d' MONTH", window->months)
+                           : tree_format(tree, "'%.15g' SECOND", (double)window->size_ms / 1000);
+    return tree_format(
+        tree, "time_bucket(INTERVAL %s, %s, TIMESTAMP '1970-01-01'%s)", size,
+        window->zone == NULL ? time : tree_format(tree, "%s AT TIME ZONE '%s'", time, window->zone),
+        window->offset_ms == 0
+            ? ""
+            : tree_format(tree, " + INTERVAL '%.15g' SECOND", (double)window->offset_ms / 1000));
+}
+
+/* Only a table that a view computes has a stream that the user could read instead. */
+_Noreturn static void refuse_table(struct tree *tree, const struct relation *table,
+                                   const struct window_call *window)
+{
+    refuse(tree, window->at,
+           "a window over a table is not supported, since its rows can change at any time; read "
+           "the table without the window, and write GROUP BY %s%s%s",
+           period_sql(tree, window), window->kind == WINDOW_TUMBLE ? "" : " for fixed periods",
+           table->updater != NULL ? ", or put the window on the stream that the table is made of"
+                                  : "");
+}
+
 static const struct column *find_time(struct selection *selection, struct relation *relation,
                                       const struct window_call *window)
 {
@@ -38,9 +79,7 @@ static const struct column *find_time(struct selection *selection, struct relati
     const struct scope scope = {job, relation->columns};
     const leat_bytes text = window->time->text;
     if (relation->is_table) {
-        refuse(job->tree, window->at,
-               "a window over a table is not supported; put the window on the stream that the "
-               "table is made of");
+        refuse_table(job->tree, relation, window);
     }
     const struct column *column = scope_column(&scope, window->time);
     window_rows_move_time(selection, relation, column);

@@ -322,7 +322,7 @@ static leat_status keyed_process(void *self, leat_context *ctx, const leat_recor
     int64_t end_ms;
     uint64_t count;
     if (record->key.data == NULL) {
-        return leat_fail(ctx, LEAT_ERR_RECORD, "the key is null; sql_keyed" STORED_WORKS_PER_KEY);
+        return stored_refuse_null_key(ctx, "sql_keyed");
     }
     if (keyed->until.tree != NULL && record->timestamp_ms < 0) {
         return leat_fail(ctx, LEAT_ERR_RECORD, "the record has no timestamp; \"until\" needs one");

@@ -4,6 +4,7 @@
 #include "aggregate/numbers.h"
 #include "base/joined.h"
 #include "base/try.h"
+#include "record/extensions/wording.h"
 #include "record/json/json.h"
 #include "record/json/json_escape.h"
 #include "record/sql_lexer.h"
@@ -180,8 +181,9 @@ leat_status ranking_read_row(const struct ranking *ranking, leat_context *ctx,
         TRY(expressions_get(ranking->expressions, FIRST_TERM + i, &json));
         if (json.data != NULL && leat_json_root(json).kind != LEAT_JSON_ABSENT) {
             return leat_fail(ctx, LEAT_ERR_RECORD,
-                             "order_by: %.200s is %s; a term needs a number, a time or a text",
-                             ranking->terms[i].expression,
+                             "%s%s is %s; a term needs a number, a time or a text",
+                             leat_is_view(ctx) ? "in ORDER BY, " : "order_by: ",
+                             leat_spell(ctx, ranking->terms[i].expression, "").text,
                              leat_utf8_excerpt(json.data, json.size).text);
         }
         *order = joined_bytes(ctx, *order, order_of_value(ctx, &ranking->terms[i], json));

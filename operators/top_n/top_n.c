@@ -7,6 +7,7 @@
 #include "record/extensions/notes.h"
 #include "record/extensions/parts.h"
 #include "record/extensions/timer_roles.h"
+#include "record/extensions/wording.h"
 
 #include <stdlib.h>
 
@@ -132,13 +133,17 @@ static leat_status top_n_process(void *self, leat_context *ctx, const leat_recor
     const struct top_n *top = self;
     struct group group = {&top->ranking, ctx, top->store, record->key};
     if (record->value.data == NULL) {
-        leat_warn_once(ctx, "tombstone",
-                       "a tombstone deletes no row of a stream, and is left out; if the input is "
-                       "a table, give the node \"table\": true");
+        leat_warn_once(
+            ctx, "tombstone",
+            "a tombstone deletes no row of a stream, and is left out; if the input is a table, %s",
+            leat_is_view(ctx)
+                ? "declare its PRIMARY KEY"
+                : leat_words_advise(ctx, "table", "true", "give the node \"table\": true").text);
         leat_count_filtered(ctx);
         return LEAT_OK;
     }
-    TRY(stored_check_key(ctx, record->key, "top_n" STORED_WORKS_PER_KEY));
+    TRY(record->key.data == NULL ? stored_refuse_null_key(ctx, "top_n")
+                                 : stored_check_key(ctx, record->key, ""));
     TRY(top->ranking.is_table ? process_change(&group, record) : process_row(&group, record));
     leat_report_key(ctx, record->key, LEAT_KEY_STATE);
     return LEAT_OK;

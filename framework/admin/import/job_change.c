@@ -7,6 +7,7 @@
 
 #include "admin/online_check.h"
 #include "base/log.h"
+#include "base/wording.h"
 #include "engine/change/groupings.h"
 #include "engine/setup/partitioners.h"
 
@@ -230,13 +231,14 @@ static enum status check_signatures(struct import *import, struct error *error)
         const struct node_change *change = &compatibility.changes[i];
         if (change->verdict == VERDICT_REFUSED) {
             return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
-                             "node \"%s\" does not fit the export: %s", change->node, change->text);
+                             "%s does not fit the export: %s", wording_node(change->node).text,
+                             change->text);
         }
         if (change->verdict == VERDICT_UNUSED) {
             log_warn("import",
                      "the export has state of a node that the file does not have; it is not used");
         } else if (*change->text != 0) {
-            log_warn("import", "node \"%s\": %s", change->node, change->text);
+            log_warn("import", "%s: %s", wording_node(change->node).text, change->text);
         }
     }
     return STATUS_OK;
@@ -280,7 +282,8 @@ static enum status check_keys(const struct import *import, struct error *error)
              has_unread_records(import, n)) &&
             exported_grouping(&import->manifest, node) != node->grouping) {
             return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
-                             "node \"%s\" does not fit the export: " GROUPINGS_CHANGED, node->name);
+                             "%s does not fit the export: " GROUPINGS_CHANGED,
+                             wording_node(node->name).text);
         }
     }
     for (uint32_t t = 0; t < graph->topic_count; t++) {
@@ -326,18 +329,17 @@ static enum status check_count(const struct import *import, const struct graph_t
     int64_t old = state->task_count;
     if (first->role == TOPIC_SOURCE) {
         const char *source = graph->nodes[first->node].name;
-        return error_set(
-            error, STATUS_BAD_CONFIG, ERROR_CONFIG,
-            "\"%s\" has %" PRId32 " partitions, but the exported state has %" PRId64
-            ", and cannot be split, since its tasks read source \"%s\". Keep the count; "
-            "or rename the source, and let a repartition \"%s\" take its place",
-            name, count, old, source, source);
+        return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+                         "%s has %" PRId32 " partitions, but the exported state has %" PRId64
+                         ", and cannot be split, since its tasks read source \"%s\". Keep the "
+                         "count; or rename the source, and let a repartition \"%s\" take its place",
+                         wording_name(name).text, count, old, source, source);
     }
     if (count % old != 0) {
         return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
-                         "\"%s\" has %" PRId64 " partitions, and can get %" PRId64 ", %" PRId64
+                         "%s has %" PRId64 " partitions, and can get %" PRId64 ", %" PRId64
                          ", %" PRId64 " ...; found %" PRId32,
-                         name, old, 2 * old, 3 * old, 4 * old, count);
+                         wording_name(name).text, old, 2 * old, 3 * old, 4 * old, count);
     }
     return transfer_check_split(import->admin.program, topic->sub_topology, error);
 }

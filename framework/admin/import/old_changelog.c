@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/import/old_changelog.h"
 
+#include "base/wording.h"
+
 enum { SORT_SIZE = 16 << 20 };
 
 static enum status take_record(void *self, const struct broker_record *record, struct error *error)
@@ -36,11 +38,12 @@ enum status old_changelog_read(struct old_changelog *old, const struct import *i
                        (struct log_visitor){"reading", take_record, old, .is_passive = is_passive},
                        error));
     audit_end(&old->audit);
-    return old->audit.torn ? error_set(error, STATUS_FATAL, ERROR_MISMATCH,
-                                       "%s; let an administrator recreate that topic, or import "
-                                       "under another \"application\"",
-                                       old->audit.why)
-                           : STATUS_OK;
+    return old->audit.torn
+               ? error_set(
+                     error, STATUS_FATAL, ERROR_MISMATCH,
+                     "%s; let an administrator recreate that topic, or import under another %s",
+                     old->audit.why, wording_key("application"))
+               : STATUS_OK;
 }
 
 void old_changelog_finish(struct old_changelog *old)

@@ -9,6 +9,7 @@
 #include "admin/reset_warnings.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "base/wording.h"
 
 #include <string.h>
 
@@ -177,8 +178,8 @@ static enum status check_own_state(const struct import *import, struct authors a
     }
     return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
                      "%s has run on this broker, and the export is not of that job, so its own "
-                     "state would be lost; choose another \"application\", or " ADD_REWIND,
-                     graph->config->application);
+                     "state would be lost; choose another %s, or " ADD_REWIND,
+                     graph->config->application, wording_key("application"));
 }
 
 /* An unchanged file writes each of those rows again, so this is no warning. */

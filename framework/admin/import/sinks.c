@@ -11,6 +11,7 @@
 #include "admin/import/places.h"
 #include "admin/online_check.h"
 #include "base/log.h"
+#include "base/wording.h"
 #include "outlet/progress.h"
 
 #include <inttypes.h>
@@ -90,10 +91,10 @@ static enum status refuse_position(const struct sink_input *input, const char *w
                                    struct error *error)
 {
     return error_set(error, STATUS_FATAL, ERROR_OFFSET_LOST,
-                     "sink \"%s\" cannot keep its position, since topic %s %s; give the sink a "
-                     "new name, and it begins where \"start\" of its source says",
+                     "sink \"%s\" cannot keep its position, since topic %s %s; give the sink a new "
+                     "name, and it begins where %s of its source says",
                      graph_sink_config(input->import->admin.program->graph, input->outlet)->name,
-                     input->topic, why);
+                     input->topic, why, wording_key("start"));
 }
 
 static struct progress exported_progress(const struct exported_input *exported, int32_t partition)
@@ -200,13 +201,13 @@ static enum status plan_database_positions(const struct sink_input *input, bool 
     if (!has_run_here &&
         (!import->same_application || strcmp(input->exported->topic, input->topic) != 0 ||
          !input->sink->is_shared)) {
-        return error_set(
-            error, STATUS_FATAL, ERROR_MISMATCH,
-            "sink \"%s\" cannot keep its position, which its database has for "
-            "application \"%s\" and topic %s; keep these three, or give the sink a new "
-            "name, and it begins where \"start\" of its source says",
-            graph_sink_config(import->admin.program->graph, input->outlet)->name,
-            import->manifest.application, input->exported->topic);
+        return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
+                         "sink \"%s\" cannot keep its position, which its database has for "
+                         "application \"%s\" and topic %s; keep these three, or give the sink a "
+                         "new name, and it begins where %s of its source says",
+                         graph_sink_config(import->admin.program->graph, input->outlet)->name,
+                         import->manifest.application, input->exported->topic,
+                         wording_key("start"));
     }
     AUTO_FREE leat_position *positions = NULL;
     input->sink->fate = SINK_KEEPS_POSITION;

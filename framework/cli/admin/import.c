@@ -4,6 +4,7 @@
 
 #include "base/random.h"
 #include "base/text.h"
+#include "base/wording.h"
 #include "cli/admin/admin_progress.h"
 #include "cli/admin/when.h"
 #include "cli/progress_bar.h"
@@ -66,7 +67,7 @@ static void tell_source(struct report *report, uint32_t index)
                       input->is_moved ? "does not continue" : "is not in");
     } else if (input->exported == NULL) {
         buffer_format(text, "is not in the export, and begins where %s says",
-                      import->options.sources == NULL && !input->is_given ? "\"start\""
+                      import->options.sources == NULL && !input->is_given ? wording_key("start")
                                                                           : "--sources");
     } else if (input->is_moved) {
         buffer_append_text(text, "does not continue the export, and begins where --sources says");

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Command reset: reads where the sources are to begin, and prints what admin/reset.h does. */
 #include "admin/reset.h"
+#include "base/wording.h"
 #include "cli/admin/when.h"
 #include "cli/cli.h"
 
@@ -97,8 +98,8 @@ static void tell_source(struct report *report, size_t first, size_t after)
         report->lacks_input = true;
     }
     if (seeks_by_other_time(report->reset, first)) {
-        buffer_append_text(&report->text,
-                           "; the time goes by the broker's timestamps, not by \"timestamp\"");
+        buffer_format(&report->text, "; the time goes by the broker's timestamps, not by %s",
+                      wording_either("\"timestamp\"", "the WATERMARK"));
     }
     buffer_append_text(&report->text, "\n");
     (void)json_array_append_new(json_object_get(report->json, "sources"),

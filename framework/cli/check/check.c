@@ -33,9 +33,9 @@ static const struct option_spec options[] = {
 
 static void add_warning(void *warnings, const char *node, const char *id, const char *text)
 {
-    char *line = memory_format("node \"%s\": %s", node, text);
+    char *line = memory_format("%s: %s", wording_node(node).text, text);
     (void)id;
-    (void)json_array_append_new(warnings, describe_message(line));
+    (void)json_array_append_new(warnings, describe_text(line));
     free(line);
 }
 
@@ -48,8 +48,7 @@ static void count_advice(void *count, const char *node, const char *id, const ch
 static void print_lines(const char *prefix, const json_t *lines)
 {
     for (size_t i = 0; i < json_array_size(lines); i++) {
-        AUTO_FREE char *shown = wording_of(json_string_value(json_array_get(lines, i)));
-        (void)fprintf(stderr, "%s%s\n", prefix, shown);
+        (void)fprintf(stderr, "%s%s\n", prefix, json_string_value(json_array_get(lines, i)));
     }
 }
 
@@ -207,7 +206,7 @@ static int print_mistakes(const struct command_line *line, const struct error_li
     if (command_json(line)) {
         json_t *texts = json_array();
         for (size_t i = 0; i < list->count; i++) {
-            (void)json_array_append_new(texts, describe_message(sorted[i].text));
+            (void)json_array_append_new(texts, describe_text(sorted[i].text));
         }
         print_json(
             json_pack("{s:o, s:b, s:o}", "file", describe_text(file), "good", 0, "mistakes", texts),
@@ -215,8 +214,7 @@ static int print_mistakes(const struct command_line *line, const struct error_li
     } else {
         print_changes(compatibility, false);
         for (size_t i = 0; i < list->count && i < MISTAKES_SHOWN; i++) {
-            AUTO_FREE char *shown = wording_of(sorted[i].text);
-            (void)fprintf(stderr, "topology: %s\n", shown);
+            (void)fprintf(stderr, "topology: %s\n", sorted[i].text);
         }
         if (list->count > MISTAKES_SHOWN) {
             (void)fprintf(stderr, "topology: and %zu more\n", list->count - MISTAKES_SHOWN);

@@ -147,12 +147,6 @@ json_t *describe_text(const char *text)
     return json;
 }
 
-json_t *describe_message(const char *message)
-{
-    AUTO_FREE char *shown = wording_of(message);
-    return describe_text(shown);
-}
-
 json_t *describe_sql_notes(const struct config *config)
 {
     json_t *notes = json_array();
@@ -171,11 +165,13 @@ json_t *describe_notes(const struct program *program)
     for (size_t i = 0; i < program->plan->finding_count; i++) {
         const struct plan_finding *note = &program->plan->findings[i];
         if (note->level == PLAN_NOTE) {
-            char *line = note->node == GRAPH_NONE
-                             ? memory_text(note->text)
-                             : memory_format("node \"%s\": %s",
-                                             program->graph->nodes[note->node].name, note->text);
-            (void)json_array_append_new(notes, describe_message(line));
+            char *line =
+                note->node == GRAPH_NONE
+                    ? memory_text(note->text)
+                    : memory_format("%s: %s",
+                                    wording_node(program->graph->nodes[note->node].name).text,
+                                    note->text);
+            (void)json_array_append_new(notes, describe_text(line));
             free(line);
         }
     }

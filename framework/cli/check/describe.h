@@ -15,7 +15,5 @@ json_t *describe_notes(const struct program *program);
 json_t *describe_sql_notes(const struct config *config);
 /** A JSON string, also of a text that is no UTF-8, such as the name of a file. */
 json_t *describe_text(const char *text);
-/** The same for a message, in its wording (base/wording.h). */
-json_t *describe_message(const char *message);
 
 #endif

@@ -2,6 +2,7 @@
 #include "cli/check/strict.h"
 
 #include "base/try.h"
+#include "base/wording.h"
 #include "cli/check/describe.h"
 #include "record/extensions/notes.h"
 #include "record/utf8.h"
@@ -20,8 +21,8 @@ struct search {
 static void add_failure(json_t *failures, const char *node, const char *text)
 {
     AUTO_FREE char *line =
-        node == NULL ? memory_text(text) : memory_format("node \"%s\": %s", node, text);
-    (void)json_array_append_new(failures, describe_message(line));
+        node == NULL ? memory_text(text) : memory_format("%s: %s", wording_node(node).text, text);
+    (void)json_array_append_new(failures, describe_text(line));
 }
 
 static void add_warning(void *opaque, const char *node, const char *id, const char *text)

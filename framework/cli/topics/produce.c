@@ -10,6 +10,7 @@
  * records and sorts them on disk. With --resume, the files in resume/ do the work.
  */
 #include "base/random.h"
+#include "base/wording.h"
 #include "cli/cli.h"
 #include "cli/progress_bar.h"
 #include "cli/resume/resume.h"
@@ -128,9 +129,10 @@ static enum status begin_sort(struct produce *produce, struct error *error)
     }
     if (source->timestamp == NULL && !produce->has_timestamps) {
         return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
-                         "--sort needs a source of topic %s with \"timestamp\" in %s, or records "
-                         "with a timestamp_ms in --format json",
-                         produce->target.name, config->file);
+                         "--sort needs a source of topic %s with %s in %s, or records with a "
+                         "timestamp_ms in --format json",
+                         produce->target.name, wording_either("\"timestamp\"", "a WATERMARK"),
+                         config->file);
     }
     /* Even the bytes of --raw must be decoded for their time. */
     produce->decoder = topic_format_create(config, produce->target.name);

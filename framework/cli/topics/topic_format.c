@@ -2,6 +2,7 @@
 #include "cli/topics/topic_format.h"
 
 #include "base/log.h"
+#include "base/wording.h"
 #include "cli/stop.h"
 #include "cli/topics/declared_input.h"
 #include "engine/setup/settings.h"
@@ -193,9 +194,11 @@ static enum status prepare(struct topic_format *format, const struct config_form
     }
     if (format->config->registry.url == NULL) {
         return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
-                         "%s has no section \"registry\", which gives the schema id for topic %s; "
-                         "--raw writes records as they are",
-                         format->config->file, format->topic);
+                         "%s has no %s, which gives the schema id for topic %s; --raw writes "
+                         "records as they are",
+                         format->config->file,
+                         wording_either("section \"registry\"", "SET registry.url = 'URL'"),
+                         format->topic);
     }
     *bound = true;
     return registry_bind(format->registry, format->patience, given, format->topic, true, error);

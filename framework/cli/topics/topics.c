@@ -242,7 +242,8 @@ static enum status topics_act(const struct command_line *line, enum act act, int
     struct config *config = NULL;
     struct broker *broker = NULL;
     const char *name = command_argument(line, FIRST_NAME);
-    enum status status = config_load(command_argument(line, 0), &overrides, &config, error);
+    enum status status =
+        command_config_load(command_argument(line, 0), &overrides, TRY_MODE_NONE, &config, error);
     if (status == STATUS_OK) {
         enum settings_use use = act == ACT_LIST ? SETTINGS_READ : SETTINGS_WRITE;
         status = command_home_broker(config, use, &broker, error);

@@ -2,6 +2,7 @@
 #include "cli/try/job.h"
 
 #include "base/log.h"
+#include "base/wording.h"
 #include "broker/temporary.h"
 #include "cli/check/describe.h"
 #include "engine/setup/settings.h"
@@ -214,8 +215,9 @@ enum status try_job_load(struct try_job *job, const char *directory, struct erro
     for (uint32_t i = 0; i < job->program->graph->node_count; i++) {
         const struct graph_node *node = &job->program->graph->nodes[i];
         if ((node->flags & NODE_SENDS_REQUESTS) != 0) {
-            log_warn("try", "node \"%s\" sends its real requests, since %s runs in topology try",
-                     node->name, job->program->plugins[node->config_index]->descriptor.name);
+            log_warn("try", "%s sends its real requests, since %s runs in topology try",
+                     wording_node(node->name).text,
+                     job->program->plugins[node->config_index]->descriptor.name);
         }
     }
     return STATUS_OK;

@@ -3,6 +3,7 @@
 
 #include "base/log.h"
 #include "base/text.h"
+#include "base/wording.h"
 #include "cli/progress_bar.h"
 #include "cli/spool/external_sort.h"
 #include "engine/failures.h"
@@ -257,8 +258,8 @@ enum status results_each(const struct results *results, const struct shown *show
     if (visitor.lacks_window) {
         log_warn("try",
                  "%s: each update is printed, since the results lack window_start; for final rows, "
-                 "select that field, or set \"window_key\": true",
-                 shown->name);
+                 "select that field, or set %s",
+                 shown->name, wording_setting("params.window_key", "true").text);
     }
     external_sort_destroy(visitor.rows);
     buffer_finish(&visitor.key);
@@ -312,7 +313,7 @@ static enum status log_letter(void *self, struct bytes item, const struct record
     }
     AUTO(buffer_finish) struct buffer text = {0};
     if (node != NULL) {
-        buffer_format(&text, "node \"%s\": ", node);
+        buffer_format(&text, "%s: ", wording_node(node).text);
     }
     buffer_append_text(&text, why == NULL ? "" : why);
     append_part(&text, "key", letter->key, KEY_SHOWN);

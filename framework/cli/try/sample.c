@@ -5,6 +5,7 @@
 #include "base/bounds.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/wording.h"
 #include "cli/progress_bar.h"
 #include "cli/topics/produce_input.h"
 #include "cli/try/last.h"
@@ -263,11 +264,11 @@ static void note_missing_times(const struct filling *filling)
             continue;
         }
         if (graph_has_event_timers(node) && !node->time_use.expires) {
-            log_info(
-                "try",
-                "the records of source \"%s\" have no timestamps, so node \"%s\" sees them all "
-                "at the present time; give the source \"timestamp\" with their time field",
-                source->name, graph->nodes[node->owner].name);
+            log_info("try",
+                     "the records of source \"%s\" have no timestamps, so %s sees them all at the "
+                     "present time; give the source %s with their time field",
+                     source->name, wording_node(graph->nodes[node->owner].name).text,
+                     wording_either("\"timestamp\"", "a WATERMARK"));
             return;
         }
         if (node->time_use.assigns != 0) {

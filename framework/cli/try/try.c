@@ -4,6 +4,7 @@
  * --close-windows` on a temporary embedded broker, whose engine hands the results to a tap.
  */
 #include "base/log.h"
+#include "base/wording.h"
 #include "cli/progress_bar.h"
 #include "cli/topics/input_options.h"
 #include "cli/try/arguments.h"
@@ -121,9 +122,9 @@ static void log_hints(const struct try_run *run)
             format != RECORD_JSON &&
             run->job.config->sources[file->source].row.columns.count == 0 &&
             try_job_feeds_only_tables(&run->job, file->source)) {
-            log_info("try",
-                     "the rows of %s have no keys; unless \"by\" sets them, add --key %s=FIELD",
-                     file->reading.name, run->job.config->sources[file->source].name);
+            log_info("try", "the rows of %s have no keys; unless %s sets them, add --key %s=FIELD",
+                     file->reading.name, wording_key("by"),
+                     run->job.config->sources[file->source].name);
         }
     }
 }

@@ -15,6 +15,7 @@
 #include "engine/change/compatibility.h"
 
 #include "base/log.h"
+#include "base/wording.h"
 #include "engine/change/dependencies.h"
 #include "engine/change/growth.h"
 #include "engine/change/keyed_build.h"
@@ -605,10 +606,10 @@ static void check_returns(const struct check *check)
         if (change->verdict >= VERDICT_KEPT && change->verdict < VERDICT_STALE &&
             was_left_out(check, graph_find(check->graph, change->node))) {
             add_warning(compatibility,
-                        memory_format("node \"%s\": it goes on with its old state, and has missed "
-                                      "the records that were read while the file lacked it, so its "
+                        memory_format("%s: it goes on with its old state, and has missed the "
+                                      "records that were read while the file lacked it, so its "
                                       "results may be too low; to compute them again, " RECOMPUTE,
-                                      change->node));
+                                      wording_node(change->node).text));
         }
     }
 }
@@ -895,7 +896,8 @@ enum status compatibility_enforce(const struct compatibility *compatibility, str
                      "topology reset FILE --to beginning --execute (without --execute "
                      "it tells what would be lost)");
             return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
-                             "node \"%s\": %s. Nothing was processed.", change->node, change->text);
+                             "%s: %s. Nothing was processed.", wording_node(change->node).text,
+                             change->text);
         }
     }
     if (compatibility->lost_input.status != STATUS_OK) {
@@ -911,8 +913,8 @@ void compatibility_warn(const struct compatibility *compatibility)
         if (change->node == NULL) {
             log_warn("runtime", "%s", change->text);
         } else if (*change->text != 0) {
-            log_write(change->is_told ? LOG_INFO : LOG_WARN, "runtime", "node \"%s\": %s",
-                      change->node, change->text);
+            log_write(change->is_told ? LOG_INFO : LOG_WARN, "runtime", "%s: %s",
+                      wording_node(change->node).text, change->text);
         }
     }
     for (size_t i = 0; i < compatibility->warning_count; i++) {

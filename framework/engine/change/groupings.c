@@ -12,6 +12,7 @@
 #include "engine/change/groupings.h"
 
 #include "base/log.h"
+#include "base/wording.h"
 #include "engine/change/shape.h"
 #include "engine/environment.h"
 #include "engine/offset_metadata.h"
@@ -274,28 +275,29 @@ static enum status refuse_state(const struct graph *graph, const struct graph_no
     if (!is_changelog(topic, graph->config->application)) {
         return STATUS_OK;
     }
-    log_info("topics", "node %s is new or has other keys; looking for its state in topic=%s",
-             node->name, topic);
+    log_info("topics", "%s is new or has other keys; looking for its state in topic=%s",
+             wording_is_sql() ? wording_node(node->name).text
+                              : wording_format("node %s", node->name).text,
+             topic);
     TRY(search_changelog(broker, reader, topic, node->name, &found, error));
     if (!found) {
         return STATUS_OK;
     }
     if (node->place->view != NULL) {
-        return error_set(
-            error, STATUS_FATAL, ERROR_MISMATCH,
-            "node \"%s\" has state in %s, but its groups, its keys or their names changed. "
-            "Nothing was processed. Undo that and only append aggregates, or rename the "
-            "view \"%s\" to start it empty. To compute all rows again, empty the outputs and run "
-            "topology reset FILE --to beginning --execute",
-            node->name, topic, node->place->view);
+        return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
+                         "%s has state in %s, but its groups, its keys or their names changed. "
+                         "Nothing was processed. Undo that and only append aggregates, or rename "
+                         "the view \"%s\" to start it empty. To compute all rows again, empty the "
+                         "outputs and run topology reset FILE --to beginning --execute",
+                         wording_node(node->name).text, topic, node->place->view);
     }
     return error_set(
         error, STATUS_FATAL, ERROR_MISMATCH,
-        "node \"%s\" has state in %s, but \"by\" or \"table\" was added, removed or changed since, "
-        "on it or on a node that feeds it: that state is of other groups. Nothing was processed. "
-        "To go on: undo the change; or run topology reset FILE --to beginning --execute (without "
-        "--execute it tells what would be lost); or give the node a new name, and it starts empty",
-        node->name, topic);
+        "%s has state in %s, but %s or %s was added, removed or changed since, on it or on a node "
+        "that feeds it: that state is of other groups. Nothing was processed. To go on: undo the "
+        "change; or run topology reset FILE --to beginning --execute (without --execute it tells "
+        "what would be lost); or give the node a new name, and it starts empty",
+        wording_node(node->name).text, topic, wording_key("by"), wording_key("table"));
 }
 
 /* Fails if any changelog of the application has state of the node. */

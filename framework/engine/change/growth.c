@@ -7,6 +7,7 @@
  */
 #include "engine/change/growth.h"
 
+#include "base/wording.h"
 #include "record/topic_name.h"
 
 #include <inttypes.h>
@@ -28,11 +29,19 @@ enum status growth_refuse(const struct graph *graph, const struct graph_topic *t
 {
     const char *source = graph->nodes[topic->node].name;
     if (topic->role != TOPIC_SOURCE) {
+        return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
+                         "internal topic %s has grown from %" PRId32 " to %" PRId32
+                         " partitions: its keys would move away from their state. If an import has "
+                         "done that, start again with its file. Otherwise run under another %s",
+                         topic->name, from, to, wording_key("application"));
+    }
+    if (wording_is_sql()) {
         return error_set(
             error, STATUS_FATAL, ERROR_MISMATCH,
-            "internal topic %s has grown from %" PRId32 " to %" PRId32
-            " partitions: its keys would move away from their state. If an import "
-            "has done that, start again with its file. Otherwise run under another \"application\"",
+            "topic %s has grown from %" PRId32 " to %" PRId32
+            " partitions; nothing was processed since. To compute all rows again, empty the "
+            "outputs and write SET application with a new name. To keep the state, go on with the "
+            "file of topology compile, which then says what to change",
             topic->name, from, to);
     }
     const char *cluster = graph->config->sources[graph->nodes[topic->node].config_index].cluster;

@@ -13,6 +13,7 @@
  */
 #include "engine/change/task_shape.h"
 
+#include "base/wording.h"
 #include "engine/change/dependencies.h"
 #include "engine/change/growth.h"
 #include "engine/change/keyed_build.h"
@@ -189,10 +190,11 @@ static enum status check_signatures(const struct assigned_task *assigned, struct
         const struct graph_node *node =
             shape_find_node(graph, assigned->task->sub, entry->name_hash);
         if (node != NULL && entry->has_state && !can_read(own, node, entry->signature)) {
-            return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
-                             "task %s: " OTHER_VERSION ", and has written state of node \"%s\" "
-                             "with other parameters. Nothing was processed",
-                             assigned->task->name, node->name);
+            return error_set(
+                error, STATUS_FATAL, ERROR_MISMATCH,
+                "task %s: " OTHER_VERSION
+                ", and has written state of %s with other parameters. Nothing was processed",
+                assigned->task->name, wording_node(node->name).text);
         }
     }
     return STATUS_OK;

@@ -2,6 +2,7 @@
 #include "engine/recovery/chosen_offset.h"
 
 #include "base/log.h"
+#include "base/wording.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -29,12 +30,17 @@ static enum status refuse_deleted(const struct choice *choice, struct error *err
     return error_set(
         error, STATUS_FATAL, ERROR_MISMATCH,
         "task %s: --continue-from is refused, and nothing was changed: it needs topic %s partition "
-        "%" PRId32 " from offset %" PRId64 ", but the records before %" PRId64 " were deleted%s. "
-        "To go on: %s%srun topology reset FILE --to beginning, which tells what it would lose",
+        "%" PRId32 " from offset %" PRId64 ", but the records before %" PRId64
+        " were deleted%s. To go on: %s%srun topology reset FILE --to beginning, which tells what "
+        "it would lose",
         input->assigned->task->name, input->topic, input->partition, choice->next, choice->start,
         input->source == NULL ? " once they were processed" : "",
         has_other ? "run --continue-from offsets (the state lacks these records); or " : "",
-        input->source != NULL ? "set \"on_offset_lost\" of the source; or " : "");
+        input->source != NULL
+            ? wording_format("set %s; or ",
+                             wording_source_key(input->source->name, "on_offset_lost").text)
+                  .text
+            : "");
 }
 
 __attribute__((format(printf, 4, 5))) static void

@@ -2,6 +2,8 @@
 #include "engine/recovery/local_store.h"
 
 #include "base/log.h"
+#include "base/try.h"
+#include "base/wording.h"
 #include "engine/recovery/standby.h"
 
 #include <stdlib.h>
@@ -192,6 +194,21 @@ static bool only_gained_stores(struct bytes stored, const char *layout)
     return *layout == 0;
 }
 
+/* A job in SQL knows neither the nodes nor their stores, so it is told which views start empty. */
+static void warn_of_new_views(const struct task *task, struct bytes stored, const char *layout)
+{
+    AUTO_FREE char *old = memory_format(" %.*s", (int)stored.size, (const char *)stored.data);
+    for (const char *at = layout; *at != 0; at += strcspn(at, " ") + 1) {
+        const struct leat_words node = wording_format("%.*s", (int)strcspn(at, ":"), at);
+        if (strstr(old, wording_format(" %s:", node.text).text) == NULL) {
+            warnings_once(task->program->warnings, node.text, "starts_empty",
+                          "its state is new and starts empty, so it lacks the rows that the job "
+                          "has read before; to compute it from all rows, empty the outputs and run "
+                          "topology reset FILE --to beginning --execute");
+        }
+    }
+}
+
 /* STATUS_NOT_FOUND: the layout is to be written. ERROR_CORRUPT: it changed, and the store lacks
    what the changelog holds of a node that may have come back. */
 static enum status compare_layout(const struct task *task, struct buffer *layout,
@@ -204,12 +221,13 @@ static enum status compare_layout(const struct task *task, struct buffer *layout
     if (status != STATUS_OK || bytes_equal(stored, (struct bytes){layout->data, layout->size})) {
         return status;
     }
-    if (!only_gained_stores(stored, buffer_text(layout))) {
-        log_warn(
-            "recovery",
-            "the stateful nodes changed from \"%.*s\" to \"%s\": new ones start empty, the data of "
-            "those gone stay unused task=%s",
-            (int)stored.size, (const char *)stored.data, buffer_text(layout), task->name);
+    if (wording_is_sql()) {
+        warn_of_new_views(task, stored, buffer_text(layout));
+    } else if (!only_gained_stores(stored, buffer_text(layout))) {
+        log_warn("recovery",
+                 "the stateful nodes changed from \"%.*s\" to \"%s\": new ones start empty, the "
+                 "data of those gone stay unused task=%s",
+                 (int)stored.size, (const char *)stored.data, buffer_text(layout), task->name);
     }
     status = store_meta_get(task->store, STORE_INCOMPLETE, &incomplete, error);
     return status == STATUS_OK

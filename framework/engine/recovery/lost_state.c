@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/recovery/lost_state.h"
 
+#include "base/wording.h"
 #include "engine/change/shape.h"
 
 #include <inttypes.h>
@@ -95,11 +96,10 @@ enum status lost_state_check(const struct lost_state_search *search,
     }
     return error_set(
         error, STATUS_FATAL, ERROR_MISMATCH,
-        "the state of \"%s\" is lost: the job has run with it, but changelog %s is %s. "
-        "Nothing was processed. To go on: bring back a backup with topology import, compute the "
-        "state again "
+        "the state of %s is lost: the job has run with it, but changelog %s is %s. Nothing was "
+        "processed. To go on: bring back a backup with topology import, compute the state again "
         "with topology reset, or run --continue-from empty (the committed offsets, no state)",
-        sub->name, sub->changelog, is_missing ? "missing" : "empty");
+        wording_name(sub->name).text, sub->changelog, is_missing ? "missing" : "empty");
 }
 
 bool lost_state_has_store(const struct config *config, const struct graph_sub_topology *sub,

@@ -2,6 +2,7 @@
 #include "engine/recovery/reconcile.h"
 
 #include "base/log.h"
+#include "base/wording.h"
 #include "engine/change/task_shape.h"
 #include "engine/keys/key_watch.h"
 #include "engine/recovery/chosen_offset.h"
@@ -409,15 +410,15 @@ static enum status check_format(struct reconciler *reconciler, const struct task
         return STATUS_OK;
     }
     if (keys > 0 && from != CONTINUE_STATE && from != CONTINUE_EMPTY) {
-        return error_set(
-            error, STATUS_BAD_CONFIG, ERROR_CONFIG,
-            "task %s: store %s holds data of format %" PRIu32
-            ", but its operator declares format %" PRIu32
-            "; the data are unchanged. To go on: use the version that wrote them, or one that "
-            "reads both layouts and declares format %" PRIu32
-            "; or run --continue-from empty (the committed offsets, with an empty state); or run "
-            "under another \"application\" (all input again)",
-            task->name, table->name, held, table->format, held);
+        return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+                         "task %s: store %s holds data of format %" PRIu32
+                         ", but its operator declares format %" PRIu32
+                         "; the data are unchanged. To go on: use the version that wrote them, or "
+                         "one that reads both layouts and declares format %" PRIu32
+                         "; or run --continue-from empty (the committed offsets, with an empty "
+                         "state); or run under another %s (all input again)",
+                         task->name, table->name, held, table->format, held,
+                         wording_key("application"));
     }
     if (keys > 0) {
         continuation_note_use(reconciler->env->options.continuation);

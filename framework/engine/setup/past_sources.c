@@ -2,6 +2,7 @@
 #include "engine/setup/past_sources.h"
 
 #include "base/log.h"
+#include "base/wording.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -94,14 +95,16 @@ static void warn_of_topic(const struct check *check, uint32_t index)
     if (count == 0 || (start == CONFIG_START_EARLIEST && !has_results(check, topic->node))) {
         return;
     }
-    log_warn("runtime",
-             "the group \"%s\" has no offsets of topic %s, though this instance has run with it "
-             "before: they have expired or were deleted, or the topic was recreated. Its up to "
-             "%" PRId64 " records are %s. With \"start\": \"stop\" the run would stop here",
-             graph->config->application, topic->name, count,
-             start == CONFIG_START_LATEST
-                 ? "skipped, also those that were never processed"
-                 : "read from the beginning, so the outputs get earlier results again");
+    log_warn(
+        "runtime",
+        "the group \"%s\" has no offsets of topic %s, though this instance has run with it before: "
+        "they have expired or were deleted, or the topic was recreated. Its up to %" PRId64
+        " records are %s. With %s the run would stop here",
+        graph->config->application, topic->name, count,
+        start == CONFIG_START_LATEST
+            ? "skipped, also those that were never processed"
+            : "read from the beginning, so the outputs get earlier results again",
+        wording_setting("start", "stop").text);
 }
 
 void past_sources_check(const struct graph *graph, struct broker *broker,

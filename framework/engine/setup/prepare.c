@@ -2,6 +2,7 @@
 #include "engine/setup/prepare.h"
 
 #include "base/log.h"
+#include "base/wording.h"
 #include "engine/change/groupings.h"
 #include "engine/change/growth.h"
 #include "engine/offset_metadata.h"
@@ -229,9 +230,9 @@ static enum status refuse_count(const struct survey *survey, const struct graph_
     return error_set(
         error, STATUS_FATAL, ERROR_MISMATCH,
         "internal topic %s has %" PRId32 " partitions, but %" PRId32
-        " are needed: \"partitions\" of \"%s\" says so. Set it to %" PRId32
-        ", or use a new application id%s",
-        topic->name, found, needed, nodes[nodes[topic->node].owner].name, found,
+        " are needed: %s of %s says so. Set it to %" PRId32 ", or use a new application id%s",
+        topic->name, found, needed, wording_key("partitions"),
+        wording_name(nodes[nodes[topic->node].owner].name).text, found,
         topic->role == TOPIC_REPARTITION && needed % found == 0
             ? ". To keep the state, export it with the old file, and import it with this one"
             : "");
@@ -481,9 +482,10 @@ static enum status refuse_lost_offsets(const struct survey *survey, struct error
                 "the group \"%s\" has lost its offsets of topic %s: reading it again would count "
                 "its records twice. Nothing was processed. (Kafka deletes the offsets of a group "
                 "that did not run for 7 days: offsets.retention.minutes.) To go on: set them with "
-                "a tool of Kafka, then run --continue-from offsets; or run under another "
-                "\"application\" (all input again)",
-                survey->program->config->application, graph->topics[sub->inputs[i]].name);
+                "a tool of Kafka, then run --continue-from offsets; or run under another %s (all "
+                "input again)",
+                survey->program->config->application, graph->topics[sub->inputs[i]].name,
+                wording_key("application"));
         }
     }
     return STATUS_OK;

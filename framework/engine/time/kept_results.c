@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "base/try.h"
+#include "base/wording.h"
 #include "engine/time/fetch.h"
 #include "task/time/holds.h"
 #include "topology/by_advice.h"
@@ -55,13 +56,14 @@ static void look_at_idle_input(struct instance *instance, int64_t now_ms)
     text_print_time(&text, watermark);
     buffer_append_text(&text, ", and a window or timer waits for ");
     text_print_time(&text, hold_ms);
-    buffer_append_text(&text, ". Only a later record releases it; to let the clock do that, set "
-                              "\"idle_advance\" in the topology file, for example to \"10s\"");
+    buffer_format(&text, ". Only a later record releases it; to let the clock do that, %s%s",
+                  wording_advise_job("idle_advance", "10s").text,
+                  wording_either(" in the topology file, for example to \"10s\"", ""));
     const char *name = instance->graph_node->name;
     if (idle_ms - OVERDUE_MS >= hold_ms - watermark) {
         warnings_once(task->program->warnings, name, "idle_input", "%s", buffer_text(&text));
     } else if (idle_ms >= HINT_MS && late_is_first_pause(task->program->late, instance->node)) {
-        log_info("progress", "node \"%s\": %s", name, buffer_text(&text));
+        log_info("progress", "%s: %s", wording_node(name).text, buffer_text(&text));
     }
 }
 
@@ -93,11 +95,11 @@ static void warn_of_hold(const struct instance *instance)
     AUTO(buffer_finish) struct buffer time = {0};
     text_print_time(&time, node_times_watermark(instance->task->times, instance->node));
     warnings_once(instance->task->program->warnings, instance->graph_node->name, "held",
-                  "the clock of \"idle_advance\" has waited for a minute, now at %s, because a "
-                  "window or timer upstream may still give an earlier result. Its task is not "
-                  "running, has been restarted, waits for a busy table, or reads a partition whose "
-                  "time is behind; for the last, give that node \"by\"",
-                  buffer_text(&time));
+                  "the clock of %s has waited for a minute, now at %s, because a window or timer "
+                  "upstream may still give an earlier result. Its task is not running, has been "
+                  "restarted, waits for a busy table, or reads a partition whose time is behind%s",
+                  wording_key("idle_advance"), buffer_text(&time),
+                  wording_either("; for the last, give that node \"by\"", ""));
 }
 
 void kept_results_look(struct kept_results *kept, struct task *task, int64_t now_ms)

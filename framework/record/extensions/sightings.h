@@ -10,6 +10,10 @@
 
 #define LEAT_SIGHTINGS "leat.sightings/1"
 
+/** If an expectation has only this flag, later input may meet it. The end of a run then warns only
+ *  if the input is complete. */
+enum { LEAT_SIGHTED_WAITING = 1 << 30 };
+
 struct leat_sightings {
     /** Adds the flags to those of the node's warning `id`, and returns all of them. Returns 0 once
      *  the warning was given. It takes a lock. */

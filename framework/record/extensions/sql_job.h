@@ -11,6 +11,11 @@
 #define LEAT_SQL_JOB_PLUGIN "sql_job"
 #define LEAT_SQL_JOB_ENTRY "leat_sql_job_compile_1"
 
+/** These stand around a column of the key, if the key may also be its bare value. */
+#define LEAT_SQL_BARE_KEY_BEFORE                                                                   \
+    "(CASE WHEN substr(record.key, 1, 1) = '{' AND json_valid(record.key) THEN "
+#define LEAT_SQL_BARE_KEY_AFTER " ELSE record.key END)"
+
 enum { LEAT_SQL_JOB_SIZE_LIMIT = 256 * 1024 };
 
 /** Says which values of a dependency are still answered by state that was made with another one. */

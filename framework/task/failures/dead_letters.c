@@ -13,6 +13,7 @@
  */
 #include "task/failures/dead_letters.h"
 
+#include "base/wording.h"
 #include "record/extensions/flags.h"
 #include "record/extensions/notes.h"
 #include "record/extensions/partials.h"
@@ -109,10 +110,10 @@ static enum status require_change(enum status status, struct error *error)
         return status;
     }
     const struct error why = *error;
-    return error_set(error, STATUS_FATAL, ERROR_OPERATOR,
-                     "%.250s; \"on_error\" cannot leave out a change of a table, since its group "
-                     "would stay wrong",
-                     why.text);
+    return error_set(
+        error, STATUS_FATAL, ERROR_OPERATOR,
+        "%.250s; %s cannot leave out a change of a table, since its group would stay wrong",
+        why.text, wording_key("on_error"));
 }
 
 enum status task_keep_failed_record(struct task *task, uint32_t node, const leat_record *record,

@@ -9,6 +9,7 @@
  */
 #include "task/failures/record_limits.h"
 
+#include "base/wording.h"
 #include "task/work.h"
 #include "topology/config/keys.h"
 
@@ -67,15 +68,16 @@ __attribute__((cold, noinline)) static enum status report_results(struct task *t
     if (fails) {
         return task_fail(task, instance->node, STATUS_BAD_RECORD, ERROR_OPERATOR,
                          "the results of one %s take more than %s of memory; give fewer or smaller "
-                         "results, or raise \"limits.result_memory\"",
-                         task->work->origin != NULL ? "record" : "timer", limit);
+                         "results, or raise %s",
+                         task->work->origin != NULL ? "record" : "timer", limit,
+                         wording_either("\"limits.result_memory\"", "SET limits.result_memory"));
     }
     char passed[32];
     config_key_format(KEY_SIZE, task->program->config->limits.result_memory, passed, sizeof passed);
     warnings_once(task->program->warnings, instance->graph_node->name, "tick_memory",
                   "the results of one tick of a schedule take more than %s of memory, and a tick "
-                  "fails at %s; give each key a timer of its own, or set \"limits.result_memory\"",
-                  passed, limit);
+                  "fails at %s; give each key a timer of its own, or %s",
+                  passed, limit, wording_advise_job("limits.result_memory", "1GiB").text);
     results->has_warned = true;
     return STATUS_OK;
 }

@@ -12,6 +12,8 @@
  *   view         bytes read from a store, which are valid only within the callback (loans.c)
  */
 #include "base/log.h"
+#include "base/try.h"
+#include "base/wording.h"
 #include "plugin/secret_calls.h"
 #include "record/extensions/sightings.h"
 #include "task/continuation.h"
@@ -34,6 +36,8 @@
 #include "task/warnings/guards.h"
 #include "task/warnings/input_end.h"
 #include "task/work.h"
+#include "topology/sql_quotation.h"
+#include "topology/wire_forms.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -701,8 +705,29 @@ static leat_status host_secret_run(leat_context *context, const char *command, c
 }
 
 /* Returns the table of further functions that has this id (record/extensions/), or NULL. */
+static struct leat_words host_spell(leat_context *context, leat_bytes sql)
+{
+    const struct instance *instance = instance_of(context);
+    AUTO_FREE char *text = memory_format("%.*s", (int)sql.size, (const char *)sql.data);
+    return sql_quotation_print(instance->task->program->config, instance->graph_node->name, text);
+}
+
+static struct leat_words host_advise_on_column(leat_context *context,
+                                               const struct leat_misfit *misfit)
+{
+    const struct instance *instance = instance_of(context);
+    return wire_forms_advise(instance->task->program->graph, instance->node, misfit);
+}
+
 static const void *host_extension(leat_context *context, const char *id)
 {
+    static const struct leat_wording wording = {wording_is_view, wording_advise, wording_origins,
+                                                host_spell, host_advise_on_column};
+    if (strcmp(id, LEAT_WORDING) == 0) {
+        return wording_is_sql() && instance_of(context)->task->program->config->sql != NULL
+                   ? &wording
+                   : NULL;
+    }
     static const struct leat_sightings sightings = {host_sight, input_end_report_empty_window};
     if (strcmp(id, LEAT_CALL_LIMIT) == 0) {
         return &call_limit_extension;

@@ -11,6 +11,7 @@
 #include "task/keyed/broadcast.h"
 
 #include "base/try.h"
+#include "base/wording.h"
 #include "task/keyed/expiry.h"
 #include "task/time/timer.h"
 #include "task/work.h"
@@ -195,8 +196,9 @@ static int64_t reading_time(const struct key_state *key, int64_t time_ms)
         warnings_once(instance->task->program->warnings, instance->graph_node->name,
                       "old_broadcast_read",
                       "a record is more than an hour behind the watermark, and may miss rows of "
-                      "the broadcast table that have changed since; set \"order\" on this node to "
-                      "how far records are out of order");
+                      "the broadcast table that have changed since; set %s on this node to how far "
+                      "records are out of order",
+                      wording_key("order"));
     }
     return time_ms;
 }

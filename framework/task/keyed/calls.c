@@ -9,6 +9,7 @@
  */
 #include "task/keyed/calls.h"
 
+#include "base/wording.h"
 #include "task/keyed/broadcast.h"
 #include "task/keyed/expiry.h"
 #include "task/keyed/items.h"
@@ -135,8 +136,9 @@ static struct keyed *keyed_with_time(leat_context *context, const char *call)
     }
     if (keyed != NULL && keyed->in_record && keyed->timer == NULL && keyed->now_ms < 0) {
         KEY_FAIL(&keyed->key, STATUS_BAD_RECORD,
-                 "the record has no timestamp, and %s needs one; set \"timestamp\" of the source",
-                 call);
+                 "the record has no timestamp, and %s needs one; %s", call,
+                 wording_either("set \"timestamp\" of the source",
+                                "declare WATERMARK FOR in the source"));
         return NULL;
     }
     return keyed;

@@ -4,6 +4,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "base/try.h"
+#include "base/wording.h"
 #include "record/extensions/notes.h"
 #include "record/utf8.h"
 #include "task/work.h"
@@ -82,11 +83,13 @@ static void warn(const struct fired_timers *fired, const leat_record *record, in
                       timer_ms <= instance->task->work->record_time.ms;
     buffer_append_text(&text, ", and was processed all the same; ");
     if (by_records) {
-        buffer_format(&text, "it needed \"order\": \"%s\" on this node", order);
+        buffer_format(&text, "it needed %s",
+                      wording_setting_here(fired->instance->graph_node->name, "order", order).text);
     } else {
-        buffer_append_text(&text, "an earlier --close-windows, or \"idle_advance\", had moved time "
-                                  "past it, or else it needed ");
-        buffer_format(&text, "\"order\": \"%s\"", order);
+        buffer_format(
+            &text,
+            "an earlier --close-windows, or %s, had moved time past it, or else it needed %s",
+            wording_key("idle_advance"), wording_setting("order", order).text);
     }
     warnings_once(instance->task->program->warnings, instance->graph_node->name, "after_timer",
                   "%s", buffer_text(&text));

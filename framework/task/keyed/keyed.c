@@ -12,6 +12,7 @@
 #include "task/keyed/keyed.h"
 
 #include "base/try.h"
+#include "base/wording.h"
 #include "record/utf8.h"
 #include "task/keyed/broadcast.h"
 #include "task/keyed/expiry.h"
@@ -343,11 +344,11 @@ __attribute__((cold, noinline)) static leat_status refuse_key(leat_context *cont
     return key.data == NULL
                ? leat_fail(context, LEAT_ERR_RECORD,
                            "the key is null, but this operator keeps its state for each key; give "
-                           "the node a \"by\" with a field or an expression that is never null")
-               : leat_fail(
-                     context, LEAT_ERR_RECORD,
-                     "the key has %zu bytes, and the limit is %d; give the node another \"by\"",
-                     key.size, TASK_KEY_LIMIT);
+                           "the node a %s with a field or an expression that is never null",
+                           wording_key("by"))
+               : leat_fail(context, LEAT_ERR_RECORD,
+                           "the key has %zu bytes, and the limit is %d; give the node another %s",
+                           key.size, TASK_KEY_LIMIT, wording_key("by"));
 }
 
 static leat_status keyed_process(void *self, leat_context *context, const leat_record *record)

@@ -2,6 +2,7 @@
 #include "task/keyed/layouts.h"
 
 #include "base/try.h"
+#include "base/wording.h"
 #include "plugin/layout_change.h"
 #include "task/stores/store_format.h"
 #include "task/work.h"
@@ -80,8 +81,8 @@ static enum status read_stored(struct layouts *layouts, struct instance *instanc
     for (const char *at = buffer_text(&text); *at != 0; at++) {
         if (!layout_parse(append(layouts), &at) || *at != '\n') {
             return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
-                             "task %s: the stored layouts of node \"%s\" are damaged", task->name,
-                             instance->graph_node->name);
+                             "task %s: the stored layouts of %s are damaged", task->name,
+                             wording_node(instance->graph_node->name).text);
         }
     }
     bool found = false;
@@ -109,8 +110,8 @@ static enum status add_own(struct layouts *layouts, const struct instance *insta
                             : layout_compare(instance->plugin, &layouts->items[layouts->count - 1],
                                              layouts->items[0].format, &why);
     if (change == LAYOUT_REFUSED) {
-        return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG, "node \"%s\": %s",
-                         instance->graph_node->name, buffer_text(&why));
+        return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG, "%s: %s",
+                         wording_node(instance->graph_node->name).text, buffer_text(&why));
     }
     if (change != LAYOUT_CONVERTED) {
         layout_finish(&layouts->items[--layouts->count]);

@@ -2,6 +2,7 @@
 #include "task/outputs/held_results.h"
 
 #include "base/try.h"
+#include "base/wording.h"
 #include "record/extensions/emit.h"
 #include "record/utf8.h"
 #include "task/time/timer.h"
@@ -418,7 +419,7 @@ enum status held_results_release(struct task *task, int64_t wall_ms, struct erro
 void held_results_name(const struct task *task, char *place, size_t size)
 {
     const leat_bytes key = task->held->released->result.key;
-    (void)snprintf(place, size, "the result of node \"%s\" for key \"%s\"",
-                   task->held->releasing->graph_node->name,
+    (void)snprintf(place, size, "the result of %.150s for key \"%s\"",
+                   wording_node(task->held->releasing->graph_node->name).text,
                    leat_utf8_excerpt(key.data, key.size).text);
 }

@@ -2,6 +2,7 @@
 #include "task/outputs/schema_headers.h"
 
 #include "base/try.h"
+#include "base/wording.h"
 #include "record/json/json.h"
 #include "record/schema_header.h"
 
@@ -86,8 +87,8 @@ static bool is_stale(const struct task *task, uint32_t node, const leat_header *
     const struct graph_node *nodes = task->program->graph->nodes;
     warnings_once(task->program->warnings, nodes[nodes[node].owner].name, "schema_header",
                   "it edits values that keep their header %s, so readers apply the old schema; if "
-                  "that no longer fits, give the source a \"format\", which removes the header",
-                  header->name);
+                  "that no longer fits, give the source a %s, which removes the header",
+                  header->name, wording_key("format"));
     return false;
 }
 

@@ -13,6 +13,7 @@
  */
 #include "base/bytes.h"
 #include "base/try.h"
+#include "base/wording.h"
 #include "plugin/collisions.h"
 #include "record/extensions/notes.h"
 #include "state/store_limits.h"
@@ -69,12 +70,18 @@ static enum status refuse_use(const struct plugin_node *node, struct error *erro
 static enum status check_kind(const struct config *config, size_t index,
                               const struct plugin *plugin, struct error *error)
 {
+    const char *at_least_once =
+        wording_either("\"delivery\" to \"at_least_once\"", "delivery = 'at_least_once'");
     struct plugin_node node = plugin_node_at(config, index);
     char text[400];
     if (plugin->kind == PLUGIN_FUNCTIONS) {
-        return refuse_use(&node, error,
-                          "this plugin has functions for SQL; name it in the list \"functions\" of "
-                          "the file, and call them in an expression");
+        return refuse_use(
+            &node, error,
+            wording_format(
+                "this plugin has functions for SQL; name it in %s, and call them in an expression",
+                wording_either("the list \"functions\" of the file",
+                               "SET functions = ARRAY['...']"))
+                .text);
     }
     if (plugin->kind != node.kind) {
         (void)snprintf(
@@ -92,26 +99,26 @@ static enum status check_kind(const struct config *config, size_t index,
     bool intents = (plugin->outlet.flags & LEAT_OUTLET_INTENTS) != 0;
     if (intents && (plugin->outlet.flags & LEAT_OUTLET_AT_LEAST_ONCE) != 0 &&
         delivery != CONFIG_AT_LEAST_ONCE) {
-        (void)snprintf(text, sizeof text,
-                       "\"%s\" repeats each batch until it is written, and only the other side can "
-                       "drop a repetition, so it cannot write exactly once or at most once; set "
-                       "\"delivery\" to \"at_least_once\"",
-                       plugin->descriptor.name);
+        (void)snprintf(
+            text, sizeof text,
+            "\"%s\" repeats each batch until it is written, and only the other side can drop a "
+            "repetition, so it cannot write exactly once or at most once; set %.60s",
+            plugin->descriptor.name, at_least_once);
         return refuse_use(&node, error, text);
     }
     if (intents && delivery == CONFIG_AT_MOST_ONCE) {
         (void)snprintf(text, sizeof text,
-                       "\"%s\" repeats each batch until it is written, so \"delivery\" cannot be "
+                       "\"%s\" repeats each batch until it is written, so %s cannot be "
                        "\"at_most_once\"; leave it out, or set it to \"at_least_once\"",
-                       plugin->descriptor.name);
+                       plugin->descriptor.name, wording_key("delivery"));
         return refuse_use(&node, error, text);
     }
     if (!intents && (plugin->outlet.flags & LEAT_OUTLET_POSITIONS) == 0 &&
         delivery == CONFIG_EXACTLY_ONCE) {
         (void)snprintf(text, sizeof text,
-                       "\"%s\" cannot write exactly once, for it keeps no positions; set "
-                       "\"delivery\" to \"at_least_once\" or \"at_most_once\"",
-                       plugin->descriptor.name);
+                       "\"%s\" cannot write exactly once, for it keeps no positions; set %s or %s",
+                       plugin->descriptor.name, at_least_once,
+                       wording_either("\"at_most_once\"", "'at_most_once'"));
         return refuse_use(&node, error, text);
     }
     return STATUS_OK;
@@ -397,11 +404,11 @@ static enum status check_store_count(const struct program *program,
     }
     return first == NULL
                ? STATUS_OK
-               : place_error(
-                     first->place, error,
-                     "the nodes of sub-topology \"%s\" have %u stores, and the limit is %d; move "
-                     "some of them to another job, or give them \"by\" and sinks of their own",
-                     sub->name, count, LIMIT);
+               : place_error(first->place, error,
+                             "the nodes of sub-topology \"%s\" have %u stores, and the limit is "
+                             "%d; move some of them to another job%s",
+                             sub->name, count, LIMIT,
+                             wording_either(", or give them \"by\" and sinks of their own", ""));
 }
 
 enum status program_check(const struct program *program, struct error *error)

@@ -62,7 +62,7 @@ __attribute__((cold)) static struct row_check *create(const struct program *prog
         check->fails_shapes &= output->edges[i].takes_rows;
     }
     if (check->row->key.count > 0) {
-        check->key = row_key_create(&check->row->key, program->warnings, node->name);
+        check->key = row_key_create(&check->row->key, program->warnings, node->name, check->source);
     }
     check->reads_fields = check->key != NULL || check->times != NULL || check->has_cells ||
                           check->row->whole_ms || row->not_null.count > 0;

@@ -5,6 +5,7 @@
 #include "base/try.h"
 #include "record/sql_lexer.h"
 #include "record/utf8.h"
+#include "topology/wire_forms.h"
 
 #include <stdlib.h>
 #include <strings.h>
@@ -13,6 +14,7 @@ struct row_key {
     const struct config_columns *columns;
     struct warnings *warnings;
     const char *node;
+    const struct config_source *source; /* It is NULL for an operator. */
     bool has_warned;
     leat_zone *utc;
     struct leat_picks picks; /* They scan the keys. */
@@ -22,12 +24,13 @@ struct row_key {
 };
 
 struct row_key *row_key_create(const struct config_columns *columns, struct warnings *warnings,
-                               const char *node)
+                               const char *node, const struct config_source *source)
 {
     struct row_key *check = memory_allocate(sizeof *check + columns->count * sizeof *check->parts);
     check->columns = columns;
     check->warnings = warnings;
     check->node = node;
+    check->source = source;
     ensure(leat_zone_open("UTC", &check->utc) == NULL);
     for (size_t i = 0; i < columns->count; i++) {
         const char *name = columns->items[i].name;
@@ -142,11 +145,18 @@ __attribute__((cold)) static void warn(struct row_key *check, leat_bytes key, co
                       buffer_text(&names));
         return;
     }
+    const struct leat_words advice = wire_forms_advise_on_key(check->source, key);
+    if (advice.text[0] != 0) {
+        warnings_once(check->warnings, check->node, "primary_key",
+                      "%s is not the text of its PRIMARY KEY (%s); %s", found, buffer_text(&names),
+                      advice.text);
+        return;
+    }
     if (is_missing(field)) {
         warnings_once(
             check->warnings, check->node, "primary_key",
-            "a record with %s has the column %s of its PRIMARY KEY neither in its key nor "
-            "in its value; declare the column with the name and type that the records have",
+            "a record with %s has the column %s of its PRIMARY KEY neither in its key nor in its "
+            "value; declare the column with the name and type that the records have",
             found, column);
         return;
     }

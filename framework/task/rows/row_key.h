@@ -17,7 +17,7 @@ struct row_key;
 
 /** The arguments must outlive the result. */
 struct row_key *row_key_create(const struct config_columns *columns, struct warnings *warnings,
-                               const char *node);
+                               const char *node, const struct config_source *source);
 /** Takes NULL. */
 void row_key_destroy(struct row_key *check);
 /** `value` is a JSON object, and `picks` are the same in each call. */

@@ -8,7 +8,8 @@
 
 #define DAY_US (INT64_C(86400) * 1000000)
 
-enum { TEXT_LIMIT = 512 }; /* Any date fits, even if all of it is escaped. */
+enum { TEXT_LIMIT = 512 };    /* Any date fits, even if all of it is escaped. */
+enum { DAY_LIMIT = 3000000 }; /* So many days after 1970 are past the year 9999. */
 
 /* As milliseconds, these are the years 1978 and 2286. A number between them is past the year 9999
    as seconds, and in early 1970 in the finer units. */
@@ -92,6 +93,12 @@ static bool read_number(const struct config_source *source, const struct time_pa
     text.size -= ((const char *)text.data)[text.size - 1] == '.';
     if (!leat_json_integer(text, 0, &number, NULL)) {
         return false;
+    }
+    /* Debezium counts the days of a DATE, whatever the unit of its other times is. */
+    if (path->kind == COLUMN_DATE && source->formats.value.options.unwrap &&
+        !path->is_time_column && number > -DAY_LIMIT && number < DAY_LIMIT) {
+        *us = number * DAY_US;
+        return true;
     }
     bool is_ms = !path->is_time_column && number >= milliseconds_from && number < milliseconds_to;
     return leat_json_integer(text, places[is_ms ? LEAT_TIME_MS : source->timestamp_unit], us, NULL);

@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/try.h"
+#include "base/wording.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -130,8 +131,8 @@ enum status split_refuse(struct error *error, const char *node, const char *form
     (void)vsnprintf(reason, sizeof reason, format, arguments);
     va_end(arguments);
     return error_set(error, STATUS_BAD_CONFIG, ERROR_MISMATCH,
-                     "the state of \"%s\" cannot be split; keep its partitions, or reset. %s", node,
-                     reason);
+                     "the state of %s cannot be split; keep its partitions, or reset. %s",
+                     wording_name(node).text, reason);
 }
 
 static enum status check_inputs(const struct placements *placements, uint32_t index,

@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/try.h"
+#include "base/wording.h"
 #include "task/failures/crash.h"
 #include "task/program/dry_run.h"
 #include "task/stores/store_format.h"
@@ -115,9 +116,9 @@ static enum status call_read(struct reader *reader, struct error *error)
     TRY(task_read_grace(instance, error));
     if (instance->read == NULL) {
         return error_set(error, STATUS_FATAL, ERROR_OPERATOR,
-                         "node \"%s\": init did not call leat_declare_reader this time; let that "
-                         "call depend only on the parameters",
-                         instance->graph_node->name);
+                         "%s: init did not call leat_declare_reader this time; let that call "
+                         "depend only on the parameters",
+                         wording_node(instance->graph_node->name).text);
     }
     task_begin_work(task, clock_wall_ms(clock_system()));
     task_enter(instance, NO_TIME);

@@ -5,6 +5,7 @@
  * record or timer, to keep or drop its writes, and `flush` before a commit.
  */
 #include "task/stores/write_buffer.h"
+#include "base/wording.h"
 #include "task/work.h"
 
 /* Registers the operator's two callbacks. Operators call it in init. */
@@ -55,9 +56,10 @@ static void flush_instance(struct instance *instance)
     task->work->undo_count = undo_count;
     if (returned != LEAT_OK && task->abort_reason == STATUS_OK) {
         task->work->failed = true;
-        task->abort_reason = error_set(&task->work->failure, STATUS_FATAL, ERROR_OPERATOR,
-                                       "node \"%s\" cannot write its state before the commit: %s",
-                                       instance->graph_node->name, instance->fail_text);
+        task->abort_reason =
+            error_set(&task->work->failure, STATUS_FATAL, ERROR_OPERATOR,
+                      "%s cannot write its state before the commit: %s",
+                      wording_node(instance->graph_node->name).text, instance->fail_text);
     }
     instance->buffer->settle(instance->self, task->abort_reason == STATUS_OK);
 }

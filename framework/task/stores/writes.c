@@ -20,6 +20,7 @@
  */
 #include "base/log.h"
 #include "base/try.h"
+#include "base/wording.h"
 #include "task/continuation.h"
 #include "task/failures/crash.h"
 #include "task/outputs/held_results.h"
@@ -473,7 +474,7 @@ enum status task_fail(struct task *task, uint32_t node, enum status status, enum
     (void)vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
     const char *name = task->program->graph->nodes[node].name;
-    error_set(&task->work->failure, status, code, "node \"%s\": %s", name, text);
+    error_set(&task->work->failure, status, code, "%s: %s", wording_node(name).text, text);
     task->work->failed = true;
     task->work->failed_node = task->program->graph->nodes[node].owner;
     if (status != STATUS_BAD_RECORD) {

@@ -14,6 +14,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/try.h"
+#include "base/wording.h"
 #include "metrics/node_report.h"
 #include "record/utf8.h"
 #include "task/warnings/table_cause.h"
@@ -105,10 +106,12 @@ void late_note_backdating(struct late *late, uint32_t node)
     }
     if (!graph->nodes[node].time_use.declared && reaches_timed_repartition(graph, node)) {
         log_warn("task",
-                 "node \"%s\" gives records an older timestamp than they came with, and a "
-                 "repartition with windows or timers after it follows: they may be late there; set "
-                 "\"timestamp\" of the source, or let the operator declare LEAT_TIME_ASSIGNS",
-                 graph->nodes[node].name);
+                 "%s gives records an older timestamp than they came with, and a repartition with "
+                 "windows or timers after it follows: they may be late there; %s, or let the "
+                 "operator declare LEAT_TIME_ASSIGNS",
+                 wording_node(graph->nodes[node].name).text,
+                 wording_either("set \"timestamp\" of the source",
+                                "declare WATERMARK FOR in the source"));
     }
 }
 
@@ -140,12 +143,24 @@ void late_warn_delay(struct late *late, struct warnings *warnings, uint32_t node
     if (reader != GRAPH_NONE) {
         char grace[DURATION_TEXT_SIZE];
         value_print_duration(delay_ms + graph->nodes[node].waiting.extra_grace_ms, grace);
-        warnings_once(warnings, graph->nodes[node].name, "delay",
-                      "a timer has forwarded an earlier timestamp than the operator declares, so "
-                      "the result may be late for \"%s\"; that node needs a \"grace\" of at least "
-                      "\"%s\"",
-                      graph->nodes[reader].name, grace);
+        warnings_once(
+            warnings, graph->nodes[node].name, "delay",
+            "a timer has forwarded an earlier timestamp than the operator declares, so the result "
+            "may be late for %s; that node needs %s",
+            wording_name(graph->nodes[reader].name).text,
+            wording_either(wording_format("a \"grace\" of at least \"%s\"", grace),
+                           wording_setting_on(graph->nodes[reader].name, "params.grace", grace))
+                .text);
     }
+}
+
+/* Prints a setting by which the node would wait so long. In SQL, it says where that is written. */
+static struct leat_words print_wait(const struct graph_node *node, const char *key, int64_t ms)
+{
+    char duration[DURATION_TEXT_SIZE];
+    value_print_duration(ms, duration);
+    return wording_is_sql() ? wording_setting_on(node->name, key, duration)
+                            : wording_setting(key, duration);
 }
 
 /* Warns once that a backlog and live input can give different results. After a repartition, the
@@ -159,14 +174,15 @@ void late_warn_backlog(struct late *late, struct warnings *warnings, uint32_t no
         !graph->nodes[node].waiting.sorter) {
         AUTO(buffer_finish) struct buffer fix = {0};
         if (!table_cause_is_likely(graph, warnings, node, grace_ms)) {
-            char grace[DURATION_TEXT_SIZE];
-            value_print_duration(grace_ms, grace);
-            buffer_format(&fix, "; it needed \"grace\": \"%s\"", grace);
+            buffer_format(&fix, "; it needed %s",
+                          print_wait(&graph->nodes[node], "params.grace", grace_ms).text);
         }
         table_cause_append(graph, warnings, node, &fix);
         warnings_once(warnings, graph->nodes[node].name, "backlog",
-                      "a record that is more than \"grace\" out of order still counts, so the "
-                      "results of a backlog and of live input can differ%s",
+                      "a record that is %s still counts, so the results of a backlog and of live "
+                      "input can differ%s",
+                      wording_either("more than \"grace\" out of order",
+                                     "further out of order than the node allows"),
                       buffer_text(&fix));
     }
 }
@@ -208,9 +224,8 @@ static void append_needed_grace(struct buffer *text, const struct graph_node *no
                                 int64_t grace_ms, bool end)
 {
     bool looks_up = node->time_use.lookups != 0;
-    buffer_format(text, ", and \"%s\": \"", looks_up ? "history" : "grace");
-    append_duration(text, grace_ms);
-    buffer_append_text(text, "\" would have kept it");
+    buffer_format(text, ", and %s would have kept it",
+                  print_wait(node, looks_up ? "params.history" : "params.grace", grace_ms).text);
     if (end && !looks_up) {
         buffer_append_text(text, ", unless an earlier --close-windows had closed its window");
     }
@@ -234,12 +249,10 @@ static void warn_of_disorder(struct late *late, struct warnings *warnings, uint3
     if (atomic_load(&late->nodes[node].disordered) && order_ms > own->waiting.order_ms &&
         own->disorder.setting != NULL &&
         !table_cause_is_likely(late->graph, warnings, node, order_ms)) {
-        char order[DURATION_TEXT_SIZE];
-        value_print_duration(order_ms, order);
         log_warn("task",
-                 "node \"%s\": \"%s\": \"%s\" would have put all records of this run in order "
-                 "within their partitions",
-                 own->name, own->disorder.setting, order);
+                 "%s: %s would have put all records of this run in order within their partitions",
+                 wording_node(own->name).text,
+                 print_wait(own, own->disorder.setting, order_ms).text);
     }
 }
 
@@ -275,14 +288,15 @@ void late_warn(struct late *late, struct warnings *warnings, uint32_t node,
         if (graph_reaches(graph, upstream, node, GRAPH_IN_TIME) &&
             sets_time_without_watermark(late, upstream)) {
             buffer_format(&text,
-                          "; node \"%s\" sets the timestamp, but the watermark follows only the "
-                          "\"timestamp\" of a source, or of a sql node with no repartition or "
-                          "timed node upstream",
-                          graph->nodes[upstream].name);
+                          "; %s sets the timestamp, but the watermark follows only the %s with no "
+                          "repartition or timed node upstream",
+                          wording_node(graph->nodes[upstream].name).text,
+                          wording_either("\"timestamp\" of a source, or of a sql node",
+                                         "WATERMARK of a source, or of an operator"));
         }
     }
     table_cause_append(graph, warnings, node, &text);
-    log_warn("task", "node \"%s\": %s", graph->nodes[node].name, buffer_text(&text));
+    log_warn("task", "%s: %s", wording_node(graph->nodes[node].name).text, buffer_text(&text));
     buffer_finish(&text);
 }
 
@@ -324,10 +338,9 @@ static void append_wait(const struct graph *graph, uint32_t index, const char *w
 {
     const struct graph_node *node = &graph->nodes[index];
     if (node->place->view == NULL) {
-        buffer_format(text,
-                      "\"wait\": \"%s\" on this node, with a \"history\" that covers the pauses of "
-                      "the stream",
-                      wait);
+        buffer_format(text, "%s, with a %s that covers the pauses of the stream",
+                      wording_setting_here(node->name, "params.wait", wait).text,
+                      wording_either("\"history\"", "params.history"));
         return;
     }
     buffer_format(text, "a wait of %s, as the interval in the WATERMARK of ", wait);
@@ -345,9 +358,10 @@ static void append_idle(const struct graph *graph, uint32_t index, int64_t pause
     char idle[DURATION_TEXT_SIZE];
     value_print_duration(round_duration_above(pause_ms), idle);
     if (pause_ms >= CONFIG_IDLE_LIMIT_MS) {
-        buffer_append_text(text, "\"idle\" above the longest pause of ");
+        buffer_format(text, "%s above the longest pause of ", wording_key("idle"));
     } else {
-        buffer_format(text, "\"idle\": \"%s\" on ", idle);
+        buffer_format(text, wording_either("%s on ", "%s in the WITH of "),
+                      wording_setting("idle", idle).text);
     }
     append_table_source(graph, index, text);
 }
@@ -423,10 +437,13 @@ void late_warn_waiting(const struct graph_node *node, int64_t count)
 {
     if (count > 0) {
         log_warn("task",
-                 "%" PRId64 " record%s still wait%s for %s node \"%s\"; if the "
-                 "input is complete, run again with --until-end --close-windows",
+                 "%" PRId64 " record%s still wait%s for %s %s; if the input is complete, run again "
+                 "with --until-end --close-windows",
                  count, count == 1 ? "" : "s", count == 1 ? "s" : "",
-                 node->limited ? "a lookup table at" : "the \"order\" or \"grace\" of", node->name);
+                 node->limited
+                     ? "a lookup table at"
+                     : wording_either("the \"order\" or \"grace\" of", "the WATERMARK in"),
+                 wording_node(node->name).text);
     }
 }
 
@@ -438,8 +455,8 @@ bool late_warns_of_timers(const struct graph_node *node)
 
 static void warn_of_timers(const struct graph_node *node, int64_t count, const char *advice)
 {
-    log_warn("task", "%" PRId64 " timer%s of node \"%s\" %s not fired yet; %s", count,
-             count == 1 ? "" : "s", node->name, count == 1 ? "has" : "have", advice);
+    log_warn("task", "%" PRId64 " timer%s of %s %s not fired yet; %s", count, count == 1 ? "" : "s",
+             wording_node(node->name).text, count == 1 ? "has" : "have", advice);
 }
 
 void late_warn_open(const struct graph_node *node, int64_t timers, int64_t wall_timers)
@@ -450,17 +467,20 @@ void late_warn_open(const struct graph_node *node, int64_t timers, int64_t wall_
                        "run again with --until-end --close-windows");
     } else if (timers > 0 && node->time_use.releases && node_has_own_timers(node)) {
         log_warn("task",
-                 "%" PRId64 " timer%s of node \"%s\" %s still open; a timer fires once newer "
-                 "records pass its time. If the input is complete, run again with --until-end "
-                 "--close-windows",
-                 timers, timers == 1 ? "" : "s", node->name, timers == 1 ? "is" : "are");
+                 "%" PRId64
+                 " timer%s of %s %s still open; a timer fires once newer records pass its time. If "
+                 "the input is complete, run again with --until-end --close-windows",
+                 timers, timers == 1 ? "" : "s", wording_node(node->name).text,
+                 timers == 1 ? "is" : "are");
     } else if (timers > 0 && node->time_use.releases) {
-        log_warn("task",
-                 "%" PRId64 " window%s of node \"%s\" %s still open. If more input will come, "
-                 "nothing needs to be done: a window gives its result once newer records pass its "
-                 "end. If the input is complete, run again with --until-end --close-windows, "
-                 "which closes all windows for good",
-                 timers, timers == 1 ? "" : "s", node->name, timers == 1 ? "is" : "are");
+        log_warn(
+            "task",
+            "%" PRId64
+            " window%s of %s %s still open. If more input will come, nothing needs to be done: a "
+            "window gives its result once newer records pass its end. If the input is complete, "
+            "run again with --until-end --close-windows, which closes all windows for good",
+            timers, timers == 1 ? "" : "s", wording_node(node->name).text,
+            timers == 1 ? "is" : "are");
     } else if (timers > 0) {
         warn_of_timers(node, timers,
                        "--close-windows fires timers if their operator declares "

@@ -16,6 +16,7 @@
 #include "task/time/scheduler.h"
 
 #include "base/try.h"
+#include "base/wording.h"
 #include "task/continuation.h"
 #include "task/failures/record_limits.h"
 #include "task/keyed/expiry.h"
@@ -566,10 +567,11 @@ enum status task_check_failed_tick(const struct task *task, struct error *error)
     if (tick == NULL || limit == NULL || !tick_follows_exceeded(tick)) {
         return STATUS_OK;
     }
-    return error_set(error, STATUS_FATAL, ERROR_OPERATOR,
-                     "two successive ticks have failed for a limit, so \"on_error\" does not "
-                     "apply; raise \"%s\": %.250s",
-                     limit, task->work->failure.text);
+    return error_set(
+        error, STATUS_FATAL, ERROR_OPERATOR,
+        "two successive ticks have failed for a limit, so %s does not apply; raise %s: %.250s",
+        wording_key("on_error"), wording_format(wording_either("\"%s\"", "SET %s"), limit).text,
+        task->work->failure.text);
 }
 
 enum status task_drop_timer(struct task *task, uint32_t flags, struct error *error)

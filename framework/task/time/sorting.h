@@ -38,6 +38,9 @@ struct sorter_view task_view_sorter(const struct instance *instance);
 /** Returns whether the records in the sorter wait for a lookup table even if all inputs are
  *  idle. */
 bool task_waits_for_table(const struct instance *instance);
+/** Returns whether the first record in the sorter is due or about to be. If so, `*arrival` gets the
+ *  record's sequence number in the queue. */
+bool task_first_due_release(const struct instance *instance, uint64_t *arrival);
 /** Makes all records due that wait in the sorter, whatever the watermark is. */
 void task_drain_sorter(struct instance *instance);
 /** Returns the record that task_run_timer has just released or resumed. Returns NULL if there is
@@ -58,9 +61,6 @@ void task_sorter_note_timer(struct instance *instance, leat_time_kind kind);
 void task_sorter_watch_timer(struct instance *instance, const leat_timer *timer);
 /** Returns whether the records of this edge usually wait in a sorter. */
 bool task_sorter_takes(const struct instance *instance, const struct graph_edge *edge);
-/** Returns whether the first record in the sorter is due or about to be. If so, `*arrival` gets the
- *  record's sequence number in the queue. */
-bool task_first_due_release(const struct instance *instance, uint64_t *arrival);
 struct sort_peek;
 /** Copies records that are due or about to be into the running work item's arena, without releasing
  *  them. It fails only if the store does. */

@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "base/try.h"
+#include "base/wording.h"
 
 #include <inttypes.h>
 #include <stdatomic.h>
@@ -62,9 +63,10 @@ void input_end_warn(const struct program *program)
         text_print_time(&end, input_ms);
         text_print_time(&last, start_ms);
         warnings_once(program->warnings, program->graph->nodes[i].name, "fill past the input",
-                      "\"fill\" has written empty windows after the end of the input: that ends at "
-                      "%s, and the last of them begins at %s; to leave them out for this input, "
-                      "give the node \"having\" with the condition window_start <= %" PRId64,
-                      buffer_text(&end), buffer_text(&last), input_ms);
+                      "%s has written empty windows after the end of the input: that ends at %s, "
+                      "and the last of them begins at %s; to leave them out for this input, give "
+                      "the node %s with the condition window_start <= %" PRId64,
+                      wording_key("fill"), buffer_text(&end), buffer_text(&last),
+                      wording_key("having"), input_ms);
     }
 }

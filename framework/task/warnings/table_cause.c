@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "task/warnings/table_cause.h"
 
+#include "base/wording.h"
 #include "topology/plan.h"
 
 /* Up to this much, the stream itself may well be out of order. */
@@ -32,6 +33,6 @@ void table_cause_append(const struct graph *graph, struct warnings *warnings, ui
 {
     const char *name = NULL, *warning = find_warning(graph, warnings, node, &name);
     if (warning != NULL) {
-        buffer_format(text, "; the cause may be node \"%s\": %s", name, warning);
+        buffer_format(text, "; the cause may be %s: %s", wording_node(name).text, warning);
     }
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Config clusters: the addresses of `broker` and `clusters`, and the topics on other clusters. */
 #include "base/try.h"
+#include "base/wording.h"
 #include "record/net/loopback.h"
 #include "record/topic_name.h"
 #include "topology/config/read.h"
@@ -108,9 +109,9 @@ enum status config_check_brokers(const struct config_reader *reader, const struc
         const struct config_cluster *cluster = &config->clusters[i];
         const struct config_node *node = config_node_child(clusters, cluster->name);
         if (cluster->broker.kind == CONFIG_BROKER_LOCAL && cluster->broker.directory == NULL) {
-            return config_node_error(reader, node, error,
-                                     "expected \"kind\": \"kafka\", or the \"directory\" of an "
-                                     "embedded broker, found neither");
+            return config_node_error(
+                reader, node, error, "expected %s, or the %s of an embedded broker, found neither",
+                wording_setting("kind", "kafka").text, wording_key("directory"));
         }
         TRY(check_kafka(reader, node, config_format(reader->arena, "clusters.%s", cluster->name),
                         &cluster->broker, error));

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Checks `format` and `key_format` of sources and sinks, and compiles them. See config/read.h. */
+#include "base/wording.h"
 #include "record/utf8.h"
 #include "topology/config/read.h"
 
@@ -41,7 +42,10 @@ static const char *misplaced_on_source(const struct site *site, const char *key)
 {
     const struct config_format *format = site->format;
     if (strcmp(key, "schema") == 0 || strcmp(key, "message") == 0) {
-        return format->options.bare ? NULL : "on a source only with \"framing\": \"none\"";
+        return format->options.bare
+                   ? NULL
+                   : wording_either("on a source only with \"framing\": \"none\"",
+                                    "on a source only with format.framing = 'none'");
     }
     if (strcmp(key, "named") == 0) {
         return only_with(site, TAKES_NAMED);
@@ -133,18 +137,25 @@ static enum status check_keys(const struct site *site, const struct config *conf
     }
     const char *missing = missing_key(site);
     if (missing != NULL) {
-        return config_node_error(reader, site->node, error,
-                                 "expected the key \"%s\" with %s%s, found none", missing, type,
-                                 format->options.bare ? " and \"framing\": \"none\"" : "");
+        return config_node_error(
+            reader, site->node, error, "expected the key \"%s\" with %s%s, found none", missing,
+            type,
+            format->options.bare
+                ? wording_format(" and %s", wording_setting("format.framing", "none").text).text
+                : "");
     }
     if (!format_is_framed(&format->options)) {
         return STATUS_OK;
     }
     bool binary = format_has(format->options.type, TAKES_FRAMING);
     if (config->registry.url == NULL && (site->sink || binary)) {
-        return config_node_error(reader, site->node, error,
-                                 "expected the section \"registry\" for %s, found none%s", type,
-                                 binary ? "; bare data needs \"framing\": \"none\"" : "");
+        return config_node_error(
+            reader, site->node, error, "expected %s for %s, found none%s",
+            wording_either("the section \"registry\"", "SET registry.url = 'URL'"), type,
+            binary ? wording_format("; bare data needs %s",
+                                    wording_setting("format.framing", "none").text)
+                         .text
+                   : "");
     }
     if (site->sink && format->is_key && format->schema == NULL &&
         (format->version == NULL || strcmp(format->version, "latest") == 0)) {
@@ -249,12 +260,15 @@ static enum status compile_file(struct site *site, struct schema **schema, struc
         return STATUS_OK;
     }
     bool imports = !format->options.bare && strstr(error->text, "the import") != NULL;
-    return config_node_error(site->reader, node, error,
-                             "expected a schema that compiles, found in %s: %s%s", format->schema,
-                             error->text,
-                             imports ? "; a file with imports of its own needs \"framing\": "
-                                       "\"none\", or else register it and name its \"version\""
-                                     : "");
+    return config_node_error(
+        site->reader, node, error, "expected a schema that compiles, found in %s: %s%s",
+        format->schema, error->text,
+        imports
+            ? wording_format(
+                  "; a file with imports of its own needs %s, or else register it and name its %s",
+                  wording_setting("format.framing", "none").text, wording_key("version"))
+                  .text
+            : "");
 }
 
 static enum status open_format(struct site *site, const struct config *config, struct error *error)

@@ -5,6 +5,7 @@
  * is not known here. Invariant: the value of a property never appears in an error.
  */
 #include "base/log.h"
+#include "base/wording.h"
 #include "topology/config/read.h"
 
 #include <errno.h>
@@ -105,9 +106,8 @@ enum status config_read_secret(const struct config_reader *reader, const struct 
     ensure(node->kind == NODE_OBJECT);
     if (node->count != 1 || (strcmp(from->key, "env") != 0 && strcmp(from->key, "file") != 0)) {
         bool one = node->count == 1;
-        return config_node_error(reader, one ? from : node, error,
-                                 "expected {\"env\": NAME} or {\"file\": PATH}, found %s%s",
-                                 one ? "another key" : "not exactly one key",
+        return config_node_error(reader, one ? from : node, error, "expected %s, found %s%s",
+                                 CONFIG_SECRET_FORMS, one ? "another key" : "not exactly one key",
                                  value_hint(one ? from->key : "", names, 2).text);
     }
     enum status status = config_expect(
@@ -183,8 +183,9 @@ static enum status read_property(const struct config_reader *reader, const struc
         status = config_read_secret(reader, node, &text, error);
     } else {
         return config_node_error(reader, node, error, "expected a string, a number%s, found %s",
-                                 secrets ? ", true, false, {\"env\": NAME} or {\"file\": PATH}"
-                                         : ", true or false",
+                                 secrets
+                                     ? wording_format(", true, false, %s", CONFIG_SECRET_FORMS).text
+                                     : ", true or false",
                                  config_node_kind_name(node));
     }
     if (status != STATUS_OK) {

@@ -51,8 +51,9 @@ enum status config_check_port(const struct config *config, const struct value_ad
     }
     if (config->queries.token == NULL && !leat_is_loopback(http->host, strlen(http->host))) {
         return place_error(config->queries.place, error,
-                           "expected the key \"token\" with {\"env\": NAME} or {\"file\": PATH}, "
-                           "found none, but other machines reach the address of \"http\"");
+                           "expected the key \"token\" with %s, found none, but other machines "
+                           "reach the address of \"http\"",
+                           CONFIG_SECRET_FORMS);
     }
     return STATUS_OK;
 }

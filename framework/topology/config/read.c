@@ -2,6 +2,7 @@
 #include "topology/config/read.h"
 
 #include "base/value.h"
+#include "base/wording.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -219,10 +220,8 @@ static enum status read_string(const struct config_reader *reader, const struct 
     case KEY_SECRET:
         return node->kind == NODE_OBJECT
                    ? config_read_secret(reader, node, text, error)
-                   : config_node_error(
-                         reader, node, error,
-                         "expected a secret, {\"env\": NAME} or {\"file\": PATH}, found %s",
-                         config_node_kind_name(node));
+                   : config_node_error(reader, node, error, "expected a secret, %s, found %s",
+                                       CONFIG_SECRET_FORMS, config_node_kind_name(node));
     default:
         return config_read_text(reader, node, key, text, error);
     }
@@ -360,7 +359,8 @@ static enum status refuse_key(const struct config_reader *reader, const struct c
     struct value_hint hint = value_hint(node->key, names, count);
     if (hint.text[0] == 0 && config_key_find(keys, "use") != NULL &&
         config_key_find(keys, "params") != NULL) {
-        hint = (struct value_hint){"; if it is a parameter, move it into \"params\""};
+        (void)snprintf(hint.text, sizeof hint.text, "; if it is a parameter, %s",
+                       wording_either("move it into \"params\"", "write params. before its name"));
     }
     return config_node_error(reader, node, error, "expected %s, found an unknown key%s", listed,
                              hint.text);

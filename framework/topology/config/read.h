@@ -6,9 +6,14 @@
 #ifndef LEAT_TOPOLOGY_CONFIG_READ_H
 #define LEAT_TOPOLOGY_CONFIG_READ_H
 
+#include "base/wording.h"
 #include "topology/config.h"
 #include "topology/config/keys.h"
 #include "topology/config/tree.h"
+
+/** How a message says that a key takes a secret. */
+#define CONFIG_SECRET_FORMS                                                                        \
+    wording_either("{\"env\": NAME} or {\"file\": PATH}", "KEY.env = 'NAME' or KEY.file = 'PATH'")
 
 /** Reads the object `node` into the struct at `base`; what it does not say gets its default. */
 enum status config_read_keys(const struct config_reader *reader, const struct config_node *node,

@@ -74,12 +74,49 @@ static void set_places(const struct compilation *compilation, struct config_node
 
 /* ---- What the compiler calls ---- */
 
+/* Returns the first of the quotes U+2018 to U+201F in a token, or NULL. A closed string of one line
+   may have them, but any other has probably been ended with one. */
+static const char *find_typographic_quote(struct sql_token token)
+{
+    bool is_quoted = token.kind == SQL_STRING || token.kind == SQL_NAME;
+    if (token.kind == SQL_SPACE ||
+        (is_quoted && !token.unclosed && memchr(token.text, '\n', token.size) == NULL)) {
+        return NULL;
+    }
+    for (const char *at = token.text; at < token.text + token.size; at++) {
+        if (strncmp(at, "\xe2\x80", 2) == 0 && ((uint8_t)at[2] & 0xf8) == 0x98) {
+            return at;
+        }
+    }
+    return NULL;
+}
+
+/* SQL reads such quotes as letters, so they are the cause of any error in their statement. */
+static const char *find_quote_in_statement(const char *text, size_t offset)
+{
+    const char *quote = NULL;
+    for (struct sql_token token = leat_sql_token(text, SQL_POSTGRESQL); token.kind != SQL_END;
+         token = leat_sql_token(token.text + token.size, SQL_POSTGRESQL)) {
+        if (*token.text == ';' && token.text >= text + offset) {
+            break;
+        }
+        quote = *token.text == ';' ? NULL : quote != NULL ? quote : find_typographic_quote(token);
+    }
+    return quote;
+}
+
 /* An error is one line, so the mark stands within the quoted line. */
 static void refuse(struct leat_sql_job *job, size_t offset, const char *text)
 {
     enum { CONTEXT_SIZE = 60 };
     struct compilation *compilation = (struct compilation *)job;
     const struct config_reader *reader = compilation->reader;
+    const char *quote = find_quote_in_statement(job->text, offset);
+    if (quote != NULL) {
+        offset = (size_t)(quote - job->text);
+        text = "this is a typographic quote, as word processors write it; write ' around a text, "
+               "and \" around a name";
+    }
     const char *at = job->text + offset, *first = at, *end = at;
     while (first > job->text && first[-1] != '\n' &&
            (at - first < CONTEXT_SIZE || continues_character(*first))) {

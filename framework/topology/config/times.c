@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Config times: the keys that say how a source's `timestamp` is written. See config/read.h. */
 #include "base/try.h"
+#include "base/wording.h"
 #include "leat/json.h"
 #include "plugin/plugin.h"
 #include "record/extensions/sql_job.h"
@@ -17,9 +18,12 @@ static enum status open_source(const struct config_reader *reader, const struct 
     const struct config_node *format = config_node_child(node, "timestamp_format");
     const struct config_node *any = unit != NULL ? unit : zone != NULL ? zone : format;
     if (any != NULL && source->timestamp == NULL && source->row.times.count == 0) {
-        return config_node_error(reader, any, error,
-                                 "expected it beside \"timestamp\", which names the field with the "
-                                 "time, found it alone");
+        return config_node_error(
+            reader, any, error,
+            wording_either("expected it beside \"timestamp\", which names the field with the time, "
+                           "found it alone",
+                           "the source has no time to apply this to; declare a TIMESTAMP column, "
+                           "and write the option in WITH"));
     }
     const char *wrong = format == NULL ? NULL : leat_time_check_format(source->timestamp_format);
     if (wrong != NULL) {

@@ -5,6 +5,15 @@
 #include "topology/config/tree.h"
 #include "topology/plan/findings.h"
 
+#define EMIT_COMMIT wording_either("emit \"commit\"", "emit = 'commit'")
+
+static struct leat_words print_emit_update(const struct planning *planning, uint32_t index)
+{
+    const char *name = findings_name(planning, index);
+    return wording_is_sql() ? wording_setting_on(name, "params.emit", "update")
+                            : wording_format("emit to \"update\" on \"%s\"", name);
+}
+
 static bool has_part_flag(const struct planning *planning, uint32_t node, uint32_t flag)
 {
     const struct declared *declared = planning_declared(planning, node);
@@ -95,8 +104,8 @@ static bool check_readers(struct planning *planning, uint32_t index)
         bool is_sql = planning->graph->config->sql != NULL;
         struct plan_finding *finding = findings_add(
             planning, PLAN_WARNING, index, "needs_every_update",
-            "emit \"commit\" has no effect here, since \"%s\" needs every update at its time; %s",
-            findings_name(planning, reader),
+            "%s has no effect here, since %s needs every update at its time; %s", EMIT_COMMIT,
+            findings_words(planning, reader).text,
             is_sql ? "to merge the updates for other readers, give them a view of their own"
                    : "remove \"emit\", or give that reader a node of its own");
         finding->repeatable = true;
@@ -111,10 +120,10 @@ static void warn_of_event_reader(struct planning *planning, uint32_t index)
     uint32_t reader = find_reader(planning, index, takes_events);
     if (reader != GRAPH_NONE) {
         findings_add(planning, PLAN_WARNING, index, "needs_every_update",
-                     "\"%s\" takes every update as an event, so with emit \"commit\" its results "
-                     "depend on where transactions end; set emit to \"update\" on \"%s\", or let "
-                     "that reader take a table",
-                     findings_name(planning, reader), findings_name(planning, index));
+                     "%s takes every update as an event, so with %s its results depend on where "
+                     "transactions end; set %s, or let that reader take a table",
+                     findings_words(planning, reader).text, EMIT_COMMIT,
+                     print_emit_update(planning, index).text);
     }
 }
 
@@ -160,12 +169,13 @@ static bool check_failures(struct planning *planning, uint32_t index)
             !(goes_on_after_failure(planning, to) || may_lose_record(planning, to))) {
             continue;
         }
-        struct plan_finding *finding = findings_add(
-            planning, PLAN_WARNING, index, "needs_every_update",
-            "emit \"commit\" has no effect here, since a record that fails in \"%s\" can be left "
-            "out only if that node gets every update; set on_error to \"fail\" from there on, or "
-            "emit to \"update\" on \"%s\"",
-            findings_name(planning, to), findings_name(planning, index));
+        struct plan_finding *finding =
+            findings_add(planning, PLAN_WARNING, index, "needs_every_update",
+                         "%s has no effect here, since a record that fails in %s can be left out "
+                         "only if that node gets every update; set %s from there on, or %s",
+                         EMIT_COMMIT, findings_words(planning, to).text,
+                         wording_either("on_error to \"fail\"", "on_error = 'fail'"),
+                         print_emit_update(planning, index).text);
         finding->repeatable = true;
         finding->passes_strict = graph->config->sql != NULL;
         return false;

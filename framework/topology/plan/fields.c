@@ -127,9 +127,9 @@ static void check_divisions(struct planning *planning, uint32_t node)
                 graph_reaches(graph, from, node, GRAPH_ANYWHERE)) {
                 findings_doubt(
                     findings_add(planning, PLAN_WARNING, node, "divided_mean",
-                                 "it divides \"%.100s\", a mean of \"%s\", which loses the "
-                                 "fraction whenever that mean is whole; write 1.0 * %.100s",
-                                 name, findings_name(planning, from), name));
+                                 "it divides \"%.100s\", a mean of %s, which loses the fraction "
+                                 "whenever that mean is whole; write 1.0 * %.100s",
+                                 name, findings_words(planning, from).text, name));
                 return;
             }
         }

@@ -163,8 +163,9 @@ void findings_on_kept_fields(struct planning *planning)
             bool has_others = dropped.others.size > 0;
             findings_add(planning, PLAN_WARNING, owner, "dropped_field",
                          "the field \"%.200s\" is always NULL, since source \"%s\" drops it; add "
-                         "it to \"fields\" of that source%s%s",
+                         "it to %s of that source%s%s",
                          dropped.first, findings_name(planning, dropped.source),
+                         wording_key("fields"),
                          has_others ? ". Other dropped fields that the node reads: " : "",
                          has_others ? buffer_text(&dropped.others) + strlen(", ") : "");
         }

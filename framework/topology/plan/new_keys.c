@@ -57,9 +57,9 @@ static void warn(struct planning *planning, uint32_t index, const char *setter)
                      &fix);
     findings_doubt(findings_add(
         planning, PLAN_ADVICE, index, "new_key",
-        "\"%s\" sets a new key and no repartition follows, so with several partitions each task "
-        "gets only some records of a key; unless the input is partitioned by that key, write %s",
-        setter, buffer_text(&fix)));
+        "%s sets a new key and no repartition follows, so with several partitions each task gets "
+        "only some records of a key; unless the input is partitioned by that key, write %s",
+        wording_name(setter).text, buffer_text(&fix)));
 }
 
 void findings_on_new_keys(struct planning *planning)

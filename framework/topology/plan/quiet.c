@@ -62,7 +62,6 @@ static bool only_delays_expiry(const struct planning *planning, uint32_t index)
 
 static void report_own_partition(struct planning *planning, uint32_t index, uint32_t follower)
 {
-    const char *name = findings_name(planning, index);
     struct buffer fix = {0};
     append_fix(planning, index, &fix);
     if (follower == GRAPH_NONE) {
@@ -72,10 +71,11 @@ static void report_own_partition(struct planning *planning, uint32_t index, uint
             buffer_text(&fix))
             ->passes_strict = only_delays_expiry(planning, index);
     } else {
-        findings_add(planning, PLAN_WARNING, index, "quiet_partition",
-                     "\"%s\" keeps the windows of an idle partition open, and \"%s\" then drops "
-                     "them; set %s",
-                     name, findings_name(planning, follower), buffer_text(&fix))
+        findings_add(
+            planning, PLAN_WARNING, index, "quiet_partition",
+            "%s keeps the windows of an idle partition open, and %s then drops them; set %s",
+            findings_words(planning, index).text, findings_words(planning, follower).text,
+            buffer_text(&fix))
             ->needs_partitions = true;
     }
     buffer_finish(&fix);
@@ -84,14 +84,20 @@ static void report_own_partition(struct planning *planning, uint32_t index, uint
 static void report_other_source(struct planning *planning, uint32_t index, uint32_t follower,
                                 uint32_t source)
 {
-    const char *name = findings_name(planning, index), *second = findings_name(planning, follower);
+    const char *second = findings_name(planning, follower);
     int64_t grace_ms = planning->nodes[follower].sorted.delay_ms + IDLE_MARGIN_MS;
+    const struct leat_words fix = wording_format(
+        "%s, and give %s a %s of %s plus %s", wording_advise_job("idle_advance", "1m").text,
+        wording_name(second).text, wording_either("\"grace\"", "params.grace"),
+        wording_key("idle_advance"), findings_duration(grace_ms).text);
     findings_add(planning, PLAN_WARNING, index, "quiet_source",
-                 "\"%s\" keeps its results back while its input is idle, but source \"%s\" moves "
-                 "the time of \"%s\" on, which then drops them; set \"idle_advance\", and give "
-                 "\"%s\" a \"grace\" of \"idle_advance\" plus %s",
-                 name, findings_name(planning, source), second, second,
-                 findings_duration(grace_ms).text);
+                 "%s keeps its results back while its input is idle, but source \"%s\" moves the "
+                 "time of %s on, which then drops them; %s",
+                 findings_words(planning, index).text, findings_name(planning, source),
+                 wording_name(second).text,
+                 wording_is_view(second) ? "put one window on a UNION ALL of the sources, or join "
+                                           "windows by equal bounds and let nothing else read them"
+                                         : fix.text);
 }
 
 /* `of_sources` has the ways of each source. Sources are the first nodes. */
@@ -179,8 +185,9 @@ static void note_other_sources(struct planning *planning, uint32_t index,
                 struct plan_finding *note = findings_add(
                     planning, PLAN_NOTE, index, "quiet_source",
                     "its timers wait while its input is idle, so records of source \"%s\" can "
-                    "reach \"%s\" before earlier results; set \"idle_advance\" to limit that wait",
-                    findings_name(planning, s), findings_name(planning, follower));
+                    "reach %s before earlier results; %s to limit that wait",
+                    findings_name(planning, s), findings_words(planning, follower).text,
+                    wording_advise_job("idle_advance", "1m").text);
                 note->passes_strict =
                     (note->passes_strict || planning->plan->finding_count > count) &&
                     graph->nodes[follower].waiting.only_for_timers;
@@ -216,12 +223,16 @@ static void warn_of_passed_rows(struct planning *planning, uint32_t index,
             const char *name = findings_name(planning, join);
             findings_add(planning, PLAN_WARNING, index, "passed_rows",
                          "it keeps its rows back while its input is idle, but source \"%s\" takes "
-                         "\"%s\" past them, which then joins older rows or none; %s \"%s\"",
-                         findings_name(planning, s), name,
-                         graph->nodes[join].time_use.shipped
-                             ? "remove \"wait\" from"
-                             : "set \"idle_advance\", and let records wait that much longer in",
-                         name)
+                         "%s past them, which then joins older rows or none; %s %s",
+                         findings_name(planning, s), wording_name(name).text,
+                         wording_is_view(name)
+                             ? "remove the interval in the WATERMARK of the table of"
+                         : graph->nodes[join].time_use.shipped
+                             ? wording_either("remove \"wait\" from", "remove params.wait from")
+                             : wording_format("%s, and let records wait that much longer in",
+                                              wording_advise_job("idle_advance", "1m").text)
+                                   .text,
+                         wording_name(name).text)
                 ->passes_strict = true;
         }
     }
@@ -270,9 +281,10 @@ static void note_undeclared_timers(struct planning *planning, uint32_t index,
     uint32_t overtaken = find_overtaken(planning, index, of_sources);
     if (overtaken != GRAPH_NONE) {
         findings_add(planning, PLAN_NOTE, index, "passed_timers",
-                     "its timers wait while its input is idle, so another source can take \"%s\" "
-                     "past their results; set \"idle_advance\" to limit that wait. %s",
-                     findings_name(planning, overtaken), otherwise)
+                     "its timers wait while its input is idle, so another source can take %s past "
+                     "their results; %s to limit that wait. %s",
+                     findings_words(planning, overtaken).text,
+                     wording_advise_job("idle_advance", "1m").text, otherwise)
             ->passes_strict = true;
     }
 }
@@ -306,15 +318,25 @@ static void append_dropping_nodes(const struct planning *planning, uint32_t join
             around[index] != 0 || planning->nodes[join].passing[index] != FLOW_PASSES_NOWHERE;
         if (passes && (ways[index] & FLOW_REPARTITIONED) != 0 &&
             minds_late_records(planning, index)) {
-            buffer_format(text, "%s\"%s\"", text->size > 0 ? " and " : "",
-                          findings_name(planning, index));
+            buffer_format(text, "%s%s", text->size > 0 ? " and " : "",
+                          findings_words(planning, index).text);
         }
     }
 }
 
-static const char table_wait_fixes[] =
-    "an \"order\" as long as the table can stay behind, or set \"idle_advance\" to end that "
-    "wait, and records may then join older rows";
+/* `nodes` names the node `index`, and perhaps others. */
+static struct leat_words advise_on_table_wait(const struct planning *planning, uint32_t index,
+                                              const char *nodes)
+{
+    const char *name = findings_name(planning, index);
+    const struct leat_words wait =
+        wording_is_view(name)
+            ? wording_format("make the interval in the WATERMARK of %s", wording_origins(name).text)
+            : wording_format("give %s an %s", nodes, wording_key("order"));
+    return wording_format("%s as long as the table can stay behind, or %s to end that wait, and "
+                          "records may then join older rows",
+                          wait.text, wording_advise_job("idle_advance", "1m").text);
+}
 
 /* Warns where records can make those late that wait for an idle table. Only the nodes in the task
    of the join wait with it. The extra grace of the others covers its lag, but not a longer wait. */
@@ -332,10 +354,10 @@ static void warn_of_ways_around(struct planning *planning, uint32_t join,
                 AUTO(buffer_finish) struct buffer dropping = {0};
                 append_dropping_nodes(planning, join, ways, around, &dropping);
                 findings_add(planning, PLAN_WARNING, join, "quiet_table",
-                             "its records wait while its table is idle, so other records of "
-                             "source \"%s\" can reach \"%s\" first and make them late; give %s %s",
-                             findings_name(planning, s), findings_name(planning, i),
-                             buffer_text(&dropping), table_wait_fixes);
+                             "its records wait while its table is idle, so other records of source "
+                             "\"%s\" can reach %s first and make them late; %s",
+                             findings_name(planning, s), findings_words(planning, i).text,
+                             advise_on_table_wait(planning, i, buffer_text(&dropping)).text);
             }
         }
     }
@@ -356,11 +378,12 @@ static void note_ways_around(struct planning *planning, uint32_t join, uint8_t *
                 keeps_up && waiting->order_ms >= larger(planning->nodes[i].sorted.delay_ms, 1);
             if ((ways[i] & FLOW_REPARTITIONED) != 0 && around[i] != 0 && waiting->sorter &&
                 !waiting->only_for_timers && !repairs) {
-                const char *name = findings_name(planning, i);
+                const struct leat_words name = findings_words(planning, i);
                 findings_add(planning, PLAN_NOTE, join, "quiet_table",
-                             "its records wait while its table is idle, so later records of "
-                             "source \"%s\" can reach \"%s\" first; give \"%s\" %s",
-                             findings_name(planning, s), name, name, table_wait_fixes);
+                             "its records wait while its table is idle, so later records of source "
+                             "\"%s\" can reach %s first; %s",
+                             findings_name(planning, s), name.text,
+                             advise_on_table_wait(planning, i, name.text).text);
             }
         }
     }

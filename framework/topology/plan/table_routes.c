@@ -74,12 +74,13 @@ static void check_input(struct planning *planning, uint32_t node, uint32_t input
         flow->feed_count > 0 && !own->time_use.shipped &&
         !planning_given(planning, node)->per_partition &&
         !by_advice_is_broadcast(planning->graph, node, input)) {
-        struct plan_finding *finding = findings_add(
-            planning, PLAN_WARNING, node, "partial_table",
-            "records of any key read its input \"%s\" (LEAT_PORT_ANY_KEY), but each task gets only "
-            "some of the rows; broadcast them through a repartition with \"partition\": \"all\", "
-            "and give that input no \"by\"",
-            port_of(planning, node, input)->name);
+        struct plan_finding *finding =
+            findings_add(planning, PLAN_WARNING, node, "partial_table",
+                         "records of any key read its input \"%s\" (LEAT_PORT_ANY_KEY), but each "
+                         "task gets only some of the rows; broadcast them through a repartition "
+                         "with %s, and give that input no %s",
+                         port_of(planning, node, input)->name,
+                         wording_setting("partition", "all").text, wording_key("by"));
         finding->needs_partitions = true;
         findings_doubt(finding);
     }

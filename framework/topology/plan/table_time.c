@@ -82,12 +82,11 @@ static void report(struct planning *planning, uint32_t node, uint32_t input, uin
 {
     findings_doubt(findings_add(
         planning, PLAN_WARNING, node, PLAN_TABLE_TIME,
-        "its input \"%s\" is a table, but the rows of source \"%s\" move the event time of \"%s\", "
-        "so a new row can make older records late; let the operator call "
-        "leat_declare_time(ctx, LEAT_TIME_LOOKUP, %u), which neither LEAT_PORT_TABLE nor \"first\" "
-        "implies",
+        "its input \"%s\" is a table, but the rows of source \"%s\" move the event time of %s, so "
+        "a new row can make older records late; let the operator call leat_declare_time(ctx, "
+        "LEAT_TIME_LOOKUP, %u), which neither LEAT_PORT_TABLE nor \"first\" implies",
         planning_declared(planning, node)->descriptor->inputs[input].name,
-        findings_name(planning, source), findings_name(planning, timed), input));
+        findings_name(planning, source), findings_words(planning, timed).text, input));
 }
 
 static void check_node(struct planning *planning, uint32_t node)

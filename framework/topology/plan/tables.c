@@ -18,25 +18,34 @@ static void warn_of_adding_up(struct planning *planning, uint32_t index, const s
     uint32_t origin = joined ? flow->joined_by : flow->table_by;
     const char *from = findings_name(planning, origin), *name = findings_name(planning, index);
     struct buffer fix = {0};
-    if ((planning_declared(planning, index)->parts & LEAT_PARTS_NO_ROWS) != 0) {
+    bool takes_rows = (planning_declared(planning, index)->parts & LEAT_PARTS_NO_ROWS) == 0;
+    if (wording_is_view(name) && takes_rows) {
+        buffer_format(&fix, "unless that is meant, declare the PRIMARY KEY of %s",
+                      wording_origins(name).text);
+    } else if (wording_is_view(name)) {
+        buffer_append_text(
+            &fix, "this query cannot take a row out again, even with a PRIMARY KEY, so unless that "
+                  "is meant, let it read the stream from which the rows are computed");
+    } else if (!takes_rows) {
         buffer_format(&fix,
-                      "no row can be taken out of its columns, window or ttl again, so write "
-                      "\"table\": false on \"%s\" if that is meant",
-                      name);
+                      "no row can be taken out of its columns, window or ttl again, so write %s if "
+                      "that is meant",
+                      wording_setting_on(name, "table", "false").text);
     } else {
         if (joined && planning->nodes[origin].sorted.rekeyed) {
             buffer_append_text(&fix, "give the results the key of their row again, and ");
         }
-        buffer_format(&fix, "write \"table\": true on \"%s\", or \"table\": false if that is meant",
-                      name);
+        buffer_format(&fix, "write %s, or %s if that is meant",
+                      wording_setting_on(name, "table", "true").text,
+                      wording_setting("table", "false").text);
     }
     if (!joined && flow->windowed && graph_has_event_timers(&planning->graph->nodes[origin]) &&
         !planning->graph->nodes[origin].expires_rows) {
-        buffer_format(&fix, ", or \"emit\": \"close\" on \"%s\"", from);
+        buffer_format(&fix, ", or %s", wording_setting_on(from, "params.emit", "close").text);
     }
     findings_add(planning, PLAN_WARNING, index, "adds_up_updates",
-                 "it reads the updates of rows from \"%s\", and every update counts again; %s",
-                 from, buffer_text(&fix))
+                 "it reads the updates of rows from %s, and every update counts again; %s",
+                 wording_name(from).text, buffer_text(&fix))
         ->passes_strict =
         joined || (planning_declared(planning, index)->parts & LEAT_PARTS_IDEMPOTENT) != 0;
     buffer_finish(&fix);
@@ -45,10 +54,10 @@ static void warn_of_adding_up(struct planning *planning, uint32_t index, const s
 static void note_unstable(struct planning *planning, uint32_t reader, const struct flow *flow)
 {
     const char *maker = findings_name(planning, flow->unstable_table_by);
-    findings_add(planning, PLAN_NOTE, flow->unstable_table_by, "unstable_updates",
-                 "its updates depend on which partition is read first, and they matter to \"%s\"; "
-                 "write \"order\": \"time\" on \"%s\"",
-                 findings_name(planning, reader), maker);
+    findings_add(
+        planning, PLAN_NOTE, flow->unstable_table_by, "unstable_updates",
+        "its updates depend on which partition is read first, and they matter to %s; write %s",
+        findings_words(planning, reader).text, wording_setting_on(maker, "order", "time").text);
 }
 
 static void check_operator(struct planning *planning, uint32_t index)
@@ -83,6 +92,8 @@ static bool has_merged_updates(const struct planning *planning, uint32_t index)
     return false;
 }
 
+#define KEEP_KEY "let the sink read a view that keeps the key of its table"
+
 static void check_inputs(struct planning *planning, uint32_t index)
 {
     const struct graph_node *node = &planning->graph->nodes[index];
@@ -100,14 +111,16 @@ static void check_inputs(struct planning *planning, uint32_t index)
                flow_scatters_rows(flow)) {
         findings_add(
             planning, PLAN_NOTE, flow->table_by, "scattered_rows",
-            "its rows have a new key and reach \"%s\" from several partitions, so an older "
-            "update may come last; put an aggregate with \"by\" and latest(x) before the sink",
-            findings_name(planning, index));
+            "its rows have a new key and reach %s from several partitions, so an older update may "
+            "come last; %s",
+            findings_words(planning, index).text,
+            wording_either("put an aggregate with \"by\" and latest(x) before the sink", KEEP_KEY));
     } else if (node->kind == GRAPH_SINK && flow->table_by != GRAPH_NONE && flow->merged) {
         findings_add(planning, PLAN_NOTE, flow->table_by, "merged_rows",
-                     "rows reach \"%s\" from several topics or nodes, so if these share a key, an "
-                     "older update may come last; put an aggregate with latest(x) before the sink",
-                     findings_name(planning, index));
+                     "rows reach %s from several topics or nodes, so if these share a key, an "
+                     "older update may come last; %s",
+                     findings_words(planning, index).text,
+                     wording_either("put an aggregate with latest(x) before the sink", KEEP_KEY));
     }
 }
 
@@ -125,10 +138,10 @@ void plan_note_appending_sink(struct plan *plan, struct graph *graph, uint32_t s
     uint32_t table = plan->nodes[sink].table_by;
     if (table != GRAPH_NONE) {
         findings_add(&planning, PLAN_WARNING, sink, "appends_updates",
-                     "it writes each update of a row from \"%s\" as a new row and skips "
-                     "tombstones, so its rows list the updates and are not the table; let readers "
-                     "take the newest row of each key, or write the table into a database",
-                     findings_name(&planning, table))
+                     "it writes each update of a row from %s as a new row and skips tombstones, so "
+                     "its rows list the updates and are not the table; let readers take the newest "
+                     "row of each key, or write the table into a database",
+                     findings_words(&planning, table).text)
             ->passes_strict = true;
     }
 }
@@ -211,13 +224,12 @@ static void follow_rows(struct planning *planning)
         const char *reader = findings_name(planning, readers[index]);
         graph->nodes[index].passes_rows_to = reader;
         if ((planning_declared(planning, index)->parts & LEAT_PARTS_DROPS_ROWS) != 0) {
-            findings_add(
-                planning, PLAN_WARNING, index, "drops_rows",
-                "it passes rows to the table of \"%s\" without their tombstones, so "
-                "deleted rows stay there, and so do rows that no longer pass; on sql write "
-                "\"table\": true, or false if that is meant; or put the condition into "
-                "\"where\" on \"%s\"",
-                reader, reader);
+            findings_add(planning, PLAN_WARNING, index, "drops_rows",
+                         "it passes rows to the table of %s without their tombstones, so deleted "
+                         "rows stay there, and so do rows that no longer pass; on sql write %s, or "
+                         "false if that is meant; or put the condition into %s %s",
+                         wording_name(reader).text, wording_setting("table", "true").text,
+                         wording_either("\"where\" on", "the WHERE of"), wording_name(reader).text);
         }
     }
     free(readers);

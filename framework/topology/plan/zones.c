@@ -132,21 +132,35 @@ static void check_alignment(struct planning *planning, uint32_t node, int64_t st
         return;
     }
     AUTO(buffer_finish) struct buffer fix = {0};
-    if (takes_zone) {
-        buffer_format(&fix, "set \"time_zone\": \"%s\" in its \"params\"", local->zone);
+    const char *named_by = findings_name(planning, local->named_by);
+    bool is_view = wording_is_view(findings_name(planning, node));
+    const char *place = wording_either("in its \"params\"", "in its WITH");
+    if (takes_zone && is_view) {
+        buffer_format(&fix, "give the window the last argument time_zone => '%s'", local->zone);
+    } else if (takes_zone) {
+        buffer_format(&fix, "set %s %s", wording_setting("params.time_zone", local->zone).text,
+                      place);
     } else {
         bool all_year = (offsets->most_ms - offsets->least_ms) % step == 0;
         int64_t winter_ms = (step - offsets->least_ms % step) % step;
-        buffer_format(&fix, "set \"offset\": \"%s\" in its \"params\"%s",
-                      findings_duration(winter_ms).text,
-                      all_year ? "" : " to align them while the clocks show winter time");
+        const struct duration_text offset = findings_duration(winter_ms);
+        if (is_view) {
+            buffer_format(&fix, "give the window the offset INTERVAL '%s' as its last argument",
+                          offset.text);
+        } else {
+            buffer_format(&fix, "set %s %s", wording_setting("params.offset", offset.text).text,
+                          place);
+        }
+        buffer_append_text(&fix,
+                           all_year ? "" : " to align them while the clocks show winter time");
     }
     findings_doubt(findings_add(
         planning, PLAN_WARNING, node, "utc_windows",
-        "its windows are aligned to UTC, but %s \"%s\" has the \"%s\" %s; %s, or \"time_zone\": "
-        "\"UTC\" if UTC is meant",
-        of_source ? "source" : "node", findings_name(planning, local->named_by),
-        of_source ? "timestamp_zone" : "time_zone", local->zone, buffer_text(&fix)));
+        "its windows are aligned to UTC, but %s has the %s %s; %s, or %s if UTC is meant",
+        (of_source ? wording_format("source \"%s\"", named_by) : wording_node(named_by)).text,
+        of_source ? wording_key("timestamp_zone") : wording_key("time_zone"), local->zone,
+        buffer_text(&fix),
+        is_view ? "time_zone => 'UTC'" : wording_setting("params.time_zone", "UTC").text));
 }
 
 /* ---- Durations after local days ---- */
@@ -168,7 +182,15 @@ static void report_fixed_hours(struct planning *planning, uint32_t node, const c
                                int64_t days, const struct local_time *local)
 {
     AUTO(buffer_finish) struct buffer fix = {0};
-    if (has_window(planning, node, "sliding")) {
+    bool is_view = wording_is_view(findings_name(planning, node));
+    if (is_view) {
+        buffer_format(&fix,
+                      "write INTERVAL '%" PRId64
+                      "' HOUR to include the day at that distance, or INTERVAL '%" PRId64
+                      "' HOUR to leave it out",
+                      days * 24 + (local->has_others ? 1 : 12),
+                      days * 24 - (local->has_others ? 2 : 12));
+    } else if (has_window(planning, node, "sliding")) {
         buffer_append_text(&fix, "use a \"hopping\" window with that \"time_zone\"");
         if (!local->has_others) {
             buffer_format(&fix, ", or write \"%" PRId64 "h\"", days * 24 - 12);
@@ -186,9 +208,11 @@ static void report_fixed_hours(struct planning *planning, uint32_t node, const c
     }
     findings_doubt(findings_add(
         planning, PLAN_WARNING, node, "fixed_hours",
-        "its \"%s\" counts 24 hours for each day, but a local day of \"%s\" has 23 or 25 hours "
-        "when the clocks change in its \"time_zone\" %s, so results can be off by a day; %s",
-        name, findings_name(planning, local->named_by), local->zone, buffer_text(&fix)));
+        "its %s counts 24 hours for each day, but a local day of %s has 23 or 25 hours when the "
+        "clocks change in its %s %s, so results can be off by a day; %s",
+        is_view ? "interval" : wording_format(wording_either("\"%s\"", "params.%s"), name).text,
+        findings_words(planning, local->named_by).text, wording_key("time_zone"), local->zone,
+        buffer_text(&fix)));
 }
 
 static void check_durations(struct planning *planning, uint32_t node,

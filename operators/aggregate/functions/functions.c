@@ -9,6 +9,7 @@
 #include "ordered.h"
 #include "percentile.h"
 #include "record/extensions/parts.h"
+#include "record/extensions/wording.h"
 #include "record/utf8.h"
 #include "sorted.h"
 #include "sql_base/aggregate_table.h"
@@ -89,10 +90,11 @@ static void warn_of_conflict(const struct call *call, const struct total *later)
         leat_warn_once(
             call->ctx, "equal timestamps",
             "two records of a key have the timestamp %" PRId64
-            ", so if they lie in different partitions, chance decides the column \"%.100s\"; set "
-            "\"timestamp\" of the source to a field that tells them apart, or give the records of "
-            "a key one partition, as produce --key does",
-            (int64_t)(total_time_us(later->time) / 1000), column->name);
+            ", so if they lie in different partitions, chance decides the column %s; %s that tells "
+            "them apart, or give the records of a key one partition, as produce --key does",
+            (int64_t)(total_time_us(later->time) / 1000), column_words(call->ctx, column).text,
+            leat_words_either(call->ctx, "set \"timestamp\" of the source to a field",
+                              "let the WATERMARK of the source name a column"));
     }
 }
 

@@ -5,6 +5,7 @@
 #include "aggregate/syntax.h"
 #include "base/try.h"
 #include "list_cache.h"
+#include "record/extensions/wording.h"
 #include "record/json/json_escape.h"
 #include "sorted.h"
 
@@ -16,10 +17,14 @@ void list_report_cut(leat_context *ctx, struct column *column, size_t left_out)
 {
     leat_count(ctx, "truncated", (int64_t)left_out);
     if (!column->warned_of_cut) {
+        char larger[24];
+        (void)snprintf(larger, sizeof larger, "%zu", 10 * column->limit);
         leat_warn_once(ctx, "list_limit",
-                       "a list of the column \"%s\" was cut at `list_limit` (%zu items); raise it "
-                       "to keep more. The metric truncated counts the items left out",
-                       column->name, column->limit);
+                       "a list of the column %s was cut at %s (%zu items); %s to keep more. The "
+                       "metric truncated counts the items left out",
+                       column_words(ctx, column).text,
+                       leat_words_either(ctx, "`list_limit`", "its limit"), column->limit,
+                       leat_words_advise(ctx, "params.list_limit", larger, "raise it").text);
         column->warned_of_cut = true;
     }
 }

@@ -5,6 +5,7 @@
 #include "base/unchanged.h"
 #include "http_base/line.h"
 #include "record/extensions/sink_revision.h"
+#include "record/extensions/wording.h"
 #include "record/net/percent.h"
 #include "record/partitioner.h"
 
@@ -280,9 +281,13 @@ static leat_status place(struct division *division, leat_context *ctx, const lea
     const struct layout *layout = division->layout;
     if (layout->values && record->value.data == NULL) {
         if (layout->reader != NULL) {
-            leat_warn_once(ctx, "tombstone",
-                           "tombstones are skipped, so deleted rows stay in the files; to keep "
-                           "deletions, write \"lines\": \"record\" in place of \"parquet\"");
+            leat_warn_once(
+                ctx, "tombstone",
+                "tombstones are skipped, so deleted rows stay in the files; to keep deletions, %s "
+                "in place of %s",
+                leat_words_advise(ctx, "params.lines", "record", "write \"lines\": \"record\"")
+                    .text,
+                leat_words_either(ctx, "\"parquet\"", "params.parquet"));
         }
         return LEAT_OK;
     }

@@ -3,6 +3,7 @@
 
 #include "base/try.h"
 #include "outlets/network.h"
+#include "record/extensions/wording.h"
 
 #include <dlfcn.h>
 #include <limits.h>
@@ -126,10 +127,9 @@ static leat_status read_word(struct session *session, leat_context *ctx, char *n
                    : leat_fail(ctx, LEAT_ERR_FATAL,
                                "\"connection\": tls=%s is neither verify nor off", value);
     } else if (strcmp(name, "password") == 0) {
-        return leat_fail(
-            ctx, LEAT_ERR_FATAL,
-            "\"connection\" holds \"password\", but it is not a secret: give \"password\" "
-            "beside it, like {\"file\": \"secrets/shop\"}");
+        return leat_fail(ctx, LEAT_ERR_FATAL,
+                         "\"connection\" holds \"password\", but it is not a secret: %s",
+                         leat_words_password(ctx));
     } else {
         return leat_fail(
             ctx, LEAT_ERR_FATAL,

@@ -4,6 +4,7 @@
 #include "base/scratch.h"
 #include "outlets/network.h"
 #include "record/extensions/sink_settings.h"
+#include "record/extensions/wording.h"
 #include "refusal.h"
 
 #include <netinet/tcp.h>
@@ -112,11 +113,9 @@ static leat_status check_options(const PQconninfoOption *said, const PQconninfoO
     bool local = *option(said, "service") == 0;
     for (int i = 0; i < 2; i++) {
         if (*option(said, secrets[i]) != 0) {
-            return leat_fail(
-                ctx, LEAT_ERR_FATAL,
-                "\"connection\" holds \"%s\", but it is not a secret: give \"password\" "
-                "beside it, like {\"file\": \"secrets/shop\"}",
-                secrets[i]);
+            return leat_fail(ctx, LEAT_ERR_FATAL,
+                             "\"connection\" holds \"%s\", but it is not a secret: %s", secrets[i],
+                             leat_words_password(ctx));
         }
         const char *hosts = option(said, places[i]);
         local = local && are_local(*hosts != 0 ? hosts : option(usual, places[i]));

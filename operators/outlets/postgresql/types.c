@@ -5,6 +5,7 @@
 
 #include "base/try.h"
 #include "outlets/sql/times.h"
+#include "record/extensions/wording.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -345,9 +346,9 @@ leat_status type_encode(const struct type *type, struct encoding encoding, leat_
     }
     bool nul = memchr(text.data, 0, text.size) != NULL;
     if (nul && !encoding.strips_nul) {
-        return leat_fail(
-            ctx, LEAT_ERR_RECORD,
-            "%s holds a NUL, which fits into bytea alone; \"nul\": \"strip\" removes it", name);
+        return leat_fail(ctx, LEAT_ERR_RECORD,
+                         "%s holds a NUL, which fits into bytea alone; %s removes it", name,
+                         leat_words_either(ctx, "\"nul\": \"strip\"", "params.nul = 'strip'"));
     }
     if (nul) {
         text = without_nuls(ctx, text);

@@ -2,6 +2,7 @@
 #include "wire.h"
 
 #include "outlets/network.h"
+#include "record/extensions/wording.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -70,10 +71,9 @@ leat_status wire_address_read(struct wire_address *address, leat_context *ctx)
     address->user = host == NULL ? "" : text;
     host = host == NULL ? text : cut(host);
     if (strchr(address->user, ':') != NULL) {
-        return leat_fail(
-            ctx, LEAT_ERR_FATAL,
-            "\"connection\" holds a password, but it is not a secret: give \"password\" "
-            "beside it, like {\"file\": \"secrets/shop\"}");
+        return leat_fail(ctx, LEAT_ERR_FATAL,
+                         "\"connection\" holds a password, but it is not a secret: %s",
+                         leat_words_password(ctx));
     }
     char *path = strchr(host, '/');
     if (path == host && !is_number(path + 1)) {

@@ -214,7 +214,7 @@ void cases_expect_warning(const struct database *database, const char *const *pa
     cr_assert_eq(trial_open(&trial, params), STATUS_OK, "%s", trial.error.text);
     trial_add(&trial, "ABQ", value);
     cr_assert_eq(write_unkept(&trial), STATUS_OK, "%s", trial.error.text);
-    warnings_end(trial.warnings);
+    warnings_end(trial.warnings, true);
     const char *text = warnings_find(trial.warnings, "accounts", id);
     cr_expect(part == NULL ? text == NULL : text != NULL && strstr(text, part) != NULL,
               "%s: found %s", params[1], text == NULL ? "no warning" : text);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "call.h"
 
+#include "record/extensions/wording.h"
 #include "record/sql_lexer.h"
 #include "record/utf8.h"
 #include "sql_base/values/sqlite_values.h"
@@ -20,6 +21,24 @@ struct sql_quotation sql_quote(leat_bytes sql)
     return quotation;
 }
 
+struct sql_quotation sql_quote_written(leat_context *ctx, leat_bytes sql)
+{
+    if (!leat_is_view(ctx)) {
+        return sql_quote(sql);
+    }
+    const struct leat_words written = leat_wording(ctx)->spell(ctx, sql);
+    return sql_quote((leat_bytes){written.text, strlen(written.text)});
+}
+
+struct leat_words sql_label(leat_context *ctx, const char *label)
+{
+    struct leat_words words = {""};
+    if (!leat_is_view(ctx)) {
+        (void)snprintf(words.text, sizeof words.text, "%s: ", label);
+    }
+    return words;
+}
+
 bool sql_call_fail(struct sql_call *call, const char *format, ...)
 {
     char message[sizeof call->context->error];
@@ -27,12 +46,39 @@ bool sql_call_fail(struct sql_call *call, const char *format, ...)
     va_start(arguments, format);
     (void)vsnprintf(message, sizeof message, format, arguments);
     va_end(arguments);
-    return sql_fail(call->context, "in %s, %s", sql_quote(call->site->text).text, message);
+    return sql_fail(call->context, "in %s, %s",
+                    sql_quote_written(call->context->row->ctx, call->site->text).text, message);
 }
 
-static const char *note_on_key(const struct sql_site *site)
+static const char *note_on_key(leat_context *ctx, const struct sql_site *site)
 {
-    return strcmp(site->label, "by") == 0 ? ". A change of by needs a reset" : "";
+    if (strcmp(site->label, "by") != 0) {
+        return "";
+    }
+    return leat_is_view(ctx) ? ". A change of the key needs a reset"
+                             : ". A change of by needs a reset";
+}
+
+/* Writes "in SQL, VALUE PROBLEM". The cast of a declared column is not the user's to change, so the
+   host replaces the fix, which follows the semicolon of `problem`. */
+static void describe(const struct sql_call *call, const struct sql_value *value,
+                     const char *problem, bool has_failed, char *out, size_t size)
+{
+    leat_context *ctx = call->context->row->ctx;
+    const struct sql_quotation sql = sql_quote_written(ctx, call->site->text);
+    const struct leat_misfit misfit = {
+        call->site->text,
+        sql_is(value, KINDS_TEXT | KINDS_JSON | KINDS_BYTES) ? value->text : (leat_bytes){0},
+        sql_is(value, KINDS_NUMBER) ? sql_double(value) : 0, has_failed};
+    const struct leat_words fix = leat_is_view(ctx)
+                                      ? leat_wording(ctx)->advise_on_column(ctx, &misfit)
+                                      : (struct leat_words){""};
+    if (fix.text[0] == 0) {
+        (void)snprintf(out, size, "in %s, %s %s", sql.text, sql_describe(value).text, problem);
+    } else {
+        (void)snprintf(out, size, "in the column %s, %s %.*s; %s", sql.text,
+                       sql_describe(value).text, (int)strcspn(problem, ";"), problem, fix.text);
+    }
 }
 
 void sql_call_warn(struct sql_call *call, const struct sql_value *value, const char *problem)
@@ -51,8 +97,10 @@ void sql_call_warn(struct sql_call *call, const struct sql_value *value, const c
     struct sql_quotation sql = sql_quote(site->text);
     char id[512];
     (void)snprintf(id, sizeof id, "sql:%.300s:%s", site->label, sql.text);
-    leat_warn_once(row->ctx, id, "%s: in %s, %s %s%s", site->label, sql.text,
-                   sql_describe(value).text, problem, note_on_key(site));
+    char text[1024];
+    describe(call, value, problem, false, text, sizeof text);
+    leat_warn_once(row->ctx, id, "%s%s%s", sql_label(row->ctx, site->label).text, text,
+                   note_on_key(row->ctx, site));
 }
 
 void sql_call_warn_of_zero(struct sql_call *call)
@@ -68,8 +116,9 @@ void sql_call_warn_of_zero(struct sql_call *call)
     (void)snprintf(id, sizeof id, "zero:%.300s:%s", site->label, sql.text);
     leat_warn_once(
         row->ctx, id,
-        "%s: in %s, a division by 0 gives NULL; if that is meant, divide by nullif(x, 0)%s",
-        site->label, sql.text, note_on_key(site));
+        "%sin %s, a division by 0 gives NULL; if that is meant, divide by nullif(x, 0)%s",
+        sql_label(row->ctx, site->label).text, sql_quote_written(row->ctx, site->text).text,
+        note_on_key(row->ctx, site));
 }
 
 bool sql_call_mismatch(struct sql_call *call, const struct sql_value *value, const char *problem)
@@ -78,7 +127,8 @@ bool sql_call_mismatch(struct sql_call *call, const struct sql_value *value, con
         sql_call_warn(call, value, problem);
         return true;
     }
-    return sql_call_fail(call, "%s %s", sql_describe(value).text, problem);
+    describe(call, value, problem, true, call->context->error, sizeof call->context->error);
+    return false;
 }
 
 /* The name of a site is that of a function, or the symbol of an operator. */

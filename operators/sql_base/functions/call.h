@@ -10,6 +10,7 @@
 #ifndef LEAT_SQL_CALL_H
 #define LEAT_SQL_CALL_H
 
+#include "record/extensions/wording.h"
 #include "sql_base/values/convert.h"
 
 struct sql_call;
@@ -121,6 +122,10 @@ struct sql_quotation {
 
 /** Returns the beginning of some SQL on one line, for a message. */
 struct sql_quotation sql_quote(leat_bytes sql);
+/** Does the same with SQL of a node that is running. A view shows what the user has written. */
+struct sql_quotation sql_quote_written(leat_context *ctx, leat_bytes sql);
+/** Gives "LABEL: ", or nothing in a view, where the user has not written that key. */
+struct leat_words sql_label(leat_context *ctx, const char *label);
 /** Fails the record with the site's SQL and this message. Returns false. */
 LEAT_FORMAT(2, 3) bool sql_call_fail(struct sql_call *call, const char *format, ...);
 /** Counts a doubtful result, and warns once for the site: "in SQL, VALUE PROBLEM". `problem` names

@@ -43,7 +43,7 @@ Test(warnings, the_end_raises_what_was_observed_and_never_met)
     cr_expect(warnings_expect(warnings, "a", "met", false));
     cr_expect_not(warnings_expect(warnings, "a", "met", true));
     warnings_expect_text(warnings, "a", "unobserved", "text");
-    warnings_end(warnings);
+    warnings_end(warnings, true);
     cr_expect_not_null(warnings_find(warnings, "a", "missed"));
     cr_expect_null(warnings_find(warnings, "a", "met"));
     cr_expect_null(warnings_find(warnings, "a", "unobserved"));

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 set(cli "${PROJECT_SOURCE_DIR}/framework/cli")
 leat_add_test(command_line
-    SOURCES ${cli}/command_line.c ${cli}/command_help.c ${cli}/command_config.c ${cli}/topic_lists.c LINK leat_sql_wording leat_engine)
+    SOURCES ${cli}/command_line.c ${cli}/command_help.c ${cli}/command_config.c ${cli}/topic_lists.c LINK leat_engine)
 leat_add_test(describe
     SOURCES ${cli}/check/describe.c ${cli}/text.c ${cli}/command_line.c ${cli}/command_config.c ${cli}/topic_lists.c
-    LINK test_support leat_sql_wording leat_engine)
+    LINK test_support leat_engine)
 leat_add_test(json_text SOURCES ${cli}/json_text.c LINK leat_json leat_base)
 target_include_directories(test_json_text PRIVATE "${PROJECT_SOURCE_DIR}/framework")
 if(TARGET topology)

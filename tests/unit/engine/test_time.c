@@ -520,6 +520,16 @@ Test(sorter, releases_a_record_of_a_wrong_clock_after_a_minute_without_a_backlog
                        "%s", warning);
 }
 
+Test(sorter, does_not_blame_the_clocks_for_records_that_are_due_and_wait_for_a_slow_node)
+{
+    parts[1].end = 100;
+    send_to_sorter(1000);
+    parts[0].published = parts[1].published = 2000;
+    cr_expect(is_released_after(1, 0));
+    cr_expect(is_released_after(70, 0));
+    cr_expect_null(warnings_find(program->warnings, "one", "waited"));
+}
+
 Test(sorter, asks_sooner_only_while_its_records_are_new)
 {
     parts[0].end = parts[1].end = 100;
