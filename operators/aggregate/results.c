@@ -6,6 +6,7 @@
 #include "parameters.h"
 #include "record/extensions/parts.h"
 #include "record/extensions/sightings.h"
+#include "record/extensions/wording.h"
 #include "result_fields.h"
 #include "sql_base/expressions.h"
 
@@ -27,9 +28,11 @@ static leat_status check_window_key(leat_context *ctx, bool windowed, bool withd
                          "`window_key` has no effect without a window; remove it, or set `window`");
     }
     if (withdraws && windowed && !window_key) {
-        return leat_fail(ctx, LEAT_ERR_FATAL,
-                         "`having` with a window and emit \"update\" needs \"window_key\": true, "
-                         "so that a tombstone can name its window; set it, or use emit \"close\"");
+        return leat_fail(
+            ctx, LEAT_ERR_FATAL,
+            "`having` with a window and emit \"update\" needs %s, so that a tombstone can name its "
+            "window; set it, or use emit \"close\"",
+            leat_words_either(ctx, "\"window_key\": true", "params.window_key = true"));
     }
     return LEAT_OK;
 }

@@ -174,15 +174,18 @@ class Advice(unittest.TestCase):
     def test_a_decimal_in_base64_gets_the_settings_of_its_writer(self):
         sql = DEBEZIUM.format("price DECIMAL(9,2)", "{}", "sum(price) AS total FROM s")
         for price in "B9A=", "AYag", {"scale": 2, "value": "B9A="}:
-            option = self.advice(r"decimal.handling.mode=string .* write (.*) in the WITH", sql.format(""), inserted(price=price), 1)
+            option = self.advice(r"decimal.handling.mode=string .* write (.*) in the WITH",
+                                 sql.format(""), inserted(price=price), 1)
             self.assertNotIn("TRY_CAST", self.log)
         self.expect(sql.format(""), inserted(price="20.00"), [[20]])
-        decimal = {"field": "price", "type": "bytes", "name": "org.apache.kafka.connect.data.Decimal", "parameters": {"scale": "2"}}
+        decimal = {"field": "price", "type": "bytes", "name": "org.apache.kafka.connect.data.Decimal",
+                   "parameters": {"scale": "2"}}
         row = {"field": "after", "type": "struct", "fields": [{"field": "id", "type": "int32"}, decimal]}
-        event = {"schema": {"type": "struct", "fields": [{"field": "op", "type": "string"}, row]}, "payload": inserted(price="B9A=")[0]}
+        event = {"schema": {"type": "struct", "fields": [{"field": "op", "type": "string"}, row]},
+                 "payload": inserted(price="B9A=")[0]}
         self.assertEqual(self.produced(sql.format(", " + option), [("1", event)]), [[20]])
         self.advice(r"in the column (prices\[1\]), .* base64", "SET dialect = 'standard';"
-                    + DEBEZIUM.format("prices ARRAY<DECIMAL(9,2)>", "", "id, prices[1] AS p FROM s"), inserted(prices=["B9A="]), 1)
+                    + DEBEZIUM.format("prices ARRAY<DECIMAL(9,2)>", "", "prices[1] AS p FROM s"), inserted(prices=["B9A="]), 1)
 
     def test_the_counts_of_debezium_get_their_units(self):
         for factor in 10**6, 10**9:
@@ -195,7 +198,7 @@ class Advice(unittest.TestCase):
         day = self.advice("declare that column as INT, and write (.*)", DEBEZIUM.format("d DATE", "", "d FROM s"), values)
         self.expect(DEBEZIUM.format("d INT", "", f"{day} AS d FROM s"), values, [["2024-05-01"]])
         values = inserted(i=90 * 10**6)
-        unit = self.advice("as BIGINT, and multiply .* (INTERVAL '.*?')", DEBEZIUM.format("i INTERVAL", "", "i FROM s"), values, 1)
+        unit = self.advice("as BIGINT, .* (INTERVAL '.*?')", DEBEZIUM.format("i INTERVAL", "", "i FROM s"), values, 1)
         self.expect(DEBEZIUM.format("i BIGINT", "", f"EXTRACT(EPOCH FROM i * {unit}) AS i FROM s"), values, [[90]])
 
     def test_a_binary_key_gets_its_format(self):
@@ -240,6 +243,31 @@ class Advice(unittest.TestCase):
             argument = self.advice(r"(time_zone => '\S+'|INTERVAL '\S+')", sql.format(size), values)
             self.expect(sql.format(f"{size}, {argument}"), values, [[3]])
 
+    def test_a_value_of_each_type_gets_a_cast_or_a_wider_type(self):
+        sql = "CREATE SOURCE s (x {}); CREATE VIEW v AS SELECT {} AS x FROM s;"
+        for kind, good in ("BOOLEAN", True), ("DECIMAL(4,1)", 1.5), ("UUID", "00000000-0000-0000-0000-000000000001"):
+            values = [{"x": "none"}, {"x": good}]
+            cast = self.advice("as TEXT, and write (TRY_CAST.*) to get NULL", sql.format(kind, "x"), values, 1)
+            self.expect(sql.format("TEXT", cast), values, [[None], [good]])
+        values = [{"x": 12345.5}]
+        kind = self.advice(r"with more digits, or as (\w+)", sql.format("DECIMAL(4,1)", "x"), values, 1)
+        self.expect(sql.format(kind, "x"), values, [[12345.5]])
+
+    def test_an_operator_gets_the_options_of_its_with(self):
+        sql = """CREATE SOURCE s (n INT, t TIMESTAMP, WATERMARK FOR t AS t); CREATE OPERATOR o (n INT) WITH (use = 'aggregate',
+                 from = 's', params.window = 'tumbling', params.size = '1h', params.columns = ARRAY['sum(n) AS n'] {});
+                 CREATE VIEW v AS SELECT n FROM o;"""
+        values = [{"n": 2, "t": "2024-05-01 10:00:01"}, {"n": 1, "t": "2024-05-01 09:58:00"}]
+        by = self.advice(r"or (by = \S+) for one total", sql.format(""), values, 1)
+        grace = self.advice(r'and (\S+ = \S+) in the WITH of operator "o"', sql.format(f", {by}"), values)
+        self.expect(sql.format(f", {by}, {grace}"), values, [[1], [2]])
+
+    def test_a_view_that_overrides_the_policy_gets_its_own_setting(self):
+        sql = "SET on_error = 'skip'; {}; CREATE SOURCE s (n INT); CREATE VIEW v AS SELECT n FROM s;"
+        values = [{"n": "x"}, {"n": 1}]
+        setting = self.advice("write (SET operators.*)", sql.format("SET operators.v.on_error = 'fail'"), values, 1)
+        self.assertEqual(self.tried(sql.format(setting), values), [[1]])
+
     def test_a_dead_letter_has_the_users_words(self):
         self.job.write_file("job.sql", "SET on_error = 'dead_letter'; SET dead_letter = 'failed'; CREATE SOURCE s (n INT);"
                             "CREATE VIEW v AS SELECT sum(n) AS n FROM s;" + SINK)
@@ -264,7 +292,8 @@ class Advice(unittest.TestCase):
         self.job.write_file("job.sql", sql)
         self.feed(s=[{"n": 1}], out=[], best=[])
         self.job.call("run", "--until-end")
-        self.job.write_file("job.sql", sql + "CREATE VIEW w AS SELECT * FROM v ORDER BY c DESC, n LIMIT 1; CREATE SINK best FROM w;")
+        ranking = "CREATE VIEW w AS SELECT * FROM v ORDER BY c DESC, n LIMIT 1; CREATE SINK best FROM w;"
+        self.job.write_file("job.sql", sql + ranking)
         warnings = "".join(re.findall("level=warn.*", self.job.call("run", "--until-end").stderr))
         self.assertRegex(warnings, 'view "w": .*starts empty')
         self.assertNotRegex(warnings, "aggregate/|v_groups")

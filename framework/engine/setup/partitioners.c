@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/setup/partitioners.h"
 
+#include "base/wording.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -40,10 +42,12 @@ enum status partitioners_check(const struct graph *graph, const struct graph_top
     if (end == 0) {
         return STATUS_OK;
     }
-    return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
-                     "repartition \"%s\" was written with \"partitioner\": \"%.*s\" and now has "
-                     "\"%s\", but there is state downstream of it: keys would move away from their "
-                     "state. Nothing was processed. To go on: set the old partitioner again; or "
-                     "run topology reset; or run under another \"application\"",
-                     graph->nodes[topic->node].name, (int)size, used, wanted);
+    return error_set(
+        error, STATUS_FATAL, ERROR_MISMATCH,
+        "repartition \"%s\" was written with %s and now has \"%s\", but there is state downstream "
+        "of it: keys would move away from their state. Nothing was processed. To go on: set the "
+        "old partitioner again; or run topology reset; or run under another %s",
+        graph->nodes[topic->node].name,
+        wording_setting("partitioner", wording_format("%.*s", (int)size, used).text).text, wanted,
+        wording_key("application"));
 }

@@ -160,7 +160,8 @@ static enum status check_inputs(const struct placements *placements, uint32_t in
         if (edge->any_key && flags != PLACED_EVERYWHERE) {
             return split_refuse(error, name,
                                 "It looks rows up by another key than that of the record, and its "
-                                "table is not broadcast with \"partition\": \"all\"");
+                                "table is not broadcast with %s",
+                                wording_setting("partition", "all").text);
         }
     }
     return STATUS_OK;

@@ -7,6 +7,7 @@
 
 #include "base/hash.h"
 #include "base/try.h"
+#include "base/wording.h"
 #include "task/continuation.h"
 #include "task/time/sort_queue.h"
 #include "task/time/sorting.h"
@@ -218,10 +219,11 @@ static enum status split_continuation(struct waiting *waiting, struct heirs_entr
     uint32_t flags =
         node == GRAPH_NONE ? 0 : placements_at(heirs->placements, node, item.record.input).flags;
     if (flags != PLACED_BY_KEY && flags != PLACED_EVERYWHERE) {
-        return error_set(error, STATUS_BAD_CONFIG, ERROR_MISMATCH,
-                         "the state of \"%s\" cannot be split, since the last run ended within a "
-                         "record; run the exported job with --until-end, and export it again",
-                         heirs->graph->sub_topologies[heirs->options.sub_topology].name);
+        return error_set(
+            error, STATUS_BAD_CONFIG, ERROR_MISMATCH,
+            "the state of %s cannot be split, since the last run ended within a record; run the "
+            "exported job with --until-end, and export it again",
+            wording_name(heirs->graph->sub_topologies[heirs->options.sub_topology].name).text);
     }
     if (stored.position.size > 0) {
         leat_stored suspended = {.store = SPLIT_SUSPENDED,

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Plan emit: decides how far "emit": "commit" can go without changing the final rows. */
+#include "base/wording.h"
 #include "record/extensions/notes.h"
 #include "record/sql_lexer.h"
 #include "topology/config/tree.h"
@@ -121,9 +122,9 @@ static void warn_of_event_reader(struct planning *planning, uint32_t index)
     if (reader != GRAPH_NONE) {
         findings_add(planning, PLAN_WARNING, index, "needs_every_update",
                      "%s takes every update as an event, so with %s its results depend on where "
-                     "transactions end; set %s, or let that reader take a table",
+                     "transactions end; %s %s, or let that reader take a table",
                      findings_words(planning, reader).text, EMIT_COMMIT,
-                     print_emit_update(planning, index).text);
+                     wording_either("set", "write"), print_emit_update(planning, index).text);
     }
 }
 

@@ -307,6 +307,14 @@ static bool keeps_up_with(const struct planning *planning, uint32_t join, uint32
     return keeps_up;
 }
 
+#define ENDS_WAIT " to end that wait, and records may then join older rows"
+
+static struct leat_words name_for_order(const struct planning *planning, uint32_t index)
+{
+    return wording_is_sql() ? wording_setting_on(findings_name(planning, index), "order", "1h")
+                            : findings_words(planning, index);
+}
+
 /* Lists the nodes that can drop the results of a join, given the ways of those results and of the
    other records. A node that the others do not reach may get their time from a later one. */
 static void append_dropping_nodes(const struct planning *planning, uint32_t join,
@@ -319,23 +327,19 @@ static void append_dropping_nodes(const struct planning *planning, uint32_t join
         if (passes && (ways[index] & FLOW_REPARTITIONED) != 0 &&
             minds_late_records(planning, index)) {
             buffer_format(text, "%s%s", text->size > 0 ? " and " : "",
-                          findings_words(planning, index).text);
+                          name_for_order(planning, index).text);
         }
     }
 }
 
-/* `nodes` names the node `index`, and perhaps others. */
-static struct leat_words advise_on_table_wait(const struct planning *planning, uint32_t index,
-                                              const char *nodes)
+/* `nodes` has what name_for_order gives for each node. */
+static struct leat_words advise_on_table_wait(const char *nodes)
 {
-    const char *name = findings_name(planning, index);
-    const struct leat_words wait =
-        wording_is_view(name)
-            ? wording_format("make the interval in the WATERMARK of %s", wording_origins(name).text)
-            : wording_format("give %s an %s", nodes, wording_key("order"));
-    return wording_format("%s as long as the table can stay behind, or %s to end that wait, and "
-                          "records may then join older rows",
-                          wait.text, wording_advise_job("idle_advance", "1m").text);
+    return wording_format(
+        wording_either(
+            "give %s an \"order\" as long as the table can stay behind, or %s" ENDS_WAIT,
+            "write %s with a time as long as the table can stay behind, or %s" ENDS_WAIT),
+        nodes, wording_advise_job("idle_advance", "1m").text);
 }
 
 /* Warns where records can make those late that wait for an idle table. Only the nodes in the task
@@ -357,7 +361,7 @@ static void warn_of_ways_around(struct planning *planning, uint32_t join,
                              "its records wait while its table is idle, so other records of source "
                              "\"%s\" can reach %s first and make them late; %s",
                              findings_name(planning, s), findings_words(planning, i).text,
-                             advise_on_table_wait(planning, i, buffer_text(&dropping)).text);
+                             advise_on_table_wait(buffer_text(&dropping)).text);
             }
         }
     }
@@ -378,12 +382,11 @@ static void note_ways_around(struct planning *planning, uint32_t join, uint8_t *
                 keeps_up && waiting->order_ms >= larger(planning->nodes[i].sorted.delay_ms, 1);
             if ((ways[i] & FLOW_REPARTITIONED) != 0 && around[i] != 0 && waiting->sorter &&
                 !waiting->only_for_timers && !repairs) {
-                const struct leat_words name = findings_words(planning, i);
                 findings_add(planning, PLAN_NOTE, join, "quiet_table",
                              "its records wait while its table is idle, so later records of source "
                              "\"%s\" can reach %s first; %s",
-                             findings_name(planning, s), name.text,
-                             advise_on_table_wait(planning, i, name.text).text);
+                             findings_name(planning, s), findings_words(planning, i).text,
+                             advise_on_table_wait(name_for_order(planning, i).text).text);
             }
         }
     }

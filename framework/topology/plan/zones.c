@@ -183,28 +183,21 @@ static void report_fixed_hours(struct planning *planning, uint32_t node, const c
 {
     AUTO(buffer_finish) struct buffer fix = {0};
     bool is_view = wording_is_view(findings_name(planning, node));
-    if (is_view) {
-        buffer_format(&fix,
-                      "write INTERVAL '%" PRId64
-                      "' HOUR to include the day at that distance, or INTERVAL '%" PRId64
-                      "' HOUR to leave it out",
-                      days * 24 + (local->has_others ? 1 : 12),
-                      days * 24 - (local->has_others ? 2 : 12));
-    } else if (has_window(planning, node, "sliding")) {
-        buffer_append_text(&fix, "use a \"hopping\" window with that \"time_zone\"");
+    const char *before = is_view ? "INTERVAL '" : wording_either("\"", "'");
+    const char *after = is_view ? "' HOUR" : wording_either("h\"", "h'");
+    if (has_window(planning, node, "sliding")) {
+        buffer_format(&fix, "use a \"hopping\" window with that %s", wording_key("time_zone"));
         if (!local->has_others) {
-            buffer_format(&fix, ", or write \"%" PRId64 "h\"", days * 24 - 12);
+            buffer_format(&fix, ", or write %s%" PRId64 "%s", before, days * 24 - 12, after);
         }
     } else if (local->has_others) {
-        buffer_format(&fix,
-                      "write \"%" PRId64 "h\", and compare the times with \"window_start\" and "
-                      "\"window_end\"",
-                      days * 24 + 1);
+        buffer_format(&fix, "write %s%" PRId64 "%s, and compare the times with %s and %s", before,
+                      days * 24 + 1, after, wording_key("window_start"), wording_key("window_end"));
     } else {
         buffer_format(&fix,
-                      "write \"%" PRId64 "h\" to include the day at that distance, or \"%" PRId64
-                      "h\" to leave it out",
-                      days * 24 + 12, days * 24 - 12);
+                      "write %s%" PRId64 "%s to include the day at that distance, or %s%" PRId64
+                      "%s to leave it out",
+                      before, days * 24 + 12, after, before, days * 24 - 12, after);
     }
     findings_doubt(findings_add(
         planning, PLAN_WARNING, node, "fixed_hours",
