@@ -36,17 +36,22 @@
  *   FORGET    a restart forgets the last key
  *
  * DURATIONS: a node sends rows and tombstones of one key, whose sort times its duration has raised
- * by DURATIONS. Its timers may send rows too, and it may date a row later. The next sorter has the
- * same duration. No tombstone may pass an earlier row. Unless it follows a row that is dated later,
- * it must be at its own time, or 1 later if there are timers. That does not hold if the sorter has
- * passed that time, or while rows wait that an earlier release has admitted without entries.
- *   UNMOVED   a tombstone does not move back
- *   NOROW     a row that is dated later has no entry
- *   LATER     a tombstone also waits for a later row that has come first from another task
- *   NOTIE     a tombstone goes before the row of a timer with its own time
- *   ATONCE    a tombstone whose place has passed looks at no entry
- *   NOHOLD    a row moves back past the deletion that it follows
- *   NOSTART   a tombstone moves back among the rows of an earlier release
+ * by DURATIONS. Its timers may send rows too, it may date a row later, and the partition may have a
+ * record that is 1 behind. The next sorter has the same duration. Tombstones and rows must keep
+ * their order, except that an older row may pass a tombstone. Without later dates, a tombstone must
+ * be at its place. Rows that a shorter duration has sorted may still wait.
+ *   UNMOVED   a record does not carry its place
+ *   NOTIE     the row of a timer goes to its timestamp, and not to its place
+ *   NOLEAD    a tombstone is not as late as the rows that are dated later
+ *   NOHOLD    a row moves back past the tombstone that it follows
+ *   NOSTART   a tombstone moves back among the rows of a shorter duration
+ *
+ * PLACES: a partition has a row, two deletions of its key with any times, and a row that may go to
+ * another task. The reader of the source may die. Each deletion must be released at its own time, but
+ * between its neighbours, whichever task gets the last row.
+ *   ATSORTER  only the sorter looks for the next row
+ *   NOWAIT    the reader does not wait for the next row
+ *   NOLATEST  a restart forgets the time of the deletions before the offset
  */
 #define MAX(a, b) ((a) > (b) -> (a) : (b))
 #define MIN(a, b) ((a) < (b) -> (a) : (b))
@@ -310,75 +315,108 @@ end:
 #endif
 
 #ifdef DURATIONS
-/* A sort key is a time, then 0 for a record or 1 for a timer. Equal keys go by arrival. */
-#ifdef NOTIE
-#define EARLIEST(arrival) ((arrival) - DURATIONS)
-#else
-#define EARLIEST(arrival) ((arrival) - DURATIONS + has_timers)
-#endif
+/* A sort key is twice the time, plus 1 for a timer. Equal keys go by arrival. */
+byte now = 2;        /* the time of the partition, which is the place of its records */
+byte lead, start;    /* what the sorter stores */
+byte last_row;       /* the largest sort key of a row */
+byte timer_row;      /* the sort key of the last row of a timer */
+byte deleted, stamp; /* the sort time and the timestamp of the last tombstone */
 
-bool has_timers, dated_later;
-byte now = 1;  /* the time of the node's records */
-byte entry;    /* the largest sort time of a row with an entry, or 0 */
-byte last_row; /* the largest sort key of a row */
-byte passed;   /* The records before this sort time are released. */
-bool upgraded;
-byte deleted;  /* the sort time of the last tombstone, which is a deletion */
-byte start;    /* The rows from this sort time on have their entries. */
-
-inline admit_row(arrival, timestamp, of_timer)
+inline admit_row(timestamp, of_timer)
 {
-    last_row = MAX(last_row, (timestamp) * 2 + of_timer);
-#ifndef NOROW
-    entry = (upgraded && (timestamp) > EARLIEST(arrival) -> MAX(entry, timestamp) : entry)
+    time = timestamp;
+    lead = MAX(lead, MAX(time, now) - now);
+#ifndef NOHOLD
+    time = (deleted > time && time >= stamp -> MIN(deleted, now + DURATIONS) : time);
 #endif
+    assert(time >= deleted || (timestamp) < stamp);
+    last_row = MAX(last_row, time * 2 + of_timer)
 }
 
 active proctype node()
 {
-    byte place;
-    if
-    :: has_timers = true
-    :: skip
-    fi;
+    byte time, behind;
+    /* A shorter duration has left these rows 2 later than their place. */
+    do
+    :: d_step { now < 4 -> now++ }
+    :: d_step { last_row = (now + 2) * 2 }
+    :: break
+    od;
+#ifndef NOSTART
+    start = (last_row > 0 -> last_row / 2 + 1 : 0);
+#endif
 end:
     do
-    :: d_step { now < 6 -> now++ }
-    :: d_step { now < 6 && has_timers -> now++; admit_row(now - 1 + DURATIONS, now, 1) }
-    :: d_step { admit_row(now + DURATIONS, now, 0) }
-    :: d_step { dated_later = true; admit_row(now + DURATIONS, now + 2, 0) }
-    :: d_step { deleted > 0 ->
-#ifdef NOHOLD
-                place = now;
+    :: d_step { now < 8 -> now++ }
+    /* A timer for the next time fires. Its row has that timestamp, and the place before it. */
+    :: d_step { now < 8 && now >= start ->
+#ifdef NOTIE
+                now++; admit_row(now, 1); timer_row = time * 2 + 1;
 #else
-                place = MAX(now, deleted);
+                admit_row(now, 1); timer_row = time * 2 + 1; now++;
 #endif
-                assert(place >= deleted); dated_later = dated_later || place > now;
-                admit_row(now + DURATIONS, place, 0); place = 0 }
-    :: d_step { passed < now + DURATIONS -> passed++ }
-    :: d_step { !upgraded -> upgraded = true;
-#ifndef NOSTART
-                start = (last_row > 0 -> last_row / 2 + 1 : 0)
+                time = 0 }
+    :: d_step { admit_row(now, 0); assert(time * 2 >= timer_row || lead > 0); time = 0 }
+    :: d_step { admit_row(now - 1, 0); time = 0 }
+    :: d_step { admit_row(now + 2, 0); time = 0 }
+    :: atomic { select (behind : 0 .. 1);
+#if defined(UNMOVED)
+                time = now + DURATIONS;
+#elif defined(NOLEAD)
+                time = MAX(now, start);
+#else
+                time = MAX(now + lead, start);
+#endif
+                time = MIN(time, now + DURATIONS);
+                assert(time * 2 >= last_row);
+                assert(lead > 0 || time == MAX(now, start));
+                deleted = time; stamp = now - behind; time = 0; behind = 0 }
+    od
+}
+#endif
+
+#ifdef PLACES
+/* The first row has the time 2. A place of 0 leaves the deletion to the sorter. */
+#define LATEST(i) ((i) == 0 -> own[0] : MAX(own[0], own[1]))
+#define RIGHT(i) MAX(2, MIN(LATEST(i), row))
+
+byte own[2], row, place[2];
+bool shares_task, crashed;
+byte fetched, next, latest; /* The deletions have the offsets 0 and 1, and the row has 2. */
+byte c_next, c_latest;      /* as committed */
+
+active proctype reader()
+{
+    atomic { select (row : 1 .. 4); own[0] = row; select (row : 1 .. 4); own[1] = row; select (row : 1 .. 4);
+             if
+             :: shares_task = true
+             :: skip
+             fi }
+    do
+    :: d_step { fetched < 3 -> fetched++ }
+#ifdef NOWAIT
+    :: d_step { next < 2 && fetched > next ->
+#else
+    :: d_step { next < 2 && fetched == 3 ->
+#endif
+                latest = MAX(latest, own[next]);
+#ifndef ATSORTER
+                place[next] = (fetched == 3 -> MAX(2, MIN(latest, row)) : 0);
+#endif
+                next++ }
+    :: d_step { c_next != next -> c_next = next; c_latest = latest }
+    :: d_step { !crashed -> crashed = true; next = c_next; fetched = c_next;
+#ifdef NOLATEST
+                latest = 0
+#else
+                latest = c_latest
 #endif
               }
-#ifdef LATER
-    :: d_step { entry = MAX(entry, now + 3) }
-#endif
-    :: d_step { upgraded ->
-#ifdef UNMOVED
-                place = now + DURATIONS;
-#else
-                place = MAX(EARLIEST(now + DURATIONS), start);
-#endif
-#ifdef ATONCE
-                place = (place < passed -> place : MAX(place, entry + 1));
-#else
-                place = MAX(place, entry + 1);
-#endif
-                place = MAX(MIN(place, now + DURATIONS), passed);
-                assert(place * 2 >= last_row);
-                assert(dated_later || place == MAX(now + has_timers, MAX(passed, start)));
-                deleted = place; place = 0 }
-    od
+    :: c_next == 2 -> break
+    od;
+    /* Without a place, the sorter takes the deletion's time, or that of the next row that it sees. */
+    for (next : 0 .. 1) {
+        assert(RIGHT(next) == (place[next] > 0 -> place[next] : (shares_task -> RIGHT(next) : MAX(2, LATEST(next)))))
+    }
 }
 #endif
