@@ -159,7 +159,7 @@ static void run(struct bench *bench, int64_t records, const uint32_t *topics, in
         record.offset = bench->number;
         record.timestamp_ms = START_MS + bench->number;
         task_take_time(task, topic->position, (struct record_time){record.timestamp_ms, true},
-                       (struct bytes){0});
+                       (struct carried_key){0});
         node_times_raise_input(task->times, topic->position, record.timestamp_ms);
         while (task_timer_due(task, START_MS) &&
                task_run_timer(task, START_MS, NULL, &error) == STATUS_OK) {

@@ -113,7 +113,7 @@ static bool view_record(struct batches *batches, const struct input *input, size
     }
     record->timestamp_ms = input->extracts_time ? buffered->time_ms : record->timestamp_ms;
     if (input->source == NULL) {
-        (void)headers_take(record, &(struct bytes){0});
+        (void)headers_take(record, &(struct carried_key){0});
     }
     return record->timestamp_ms != NOT_EXTRACTED;
 }

@@ -48,6 +48,7 @@ struct input {
     int64_t end;      /* the last stable offset if the consumer has reached it, else -1 */
     int64_t end_us;   /* when it reported that, or the end after which only deletions came (D3) */
     bool only_deletions; /* `end` has moved since `end_us`, by deletions alone. */
+    int64_t deleted_ms;  /* the latest time of the deletions directly before `next`, or 0 */
     bool paused;
     const struct broker_record *held; /* or NULL */
     struct input_private *private;

@@ -163,6 +163,7 @@ void merge_put_back(const struct input *input, const struct buffered_record *rec
     buffer->ring[buffer->first] = *record;
     buffer->rowless = 0;
     buffer->size += size_of(record);
+    input->assigned->has_had_deletion |= record->is_deletion;
     writable(input)->buffered += 1;
     input->assigned->put_back = input;
 }
@@ -216,6 +217,26 @@ bool merge_has_only_deletions(const struct input *input)
 {
     return input->buffered > 0 && buffered(input, 0)->is_deletion &&
            merge_next_row_time(input) == NO_TIME;
+}
+
+/* Whether the task waits for the next row of an input that has none in its buffer. */
+static bool expects_row(const struct input *input, int64_t now_us)
+{
+    return input->end < 0 || now_us - input->end_us < input->idle_us;
+}
+
+bool merge_awaits_place(const struct input *input, int64_t now_us)
+{
+    return input->buffer->topic->places_deletions && expects_row(input, now_us) &&
+           merge_next_row_time(input) == NO_TIME;
+}
+
+/* It keeps the order of its partition, so it is no earlier than the deletions in front of it. */
+int64_t merge_place_deletion(const struct input *input, int64_t time_ms)
+{
+    int64_t row_ms = input->buffer->topic->places_deletions ? merge_next_row_time(input) : NO_TIME;
+    return row_ms == NO_TIME ? NO_PLACE
+                             : larger(smaller(larger(time_ms, input->deleted_ms), row_ms), 1);
 }
 
 /* A repartition is not in order of time. So its deletion is due at once if a sorter will place it,
@@ -337,12 +358,6 @@ static bool takes_part(const struct input *input, bool read_first)
     return !read_first || input->next < input->first_end;
 }
 
-/* Whether the task waits for the next row of an input that has none in its buffer. */
-static bool expects_row(const struct input *input, int64_t now_us)
-{
-    return input->end < 0 || now_us - input->end_us < input->idle_us;
-}
-
 static inline const struct input *earliest(const struct assigned_task *assigned, bool read_first,
                                            int64_t now_us)
 {
@@ -363,7 +378,8 @@ static inline const struct input *earliest(const struct assigned_task *assigned,
 
 /* Returns an input with only deletions whose next row must be known before `first` goes on, or
    NULL. That row may be due before the record of another input. And if results wait for the time of
-   `first` itself, they must not see its deletion, which cannot release them as a row would. */
+   `first` itself, they must not see its deletion, which cannot release them as a row would.
+   That row also gives the deletion of `first` its place. */
 static inline const struct input *find_missing_row(const struct input *first, bool read_first,
                                                    int64_t now_us)
 {
@@ -371,9 +387,11 @@ static inline const struct input *find_missing_row(const struct input *first, bo
         if (!merge_has_only_deletions(input) || !takes_part(input, read_first)) {
             continue;
         }
-        if (input != first ? due_time(first) >= 0 && expects_row(input, now_us)
-                           : !read_first && input->source != NULL &&
-                                 task_is_held_by_table(input->assigned->task, input->position)) {
+        if (input != first
+                ? due_time(first) >= 0 && expects_row(input, now_us)
+                : merge_awaits_place(input, now_us) ||
+                      (!read_first && input->source != NULL && input->assigned->input_count > 1 &&
+                       task_is_held_by_table(input->assigned->task, input->position))) {
             return input;
         }
     }
@@ -383,8 +401,10 @@ static inline const struct input *find_missing_row(const struct input *first, bo
 const struct input *merge_next(const struct assigned_task *assigned, int64_t now_us)
 {
     if (assigned->input_count == 1) {
-        return assigned->inputs->buffered > 0 && !is_past_end(assigned->inputs) ? assigned->inputs
-                                                                                : NULL;
+        const struct input *only = assigned->inputs;
+        bool waits = only->buffered == 0 || is_past_end(only) ||
+                     (buffered(only, 0)->is_deletion && merge_awaits_place(only, now_us));
+        return waits ? NULL : only;
     }
     bool read_first = merge_reads_first(assigned);
     const struct input *input = earliest(assigned, read_first, now_us);

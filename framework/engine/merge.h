@@ -10,6 +10,9 @@
  *   due time    the time by which a record is merged. A deletion is due no later than the next row
  *               of its input (D2). Until that row comes, earlier records of other inputs treat the
  *               input as empty (D3).
+ *   place       the time at which a sorter behind a repartition releases a deletion. That sorter
+ *               sees only some rows of the partition, so the task that reads the source finds the
+ *               place. For that, it waits for the next row as it would for an empty input (D5).
  *   read first  an input, usually a lookup table, that a new task reads up to `first_end` before it
  *               takes a record of another input
  *   awaited     a table that `by` regroups. Its rows take a detour through other tasks, so its end
@@ -17,7 +20,7 @@
  *               the table's watermark that began after the record had arrived, until that watermark
  *               is past the record's time and the table is buffered up to the fetched end.
  *
- * D1 to D4 name rows of docs/internals/protocol.md.
+ * D1 to D5 name rows of docs/internals/protocol.md.
  */
 #ifndef LEAT_ENGINE_MERGE_H
 #define LEAT_ENGINE_MERGE_H
@@ -62,6 +65,12 @@ bool merge_has_room(const struct input *input);
 int64_t merge_next_row_time(const struct input *input);
 /** Whether the buffer begins with a deletion, and no row is known to follow. */
 bool merge_has_only_deletions(const struct input *input);
+
+/** Whether the input's next deletion must wait for the row that gives it its place. */
+bool merge_awaits_place(const struct input *input, int64_t now_us);
+/** Returns the place of a deletion with this time that is processed next, or NO_PLACE. The caller
+ *  raises it to the partition's time. */
+int64_t merge_place_deletion(const struct input *input, int64_t time_ms);
 
 /* ---- The next record ---- */
 

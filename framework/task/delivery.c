@@ -33,7 +33,7 @@
 /* ---- From an input ---- */
 
 void task_take_time(struct task *task, uint32_t input, struct record_time time,
-                    struct bytes sort_key)
+                    struct carried_key sort_key)
 {
     if (task->order != NULL) {
         order_take_carried(task->order, sort_key);
@@ -182,6 +182,15 @@ static bool keeps_deletions(const struct graph_topic *topic)
     return topic->role == TOPIC_REPARTITION && !topic->takes_partials;
 }
 
+static struct carried_key carry_key(struct task *task, const leat_record *record)
+{
+    const struct sort_key *key = order_key(task->order);
+    bool is_plain_row =
+        record->value.data != NULL && task->work->record_time.deletion == NO_DELETION;
+    return (struct carried_key){sort_key_encode(key, &task->arena),
+                                sort_key_needed_place(key, is_plain_row)};
+}
+
 void task_stage(struct task *task, uint32_t topic, const leat_record *record)
 {
     bool all = task->program->graph->topics[topic].partition == CONFIG_PARTITION_ALL;
@@ -191,9 +200,8 @@ void task_stage(struct task *task, uint32_t topic, const leat_record *record)
     uint32_t node = task->program->graph->topics[topic].node;
     if (task->program->graph->topics[topic].timed) {
         output->time_ms = task_event_time(task, node);
-        output->sort_key = task->program->graph->topics[topic].sorted
-                               ? sort_key_encode(order_key(task->order), &task->arena)
-                               : (struct bytes){0};
+        output->sort_key = task->program->graph->topics[topic].sorted ? carry_key(task, record)
+                                                                      : (struct carried_key){0};
     }
     if (task->work->record_time.deletion != NO_DELETION &&
         keeps_deletions(&task->program->graph->topics[topic])) {

@@ -51,6 +51,7 @@ struct work {
     struct instance *releasing;    /* This instance's sorter releases a record; may be NULL. */
     struct sort_item *released;    /* This is the released or continued record, or NULL. */
     const struct instance *firing; /* This instance's event-time timer runs; may be NULL. */
+    bool has_result;               /* That timer has forwarded a record. */
     bool removes;                  /* The timer only removes expired state. */
     leat_record given;             /* If a timer fails, this record becomes the dead letter. */
 

@@ -25,8 +25,8 @@ struct driver_output {
     bool read;
     leat_record
         record; /* in the arena; if a sink plugin gets it, `topic` is the name of the sink */
-    struct record_time time; /* In a repartition; `ms` only in a timed one. */
-    struct bytes sort_key;   /* likewise, in the arena; or null */
+    struct record_time time;     /* In a repartition; `ms` only in a timed one. */
+    struct carried_key sort_key; /* likewise, in the arena */
 };
 
 enum driver_call_kind { CALL_SEND, CALL_ADVANCE, CALL_WATERMARK, CALL_CLOSE };

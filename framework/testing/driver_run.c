@@ -51,10 +51,10 @@ static void keep_task_output(leat_driver *driver, const struct task_output *outp
     struct driver_output *kept = &driver->outputs[driver->output_count - 1];
     kept->time = (struct record_time){topic->timed ? output->time_ms : NO_TIME,
                                       output->deletion == NO_DELETION, output->deletion};
-    if (topic->timed && output->sort_key.data != NULL) {
-        kept->sort_key =
-            (struct bytes){arena_copy(&driver->arena, output->sort_key.data, output->sort_key.size),
-                           output->sort_key.size};
+    const struct bytes key = output->sort_key.encoded;
+    if (topic->timed && key.data != NULL) {
+        kept->sort_key = (struct carried_key){
+            {arena_copy(&driver->arena, key.data, key.size), key.size}, output->sort_key.place_ms};
     }
 }
 
@@ -294,7 +294,7 @@ static bool is_in_share(const leat_driver *driver, const struct graph_topic *top
 
 /* `time` and `sort_key` are what a repartition has carried. */
 static enum status run_record(leat_driver *driver, uint32_t index, const leat_record *given,
-                              struct record_time time, struct bytes sort_key)
+                              struct record_time time, struct carried_key sort_key)
 {
     ensure(driver->open);
     const struct graph_topic *topic = &driver->program->graph->topics[index];
@@ -499,8 +499,9 @@ static enum status run_input(leat_driver *driver, uint32_t index, const leat_rec
         driver->config->sources[from->config_index].timestamp == NULL) {
         node_times_lift_limit(times, read->position);
     }
-    enum status first = run_record(
-        driver, index, record, (struct record_time){record->timestamp_ms, true}, (struct bytes){0});
+    enum status first =
+        run_record(driver, index, record, (struct record_time){record->timestamp_ms, true},
+                   (struct carried_key){0});
     return end_repartitions(driver, end_input(driver, read, deliver_repartitions(driver, first)));
 }
 
@@ -625,7 +626,7 @@ leat_status leat_driver_watermark(leat_driver *driver, int64_t time_ms)
         if (topic->role == TOPIC_SOURCE && graph_is_input(topic)) {
             wake_inputs(driver, t);
             task_take_time(driver->tasks[topic->sub_topology], topic->position,
-                           (struct record_time){time_ms, true}, (struct bytes){0});
+                           (struct record_time){time_ms, true}, (struct carried_key){0});
         }
     }
     for (uint32_t t = 0; t < graph->topic_count; t++) {

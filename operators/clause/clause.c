@@ -100,6 +100,10 @@ static leat_status open_expressions(struct clause *clause, leat_context *ctx)
     leat_status status =
         expressions_compile(ctx, list, count + clause->has_condition, &clause->expressions);
     free(list);
+    if (status == LEAT_OK && leat_param_given(ctx, "where") && !clause->table &&
+        expressions_drop_tombstones(clause->expressions, count)) {
+        leat_declare_parts(ctx, LEAT_PARTS_ENDS_TOMBSTONES, 0);
+    }
     return status == LEAT_OK ? check_by(clause, ctx) : status;
 }
 
@@ -189,6 +193,7 @@ static leat_status open_select(struct clause *clause, leat_context *ctx)
     }
     if (clause->select.assigns_time) {
         leat_declare_time(ctx, LEAT_TIME_ASSIGNS, 0);
+        leat_declare_parts(ctx, LEAT_PARTS_DATES_ROWS, 0);
     }
     return LEAT_OK;
 }

@@ -4,6 +4,7 @@
 #include "record/extensions/fields.h"
 #include "record/extensions/notes.h"
 #include "record/extensions/parts.h"
+#include "sql_base/compile/tombstones.h"
 #include "sql_base/kept_fields.h"
 
 #include <stdlib.h>
@@ -55,6 +56,9 @@ static void declare_ports(const struct sql *sql, leat_context *ctx)
     }
     if (sql->table && statement_maps_rows(&sql->select)) {
         leat_declare_parts(ctx, LEAT_PARTS_MAPS_ROWS, 0);
+    }
+    if (!sql->table) {
+        leat_declare_parts(ctx, tombstones_parts(&sql->select), 0);
     }
     if (!leat_param_given(ctx, "table")) {
         leat_declare_parts(ctx, LEAT_PARTS_DROPS_ROWS, 0);

@@ -4,6 +4,7 @@
 #include "base/decimal.h"
 #include "base/try.h"
 #include "checks.h"
+#include "compile/tombstones.h"
 #include "statement.h"
 #include "syntax/parser.h"
 
@@ -286,6 +287,12 @@ bool expressions_are_unchanged(struct expressions *expressions, size_t count)
 unsigned expressions_uses(const struct expressions *expressions, size_t index)
 {
     return expressions->items[index].statement.uses;
+}
+
+bool expressions_drop_tombstones(const struct expressions *expressions, size_t index)
+{
+    const struct statement *statement = &expressions->items[index].statement;
+    return statement->tree == NULL || tombstones_are_dropped(statement);
 }
 
 bool expressions_read_key_only(const struct expressions *expressions, size_t index)

@@ -71,6 +71,8 @@ bool expressions_are_unchanged(struct expressions *expressions, size_t count);
 int expressions_count_unchanged(const struct expressions *expressions, size_t index);
 /** The flags of `enum uses` for one expression. A field or member has none. */
 unsigned expressions_uses(const struct expressions *expressions, size_t index);
+/** Whether a condition is a field, or is never true for a tombstone. */
+bool expressions_drop_tombstones(const struct expressions *expressions, size_t index);
 /** Whether the expression reads nothing of the record but its key, such as `key` or `key.id`. */
 bool expressions_read_key_only(const struct expressions *expressions, size_t index);
 /** Whether the text has the syntax of one expression, whatever names and functions it uses. */

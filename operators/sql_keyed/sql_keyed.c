@@ -10,8 +10,10 @@
 #include "base/stored.h"
 #include "base/try.h"
 #include "record/extensions/notes.h"
+#include "record/extensions/parts.h"
 #include "record/extensions/store_format.h"
 #include "record/extensions/timer_roles.h"
+#include "sql_base/compile/tombstones.h"
 #include "sql_base/statement.h"
 #include "state_text.h"
 
@@ -106,6 +108,12 @@ static leat_status keyed_init(leat_context *ctx, void **self)
     }
     statement_declare_time_column(&keyed->select, ctx, false);
     statement_declare_time_column(&keyed->end, ctx, true);
+    if (keyed->select.tree != NULL) {
+        leat_declare_parts(ctx, tombstones_parts(&keyed->select), 0);
+    }
+    if (keyed->end.tree != NULL) {
+        leat_declare_parts(ctx, tombstones_parts(&keyed->end) & LEAT_PARTS_MAKES_TOMBSTONES, 0);
+    }
     bool sets_key = keyed->select.names_key || keyed->end.names_key;
     leat_declare_flags(
         ctx, keyed->select.computes_key || keyed->end.computes_key ? NODE_COMPUTES_KEY : 0);

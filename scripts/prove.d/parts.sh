@@ -158,7 +158,7 @@ rare=yes load=busy part seeds-fixed dev 'simulated seeds 2,501 to 10,000' "${for
 # A core gets through about 40 jobs in a minute, and the four kinds share the time.
 new_jobs() {
     local first=$((first_seed + ($1 - 1) * 10000000)) kind
-    for kind in oracle plugins graphs deletions; do
+    for kind in oracle plugins graphs deletions chains; do
         load=busy part "new-jobs/$kind-$1" dev "random jobs from seed $first" tests/random_jobs/random_jobs.py --kind "$kind" \
             --seeds "$first..$((first + $2 * 10 * cores - 1))" --parallel $((4 * cores)) --shrink
     done

@@ -62,11 +62,11 @@ class LargeState(harness.TestCase):
     def test_many_stores(self):
         self.check(48)
 
-    def test_waiting_rows_that_each_have_an_entry_fit_into_256_mib(self):
+    def test_waiting_rows_and_tombstones_fit_into_256_mib(self):
         count = 300000
         commit = {"records": 500000, "interval": "5s"}  # Under a backlog, the default grows to as many records.
         self.job.write({"application": "large", "commit": commit, "sources": {"in": {"topic": "in"}},
-                        "operators": chain(first=ROWS_LATER, orders=("1h", "1h")),
+                        "operators": chain(dates=ROWS_LATER, orders=("1h", "1h")),
                         "sinks": {"out": {"topic": "out", "from": "last"}}})
         self.job.create_topics(partitions=3)
         self.job.produce("in", [change(100 + i, i if i % 10 else None, f"k{i // 2}", i // 2 % 3) for i in range(count)])

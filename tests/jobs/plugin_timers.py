@@ -418,16 +418,17 @@ class LastRecord(Case):
 
     def test_a_delayed_result_at_the_time_of_a_tick_begins_a_period(self):
         self.expect(self.ticks(2999, 10_000), self.TICKS, {"up": self.ending(2999, order="3s")})
-        self.expect(self.ticks(3000, 12_000), self.TICKS, {"up": self.ending(3000, order="3s")})
+        self.expect(self.ticks(3000, 12_000), self.TICKS, {"up": self.ending(3001, order="3s")})
 
     def test_a_result_that_comes_before_the_tick_of_its_time_begins_no_period(self):
-        self.expect(self.ticks(2999, 10_000), self.TICKS, {"up": self.ending(3000, order="3s")}, order="1s")
+        for order in "1s", "9s":
+            self.expect(self.ticks(2999, 10_000), self.TICKS, {"up": self.ending(3000, order="3s")}, order=order)
         nodes = {"ends": self.ending(3000), "delayed": self.DELAYED,
                  "up": {"use": "sql", "from": ["ends", "delayed"], "params": {"select": "SELECT one FROM record WHERE one = 1"}}}
         self.expect(self.ticks(2999, 10_000), self.TICKS, nodes)
 
     def test_a_result_that_is_filtered_out_begins_no_period(self):
-        self.expect(self.ticks(3000, 10_000, self.EVENTS[:-1]), self.TICKS, {"up": self.ending(3000, order="3s")},
+        self.expect(self.ticks(2999, 10_000, self.EVENTS[:-1]), self.TICKS, {"up": self.ending(3000, order="3s")},
                     where={"in": "key <> 'k7'"})
 
     def test_a_result_with_less_than_the_delay_counts(self):
@@ -451,7 +452,7 @@ class LastRecord(Case):
         self.assertEqual(self.results(), [(key, 1, at + 4700) for key, at in self.EVENTS[:-1]])
 
     def test_the_next_run_knows_the_last_record(self):
-        nodes = {"up": self.ending(3000, order="3s")}
+        nodes = {"up": self.ending(3001, order="3s")}
         self.define_after({**self.TICKS, "fatal": START + 12_000}, nodes)
         self.job.create_topics(partitions=4)
         self.send(self.EVENTS, 4)

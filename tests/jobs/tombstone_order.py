@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""A duration delays the results of its node. The next one takes that back, also for tombstones (rule S13)."""
+"""A duration delays the results of its node. They keep their place, so the next one takes that back (rules S13 to S16)."""
 import base64
 import collections
 import itertools
@@ -21,20 +21,17 @@ def step(**params):
     return PASS | {"params": PASS["params"] | params}
 
 
-def dated(expression):
-    return step(select=f"SELECT key, value, {expression} AS timestamp FROM record")
-
-
-ROWS_LATER = dated("CASE WHEN value IS NULL THEN timestamp ELSE timestamp + 10 END")
+DATING = str(harness.BUILD / "tests" / "engine_operators" / "dating.so")
+ALL_LATER, ROWS_LATER = {"rows": 10, "tombstones": 10}, {"rows": 10}
 # Each record or tombstone puts the timer off by 10 ms.
 TIMEOUT = step(state="timestamp", until="state + 10", end=f"SELECT key, {T} - timestamp AS v FROM record")
 # It has timers, none of which gives a result.
 SILENT_TIMERS = step(state="timestamp", until="state + 5000", end="SELECT 0 AS v FROM record WHERE false")
-POSTPONED = 'the tombstone of key "k" waits for an earlier row.*date tombstones as their rows'
+EXPIRY = step(until="state + 5", state="timestamp", end="SELECT key, NULL AS value FROM record")
 
 
-def change(ms, v, key="k", partition=0):
-    return {"key": key, "value": v and {"v": v, "at": T + ms}, "timestamp_ms": T + ms, "partition": partition}
+def change(ms, v, key="k", partition=0, **fields):
+    return {"key": key, "value": v and {"v": v, "at": T + ms, **fields}, "timestamp_ms": T + ms, "partition": partition}
 
 
 def value_of(record):
@@ -61,8 +58,16 @@ def entries_left(job):
     return [key for (_, key), is_live in live.items() if is_live and key.startswith(prefix) and key != prefix]
 
 
-def chain(first=PASS, last=PASS, orders=("20ms", "20ms"), also=()):
-    return {"first": first | {"from": "in", "order": orders[0]}, "last": last | {"from": ["first", *also], "order": orders[1]}}
+def chain(first=PASS, last=PASS, orders=("20ms", "20ms"), also=(), dates=None):
+    """With `dates`, a plugin with these parameters dates the results of the first node later."""
+    dating = {} if dates is None else {"dated": {"use": DATING, "from": "first", "params": dates}}
+    return {"first": first | {"from": "in", "order": orders[0]}, **dating,
+            "last": last | {"from": ["dated" if dating else "first", *also], "order": orders[1]}}
+
+
+def diamond(last=PASS, orders=("20ms", "20ms")):
+    return chain(last=last, orders=orders, also=["others"]) | {
+        "others": {"use": "sql", "from": "in", "params": {"select": ALL + " WHERE key = 'other'"}}}
 
 
 def topology(operators, topics, source=None):
@@ -85,7 +90,8 @@ class Runs(harness.TestCase):
             return job.consume("out"), log
 
     def expect(self, operators, changes, values, others=None, sources=SOURCES, runs=1, warning=None):
-        inputs = {"in": [change(*one) for one in changes]} | ({"b": [change(*one) for one in others]} if others else {})
+        inputs = {"in": [one if isinstance(one, dict) else change(*one) for one in changes]}
+        inputs |= {"b": [change(*one) for one in others]} if others else {}
         for source in sources:
             with self.subTest(source=source):
                 out, log = self.run_job(operators, inputs, source, runs)
@@ -121,58 +127,53 @@ class Places(Runs):
     def test_one_that_nothing_delays_stays_behind_its_row_whatever_its_timestamp(self):
         self.expect(chain(also=["b"]), [(50, 1)], [1, 2, None], others=[(100, 2), (90, None)])
 
-    def test_a_node_with_state_that_merges_both_keeps_the_order_of_its_results(self):
+    def test_a_node_that_merges_both_waits_for_the_delay(self):
         nodes = chain()
         nodes["middle"] = PASS | {"from": ["first", "b"], "order": "time"}
         nodes["last"]["from"] = "middle"
         out, _ = self.run_job(nodes, {"in": [change(100, None)], "b": [change(110, 1)]})
-        self.assertEqual([value_of(record) for record in out], [1, None])
+        self.assertEqual([value_of(record) for record in out], [None, 1])
 
     def test_an_older_row_still_moves_before_it(self):
         self.expect(chain(orders=("5ms", "20ms")), [(100, None), (90, 1)], [1, None], sources=[{}])
 
     def test_the_tombstone_of_a_timer_has_the_time_of_that_timer(self):
-        expiry = step(until="state + 5", state="timestamp", end="SELECT key, NULL AS value FROM record")
-        self.expect(chain(first=expiry), [(100, 1), (106, 2)], [1, None, 2, None])
+        for ms in 105, 106:
+            self.expect(chain(first=EXPIRY), [(100, 1), (ms, 2)], [1, None, 2, None])
+
+    def test_a_row_follows_the_row_of_a_timer_with_its_own_time(self):
+        self.expect(chain(first=TIMEOUT), [(100, 1), (110, 2)], [1, -110, 2, -120])
 
     def test_a_tombstone_follows_the_row_of_a_timer_with_its_own_time(self):
         self.expect(chain(first=TIMEOUT), [(100, 1), (110, None), (112, 2)], [1, -110, None, 2, -122])
 
     def test_it_stays_behind_a_row_that_is_dated_later(self):
-        self.expect(chain(first=dated("timestamp + 10")), [(100, 1), (105, None)], [1, None], sources=[{}])
-        self.expect(chain(first=dated("timestamp + 10")), [(100, 1), (105, None), (106, 2)], [1, None, 2])
-        # The last deletion of a partition follows the last row at once, so its date gives it no place.
-        self.expect(chain(first=dated("timestamp + 10")), [(100, 1), (105, None)], [1, None], sources=SOURCES[1:],
-                    warning=POSTPONED + Warnings.MARK)
-        self.expect(chain(first=ROWS_LATER), [(100, 1), (105, None)], [1, None], warning=POSTPONED)
+        for dates in ALL_LATER, ROWS_LATER:
+            self.expect(chain(dates=dates), [(100, 1), (105, None)], [1, None])
+            self.expect(chain(dates=dates), [(100, 1), (105, None), (106, 2)], [1, None, 2])
 
     def test_so_do_its_copies(self):
-        nodes = chain(first=ROWS_LATER) | {name: {"use": "sql", "from": "first", "params": {"select": ALL}} for name in "ab"}
+        nodes = chain(dates=ROWS_LATER) | {name: {"use": "sql", "from": "dated", "params": {"select": ALL}} for name in "ab"}
         nodes["last"]["from"] = ["a", "b"]
-        self.expect(nodes, [(100, 1), (105, None)], [1, 1, None, None], warning=POSTPONED)
+        self.expect(nodes, [(100, 1), (105, None)], [1, 1, None, None])
 
     def test_a_row_that_the_same_record_gives_next_follows_it(self):
-        replace = step(select="SELECT key, NULL AS value, timestamp + 10 AS timestamp FROM record "
-                              "UNION ALL SELECT key, value, timestamp + 10 FROM record")
-        self.expect(chain(first=replace), [(100, 1)], [None, 1])
-
-    def test_a_deletion_does_not_take_an_earlier_row_with_a_later_date_for_the_next_row(self):
-        nodes = {"later": {"use": "sql", "from": "in", "params": {"select": dated("timestamp + 4")["params"]["select"]}},
-                 "last": PASS | {"from": "later", "order": "20ms"}}
-        self.expect(nodes, [(100, 1), (102, None), (103, 2)], [1, None, 2], sources=SOURCES[1:])
+        replace = step(select=f"SELECT key, NULL AS value FROM record UNION ALL {ALL}")
+        for dates in None, ALL_LATER:
+            self.expect(chain(first=replace, dates=dates), [(100, 1)], [None, 1])
 
     def test_a_later_row_that_is_dated_alike_does_not_hold_it_back(self):
-        self.expect(chain(first=dated("timestamp + 10")), [(100, 1), (100, None), (100, 2)], [1, None, 2])
+        self.expect(chain(dates=ALL_LATER), [(100, 1), (100, None), (100, 2)], [1, None, 2])
 
     def test_nor_does_one_that_has_come_first_from_another_task(self):
-        groups = step(select="SELECT substr(key, 1, 3) AS key, value, timestamp + 10 AS timestamp FROM record")
+        groups = step(select="SELECT substr(key, 1, 3) AS key, value FROM record")
         records = [record for group in range(20) for record in
                    (change(100 * group + 105, None, f"g{group:02}a"), change(100 * group + 107, 1, f"g{group:02}b", 1))]
-        out, _ = self.run_job(chain(first=groups), {"in": records})
+        out, _ = self.run_job(chain(first=groups, dates=ALL_LATER), {"in": records})
         self.assertEqual({record["key"]: value_of(record) for record in out}, {f"g{group:02}": 1 for group in range(20)})
 
     def test_a_tombstone_that_a_node_has_dated_later_follows_the_timers_before_that_date(self):
-        self.expect(chain(first=dated("timestamp + 10"), last=TIMEOUT), [(100, 1), (112, None), (500, 2, "other")],
+        self.expect(chain(dates=ALL_LATER, last=TIMEOUT), [(100, 1), (112, None), (500, 2, "other")],
                     [1, -120, None, -132])
 
     def test_it_stays_behind_a_row_whose_delay_is_longer_than_the_duration(self):
@@ -181,25 +182,24 @@ class Places(Runs):
 
     def test_it_stays_behind_a_later_date_after_a_restart(self):
         changes = [(100, 1), (122, 7, "other", 1), (105, None), (123, 8, "other", 1)]
-        self.expect(chain(first=ROWS_LATER), changes, [1, None], runs=2, warning=POSTPONED)
+        self.expect(chain(dates=ROWS_LATER), changes, [1, None], runs=2)
 
     def test_so_does_one_whose_place_has_passed(self):
         before = [(100, 1), *((97, 7, f"other{i}", 1) for i in range(12)), (129, 8, "other", 1)]
         after = [(105, None), *[(140, 8, "other", 1)] * (len(before) - 1)]
-        self.expect(chain(first=ROWS_LATER), before + after, [1, None], runs=2, warning=POSTPONED)
+        self.expect(chain(dates=ROWS_LATER), before + after, [1, None], runs=2)
 
     def test_a_deletion_that_is_ahead_of_the_next_row_stays_before_it_when_both_get_a_new_date(self):
         for ms in 156, 9000:
-            self.expect(chain(first=dated("timestamp + 10")), [(100, 1), (ms, None), (149, 2)], [1, None, 2], sources=SOURCES[1:])
+            self.expect(chain(dates=ALL_LATER), [(100, 1), (ms, None), (149, 2)], [1, None, 2], sources=SOURCES[1:])
 
     def test_no_row_moves_back_past_the_deletion_that_it_follows_in_its_partition(self):
         changes = [change(*one) for one in ((100, 1), (107, None), (110, 6, "other"), (105, 2))]
         for orders in ("time", "20ms"), ("2ms", "20ms"), ("20ms", "30ms"):
             for runs, filler in (1, []), (2, [change(111, 6, "other")] * 2):
                 with self.subTest(orders=orders, runs=runs):
-                    out, log = self.run_job(chain(orders=orders), {"in": changes + filler}, SOURCES[1], runs)
+                    out, _ = self.run_job(chain(orders=orders), {"in": changes + filler}, SOURCES[1], runs)
                     self.assertEqual([value_of(record) for record in out if record["key"] == "k"], [1, None, 2])
-                    self.assertNotIn("overtakes", log)
 
     def test_which_rows_follow_a_deletion_does_not_depend_on_the_tasks_that_they_come_from(self):
         groups = step(select="SELECT substr(key, 1, 3) AS key, value FROM record")
@@ -236,7 +236,7 @@ class Places(Runs):
                     job.produce("in", [change(*one) for one in changes])
                     job.run()
                 job.run("--close-windows")
-                self.assertEqual([value_of(one) for one in job.consume("out") if one["key"] == "k"], [1, None, 2, None])
+                self.assertEqual([value_of(one) for one in job.consume("out") if one["key"] == "k"], [1, None, None, 2])
                 self.assertEqual(entries_left(job), [])
 
     def test_late_changes_keep_their_order_although_they_share_one_sort_key(self):
@@ -272,21 +272,105 @@ class Places(Runs):
 
     def test_a_change_of_the_duration_upstream_swaps_no_waiting_row_and_leaves_no_entry(self):
         cases = [(ROWS_LATER, "time", "20ms", [(100, 1), (102, 7, "other", 1)], [(105, None)], [1, None]),
-                 (PASS, "time", "20ms", [(100, 1), (110, 7, "other")], [(110, None), (110, 2)], [1, None, 2]),
+                 (None, "time", "20ms", [(100, 1), (110, 7, "other")], [(110, None), (110, 2)], [1, None, 2]),
                  (ROWS_LATER, "20ms", "time", [(100, 1), (101, None), (122, 7, "other", 1)], [(200, 2)], [1, None, 2])]
-        for first, old, new, before, after, values in cases:
+        for dates, old, new, before, after, values in cases:
             with self.subTest(old=old, before=before), harness.Job() as job:
                 for order, changes, flags in (old, before, []), (new, after, ["--close-windows"]):
-                    job.write(topology(chain(first=first, orders=(order, "20ms")), ["in"]))
+                    job.write(topology(chain(dates=dates, orders=(order, "20ms")), ["in"]))
                     job.create_topics(partitions=3)
                     job.produce("in", [change(*one) for one in changes])
                     job.run(*flags)
                 self.assertEqual([value_of(record) for record in job.consume("out") if record["key"] == "k"], values)
                 self.assertEqual(entries_left(job), [])
 
+    def test_a_row_that_is_made_of_a_deletion_has_the_same_place_on_one_partition_and_on_several(self):
+        revive = step(select="SELECT key, coalesce(value, json_object('v', -1)) AS value FROM record")
+        for partitions in 1, 3:
+            with harness.Job(topology(chain(first=revive, orders=("time", "5ms")), ["in"], SOURCES[1])) as job:
+                job.create_topics(partitions=partitions)
+                job.produce("in", [change(*one) for one in ((110, 1), (103, None), (113, 2))])
+                job.run("--close-windows")
+                self.assertEqual([value_of(one) for one in job.consume("out")], [-1, 1, 2])
+
     def test_it_stays_behind_a_row_that_is_dated_later_than_the_next_row(self):
-        first = dated("timestamp + CASE value->>'v' WHEN 1 THEN 15 WHEN 2 THEN 5 ELSE 0 END")
-        self.expect(chain(first=first), [(100, 1), (101, 2), (102, None)], [2, 1, None], warning=POSTPONED)
+        self.expect(chain(dates={}), [change(100, 1, later=15), change(101, 2, later=5), (102, None)], [2, 1, None])
+
+    def test_one_source_may_come_by_paths_with_different_durations(self):
+        self.expect(diamond(), [(100, 1), (101, None), (102, 2)], [1, None, 2])
+        self.expect(diamond(TIMEOUT), [(100, 1), (109, None), (500, 2, "other")], [1, None, -119])
+
+    def test_a_row_of_the_same_millisecond_follows_it_behind_a_node_with_timers(self):
+        for extra in {}, {"order_field": "created"}:
+            self.expect(chain(first=SILENT_TIMERS | extra), [(100, 1), (101, None), (101, 2)], [1, None, 2])
+
+    def test_the_first_node_with_order_field_moves_it_too(self):
+        self.expect(chain(last=TIMEOUT | {"order_field": "created"}), [(100, 1), (109, None), (500, 2, "other")], [1, None, -119])
+
+    def test_one_that_is_made_of_a_result_with_a_delay_moves_as_that_result_would(self):
+        nodes = {"joined": {"use": "join_streams", "from": {"left": "in", "right": "b"},
+                            "params": {"type": "left", "before": "0ms", "after": "5ms", "grace": "15ms"}},
+                 "rows": {"use": "sql", "from": "joined", "params": {"select":
+                          "SELECT CASE WHEN value->'right'->>'v' IS NOT NULL THEN value->'left' END AS value FROM record"}},
+                 "last": PASS | {"from": "rows", "order": "25ms"}}
+        self.expect(nodes, [(100, 1), (110, 2)], [None, 2], others=[(110, 3)], sources=[{}])
+
+    def test_a_source_that_only_a_sorter_without_a_duration_has_read_keeps_its_place(self):
+        nodes = chain(last=TIMEOUT, also=["plain"]) | {"plain": PASS | {"from": "b", "order": "time"}}
+        inputs = {"in": [change(100, 1), change(500, 2, "other")],
+                  "b": [change(90, 7, "other"), change(115, None), change(501, 8, "another")]}
+        for source in SOURCES:
+            out, _ = self.run_job(nodes, inputs, source)
+            self.assertEqual([value_of(record) for record in out if record["key"] == "k"], [1, -110, None, -125])
+
+    def test_a_row_waits_behind_a_tombstone_that_is_behind_its_partition(self):
+        for order in "20ms", "9ms":
+            self.expect({"last": PASS | {"from": "in", "order": order}}, [(100, 1, "other"), (90, None), (92, 2)], [None, 2])
+
+
+class Deletions(Runs):
+    """The task that reads the source gives a deletion its place (rule D5)."""
+
+    HOLD = step(state="CASE WHEN value IS NOT NULL THEN timestamp END", until="state + 10",
+                end=f"SELECT key, {T} - timestamp AS v FROM record")
+
+    def expired(self, records, tasks):
+        with harness.Job(topology({"last": self.HOLD | {"from": "in", "partitions": tasks}}, ["in"], SOURCES[1])) as job:
+            job.create_topics(partitions=1)
+            job.produce("in", records)
+            job.run("--close-windows")
+            return sorted(one["key"] for one in job.consume("out") if one["value"] and value_of(one) < 0)
+
+    def test_it_comes_before_the_next_row_whichever_task_gets_that(self):
+        records = [change(100 * key + ms, v, f"{name}{key}") for key in range(1, 13)
+                   for ms, v, name in ((0, 1, "k"), (9000, None, "k"), (5, 2, "other"))]
+        for tasks in 1, 4:
+            self.assertEqual(self.expired(records, tasks), sorted(f"other{key}" for key in range(1, 13)))
+
+    def test_that_row_may_follow_more_deletions_than_a_buffer_holds(self):
+        keys = [f"k{key}" for key in range(25000)]
+        records = [*(change(100, 1, key) for key in keys), *(change(9000, None, key) for key in keys),
+                   change(105, 2, "next"), change(500, 3, "last")]
+        self.assertEqual(self.expired(records, 4), ["last", "next"])
+
+    def test_as_many_may_end_the_input(self):
+        keys = [f"k{key}" for key in range(25000)]
+        self.assertEqual(self.expired([*(change(100, 1, key) for key in keys), *(change(105, None, key) for key in keys)], 4), [])
+
+
+class Delays(Runs):
+    """A node with timers or several paths waits for the delay of its input, whatever its `order` says."""
+
+    def test_no_timer_fires_between_two_records_that_have_a_delay(self):
+        for order in "5ms", "time", None:
+            nodes = chain(last=TIMEOUT, orders=("20ms", order))
+            nodes["last"] = {key: value for key, value in nodes["last"].items() if value is not None}
+            self.expect(nodes, [(100, 1), (109, 2), (115, 7, "other")], [1, 2, -119])
+
+    def test_no_record_of_another_path_passes_one_that_has_a_delay(self):
+        for order in "5ms", "time":
+            self.expect(chain(orders=("20ms", order), also=["b"]), [(100, 1), (110, None), (112, 4, "other")], [1, 2, None, 3],
+                        others=[(105, 2), (112, 3)])
 
 
 class RandomChanges(Runs):
@@ -303,16 +387,15 @@ class RandomChanges(Runs):
                 with self.subTest(seed=seed, source=source):
                     results = []
                     for first in "time", draw.choice(["3ms", "20ms"]):
-                        out, log = self.run_job(chain(last=TIMEOUT, orders=(first, "20ms")), {"in": records}, source)
+                        out, _ = self.run_job(chain(last=TIMEOUT, orders=(first, "20ms")), {"in": records}, source)
                         results.append(sorted(((record["key"], value_of(record)) for record in out), key=lambda pair: pair[0]))
-                        self.assertNotIn("overtakes", log)
                     self.assertGreater(len(results[0]), len(records))
                     self.assertEqual(results[1], results[0])
 
     def test_no_tombstone_passes_an_earlier_row_whatever_the_dates_and_pauses(self):
         for seed in range(8):
             draw = random.Random(seed)
-            lead = f"coalesce(value->>'v' % {draw.choice([2, 7, 19])}, 0)"
+            leads = draw.choice([2, 7, 19])
             orders = "20ms", draw.choice(["20ms", "30ms"])
             # Each run gets the records of one partition, which is then often behind the other.
             records, times, runs = [], [100, 100], 10
@@ -320,112 +403,110 @@ class RandomChanges(Runs):
                 for _ in range(12):
                     times[run % 2] += draw.choice([0, 1, 2, 7])
                     value = draw.choice([len(records) + 1] * 2 + [None])
-                    records.append(change(times[run % 2], value, f"k{run % 2}{draw.randrange(4)}", run % 2))
+                    records.append(change(times[run % 2], value, f"k{run % 2}{draw.randrange(4)}", run % 2,
+                                          later=len(records) % leads))
             with self.subTest(seed=seed):
-                out, _ = self.run_job(chain(first=dated(f"timestamp + {lead}"), orders=orders), {"in": records}, runs=runs)
+                out, _ = self.run_job(chain(dates={}, orders=orders), {"in": records}, runs=runs)
                 self.assertEqual(len(out), len(records))
                 given = deletions_before((one["key"], one["value"] and one["value"]["v"]) for one in records)
                 found = deletions_before((one["key"], value_of(one)) for one in out)
                 self.assertEqual([row for row in given if found[row] > given[row]], [])
 
 
-class Warnings(Runs):
-    """Where a tombstone cannot get its place, the run says so if that changes the order of its key."""
+class Refusals(Runs):
+    """Where a tombstone cannot get its place, the file is refused or the record fails."""
 
-    ROW = r'node "last": the row of key "k" for the time \d+ overtakes an earlier tombstone'
-    TIMER = r'node "last": the timer of key "k" for the time \d+ overtakes an earlier tombstone'
-    ORDER = r'.*write "order": "time" in place of the duration upstream'
-    MARK = r".*send a row that marks the deletion in place of the tombstone"
+    PASSED = r'node "last": a timer of key "k" has passed this tombstone by 2 ms, since "order" .* write "order": "time"'
+    BEHIND = [(100, 1), (115, 7, "other"), (108, None)]
+    DATED = "SELECT key, value, timestamp + 10 AS timestamp FROM record"
 
-    def log_of(self, operators, changes, source=None):
-        return self.run_job(operators, {"in": [change(*one) for one in changes]}, source)[1]
+    def stop_of(self, job, changes, *flags):
+        job.create_topics(partitions=3)
+        job.produce("in", [change(*one) for one in changes])
+        return job.run(*flags, code=1)
 
-    @staticmethod
-    def diamond(order, last=PASS):
-        nodes = chain(last=last, orders=(order, "20ms"), also=["others"])
-        return nodes | {"others": {"use": "sql", "from": "in", "params": {"select": ALL + " WHERE key = 'other'"}}}
+    def values(self, job):
+        return [value_of(one) for one in job.consume("out") if one["key"] == "k"]
 
-    def test_one_source_comes_by_paths_with_different_durations(self):
-        self.assertRegex(self.log_of(self.diamond("20ms"), [(100, 1), (101, None), (102, 2)]), self.ROW + self.ORDER)
-        self.expect(self.diamond("20ms"), [(100, 1), (101, None), (102, 2)], [1, None, 2], sources=SOURCES[1:])
+    def test_a_tombstone_that_a_timer_has_passed_stops_the_run_and_the_advice_ends_that(self):
+        alone = {"last": TIMEOUT | {"from": "in", "order": "20ms"}}
+        for nodes, source in itertools.product((alone, chain(last=TIMEOUT)), SOURCES):
+            with self.subTest(nodes=list(nodes), source=source), harness.Job(topology(nodes, ["in"], source)) as job:
+                self.assertRegex(self.stop_of(job, self.BEHIND, "--close-windows"), self.PASSED)
+                self.assertRegex(job.run("--close-windows", code=1), self.PASSED)
+                job.write(topology({name: node | {"order": "time"} for name, node in nodes.items()}, ["in"], source))
+                job.run("--close-windows")
+                self.assertEqual(self.values(job)[:3], [1, -110, None])
+
+    def test_a_row_that_marks_the_deletion_is_sorted(self):
+        self.expect(chain(last=TIMEOUT), [*self.BEHIND[:2], (108, -1)], [1, -1, -118])
+
+    def test_on_error_decides_also_if_the_timer_has_fired_in_an_earlier_run(self):
+        nodes = chain(last=TIMEOUT | {"on_error": "dead_letter"})
+        with harness.Job(topology(nodes, ["in"]) | {"dead_letter": "dead"}) as job:
+            job.create_topics(partitions=1)
+            job.produce("in", [change(*one) for one in (*self.BEHIND, (132, 8, "other"))])
+            job.run()
+            self.assertEqual(self.values(job), [1, -110])
+            job.run("--close-windows")
+            self.assertEqual(self.values(job), [1, -110])
+            self.assertEqual([(one["key"], one["value"]) for one in job.consume("dead")], [("k", None)])
+
+    def test_a_timer_of_another_key_or_without_an_effect_is_no_reason(self):
+        nodes = chain(last=TIMEOUT)
+        self.expect(nodes, [(100, 7, "another"), (107, 1), (115, 7, "other"), (108, None)], [1, None, -118])
+        self.expect(nodes, [(100, 1), (107, 2), (115, 7, "other"), (108, None)], [1, 2, None, -118])
+
+    def test_nor_is_a_tombstone_whose_clock_is_further_behind_than_the_duration(self):
+        self.expect(chain(last=TIMEOUT), [(100, 1), (115, 7, "other"), (50, None)], [1, -110, None, -60], sources=SOURCES[1:])
+
+    def check(self, dating, last=PASS):
+        nodes = {"dated": dating | {"from": "in"}, "last": last | {"from": "dated", "order": "20ms"}}
+        with harness.Job(topology(nodes, ["in"])) as job:
+            done = job.call("check", code=None)
+            return done.returncode, done.stderr
+
+    def test_sql_that_computes_the_timestamp_and_passes_tombstones_is_refused_and_the_advice_ends_that(self):
+        selects = [self.DATED, "SELECT *, at AS timestamp FROM record WHERE key <> 'x'",
+                   "SELECT json_set(value, '$.a', 1) AS value, at AS timestamp FROM record WHERE v > 1 OR value IS NULL"]
+        nodes = [*({"use": "sql", "params": {"select": select}} for select in selects), step(select=self.DATED),
+                 PASS | {"select": "*, at AS timestamp"}]
+        for dating in nodes:
+            with self.subTest(dating=dating):
+                code, said = self.check(dating)
+                self.assertEqual(code, 2)
+                self.assertRegex(said, r'operators\.last\.order: node "dated" computes timestamp and passes tombstones.*'
+                                       r'"where": "value IS NOT NULL" on "dated"')
+                self.assertEqual(self.check(dating | {"where": "value IS NOT NULL"})[0], 0)
+
+    def test_it_is_not_if_no_tombstone_comes_to_a_node_that_minds_it(self):
+        for select in (self.DATED + " WHERE value IS NOT NULL", self.DATED + " WHERE key <> 'x' AND v > 1", ALL,
+                       "SELECT v, at AS timestamp FROM record",
+                       "SELECT coalesce(value, '{}') AS value, at AS timestamp FROM record",
+                       "SELECT CASE WHEN value IS NULL THEN '{}' ELSE value END AS value, at AS timestamp FROM record"):
+            with self.subTest(select=select):
+                self.assertEqual(self.check({"use": "sql", "params": {"select": select}})[0], 0)
+        total = {"use": "aggregate", "params": {"columns": ["list(v) AS vs"]}}
+        self.assertEqual(self.check({"use": "sql", "params": {"select": self.DATED}}, total)[0], 0)
+
+    def test_a_plugin_that_dates_rows_later_before_a_single_duration_gets_a_warning(self):
+        nodes = chain(dates=ALL_LATER, orders=("time", "20ms"))
         for source in SOURCES:
-            self.assertRegex(self.log_of(self.diamond("20ms", TIMEOUT), [(100, 1), (109, None)], source), self.TIMER + self.ORDER)
-        self.expect(self.diamond("time"), [(100, 1), (101, None), (102, 2)], [1, None, 2])
-        self.expect(self.diamond("20ms"), [(100, 1), (101, None), (122, 2)], [1, None, 2])
-
-    def test_a_duration_is_shorter_than_the_delay_before_a_node_with_timers(self):
-        changes = [(100, 1), (109, 2), (115, 7, "other")]
-        self.expect(chain(last=TIMEOUT, orders=("20ms", "5ms")), changes, [1, -110, 2, -119], sources=[{}],
-                    warning='come up to 20ms after their timestamp.*write "order": "20ms" on "last"')
-        self.expect(chain(last=TIMEOUT), changes, [1, 2, -119], sources=[{}])
-        with harness.Job(topology(chain(last=TIMEOUT, orders=("20ms", "5ms")), ["in"])) as job:
-            self.assertTrue(json.loads(job.call("check", "--strict", "--json").stdout)["repeatable"])
-
-    def test_a_timer_that_the_tombstone_sets_is_no_reason(self):
-        self.expect(self.diamond("20ms", TIMEOUT), [(100, None), (500, 1)], [None, -110, 1, -510], sources=[{}])
-
-    def test_a_row_has_the_same_millisecond_behind_a_node_with_timers(self):
-        changes = [(100, 1), (101, None), (101, 2)]
-        self.assertRegex(self.log_of(chain(first=SILENT_TIMERS), changes), self.ROW + self.ORDER)
-        self.expect(chain(first=SILENT_TIMERS, orders=("time", "20ms")), changes, [1, None, 2])
-
-    def test_so_does_a_row_after_the_tombstone_of_a_timer(self):
-        expiry = step(until="state + 5", state="timestamp", end="SELECT key, NULL AS value FROM record")
-        self.assertRegex(self.log_of(chain(first=expiry), [(100, 1), (105, 2)]), self.ROW + self.ORDER)
-
-    def test_the_tombstone_is_made_from_a_result_with_a_delay(self):
-        def run(unmatched):
-            nodes = {"joined": {"use": "join_streams", "from": {"left": "in", "right": "b"},
-                                "params": {"type": "left", "before": "0ms", "after": "5ms", "grace": "15ms"}},
-                     "rows": {"use": "sql", "from": "joined", "params": {"select":
-                              f"SELECT CASE WHEN value->'right'->>'v' IS NULL THEN {unmatched} ELSE value->'left' END AS value "
-                              "FROM record"}},
-                     "last": PASS | {"from": "rows", "order": "25ms"}}
-            return self.run_job(nodes, {"in": [change(100, 1), change(110, 2)], "b": [change(110, 3)]})
-        self.assertRegex(run("NULL")[1], self.ROW + self.MARK)
-        out, log = run("json_object('v', 0)")
-        self.assertEqual([value_of(record) for record in out], [0, 2])
-        self.assertNotIn("level=warn", log)
-
-    def test_a_source_that_only_a_sorter_without_a_duration_has_read_is_no_reason(self):
-        nodes = chain(last=TIMEOUT, also=["plain"]) | {"plain": PASS | {"from": "b", "order": "time"}}
-        inputs = {"in": [change(100, 1), change(500, 2, "other")],
-                  "b": [change(90, 7, "other"), change(115, None), change(501, 8, "another")]}
-        for source in SOURCES:
-            out, log = self.run_job(nodes, inputs, source)
-            self.assertEqual([value_of(record) for record in out if record["key"] == "k"], [1, -110, None, -125])
-            self.assertNotIn("overtakes", log)
-
-    def test_it_comes_last_in_its_millisecond_behind_a_node_with_timers(self):
-        nodes = chain(first=SILENT_TIMERS | {"order_field": "created"})
-        self.assertRegex(self.log_of(nodes, [(100, 1), (101, None), (102, 2)]), self.ROW)
-
-    def test_it_is_behind_its_partition_and_a_later_row_moves_past_it(self):
-        for order in "20ms", "5ms":
-            log = self.log_of({"last": PASS | {"from": "in", "order": order}}, [(100, 1, "other"), (90, None), (92, 2)])
-            self.assertRegex(log, self.ROW + self.MARK)
-
-    def test_it_is_behind_its_partition_and_a_timer_of_the_second_node_passes_it(self):
-        log = self.log_of(chain(last=TIMEOUT), [(100, 1), (115, 7, "other"), (108, None)])
-        self.assertRegex(log, self.TIMER + self.MARK)
-
-    def test_a_tombstone_overtakes_a_row_that_is_moved_forward(self):
-        for source in SOURCES:
-            log = self.log_of(chain(first=dated("timestamp + 10"), orders=("time", "20ms")), [(100, 1), (105, None)], source)
-            self.assertRegex(log, r'node "last": the tombstone of key "k" overtakes an earlier row' + self.MARK)
-        self.expect(chain(first=dated("timestamp + 10"), orders=("time", "20ms")), [(100, 1), (105, -1)], [1, -1])
+            log = self.run_job(nodes, {"in": [change(100, 1), change(105, None)]}, source)[1]
+            self.assertRegex(log, r'node "last": the tombstone of key "k" may overtake an earlier row.*marks the deletion')
+        self.expect(nodes, [(100, 1), (105, -1)], [1, -1])
 
 
 class Cost(Runs):
     def test_the_tombstones_of_a_busy_key_take_no_longer_than_those_of_many_keys(self):
-        def cpu_seconds(first, keys):
+        def cpu_seconds(dates, keys):
             records = [change(100 + i, i if i % 10 else None, f"k{i % keys}") for i in range(60000)]
             before = os.times().children_user
-            out, _ = self.run_job(chain(first=first, orders=("1m", "1m")), {"in": records})
+            out, _ = self.run_job(chain(dates=dates, orders=("1m", "1m")), {"in": records})
             self.assertEqual(len(out), len(records))
             return os.times().children_user - before
-        for first in dated("timestamp + 10"), dated("timestamp + CASE WHEN value IS NULL THEN 0 ELSE 30000 END"):
-            self.assertLess(cpu_seconds(first, 1), 1 + 4 * cpu_seconds(first, 6001))
+        for dates in ALL_LATER, {"rows": 30000}:
+            self.assertLess(cpu_seconds(dates, 1), 1 + 4 * cpu_seconds(dates, 6001))
 
     def test_nor_do_its_rows_that_come_late_among_deletions(self):
         def cpu_seconds(orders, keys):

@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Rows that release 0.5.0 has left in a sorter have no entries (rule S14). It needs LEAT_OLD_BUILD."""
+"""What release 0.6.0 has left in a sorter has no place (rule S14). It needs LEAT_OLD_BUILD."""
 import unittest
 
 import harness
 from standby import OLD_BUILD
-from tombstone_order import ROWS_LATER, chain, change, topology, value_of
+from tombstone_order import ROWS_LATER, TIMEOUT, chain, change, topology, value_of
 
 
 class Upgrade(harness.TestCase):
@@ -13,7 +13,7 @@ class Upgrade(harness.TestCase):
         super().setUp()
         self.assertNotEqual(OLD_BUILD, harness.BUILD, __doc__)
         self.job.program = OLD_BUILD / "topology"
-        self.job.write(topology(chain(first=ROWS_LATER), ["in"]))
+        self.job.write(topology(chain(dates=ROWS_LATER), ["in"]))
         self.job.create_topics(partitions=3)
 
     def run_with(self, build, changes, *flags):
@@ -38,6 +38,12 @@ class Upgrade(harness.TestCase):
         self.run_with(OLD_BUILD, [(100, 1), (122, 7, "other", 1)])
         self.run_with(harness.BUILD, [(105, None)], "--close-windows")
         self.assertEqual(self.values("k"), [5, 1, None])
+
+    def test_a_tombstone_follows_the_row_of_a_timer_that_has_waited_since_before(self):
+        self.job.write(topology(chain(first=TIMEOUT, orders=("5ms", "20ms")), ["in"]))
+        self.run_with(OLD_BUILD, [(100, 1), (110, None), (115, 7, "other")])
+        self.run_with(harness.BUILD, [], "--close-windows")
+        self.assertEqual(self.values("k"), [1, -110, None, -120])
 
 
 if __name__ == "__main__":

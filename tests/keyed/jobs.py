@@ -69,7 +69,8 @@ class Time(Case):
         events = [(f"k{i}", START + i, command) for i in range(8)]
         job = plugins.topology(COMMANDS, by="key", order="3h")
         job["operators"]["dated"] = {"use": "sql", "from": "in", "params": {
-            "select": f"SELECT value, timestamp + CASE WHEN key = 'k7' THEN {2 * HOUR} ELSE 0 END AS timestamp FROM record"}}
+            "select": f"SELECT value, timestamp + CASE WHEN key = 'k7' THEN {2 * HOUR} ELSE 0 END AS timestamp FROM record "
+                      "WHERE value IS NOT NULL"}}
         job["operators"]["n"]["from"] = "dated"
         self.job.write(job)
         self.job.create_topics(partitions=4)

@@ -38,7 +38,14 @@ def durations_after(chain, is_cause):
 
 def must_be_refused(chain):
     """SQL computes `timestamp` and passes tombstones, upstream of a duration."""
-    return durations_after(chain, lambda step: step["kind"] == "later")
+    has_tombstones, is_dated = True, False
+    for step in chain["steps"]:
+        if is_dated and step["duration"]:
+            return True
+        passes = (has_tombstones or step["side"]) and step["kind"] != "revive"
+        is_dated = passes and (is_dated or step["kind"] == "later")
+        has_tombstones = passes or step["kind"] in ("delete", "replace", "expire")
+    return False
 
 
 def may_be_refused(chain):
@@ -49,8 +56,8 @@ def may_be_refused(chain):
 
 
 def may_stop(chain):
-    """A timer of its key can pass a deletion that is behind its partition."""
-    return any(change["skew"] < 0 for change in chain["changes"]) and any(map(has_timers, chain["steps"]))
+    """A timer of its key can pass a deletion that is behind its partition, or behind a later deletion."""
+    return has_skew(chain) and any(map(has_timers, chain["steps"]))
 
 
 def has_two_paths(chain):
@@ -65,6 +72,10 @@ def has_skew(chain):
 def has_disorder(chain):
     """A node makes rows from the time of a deletion that is off. They are out of order, so a duration rightly moves them."""
     return has_skew(chain) and durations_after(chain, lambda step: step["kind"] == "revive" or has_timers(step))
+
+
+def first_part(chain):
+    return chain | {"changes": [change for change in chain["changes"] if change["ms"] <= chain["pause"]]}
 
 
 def without_durations(chain):
@@ -182,13 +193,17 @@ class ChainJudge:
 
     def wrong_after_upgrade(self, chain, way, expected, written):
         """The old release may have decided on a wrong order before the pause. It has done so for a key if it gives wrong
-        results for the first part alone. With too short an `order`, it may also have fired any timer early. Such a key must
+        results for the first part alone. With too short an `order`, it may also have fired any timer early, and behind two
+        paths it has sorted each plain tombstone late by the delay of the longer one. Such a key must
         still get each row of the source, and the right values once all timers of the first part are over.
         The other keys must be exact."""
-        first = chain | {"changes": [change for change in chain["changes"] if change["ms"] <= chain["pause"]]}
+        first = first_part(chain)
         right, old = self.expected(first, way), self.run(first, way | {"builds": ["old"]})[0]
         settled_ms = chain["pause"] + MOST_SKEW_MS + sum(step["timeout"] for step in chain["steps"])
-        spoilt = {key for key in right.keys() | old.keys() if right.get(key) != old.get(key) or may_be_refused(chain)}
+        late = {change["key"][0] for change in first["changes"] if change["v"] is None and has_two_paths(chain)
+                and not chain["has_field"]}
+        spoilt = {key for key in right.keys() | old.keys()
+                  if right.get(key) != old.get(key) or may_be_refused(chain) or key[0] in late}
         self.events["upgrades after a wrong order"] += bool(spoilt)
 
         def certain(results):
@@ -197,6 +212,12 @@ class ChainJudge:
 
         return differences(*({key: certain(results) if key in spoilt else results for key, results in side.items()}
                              for side in (expected, written)))
+
+    def is_wrong_before_upgrade(self, chain, way):
+        """The old release may have sorted a tombstone so late that a timer passes it after the upgrade."""
+        old = way | {"builds": ["old"]}
+        return "old" in way["builds"] and any(
+            self.run(part, old)[0] != self.expected(part, way) for part in (first_part(chain), chain))
 
     def find_fault(self, chain, way):
         """The kind of the fault and its lines, or None."""
@@ -211,7 +232,8 @@ class ChainJudge:
         except Objection as objection:
             kind = "refusals" if objection.is_refusal else "stops"
             self.events[kind] += 1
-            is_right = may_be_refused(chain) if objection.is_refusal else may_stop(chain) and not must_be_refused(chain)
+            is_right = may_be_refused(chain) if objection.is_refusal else not must_be_refused(chain) and (
+                may_stop(chain) or self.is_wrong_before_upgrade(chain, way))
             return None if is_right else (f"one of the {kind} that name `order` is needless", [str(objection)])
         except (AssertionError, subprocess.TimeoutExpired) as error:
             return "a command fails", [line for line in str(error).splitlines() if "level=info" not in line][:20]

@@ -8,7 +8,6 @@ changes would come out as they went in, and so they must with them.
 import base64
 import collections
 import json
-import re
 import shutil
 
 from harness import objects, wait_until
@@ -131,8 +130,7 @@ def check(release):
                 job.call("import", "exported", "--rewind", "--execute")
             feed(job, PARTS[2])
             log = job.run("--close-windows")
-            # Release 0.6.0 passes this check too, and warns once of a deletion that waits for a row with a later date.
-            warnings = [line for line in log.splitlines() if not re.search(" level=info |waits for an earlier row", line)]
+            warnings = [line for line in log.splitlines() if " level=info " not in line]
             assert not warnings, f"{way}: the upgrade warns: {warnings}"
             for name, source, _ in CHAINS:
                 wanted = by_key((change["key"], change["value"]) for part in PARTS for change in make_changes(source, part))

@@ -11,6 +11,8 @@
 #include "task/output.h"
 #include "task/time/node_times.h"
 
+/** Upstream of a sorter: the place of the sort key, if that is needed; 8 bytes, big-endian. */
+#define PLACE_HEADER "leat.place"
 /** Of a deletion or its result: one byte, an `enum deletion`. */
 #define DELETION_HEADER "leat.deletion"
 /** Upstream of a sorter: the encoded sort key. */
@@ -21,8 +23,8 @@
 
 /** Adds those that an output needs. `timed` says whether its repartition is. */
 void headers_add(struct task_output *output, bool timed, struct arena *arena);
-/** Takes them off a record of a repartition. `sort_key` is left alone if it has none. */
-struct record_time headers_take(leat_record *record, struct bytes *sort_key);
+/** Takes them off a record of a repartition. `sort_key` must be zero. */
+struct record_time headers_take(leat_record *record, struct carried_key *sort_key);
 /** Whether a record of a repartition has DELETION_HEADER. */
 bool headers_mark_deletion(const struct broker_record *record);
 

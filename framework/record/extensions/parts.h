@@ -46,7 +46,13 @@ enum {
     LEAT_PARTS_MAPS_ROWS = 1 << 11,
     /* It ranks the rows of each group, and gets `by` as a parameter to name the fields of its keys.
      * With LEAT_PARTS_ROWS, part_top_n takes the place of part_rows, and keeps whole rows. */
-    LEAT_PARTS_RANKS = 1 << 12
+    LEAT_PARTS_RANKS = 1 << 12,
+    /* Its SQL computes the timestamps of its first output. */
+    LEAT_PARTS_DATES_ROWS = 1 << 13,
+    /* It is not known to pass the tombstones of its input on to its first output. */
+    LEAT_PARTS_ENDS_TOMBSTONES = 1 << 14,
+    /* Its SQL asks for tombstones on its first output. */
+    LEAT_PARTS_MAKES_TOMBSTONES = 1 << 15
 };
 
 struct leat_parts {

@@ -289,6 +289,7 @@ static void note_timer_result(const struct instance *instance, const struct grap
                               int64_t timestamp_ms)
 {
     const struct task *task = instance->task;
+    task->work->has_result = true;
     if (task->order != NULL) {
         order_note_timer_result(task->order, instance->node);
     }

@@ -105,7 +105,7 @@ static void add_partials(struct combiner *combiner, size_t number, const struct 
         struct bytes key = combiner->keys.items[number].key;
         combined = combiner->open[number] = arena_take(arena, sizeof *combined);
         *combined = (struct combined){*output};
-        combined->output.sort_key = (struct bytes){0};
+        combined->output.sort_key = (struct carried_key){0};
         combined->output.record =
             (leat_record){.key = {key.data, key.size}, .timestamp_ms = output->record.timestamp_ms};
     }

@@ -407,14 +407,15 @@ static enum status call_timer(const struct due *due, const leat_timer *timer,
         if (watched) {
             timer_chains_begin(instance->chains, timer);
         }
-        if (instance->sorter != NULL && timer->kind == LEAT_STREAM_TIME) {
-            task_sorter_watch_timer(instance, timer);
-        }
+        task->work->has_result = false;
         task_enter(instance, task->work->given.timestamp_ms);
         leat_status returned =
             instance->plugin->descriptor.timer(instance->self, &instance->context, timer);
         task->work->firing = NULL;
         (void)task_leave(instance, returned);
+        if (instance->graph_node->waiting.logs_timers && timer->kind == LEAT_STREAM_TIME) {
+            task_sorter_log_timer(instance, timer);
+        }
         if (watched) {
             timer_chains_end(instance);
         }

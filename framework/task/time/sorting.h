@@ -56,9 +56,8 @@ enum status task_save_sorters(struct task *task, struct error *error);
 /** Notes a timer that an operator with a sorter sets. A plugin that declares no use of time has its
  *  sorter turned off by a timer of the wall clock, until it sets one of event time. */
 void task_sorter_note_timer(struct instance *instance, leat_time_kind kind);
-/** Warns if a timer of event time fires ahead of an earlier tombstone of its key. The instance must
- *  have a sorter. */
-void task_sorter_watch_timer(struct instance *instance, const leat_timer *timer);
+/** Notes a timer of event time that has fired at a node with `logs_timers` (timer_log.h). */
+void task_sorter_log_timer(struct instance *instance, const leat_timer *timer);
 /** Returns whether the records of this edge usually wait in a sorter. */
 bool task_sorter_takes(const struct instance *instance, const struct graph_edge *edge);
 struct sort_peek;

@@ -547,7 +547,7 @@ static void send_mebibytes(struct assigned_task *writer, int count, int64_t time
     for (int i = 0; i < count; i++) {
         struct task_output output = {.record = {.value = {"", 1 << 20}, .timestamp_ms = time_ms},
                                      .time_ms = time_ms,
-                                     .sort_key = {"", 1}};
+                                     .sort_key = {{"", 1}}};
         output.topic = program->graph->nodes[graph_find(program->graph, "by")].topic;
         watermark_add_header(writer, &output);
     }

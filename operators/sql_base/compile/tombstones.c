@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tombstones.h"
+
+#include "record/extensions/parts.h"
+#include "sql_base/record_fields.h"
+
+static bool is_wrapper(const struct node *node)
+{
+    return node->type == NODE_TRUTH || node->type == NODE_CHECK || node->type == NODE_CARRY;
+}
+
+static bool is_null(struct node *node);
+static bool fails(struct node *condition);
+
+/* The children of a CASE are pairs of a condition and a result, and then any ELSE. */
+static bool has_only_null_choices(const struct node *node)
+{
+    bool found = true;
+    for (int i = 0; i < node->count; i++) {
+        bool has_condition = node->type == NODE_CASE && i + 1 < node->count;
+        bool is_skipped = has_condition && fails(node->children[i]);
+        i += has_condition ? 1 : 0;
+        found &= is_skipped || is_null(node->children[i]);
+    }
+    return found;
+}
+
+/* Returns whether the node is NULL if the record's value is. */
+static bool is_null(struct node *node)
+{
+    node = node_origin(node);
+    if (node == NULL || node->type == NODE_PART || node->type == NODE_FIELD) {
+        return node != NULL &&
+               node->operation == (node->type == NODE_PART ? PART_VALUE : FIELD_OF_VALUE);
+    }
+    if (node_is_constant(node)) {
+        return node->value.kind == KIND_NULL;
+    }
+    if (node->type == NODE_CASE || node->type == NODE_COALESCE) {
+        return has_only_null_choices(node);
+    }
+    bool takes_all = node->type == NODE_ARITHMETIC || node_calls(node, "||") ||
+                     (node->type == NODE_COMPARE && (node->operation & OUTCOME_NULL_IS_VALUE) == 0);
+    bool takes_first =
+        takes_all || is_wrapper(node) || node->type == NODE_CAST || node->type == NODE_NOT ||
+        node->type == NODE_BETWEEN || node->type == NODE_IN ||
+        node_calls(node, "-> ->> #like #ilike json json_extract json_set json_insert "
+                         "json_replace json_remove json_patch");
+    bool found = false;
+    for (int i = 0; i < node->count && (takes_all || (takes_first && i == 0)); i++) {
+        found |= is_null(node->children[i]);
+    }
+    return found;
+}
+
+/* Returns whether the condition is never true if the record's value is NULL. */
+static bool fails(struct node *condition)
+{
+    if (condition->type == NODE_AND || condition->type == NODE_OR) {
+        int count = 0;
+        for (int i = 0; i < condition->count; i++) {
+            count += fails(condition->children[i]);
+        }
+        return condition->type == NODE_AND ? count > 0 : count == condition->count;
+    }
+    if (is_wrapper(condition)) {
+        return fails(condition->children[0]);
+    }
+    bool is_test = (condition->type == NODE_IS_NULL && condition->negated) ||
+                   (condition->type == NODE_IS_TRUTH && !condition->negated);
+    return is_null(is_test ? condition->children[0] : condition);
+}
+
+bool tombstones_are_dropped(const struct statement *statement)
+{
+    const struct node *where = node_clause(statement->tree->select, CLAUSE_WHERE);
+    return (statement->filter != NULL && fails(statement->filter)) ||
+           (where != NULL && where->count > 0 && fails(where->children[0]));
+}
+
+uint32_t tombstones_parts(const struct statement *statement)
+{
+    bool passes = statement->member_count == 0 && !tombstones_are_dropped(statement);
+    bool makes = false;
+    for (int i = 0; i < statement->column_count; i++) {
+        if (statement->columns[i].role == COLUMN_VALUE) {
+            struct node *value = node_origin(statement->tree->select->columns.items[i].expression);
+            passes &= is_null(value);
+            makes = is_null(value) && (node_is_constant(value) || value->type == NODE_CASE);
+        }
+    }
+    return (makes ? LEAT_PARTS_MAKES_TOMBSTONES : 0) |
+           (!passes                   ? LEAT_PARTS_ENDS_TOMBSTONES
+            : statement->assigns_time ? LEAT_PARTS_DATES_ROWS
+                                      : 0);
+}

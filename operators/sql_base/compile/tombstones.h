@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Finds out whether a statement passes a tombstone on. The plan refuses that for a statement which
+ * computes `timestamp` upstream of a duration, so the answer is "no" wherever there is a doubt.
+ */
+#ifndef LEAT_SQL_TOMBSTONES_H
+#define LEAT_SQL_TOMBSTONES_H
+
+#include "sql_base/statement.h"
+
+/** Returns whether the WHERE of a prepared statement is never true for a tombstone. */
+bool tombstones_are_dropped(const struct statement *statement);
+/** Returns the flags of record/extensions/parts.h that tell the plan what a prepared SELECT does to
+ *  tombstones. */
+uint32_t tombstones_parts(const struct statement *statement);
+
+#endif
