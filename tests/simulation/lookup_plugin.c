@@ -2,7 +2,7 @@
 /*
  * A user's plugin for job cases (job_case.h), whose results show the order of its records and
  * timers. It answers each event with the time of its key's row. Unless the rows are a lookup table,
- * it also reports each deletion of a key that has ever had a row. Times are those of the case.
+ * it also reports each tombstone of a key that has ever had a row. Times are those of the case.
  */
 #include "job_time.h"
 
@@ -51,7 +51,7 @@ static leat_status process(void *rows, leat_context *context, const leat_record 
                                     time_ms + timer_ms, record->key)
                    : status;
     }
-    if (!leat_is_deletion(context)) {
+    if (!leat_is_deletion(context) && record->value.data != NULL) {
         leat_save(rows, record->key, &time_ms, sizeof time_ms);
     } else if (is_known) {
         leat_save(rows, record->key, &(int64_t){0}, sizeof(int64_t));
