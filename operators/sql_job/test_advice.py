@@ -287,6 +287,44 @@ class Advice(unittest.TestCase):
             self.assertNotIn("matched no left", self.job.call("run", "--until-end").stderr)
             self.assertIn("matched no left", self.job.call("try").stderr)
 
+    def test_a_stream_that_is_joined_with_a_table_gets_the_time_of_its_rows(self):
+        sql = ("CREATE SOURCE s (k INT, t TIMESTAMP, WATERMARK FOR t AS t);"
+               "CREATE SOURCE p (k INT PRIMARY KEY, price INT, t TIMESTAMP, WATERMARK FOR t AS t);"
+               "CREATE VIEW v AS SELECT price FROM s JOIN p {} ON s.k = p.k;" + SINK)
+        self.job.write_file("job.sql", sql.format(""))
+        words = re.search("write (FOR .*) its time column", self.job.call("check", code=2).stderr)[1]
+        self.job.write_file("job.sql", sql.format(f"{words} s.t"))
+        self.feed(s=[{"k": 1, "t": "2024-05-02"}, {"k": 1, "t": "2024-05-04"}], out=[],
+                  p=[{"k": 1, "price": 5, "t": "2024-05-01"}, {"k": 1, "price": 7, "t": "2024-05-03"}])
+        self.assertNotIn("level=warn", self.job.call("run", "--until-end", "--close-windows").stderr)
+        self.assertEqual(harness.objects(self.job.call("consume", "out", "--until-end").stdout), [{"price": 5}, {"price": 7}])
+
+    def test_a_reader_of_every_update_gets_them(self):
+        sql = """SET emit = 'commit'; {} CREATE SOURCE s (n INT); CREATE VIEW a AS SELECT sum(n) AS x FROM s;
+                 CREATE OPERATOR o (x INT) WITH (use = 'sql_keyed', from = 'a', params.state = '1');
+                 CREATE VIEW v AS SELECT x FROM o;"""
+        values = [{"n": 1}, {"n": 2}]
+        setting = self.advice("takes every update as an event.*write (SET .*?), or let", sql.format(""), values)
+        self.expect(sql.format(f"{setting};"), values, [[1], [3]])
+
+    def test_a_distance_between_local_days_gets_hours_that_hold_when_the_clocks_change(self):
+        sql = TIMED.format("", "", "a.x, b.x AS next FROM d a JOIN d b ON a.k = b.k AND b.w BETWEEN a.w + INTERVAL '1' HOUR "
+                           "AND a.w + {}").replace("CREATE VIEW v", """CREATE VIEW d AS SELECT 1 AS k, window_time AS w,
+                           sum(n) AS x FROM TUMBLE(s, t, INTERVAL '1' DAY, time_zone => 'Europe/Berlin') GROUP BY window_time;
+                           CREATE VIEW v""")
+        values = [{"n": 1, "t": "2024-10-26 12:00:00"}, {"n": 2, "t": "2024-10-27 12:00:00"}]
+        interval = self.advice(r"write (INTERVAL '\d+' HOUR) to include", sql.format("INTERVAL '1' DAY"), values)
+        self.expect(sql.format(interval), values, [[1, 2]])
+
+    def test_an_operator_that_dates_rows_gets_a_filter_for_its_tombstones(self):
+        sql = """CREATE SOURCE s (n INT); CREATE OPERATOR d (n INT) WITH (use = 'sql', from = 's' {},
+                 params.select = 'SELECT value, n * 1000 + 1714554000000 AS timestamp FROM record');
+                 CREATE OPERATOR o (n INT) WITH (use = 'sql_keyed', from = 'd', by = '1', order = '5s', params.state = '1');
+                 CREATE VIEW v AS SELECT n FROM o;"""
+        values = [{"n": 2}, {"n": 1}]
+        option = self.advice('drop the tombstones with (.*) in the WITH of operator "d"', sql.format(""), values, 2)
+        self.expect(sql.format(f", {option}"), values, [[1], [2]])
+
     def test_a_query_that_is_added_is_named_by_its_view(self):
         sql = "CREATE SOURCE s (n INT PRIMARY KEY); CREATE VIEW v AS SELECT n, count(*) AS c FROM s GROUP BY n;" + SINK
         self.job.write_file("job.sql", sql)
