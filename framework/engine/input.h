@@ -38,6 +38,7 @@ struct input {
     struct formats formats;             /* of the source */
     bool extracts_time;                 /* the source sets or checks the timestamps */
     int64_t idle_us;                    /* how long the task waits for it at its end */
+    int64_t pause_us;                   /* how long a deletion waits there for the next row */
 
     int64_t committed, next, fetched; /* or BROKER_NO_OFFSET */
     uint32_t done;

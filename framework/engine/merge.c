@@ -219,24 +219,17 @@ bool merge_has_only_deletions(const struct input *input)
            merge_next_row_time(input) == NO_TIME;
 }
 
-/* Whether the task waits for the next row of an input that has none in its buffer. */
-static bool expects_row(const struct input *input, int64_t now_us)
-{
-    return input->end < 0 || now_us - input->end_us < input->idle_us;
-}
-
 bool merge_awaits_place(const struct input *input, int64_t now_us)
 {
-    return input->buffer->topic->places_deletions && expects_row(input, now_us) &&
-           merge_next_row_time(input) == NO_TIME;
+    return input->buffer->topic->places_deletions && merge_next_row_time(input) == NO_TIME &&
+           (input->end < 0 || now_us - input->end_us < input->pause_us);
 }
 
 /* It keeps the order of its partition, so it is no earlier than the deletions in front of it. */
 int64_t merge_place_deletion(const struct input *input, int64_t time_ms)
 {
     int64_t row_ms = input->buffer->topic->places_deletions ? merge_next_row_time(input) : NO_TIME;
-    return row_ms == NO_TIME ? NO_PLACE
-                             : larger(smaller(larger(time_ms, input->deleted_ms), row_ms), 1);
+    return row_ms == NO_TIME ? NO_PLACE : smaller(larger(time_ms, input->deleted_ms), row_ms);
 }
 
 /* A repartition is not in order of time. So its deletion is due at once if a sorter will place it,
@@ -356,6 +349,12 @@ static bool comes_before(const struct input *input, const struct input *other)
 static bool takes_part(const struct input *input, bool read_first)
 {
     return !read_first || input->next < input->first_end;
+}
+
+/* Whether the task waits for the next row of an input that has none in its buffer. */
+static bool expects_row(const struct input *input, int64_t now_us)
+{
+    return input->end < 0 || now_us - input->end_us < input->idle_us;
 }
 
 static inline const struct input *earliest(const struct assigned_task *assigned, bool read_first,

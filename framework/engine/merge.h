@@ -12,7 +12,7 @@
  *               input as empty (D3).
  *   place       the time at which a sorter behind a repartition releases a deletion. That sorter
  *               sees only some rows of the partition, so the task that reads the source finds the
- *               place. For that, it waits for the next row as it would for an empty input (D5).
+ *               place. For that, it waits for the next row until the partition is idle (D5).
  *   read first  an input, usually a lookup table, that a new task reads up to `first_end` before it
  *               takes a record of another input
  *   awaited     a table that `by` regroups. Its rows take a detour through other tasks, so its end

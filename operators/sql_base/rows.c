@@ -115,8 +115,15 @@ static bool add_computed(struct statement *statement, int index)
         return false;
     }
     const char *wrong = sql_add_json(context, &statement->json, value);
-    return wrong == NULL ||
-           sql_fail(context, "\"%s\" is %s, which JSON cannot hold", column->name, wrong);
+    if (wrong == NULL) {
+        return true;
+    }
+    const struct node *origin =
+        node_origin(statement->tree->select->columns.items[index].expression);
+    bool is_key = origin != NULL && origin->type == NODE_PART && origin->operation == PART_KEY;
+    return sql_fail(context, "\"%s\" is %s, which JSON cannot hold%s", column->name, wrong,
+                    is_key ? "; if the key is binary, give its source a key_format, such as long"
+                           : "");
 }
 
 /* Copies a field whose cast would not change its text, and returns whether it did. A job in SQL

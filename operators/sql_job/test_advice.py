@@ -212,6 +212,13 @@ class Advice(unittest.TestCase):
                 self.assertEqual(self.produced(sql.format(f"WITH ({option})"), records), [[5]])
                 self.assertNotIn("level=warn", self.log)
 
+    def test_so_does_one_that_a_stream_reads_as_metadata(self):
+        sql = "CREATE SOURCE s (id BIGINT METADATA FROM 'key', n INT) {}; CREATE VIEW v AS SELECT id, n FROM s;"
+        records = [("\0" * 7 + "\7", {"n": 5})]
+        self.produced(sql.format(""), records, code=1)
+        key, value = re.search(r"give its source a (key_format), such as (\w+)", self.log).groups()
+        self.assertEqual(self.produced(sql.format(f"WITH ({key} = '{value}')"), records), [[7, 5]])
+
     def test_a_window_over_a_table_gets_its_groups(self):
         sql = "CREATE SOURCE s (id INT PRIMARY KEY, n INT, t TIMESTAMP{}); CREATE VIEW v AS SELECT {};"
         values = [{"id": 1, "n": 5, "t": "2024-05-01 09:10:00"}, {"id": 1, "n": 6, "t": "2024-05-01 09:10:00"}]
@@ -232,6 +239,7 @@ class Advice(unittest.TestCase):
         sql, values = "CREATE SOURCE s (k TEXT); CREATE VIEW v AS SELECT {} FROM s WHERE k <> {};", [{"k": "a"}]
         for column, text in ("k", "\u2018b c\u2019"), ("k", "\u2018b\u2019"), ("k", "'b\u2019"), ("\u201ck\u201d", "'b'"):
             self.advice("(typographic quote).*\\^[\u2018\u2019\u201c]", sql.format(column, text), values, 2)
+        self.advice("(typographic quote)", sql.format("k AS \u201cName\u201d", "'b'"), values, 2)
         self.expect(sql.format('"k"', "'\u2018b\u2019'"), values, [["a"]])
         self.tried(sql.format("nothing", "'\u2018b\u2019'"), values, 2)
         self.assertNotIn("typographic", self.log)

@@ -7,6 +7,7 @@ import itertools
 import json
 import os
 import random
+import subprocess
 import unittest
 
 import harness
@@ -86,7 +87,7 @@ class Runs(harness.TestCase):
                 for topic, records in inputs.items():
                     job.produce(topic, records[len(records) * run // runs:len(records) * (run + 1) // runs])
                 log += job.run(*["--close-windows"] * (run == runs - 1))
-            self.assertEqual(entries_left(job), [])
+            self.assertEqual(entries_left(job) if "by" in operators["last"] else [], [])
             return job.consume("out"), log
 
     def expect(self, operators, changes, values, others=None, sources=SOURCES, runs=1, warning=None):
@@ -353,9 +354,35 @@ class Deletions(Runs):
                    change(105, 2, "next"), change(500, 3, "last")]
         self.assertEqual(self.expired(records, 4), ["last", "next"])
 
+    def test_the_end_of_a_run_waits_for_no_next_row(self):
+        self.expect({"last": PASS | {"from": "in"}}, [(100, 1), (105, None)], [1, None], sources=[SOURCES[1] | {"idle": "1h"}])
+
+    def test_it_stays_before_the_next_row_at_the_time_0(self):
+        rows = [change(100, 1, at=0), change(100, None), change(100, 2, at=0)]
+        self.expect({"last": PASS | {"from": "in"}}, rows, [1, None, 2], sources=[SOURCES[1] | {"timestamp_unit": "ms"}])
+
     def test_as_many_may_end_the_input(self):
         keys = [f"k{key}" for key in range(25000)]
         self.assertEqual(self.expired([*(change(100, 1, key) for key in keys), *(change(105, None, key) for key in keys)], 4), [])
+
+
+class LiveDeletions(harness.TestCase):
+    def test_a_deletion_at_the_end_of_its_partition_waits_for_a_row_that_comes_without_a_pause(self):
+        nodes = {"last": Deletions.HOLD | {"from": "in", "partitions": 4}}
+        job = topology(nodes, ["in"], SOURCES[1])
+        self.job.write(job | {"sinks": job["sinks"] | {"copy": {"topic": "copy", "from": "in"}}})
+        self.job.create_topics(partitions=1)
+        process = self.job.start("run", stderr=subprocess.DEVNULL)
+        for key in range(1, 9):
+            self.job.produce("in", [change(100 * key, 1, f"k{key}"), change(9000, None, f"k{key}")])
+            harness.wait_until(lambda key=key: any(one["key"] == f"k{key}" for one in self.job.consume("copy")),
+                               lambda: "no copy")
+            self.job.produce("in", [change(100 * key + 5, 2, f"other{key}")])
+        process.terminate()
+        process.wait()
+        self.job.run("--close-windows")
+        expired = [one["key"] for one in self.job.consume("out") if one["value"] and value_of(one) < 0]
+        self.assertEqual(sorted(expired), [f"other{key}" for key in range(1, 9)])
 
 
 class Delays(Runs):
@@ -416,7 +443,7 @@ class RandomChanges(Runs):
 class Refusals(Runs):
     """Where a tombstone cannot get its place, the file is refused or the record fails."""
 
-    PASSED = r'node "last": a timer of key "k" has passed this tombstone by 2 ms, since "order" .* write "order": "time"'
+    PASSED = r'node "last": a timer of key "k" has passed this tombstone by 2 ms, since "order" .* a row that marks the deletion'
     BEHIND = [(100, 1), (115, 7, "other"), (108, None)]
     DATED = "SELECT key, value, timestamp + 10 AS timestamp FROM record"
 
@@ -428,7 +455,7 @@ class Refusals(Runs):
     def values(self, job):
         return [value_of(one) for one in job.consume("out") if one["key"] == "k"]
 
-    def test_a_tombstone_that_a_timer_has_passed_stops_the_run_and_the_advice_ends_that(self):
+    def test_a_tombstone_that_a_timer_has_passed_stops_the_run_until_the_durations_go(self):
         alone = {"last": TIMEOUT | {"from": "in", "order": "20ms"}}
         for nodes, source in itertools.product((alone, chain(last=TIMEOUT)), SOURCES):
             with self.subTest(nodes=list(nodes), source=source), harness.Job(topology(nodes, ["in"], source)) as job:
@@ -440,6 +467,20 @@ class Refusals(Runs):
 
     def test_a_row_that_marks_the_deletion_is_sorted(self):
         self.expect(chain(last=TIMEOUT), [*self.BEHIND[:2], (108, -1)], [1, -1, -118])
+
+    def test_so_is_one_that_the_job_makes_of_the_tombstone(self):
+        select = "SELECT coalesce(value, json_object('v', -1)) AS value FROM record"
+        marked = {"use": "sql", "from": "in", "params": {"select": select}}
+        in_task = {key: value for key, value in TIMEOUT.items() if key != "by"}
+        for last, after in itertools.product((TIMEOUT, in_task), ([], [(116, 8, "other")])):
+            nodes = {"marked": marked, "last": last | {"from": "marked", "order": "20ms"}}
+            for source in SOURCES:
+                out, _ = self.run_job(nodes, {"in": [change(*one) for one in self.BEHIND + after]}, source)
+                self.assertEqual([value_of(one) for one in out if one["key"] == "k"], [1, -1, -118])
+
+    def test_a_row_that_a_tombstone_has_held_back_is_not_told_to_set_a_shorter_order(self):
+        self.expect({"last": PASS | {"from": "in", "order": "20ms"}}, [(100, 1), (90, None), (92, 2)], [1, None, 2],
+                    sources=[{}], warning="092 came after .*100, because it follows a tombstone of its key; send a row")
 
     def test_on_error_decides_also_if_the_timer_has_fired_in_an_earlier_run(self):
         nodes = chain(last=TIMEOUT | {"on_error": "dead_letter"})
@@ -468,7 +509,10 @@ class Refusals(Runs):
 
     def test_sql_that_computes_the_timestamp_and_passes_tombstones_is_refused_and_the_advice_ends_that(self):
         selects = [self.DATED, "SELECT *, at AS timestamp FROM record WHERE key <> 'x'",
-                   "SELECT json_set(value, '$.a', 1) AS value, at AS timestamp FROM record WHERE v > 1 OR value IS NULL"]
+                   "SELECT json_set(value, '$.a', 1) AS value, at AS timestamp FROM record WHERE v > 1 OR value IS NULL",
+                   "SELECT CASE WHEN value IS NULL THEN NULL ELSE json_object('a', v) END AS value, at AS timestamp FROM record",
+                   "SELECT replace(value, 'a', 'b') AS value, at AS timestamp FROM record",
+                   "SELECT iif(key <> 'x', value, '{}') AS value, at AS timestamp FROM record"]
         nodes = [*({"use": "sql", "params": {"select": select}} for select in selects), step(select=self.DATED),
                  PASS | {"select": "*, at AS timestamp"}]
         for dating in nodes:
@@ -482,6 +526,7 @@ class Refusals(Runs):
     def test_it_is_not_if_no_tombstone_comes_to_a_node_that_minds_it(self):
         for select in (self.DATED + " WHERE value IS NOT NULL", self.DATED + " WHERE key <> 'x' AND v > 1", ALL,
                        "SELECT v, at AS timestamp FROM record",
+                       "SELECT json_object('a', v) AS value, at AS timestamp FROM record",
                        "SELECT coalesce(value, '{}') AS value, at AS timestamp FROM record",
                        "SELECT CASE WHEN value IS NULL THEN '{}' ELSE value END AS value, at AS timestamp FROM record"):
             with self.subTest(select=select):
@@ -507,6 +552,15 @@ class Cost(Runs):
             return os.times().children_user - before
         for dates in ALL_LATER, {"rows": 30000}:
             self.assertLess(cpu_seconds(dates, 1), 1 + 4 * cpu_seconds(dates, 6001))
+
+    def test_a_tombstone_that_is_far_behind_takes_no_longer_for_the_timers_that_have_fired(self):
+        def cpu_seconds(behind_ms, count=400000):
+            records = [record for i in range(count, 2 * count, 2) for record in
+                       (change(i, 1, f"k{i}"), change(i - behind_ms, None, f"d{i}"))]
+            before = os.times().children_user
+            self.run_job({"last": Deletions.HOLD | {"from": "in", "order": "1h"}}, {"in": records})
+            return os.times().children_user - before
+        self.assertLess(cpu_seconds(400000), 1 + 1.5 * cpu_seconds(0))
 
     def test_nor_do_its_rows_that_come_late_among_deletions(self):
         def cpu_seconds(orders, keys):

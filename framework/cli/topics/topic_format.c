@@ -275,7 +275,7 @@ static enum status encode(struct topic_format *format, struct record_input *reco
         const struct error cause = *error;
         bool text = is_text(record->key) && is_text(record->value);
         return error_set(error, cause.status, cause.code, "%s%s", cause.text,
-                         text ? "" : "; --raw writes bytes that are encoded already");
+                         text ? "" : "; produce --raw writes bytes that are encoded already");
     }
     record->key = (struct bytes){encoded.key.data, encoded.key.size};
     record->value = (struct bytes){encoded.value.data, encoded.value.size};

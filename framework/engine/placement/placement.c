@@ -94,8 +94,8 @@ void placement_begin(struct placement *placement, const struct consumer_event *e
     arena_reset(&placement->arena);
     struct broker_partition *partitions =
         arena_take(&placement->arena, event->partition_count * sizeof *partitions);
-    bool writes =
-        false; /* Whoever gets partition 0 of the placement topic writes the table (A1). */
+    /* Whoever gets partition 0 of the placement topic writes the table (A1). */
+    bool writes = false;
     for (size_t p = 0; p < event->partition_count; p++) {
         partitions[p] = event->partitions[p];
         partitions[p].topic = copy_text(placement, partitions[p].topic);

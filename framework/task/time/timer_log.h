@@ -5,12 +5,8 @@
  * timer of its key can pass it. The log finds that out when the tombstone is released, which may be
  * in a later run.
  *
- * A stored entry for each timer would double the cost of timers. So they are stored in *blocks*,
- * each sorted by the hash of the key and then by time.
- *
- * Invariants
- *  - After timer_log_save, the store has every timer that is not older than the given time.
- *  - No timer of a block is later than the time in its name.
+ * Time is cut into *spans* of the length D. A key has one entry for each span, with its latest
+ * timer. So a search reads at most two entries, and the old ones lie together.
  */
 #ifndef LEAT_TASK_TIMER_LOG_H
 #define LEAT_TASK_TIMER_LOG_H
@@ -19,20 +15,19 @@
 
 /** It begins as zero. */
 struct timer_log {
-    struct buffer unsaved;
-    bool is_empty; /* The store is known to have no block. */
+    int64_t added; /* So many timers were noted since the last commit. */
 };
 
-void timer_log_finish(struct timer_log *log);
 /** Notes a timer that has fired. A failure of the store aborts the running work item. */
 void timer_log_add(struct timer_log *log, const struct instance *instance, const leat_timer *timer);
 /** Returns the time of a logged timer of this key that is after `after_ms` and at most `until_ms`,
- *  or NO_TIME. A failure of the store aborts the running work item. */
-int64_t timer_log_find(const struct timer_log *log, const struct instance *instance, leat_bytes key,
-                       int64_t after_ms, int64_t until_ms);
-/** Stores the new timers, and removes the blocks from before `oldest_ms`. Call it before each
+ *  or NO_TIME. Those times are at most D apart. A failure of the store aborts the running work
+ *  item. */
+int64_t timer_log_find(const struct instance *instance, leat_bytes key, int64_t after_ms,
+                       int64_t until_ms);
+/** Removes some of the timers before `oldest_ms`, and more than were added. Call it before each
  *  commit. */
-enum status timer_log_save(struct timer_log *log, const struct instance *instance,
+enum status timer_log_trim(struct timer_log *log, const struct instance *instance,
                            int64_t oldest_ms, struct error *error);
 
 #endif

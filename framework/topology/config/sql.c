@@ -137,6 +137,18 @@ static void refuse(struct leat_sql_job *job, size_t offset, const char *text)
     (void)error_collect(reader->mistakes, STATUS_BAD_CONFIG, &error);
 }
 
+/* A new name in such quotes is no error, but nobody wants the quotes as a part of it. */
+static void refuse_quoted_word(struct leat_sql_job *job)
+{
+    for (struct sql_token token = leat_sql_token(job->text, SQL_POSTGRESQL);
+         token.kind != SQL_END && !((struct compilation *)job)->has_failed;
+         token = leat_sql_token(token.text + token.size, SQL_POSTGRESQL)) {
+        if (find_typographic_quote(token) == token.text) {
+            refuse(job, (size_t)(token.text - job->text), "");
+        }
+    }
+}
+
 static void spell(struct leat_sql_job *job, const char *view, const char *generated,
                   const char *written)
 {
@@ -312,6 +324,7 @@ static enum status compile(struct compilation *compilation, size_t size, struct 
     leat_sql_job_compile *entry = NULL;
     memcpy((void *)&entry, (const void *)&symbol, sizeof entry);
     entry(job);
+    refuse_quoted_word(job);
     if (compilation->has_failed) {
         *error = compilation->first_error;
         return compilation->reader->mistakes != NULL ? STATUS_NOT_FOUND : STATUS_BAD_CONFIG;

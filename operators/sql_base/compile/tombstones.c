@@ -9,22 +9,6 @@ static bool is_wrapper(const struct node *node)
     return node->type == NODE_TRUTH || node->type == NODE_CHECK || node->type == NODE_CARRY;
 }
 
-static bool is_null(struct node *node);
-static bool fails(struct node *condition);
-
-/* The children of a CASE are pairs of a condition and a result, and then any ELSE. */
-static bool has_only_null_choices(const struct node *node)
-{
-    bool found = true;
-    for (int i = 0; i < node->count; i++) {
-        bool has_condition = node->type == NODE_CASE && i + 1 < node->count;
-        bool is_skipped = has_condition && fails(node->children[i]);
-        i += has_condition ? 1 : 0;
-        found &= is_skipped || is_null(node->children[i]);
-    }
-    return found;
-}
-
 /* Returns whether the node is NULL if the record's value is. */
 static bool is_null(struct node *node)
 {
@@ -32,12 +16,6 @@ static bool is_null(struct node *node)
     if (node == NULL || node->type == NODE_PART || node->type == NODE_FIELD) {
         return node != NULL &&
                node->operation == (node->type == NODE_PART ? PART_VALUE : FIELD_OF_VALUE);
-    }
-    if (node_is_constant(node)) {
-        return node->value.kind == KIND_NULL;
-    }
-    if (node->type == NODE_CASE || node->type == NODE_COALESCE) {
-        return has_only_null_choices(node);
     }
     bool takes_all = node->type == NODE_ARITHMETIC || node_calls(node, "||") ||
                      (node->type == NODE_COMPARE && (node->operation & OUTCOME_NULL_IS_VALUE) == 0);
@@ -71,6 +49,36 @@ static bool fails(struct node *condition)
     return is_null(is_test ? condition->children[0] : condition);
 }
 
+/* Returns whether the condition is always true if the record's value is NULL. */
+static bool holds(struct node *condition)
+{
+    return is_wrapper(condition) ? holds(condition->children[0])
+                                 : condition->type == NODE_IS_NULL && !condition->negated &&
+                                       is_null(condition->children[0]);
+}
+
+/* Returns whether the node is never NULL if the record's value is. The children of a CASE are pairs
+   of a condition and a result, and then any ELSE. */
+static bool is_filled(struct node *node)
+{
+    node = node_origin(node);
+    if (node == NULL || node_is_constant(node)) {
+        return node != NULL && node->value.kind != KIND_NULL;
+    }
+    for (int i = 0; node->type == NODE_CASE && i < node->count; i += 2) {
+        bool is_else = i + 1 == node->count;
+        if (is_else || holds(node->children[i])) {
+            return is_filled(node->children[is_else ? i : i + 1]);
+        }
+        if (!fails(node->children[i]) && !is_filled(node->children[i + 1])) {
+            return false;
+        }
+    }
+    return is_wrapper(node) || node->type == NODE_COALESCE
+               ? is_filled(node->children[node->count - 1])
+               : node_calls(node, "json_object json_array json_build_object json_build_array");
+}
+
 bool tombstones_are_dropped(const struct statement *statement)
 {
     const struct node *where = node_clause(statement->tree->select, CLAUSE_WHERE);
@@ -85,8 +93,9 @@ uint32_t tombstones_parts(const struct statement *statement)
     for (int i = 0; i < statement->column_count; i++) {
         if (statement->columns[i].role == COLUMN_VALUE) {
             struct node *value = node_origin(statement->tree->select->columns.items[i].expression);
-            passes &= is_null(value);
-            makes = is_null(value) && (node_is_constant(value) || value->type == NODE_CASE);
+            passes &= !is_filled(value);
+            makes = value != NULL && !is_filled(value) &&
+                    (node_is_constant(value) || value->type == NODE_CASE);
         }
     }
     return (makes ? LEAT_PARTS_MAKES_TOMBSTONES : 0) |

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Finds out whether a statement passes a tombstone on. The plan refuses that for a statement which
- * computes `timestamp` upstream of a duration, so the answer is "no" wherever there is a doubt.
+ * computes `timestamp` upstream of a duration, so the answer is "yes" wherever there is a doubt.
  */
 #ifndef LEAT_SQL_TOMBSTONES_H
 #define LEAT_SQL_TOMBSTONES_H
