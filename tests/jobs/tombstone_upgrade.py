@@ -5,7 +5,7 @@ import unittest
 
 import harness
 from standby import OLD_BUILD
-from tombstone_order import ROWS_LATER, TIMEOUT, chain, change, topology, value_of
+from tombstone_order import ROWS_LATER, TIMEOUT, chain, change, step, topology, value_of
 
 
 class Upgrade(harness.TestCase):
@@ -44,6 +44,13 @@ class Upgrade(harness.TestCase):
         self.run_with(OLD_BUILD, [(100, 1), (110, None), (115, 7, "other")])
         self.run_with(harness.BUILD, [], "--close-windows")
         self.assertEqual(self.values("k"), [1, -110, None, -120])
+
+    def test_a_deletion_that_has_waited_itself_stays_before_the_row_of_the_next_timer(self):
+        first = step(state="timestamp", until="state + 1", end="SELECT key, 9 AS v FROM record")
+        self.job.write(topology(chain(first=first, orders=("5ms", "20ms")), ["in"], {"timestamp": "at"}))
+        self.run_with(OLD_BUILD, [(99, 6, "other"), (100, None), (115, 7, "other")])
+        self.run_with(harness.BUILD, [], "--close-windows")
+        self.assertEqual(self.values("k"), [None, 9])
 
 
 if __name__ == "__main__":
