@@ -70,8 +70,22 @@ def has_skew(chain):
 
 
 def has_disorder(chain):
-    """A node makes rows from the time of a deletion that is off. They are out of order, so a duration rightly moves them."""
-    return has_skew(chain) and durations_after(chain, lambda step: step["kind"] == "revive" or has_timers(step))
+    """A node dates rows later, or makes them from the time of a deletion that is off. A duration rightly moves them."""
+    return durations_after(chain, lambda step: step["kind"] == "later" or (
+        has_skew(chain) and (step["kind"] == "revive" or has_timers(step))))
+
+
+def takes_deletions_at_once(chain):
+    """A node with timers reads the source without a sorter. Only the rows of its partition fire timers before a deletion."""
+    unsorted = itertools.takewhile(lambda step: not step["by"] and not step["duration"], chain["steps"])
+    return chain["has_field"] and any(map(has_timers, unsorted))
+
+
+def is_left_late(chain, way, change):
+    """Behind two paths, 0.6.0 kept the delay of a plain tombstone. It let a deletion wait for a next row in its own task."""
+    if chain["has_field"]:
+        return change["skew"] > 0 and way["tasks"] > 1
+    return change["v"] is None and has_two_paths(chain)
 
 
 def first_part(chain):
@@ -183,8 +197,8 @@ class ChainJudge:
             return trial.results(), trial.log[trial.last_run_begins:]
 
     def expected(self, chain, way):
-        """A deletion that is off takes its place from the next row of its partition, so then the source keeps its partitions."""
-        partitions = way["partitions"] if has_skew(chain) else 1
+        """Where the rows of its partition give a deletion its place, the source keeps its partitions."""
+        partitions = way["partitions"] if has_skew(chain) or takes_deletions_at_once(chain) else 1
         plain = way_of(partitions, partitions if has_two_paths(chain) else 1)
         reference = chain if has_disorder(chain) else without_durations(chain), plain
         if (name := repr(reference)) not in self.references:
@@ -193,15 +207,13 @@ class ChainJudge:
 
     def wrong_after_upgrade(self, chain, way, expected, written):
         """The old release may have decided on a wrong order before the pause. It has done so for a key if it gives wrong
-        results for the first part alone. With too short an `order`, it may also have fired any timer early, and behind two
-        paths it has sorted each plain tombstone late by the delay of the longer one. Such a key must
-        still get each row of the source, and the right values once all timers of the first part are over.
-        The other keys must be exact."""
+        results for the first part alone, or has left one of its tombstones too late. With too short an `order`, it may also
+        have fired any timer early. Such a key must still get each row of the source, and the right values once all timers
+        of the first part are over. The other keys must be exact."""
         first = first_part(chain)
         right, old = self.expected(first, way), self.run(first, way | {"builds": ["old"]})[0]
         settled_ms = chain["pause"] + MOST_SKEW_MS + sum(step["timeout"] for step in chain["steps"])
-        late = {change["key"][0] for change in first["changes"] if change["v"] is None and has_two_paths(chain)
-                and not chain["has_field"]}
+        late = {change["key"][0] for change in first["changes"] if is_left_late(chain, way, change)}
         spoilt = {key for key in right.keys() | old.keys()
                   if right.get(key) != old.get(key) or may_be_refused(chain) or key[0] in late}
         self.events["upgrades after a wrong order"] += bool(spoilt)
