@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/command_line.h"
 
+#include "base/try.h"
 #include "base/value.h"
 
 #include <stdio.h>
@@ -176,10 +177,7 @@ static enum status take_words(struct command_line *line, int argc, const char *c
                              "with a dash and is not an option goes after --)",
                              line->command->name, word);
         } else {
-            enum status status = take_option(line, argc, argv, &i, error);
-            if (status != STATUS_OK) {
-                return status;
-            }
+            TRY(take_option(line, argc, argv, &i, error));
         }
     }
     const struct command *command = line->command;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Compiles an Avro schema. A default is checked only when it is used, as registries hold many
  * schemas with wrong ones. */
+#include "base/try.h"
 #include "codec/walk.h"
 
 #include "record/utf8.h"
@@ -312,10 +313,7 @@ static enum status compile_text(struct compiler *compiler, leat_bytes text)
 {
     struct schema *schema = compiler->schema;
     leat_json_field value;
-    enum status status = schema_open_json(schema, text, &value, compiler->error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(schema_open_json(schema, text, &value, compiler->error));
     /* A schema may repeat a definition of the schemas that it refers to. */
     for (size_t i = 0; i < schema->name_capacity; i++) {
         if (schema->names[i] != NULL) {

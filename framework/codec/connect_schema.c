@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Compiles a schema as Kafka Connect's JsonConverter writes it. */
+#include "base/try.h"
 #include "codec/type.h"
 
 #include "record/utf8.h"
@@ -91,10 +92,7 @@ static enum status compile(struct schema *schema, const leat_json_field *object,
 enum status connect_compile(struct schema *schema, leat_bytes text, struct error *error)
 {
     leat_json_field value;
-    enum status status = schema_open_json(schema, text, &value, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(schema_open_json(schema, text, &value, error));
     struct buffer compact = {0};
     json_compact(&compact, &value);
     schema->text = text_of(schema_copy(schema, (leat_bytes){compact.data, compact.size}));

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "codec/csv_rows.h"
 
+#include "base/try.h"
+
 #include <stdlib.h>
 
 enum state {
@@ -136,10 +138,7 @@ static enum status scan(struct csv_rows *rows, const struct window *window, stru
             break;
         }
         if (rows->state != QUOTED && c == rows->separator) {
-            enum status status = end_cell(rows, window, at, error);
-            if (status != STATUS_OK) {
-                return status;
-            }
+            TRY(end_cell(rows, window, at, error));
         } else if (!take_character(rows, window, at)) {
             return line_error(error, window->line + rows->lines,
                               "cell %zu goes on after its closing quote (it opens on line %" PRIu64
@@ -165,10 +164,7 @@ enum status csv_rows_next(struct csv_rows *rows, struct window *window, struct c
         window_take(window, *window->text == '\n' ? 1 : 0, 0);
         rows->after_cr = false;
     }
-    enum status status = scan(rows, window, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(scan(rows, window, error));
     size_t size = rows->scanned;
     bool line_end = size < window->size;
     if (!line_end && !window->ended) {
@@ -181,10 +177,7 @@ enum status csv_rows_next(struct csv_rows *rows, struct window *window, struct c
         return line_error(error, rows->quote_line, "the quote that opens cell %zu is never closed",
                           rows->count + 1);
     }
-    status = end_cell(rows, window, size, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(end_cell(rows, window, size, error));
     *row =
         (struct csv_row){window->text, size, window->line, rows->cells, rows->count, rows->count};
     while (row->filled > 0 && csv_cell_trimmed(row, row->filled - 1).size == 0) {

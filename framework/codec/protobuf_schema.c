@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Gathers a Protobuf file and its imports, and links the types that the file needs. */
+#include "base/try.h"
 #include "codec/protobuf.h"
 
 #include "record/utf8.h"
@@ -454,21 +455,12 @@ static enum status read_packages(struct protobuf_compiler *compiler)
 static enum status compile(struct linker *linker, const struct schema_source *source)
 {
     struct type *file = NULL;
-    enum status status = read_file(linker->compiler, source->text, &file);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(read_file(linker->compiler, source->text, &file));
     set_root(linker, file);
-    status = read_imports(linker, source);
-    if (status != STATUS_OK) {
-        return status;
-    }
-    status = read_packages(linker->compiler);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(read_imports(linker, source));
+    TRY(read_packages(linker->compiler));
     need(linker, linker->file);
-    status = link_pending(linker);
+    enum status status = link_pending(linker);
     if (status == STATUS_OK) {
         link_for_any(linker);
     }

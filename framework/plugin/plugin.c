@@ -6,6 +6,7 @@
 #include "plugin/plugin.h"
 
 #include "base/bytes.h"
+#include "base/try.h"
 #include "plugin/catalogue.h"
 #include "plugin/descriptor.h"
 #include "plugin/loaded_files.h"
@@ -195,10 +196,7 @@ enum status plugin_load(const char *use, const struct plugin_path *path, struct 
     if (strchr(use, '/') != NULL) {
         found = memory_text(use);
     } else {
-        enum status status = catalogue_find(use, path, &found, error);
-        if (status != STATUS_OK) {
-            return status;
-        }
+        TRY(catalogue_find(use, path, &found, error));
     }
     struct plugin *made = memory_allocate(sizeof *made);
     made->name = name_of(found);

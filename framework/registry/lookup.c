@@ -4,6 +4,7 @@
 #include "base/arena.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "base/try.h"
 #include "base/wording.h"
 #include "leat/json.h"
 #include "record/net/percent.h"
@@ -336,10 +337,7 @@ static enum status take_document(struct lookup *lookup, struct bytes body, struc
     leat_json_field item;
     for (at = 0; members[REFERENCES].kind == LEAT_JSON_ARRAY &&
                  leat_json_next(members[REFERENCES].text, &at, &none, &item);) {
-        enum status status = add_reference(lookup, &item, error);
-        if (status != STATUS_OK) {
-            return status;
-        }
+        TRY(add_reference(lookup, &item, error));
     }
     leat_bytes text = keep_string(lookup, &members[SCHEMA]);
     lookup->documents[lookup->fetched].text = text;

@@ -149,11 +149,7 @@ enum status registry_schemas(struct registry *registry, struct formats formats, 
                              const leat_record *record, struct writer_schemas *schemas,
                              struct error *error)
 {
-    enum status status =
-        find_schema(registry, formats.key, topic, record, true, &schemas->key, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(find_schema(registry, formats.key, topic, record, true, &schemas->key, error));
     return find_schema(registry, formats.value, topic, record, false, &schemas->value, error);
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "state/sorted_load.h"
 
+#include "base/try.h"
 #include "state/directory_files.h"
 #include "state/write_behind.h"
 
@@ -282,10 +283,7 @@ enum status sorted_load_add(struct sorted_load *load, uint32_t table, struct byt
     size_t size = sizeof head + head.key_size + value.size;
     if (load->count > 0 &&
         load->changes.size + size + load->count * sizeof(struct place) > load->memory) {
-        enum status status = write_run(load, error);
-        if (status != STATUS_OK) {
-            return status;
-        }
+        TRY(write_run(load, error));
     }
     uint8_t *at = buffer_extend(&load->changes, size);
     memcpy(at, &head, sizeof head);
@@ -316,10 +314,7 @@ enum status sorted_load_shrink(struct sorted_load *load, size_t memory, struct e
 
 static enum status begin_reading(struct sorted_load *load, struct error *error)
 {
-    enum status status = load->count > 0 ? write_run(load, error) : STATUS_OK;
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(load->count > 0 ? write_run(load, error) : STATUS_OK);
     void *map = mmap(NULL, load->size, PROT_READ, MAP_PRIVATE, load->file, 0);
     if (map == MAP_FAILED) {
         return directory_failed(error, errno, "reading a temporary file in", load->directory);
@@ -417,10 +412,7 @@ enum status sorted_load_next(struct sorted_load *load, uint32_t *table, struct b
                              struct bytes *value, struct error *error)
 {
     if (load->map == NULL && load->first.size > 0) {
-        enum status status = begin_reading(load, error);
-        if (status != STATUS_OK) {
-            return status;
-        }
+        TRY(begin_reading(load, error));
     }
     while (load->merge.count > 0) {
         const uint8_t *at = load->merge.runs[0].place.at;

@@ -10,6 +10,7 @@
  *    that aborts would be lost with it.
  *  - A reader makes no file: it would belong to the reader's user and keep the writer out.
  */
+#include "base/try.h"
 #include "state/store_lmdb.h"
 
 #include "base/clock.h"
@@ -382,11 +383,8 @@ static enum status admit(struct lmdb_store *store, int file, struct lmdb_facts *
 {
     ensure(!store->read_only && file >= 0);
     const struct lmdb_file judged = {file, "store", store->path};
-    enum status status = lmdb_check_meta(&judged, facts, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
-    status = lmdb_check_tree(&judged, is_metadata, facts, error);
+    TRY(lmdb_check_meta(&judged, facts, error));
+    enum status status = lmdb_check_tree(&judged, is_metadata, facts, error);
     if (status == STATUS_OK && facts->file_size < facts->stored_size) {
         status = refuse_truncated(store->path, facts, error);
     }

@@ -458,12 +458,8 @@ enum status task_deliver(struct task *task, const struct graph_output *output,
         if (!output->inner) {
             meters_add(task->meters, meter_slot(instance->graph_node->owner, METER_IN), 1);
         }
-        enum status status = task->order == NULL
-                                 ? call_process(instance, &given, output->edges[i].lookup)
-                                 : sort_or_call(instance, &output->edges[i], &given);
-        if (status != STATUS_OK) {
-            return status;
-        }
+        TRY(task->order == NULL ? call_process(instance, &given, output->edges[i].lookup)
+                                : sort_or_call(instance, &output->edges[i], &given));
     }
     return STATUS_OK;
 }

@@ -116,13 +116,11 @@ static enum status make_program(leat_driver *driver, const leat_operator *descri
                                 const char *const *params)
 {
     struct plugin *plugin = NULL;
-    enum status status = plugin_adopt(descriptor, "test", &plugin, &driver->error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(plugin_adopt(descriptor, "test", &plugin, &driver->error));
     char *text = topology_of(plugin, params);
     plugin_unload(plugin);
-    status = config_parse(text, strlen(text), "test", NULL, &driver->config, &driver->error);
+    enum status status =
+        config_parse(text, strlen(text), "test", NULL, &driver->config, &driver->error);
     free(text);
     return status == STATUS_OK
                ? program_adopt(driver->config, descriptor, &driver->program, &driver->error)

@@ -2,6 +2,7 @@
 #include "topology/source_time.h"
 
 #include "base/hash.h"
+#include "base/try.h"
 #include "base/wording.h"
 #include "record/extensions/sql_time.h"
 #include "record/json/json.h"
@@ -174,10 +175,7 @@ static enum status read_field(const struct config_source *source, struct source_
     }
     bool number = result == LEAT_TIME_NUMBER;
     if (number && *ms < seconds_to && source->timestamp_unit == LEAT_TIME_NO_UNIT) {
-        enum status status = check_small(source, reading, &field, *ms, error);
-        if (status != STATUS_OK) {
-            return status;
-        }
+        TRY(check_small(source, reading, &field, *ms, error));
     }
     return check_ahead(source, reading.now_ms, *ms, number, error);
 }

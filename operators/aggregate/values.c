@@ -3,6 +3,7 @@
 #include "values.h"
 
 #include "base/stored.h"
+#include "base/try.h"
 #include "equality.h"
 
 struct values_reader {
@@ -131,10 +132,7 @@ leat_status values_next(struct values *values)
     }
     do {
         add_entry(values, values->heap);
-        status = advance(values, values->heap);
-        if (status != LEAT_OK) {
-            return status;
-        }
+        TRY(advance(values, values->heap));
         sift_down(values->heap, values->heap_size, 0);
     } while (values->heap_size > 0 && equality_compare(values->heap->value, values->value) == 0);
     return LEAT_OK;

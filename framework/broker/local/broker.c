@@ -187,11 +187,8 @@ static enum status local_log_range(struct broker *broker, const char *topic, int
     struct local_topic found;
     struct local_partition row = {0};
     MDB_txn *txn = NULL;
-    enum status status = read_begin(broker, &txn, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
-    status = local_topic_find(environment, txn, topic, &found, error);
+    TRY(read_begin(broker, &txn, error));
+    enum status status = local_topic_find(environment, txn, topic, &found, error);
     if (status == STATUS_OK) {
         status = local_partition_get(environment, txn, found.id, partition, &row, error);
     }
@@ -253,10 +250,7 @@ static enum status cuts_work(struct local_environment *environment, MDB_txn *txn
     for (size_t i = 0; i < cuts->count; i++) {
         const struct broker_position *position = &cuts->positions[i];
         struct cut cut = {position->topic, position->partition, position->offset, false};
-        enum status status = cut_work(environment, txn, &cut, error);
-        if (status != STATUS_OK) {
-            return status;
-        }
+        TRY(cut_work(environment, txn, &cut, error));
         cuts->left = cuts->left || cut.left;
     }
     return STATUS_OK;
@@ -365,11 +359,7 @@ enum status broker_local_open(const struct broker_settings *settings, struct bro
            settings->callback_timeout_ms > 0);
     *broker = NULL;
     struct local_environment *environment = NULL;
-    enum status status =
-        local_environment_open(settings->directory, settings->read_only, &environment, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(local_environment_open(settings->directory, settings->read_only, &environment, error));
     struct local_broker *local = memory_allocate(sizeof *local);
     local->broker.ops = &local_broker_ops;
     local->environment = environment;

@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/hash.h"
 #include "base/log.h"
+#include "base/try.h"
 #include "broker/local/log.h"
 #include "record/partitioner.h"
 
@@ -160,12 +161,9 @@ static enum status idle_step(struct local_compaction *compaction, bool *more, st
     if (commits == compaction->commits) {
         return STATUS_OK;
     }
-    enum status status = local_read_begin(environment, &txn, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
-    status = local_partition_get(environment, txn, compaction->topic, compaction->partition, &row,
-                                 error);
+    TRY(local_read_begin(environment, &txn, error));
+    enum status status = local_partition_get(environment, txn, compaction->topic,
+                                             compaction->partition, &row, error);
     local_read_end(environment, txn);
     compaction->commits = commits;
     if (status != STATUS_OK || row.size - row.clean_size < DIRTY_LEAST + row.clean_size / 2) {
@@ -230,12 +228,9 @@ static enum status scan_step(struct local_compaction *compaction, struct error *
     struct local_environment *environment = compaction->environment;
     struct local_block *block = NULL;
     MDB_txn *txn = NULL;
-    enum status status = local_read_begin(environment, &txn, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
-    status = local_log_fetch(environment, txn, compaction->topic, compaction->partition,
-                             compaction->next, SCAN_SIZE, &block, error);
+    TRY(local_read_begin(environment, &txn, error));
+    enum status status = local_log_fetch(environment, txn, compaction->topic, compaction->partition,
+                                         compaction->next, SCAN_SIZE, &block, error);
     local_read_end(environment, txn);
     if (status != STATUS_OK) {
         return status;

@@ -192,11 +192,8 @@ static enum status slot_fetch(struct local_consumer *local, struct slot *slot,
     if (slot->position < row.end) {
         size_t limit = local->prefetch_size / local->slot_count;
         limit = limit < BLOCK_LEAST ? BLOCK_LEAST : limit > BLOCK_MOST ? BLOCK_MOST : limit;
-        status = local_log_fetch(local->environment, local->txn, slot->topic_id, slot->partition,
-                                 slot->position, limit, &slot->block, error);
-        if (status != STATUS_OK) {
-            return status;
-        }
+        TRY(local_log_fetch(local->environment, local->txn, slot->topic_id, slot->partition,
+                            slot->position, limit, &slot->block, error));
         if (slot->block != NULL) {
             slot->next = slot->block->data;
             slot->reader.left = 0;
@@ -228,10 +225,7 @@ static enum status slot_poll(struct local_consumer *local, struct slot *slot,
         if (slot->stopped || (slot->looked && slot->commits == commits)) {
             return STATUS_NOT_FOUND;
         }
-        status = local_read_begin(local->environment, &local->txn, error);
-        if (status != STATUS_OK) {
-            return status;
-        }
+        TRY(local_read_begin(local->environment, &local->txn, error));
         status = slot_fetch(local, slot, event, error);
         local_read_pause(local->environment, local->txn);
         slot->looked = slot->block == NULL;
@@ -274,10 +268,7 @@ static enum status group_poll(struct local_consumer *local, struct consumer_even
 {
     ensure(local->membership != NULL);
     struct local_membership *membership = local->membership;
-    enum status status = local_membership_look(membership, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(local_membership_look(membership, error));
     switch (local_membership_tell(membership)) {
     case LOCAL_NEWS_ASSIGNED:
         event->kind = CONSUMER_ASSIGNED;

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/file_system.h"
+#include "base/try.h"
 
 #include <errno.h>
 #include <string.h>
@@ -112,12 +113,8 @@ enum status local_read_begin(struct local_environment *environment, MDB_txn **tx
             *txn = NULL;
         }
         ensure(pthread_rwlock_unlock(&environment->gate) == 0);
-        enum status status = result == MDB_MAP_RESIZED
-                                 ? map_resize(environment, false, error)
-                                 : local_failed(environment, result, "begin to read", error);
-        if (status != STATUS_OK) {
-            return status;
-        }
+        TRY(result == MDB_MAP_RESIZED ? map_resize(environment, false, error)
+                                      : local_failed(environment, result, "begin to read", error));
     }
 }
 
@@ -177,13 +174,10 @@ enum status local_write(struct local_environment *environment, int64_t timeout_m
         }
         int64_t waited_ms = 0;
         error->code = ERROR_NONE;
-        enum status status = local_lock_take(&environment->lock, timeout_ms, &waited_ms, error);
-        if (status != STATUS_OK) {
-            return status;
-        }
+        TRY(local_lock_take(&environment->lock, timeout_ms, &waited_ms, error));
         int result = 0;
         ensure(pthread_rwlock_rdlock(&environment->gate) == 0);
-        status = write_once(environment, waited_ms, work, argument, &result, error);
+        enum status status = write_once(environment, waited_ms, work, argument, &result, error);
         ensure(pthread_rwlock_unlock(&environment->gate) == 0);
         bool full = status == STATUS_RETRY && error->code == ERROR_MAP_FULL;
         bool resized = result == MDB_MAP_RESIZED;
@@ -194,10 +188,7 @@ enum status local_write(struct local_environment *environment, int64_t timeout_m
         if (!full && !resized) {
             return status;
         }
-        status = map_resize(environment, full, error);
-        if (status != STATUS_OK) {
-            return status;
-        }
+        TRY(map_resize(environment, full, error));
     }
 }
 

@@ -4,6 +4,7 @@
  * of its newest producer; whoever has an older one is fenced. Not here: what a producer does when
  * it is (producer.c). Invariant: an epoch only grows.
  */
+#include "base/try.h"
 #include "broker/local/broker.h"
 
 #include <string.h>
@@ -58,10 +59,7 @@ static enum status fence_work(struct local_environment *environment, MDB_txn *tx
 {
     struct fencing *fencing = argument;
     ensure(fencing->id != NULL);
-    enum status status = epoch_read(environment, txn, fencing->id, &fencing->epoch, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(epoch_read(environment, txn, fencing->id, &fencing->epoch, error));
     fencing->epoch += 1;
     uint8_t bytes[8];
     put_u64(bytes, fencing->epoch);

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/try.h"
 #include "broker/local/assign.h"
 #include "broker/local/topic.h"
 
@@ -129,10 +130,7 @@ enum status local_group_join(struct local_environment *environment, MDB_txn *txn
     struct local_group_member *member = local_group_find_instance(group, joining->instance);
     if (member != NULL) {
         uint32_t fingerprint = 0;
-        enum status status = local_fingerprint(environment, txn, group, &fingerprint, error);
-        if (status != STATUS_OK) {
-            return status;
-        }
+        TRY(local_fingerprint(environment, txn, group, &fingerprint, error));
         bool same = fingerprint == group->fingerprint;
         enum broker_protocol vote = local_vote(group);
         member_set(member, joining);
@@ -219,10 +217,7 @@ enum status local_group_give_up(struct local_environment *environment, MDB_txn *
 {
     ensure(group->count == 0 || group->members != NULL);
     uint64_t grace = 0;
-    enum status status = local_fact(environment, txn, "grace", 0, &grace, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(local_fact(environment, txn, "grace", 0, &grace, error));
     int64_t now = now_ms();
     bool rebooted = group->boot != local_boot();
     for (size_t i = group->count; i-- > 0;) {

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "broker/local/log.h"
 
+#include "base/try.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -108,11 +110,7 @@ enum status local_log_append(struct local_environment *environment, MDB_txn *txn
     for (size_t i = 0; i < builder->count; i++) {
         const struct local_span *span = &builder->spans[i];
         struct bytes batch = {builder->data.data + span->at, span->size};
-        enum status status =
-            local_log_put(environment, txn, topic, partition, row->end + span->base, batch, error);
-        if (status != STATUS_OK) {
-            return status;
-        }
+        TRY(local_log_put(environment, txn, topic, partition, row->end + span->base, batch, error));
         row->size += (int64_t)span->size;
     }
     row->end += builder->records;

@@ -3,6 +3,7 @@
 
 #include "base/file_system.h"
 #include "base/lmdb_check.h"
+#include "base/try.h"
 #include "broker/local/upkeep.h"
 
 #include <errno.h>
@@ -89,10 +90,7 @@ static enum status databases_open(struct local_environment *environment, MDB_txn
         }
     }
     uint64_t format = 0;
-    enum status status = local_fact(environment, txn, "format", 0, &format, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(local_fact(environment, txn, "format", 0, &format, error));
     if (format == 0 && !environment->read_only) {
         return local_fact_put(environment, txn, "format", FORMAT_VERSION, error);
     }
@@ -186,12 +184,8 @@ static enum status open_locked(struct local_environment *environment, struct err
 {
     int64_t waited_ms = 0;
     int file = -1;
-    enum status status =
-        local_lock_take(&environment->lock, LOCAL_WRITE_TIMEOUT_MS, &waited_ms, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
-    status = file_open(environment, &file, error);
+    TRY(local_lock_take(&environment->lock, LOCAL_WRITE_TIMEOUT_MS, &waited_ms, error));
+    enum status status = file_open(environment, &file, error);
     if (status == STATUS_OK) {
         status = file_check(environment, file, true, error);
         (void)close(file);

@@ -7,6 +7,7 @@
  * Invariants: nothing of a transaction is visible before commit answered OK, everything after; a
  * transaction whose epoch, generation or time is over never enters the log.
  */
+#include "base/try.h"
 #include "broker/local/broker.h"
 #include "broker/local/log.h"
 #include "broker/local/membership.h"
@@ -178,11 +179,8 @@ static enum status local_topic(struct producer *producer, const char *name, uint
     struct local_producer *local = local_of(producer);
     MDB_txn *txn = NULL;
     struct local_topic found;
-    enum status status = local_read_begin(local->environment, &txn, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
-    status = local_topic_find(local->environment, txn, name, &found, error);
+    TRY(local_read_begin(local->environment, &txn, error));
+    enum status status = local_topic_find(local->environment, txn, name, &found, error);
     local_read_end(local->environment, txn);
     if (status == STATUS_NOT_FOUND) {
         return error_set(error, STATUS_FATAL, ERROR_NO_TOPIC, "topic %s does not exist", name);
@@ -275,10 +273,7 @@ static enum status local_send(struct producer *producer, const struct broker_out
         .headers = output->headers,
         .header_count = output->header_count,
     };
-    enum status status = send_check(local, output, &record, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(send_check(local, output, &record, error));
     if (local->begun_ms == 0) {
         local->begun_ms = clock_monotonic_ms(clock_system());
     }
@@ -377,11 +372,8 @@ static enum status predict(struct local_producer *local, struct error *error)
 {
     ensure(local->id != NULL);
     MDB_txn *txn = NULL;
-    enum status status = local_read_begin(local->environment, &txn, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
-    status = epoch_check(local, txn, error);
+    TRY(local_read_begin(local->environment, &txn, error));
+    enum status status = epoch_check(local, txn, error);
     for (size_t i = 0; i < local->touched_count && status == STATUS_OK; i++) {
         const struct touched *each = &local->touched[i];
         struct target *target = &local->targets[each->target];
@@ -439,10 +431,7 @@ static enum status local_begin(struct producer *producer, struct error *error)
 {
     struct local_producer *local = local_of(producer);
     ensure(local->id != NULL && !local->open);
-    enum status status = alive(local, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(alive(local, error));
     for (uint32_t i = 0; i < local->target_count; i++) {
         for (int32_t j = 0; j < local->targets[i].topic.partition_count; j++) {
             local->targets[i].stages[j].last_offset = -1;
@@ -478,21 +467,15 @@ static enum status local_send_offsets(struct producer *producer, struct consumer
 {
     struct local_producer *local = local_of(producer);
     ensure(local->id != NULL && local->open && count > 0);
-    enum status status = alive(local, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(alive(local, error));
     const struct local_credential *credential = local_consumer_credential(consumer);
     if (credential == NULL) {
         return error_set(error, STATUS_ABORT, ERROR_NOT_OWNER,
                          "offsets of a consumer that was never assigned");
     }
     MDB_txn *txn = NULL;
-    status = local_read_begin(local->environment, &txn, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
-    status = local_credential_check(local->environment, txn, credential, error);
+    TRY(local_read_begin(local->environment, &txn, error));
+    enum status status = local_credential_check(local->environment, txn, credential, error);
     local_read_end(local->environment, txn);
     if (status != STATUS_OK) {
         return status;
@@ -583,11 +566,8 @@ enum status local_producer_open(struct broker *broker, const char *transactional
     uint64_t epoch = 0;
     *producer = NULL;
     if (transactional_id != NULL) {
-        enum status status = local_producer_fence(opened->environment, transactional_id,
-                                                  LOCAL_WRITE_TIMEOUT_MS, &epoch, error);
-        if (status != STATUS_OK) {
-            return status;
-        }
+        TRY(local_producer_fence(opened->environment, transactional_id, LOCAL_WRITE_TIMEOUT_MS,
+                                 &epoch, error));
     }
     struct local_producer *local = memory_allocate(sizeof *local);
     local->producer.ops = &local_producer_ops;

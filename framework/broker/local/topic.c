@@ -208,10 +208,7 @@ enum status local_topic_properties(const struct broker_property *properties, siz
     topic->deleted = 1;
     topic->compacted = 0;
     for (size_t i = 0; i < count; i++) {
-        enum status status = property_parse(&properties[i], topic, error);
-        if (status != STATUS_OK) {
-            return status;
-        }
+        TRY(property_parse(&properties[i], topic, error));
     }
     ensure(topic->deleted || topic->compacted);
     return STATUS_OK;
@@ -374,10 +371,7 @@ static enum status delete_work(struct local_environment *environment, MDB_txn *t
     ensure(argument != NULL);
     const char *name = argument;
     struct local_topic topic = {0};
-    enum status status = local_topic_find(environment, txn, name, &topic, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(local_topic_find(environment, txn, name, &topic, error));
     MDB_val key = local_val(name, strlen(name));
     int result = mdb_del(txn, environment->topics, &key, NULL);
     uint8_t bytes[8];

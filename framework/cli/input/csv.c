@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "base/text.h"
+#include "base/try.h"
 #include "cli/input/csv_layout.h"
 #include "codec/csv_rows.h"
 #include "leat/json.h"
@@ -596,10 +597,7 @@ static enum status read_head(struct csv *csv, struct window *window, struct erro
         if (status != STATUS_OK) {
             return status;
         }
-        status = check_encoding(csv, &row, error);
-        if (status != STATUS_OK) {
-            return status;
-        }
+        TRY(check_encoding(csv, &row, error));
         if (row.filled > 0 && csv->titles == csv->layout.titles) {
             return read_header(csv, &row, error);
         }
@@ -622,11 +620,8 @@ static bool is_blank(const struct csv *csv, const struct csv_row *row)
 enum status csv_next(struct csv *csv, struct window *window, struct parsed *object,
                      struct error *error)
 {
-    enum status status = csv->rows == NULL ? find_layout(csv, window, error) : STATUS_OK;
-    if (status != STATUS_OK) {
-        return status;
-    }
-    status = read_head(csv, window, error);
+    TRY(csv->rows == NULL ? find_layout(csv, window, error) : STATUS_OK);
+    enum status status = read_head(csv, window, error);
     if (status != STATUS_OK) {
         return status;
     }
@@ -640,10 +635,7 @@ enum status csv_next(struct csv *csv, struct window *window, struct parsed *obje
             return status;
         }
     } while (is_blank(csv, &row));
-    status = check_encoding(csv, &row, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(check_encoding(csv, &row, error));
     csv->row = row;
     warn_if_header(csv, &row);
     csv->total_line = looks_like_total(&row) ? row.line : 0;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/input/lines.h"
 
+#include "base/try.h"
 #include "cli/topics/record_format.h"
 #include "leat/json.h"
 
@@ -94,15 +95,9 @@ static enum status decide(struct lines *lines, const struct window *window, stru
 enum status lines_next(struct lines *lines, struct window *window, struct parsed *line,
                        struct error *error)
 {
-    enum status status = lines->mode == LINES_BY_FIRST ? decide(lines, window, error) : STATUS_OK;
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(lines->mode == LINES_BY_FIRST ? decide(lines, window, error) : STATUS_OK);
     do {
-        status = find_line(lines, window, 0, &line->text, error);
-        if (status != STATUS_OK) {
-            return status;
-        }
+        TRY(find_line(lines, window, 0, &line->text, error));
         line->line = window->line;
         window_take(window, lines->scanned, 1);
         lines->scanned = 0;

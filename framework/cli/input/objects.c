@@ -6,6 +6,7 @@
 #include "cli/input/objects.h"
 
 #include "base/text.h"
+#include "base/try.h"
 #include "leat/json.h"
 #include "record/utf8.h"
 
@@ -160,10 +161,7 @@ enum status objects_next(struct objects *objects, struct window *window, struct 
                          struct error *error)
 {
     struct extent *extent = &objects->extent;
-    enum status status = extent->size == 0 ? find_begin(objects, window, error) : STATUS_OK;
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(extent->size == 0 ? find_begin(objects, window, error) : STATUS_OK);
     bool found = find_end(extent, window);
     bool too_large = extent->size > OBJECT_SIZE_MOST;
     if (!found && !too_large && !window->ended) {

@@ -7,6 +7,7 @@
 #include "cli/input/stream.h"
 
 #include "base/log.h"
+#include "base/try.h"
 
 #include <errno.h>
 #include <iconv.h>
@@ -332,10 +333,7 @@ static enum status produce_text(struct stream *stream, int timeout_ms, struct er
             return STATUS_OK;
         }
         if (!more && stream->failure.status == STATUS_OK) {
-            enum status status = read_chunk(stream, timeout_ms, error);
-            if (status != STATUS_OK) {
-                return status;
-            }
+            TRY(read_chunk(stream, timeout_ms, error));
         }
     }
     *error = stream->failure;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/test/case_steps.h"
 
+#include "base/try.h"
 #include "base/value.h"
 #include "cli/text.h"
 #include "leat/json.h"
@@ -127,10 +128,7 @@ static enum status record_line_read(struct case_steps *steps, struct case_line *
 static enum status line_read(struct case_steps *steps, struct case_line *line, json_t *object,
                              struct error *error)
 {
-    enum status status = kind_read(line, object, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(kind_read(line, object, error));
     if (line->kind == CASE_TO || line->kind == CASE_FROM) {
         return record_line_read(steps, line, object, error);
     }

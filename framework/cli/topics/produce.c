@@ -322,11 +322,8 @@ static enum status write_records(struct produce *produce, struct error *error)
 
 static enum status write_transaction(struct produce *produce, struct error *error)
 {
-    enum status status = producer_begin(produce->target.producer, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
-    status = write_records(produce, error);
+    TRY(producer_begin(produce->target.producer, error));
+    enum status status = write_records(produce, error);
     if (status != STATUS_OK) {
         enum status aborted = STATUS_OK;
         struct error ignored; /* what matters is why */
@@ -361,10 +358,7 @@ static enum status produce_run(struct produce *produce, struct error *error)
     /* An id of its own: two of these commands must not fence each other. */
     char id[64];
     (void)snprintf(id, sizeof id, "topology-produce-%016" PRIx64, random_system_seed());
-    status = produce_target_open(&produce->target, produce->transactional ? id : NULL, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(produce_target_open(&produce->target, produce->transactional ? id : NULL, error));
     return produce->transactional ? write_transaction(produce, error)
                                   : write_records(produce, error);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/topics/produce_input.h"
 
+#include "base/try.h"
 #include "cli/progress_bar.h"
 #include "cli/spool/spool.h"
 
@@ -114,10 +115,7 @@ static enum status open_pass(struct produce_input *input, enum pass pass, int *f
     }
     *file = STDIN_FILENO;
     if (input->path != NULL) {
-        enum status status = open_named(input, error);
-        if (status != STATUS_OK) {
-            return status;
-        }
+        TRY(open_named(input, error));
         *file = input->file;
     }
     /* The files of /proc are regular and have the size 0, but differ at each reading. */
@@ -131,10 +129,7 @@ enum status produce_input_begin(struct produce_input *input, enum pass pass,
 {
     ensure(input->reader == NULL && (pass == PASS_WRITE || !input->checked));
     int file = -1;
-    enum status status = open_pass(input, pass, &file, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(open_pass(input, pass, &file, error));
     struct reader_options options = input->options;
     options.types = types;
     options.never_pauses = pass != PASS_WRITE;

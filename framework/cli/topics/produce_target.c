@@ -4,6 +4,7 @@
 #include "admin/topics.h"
 #include "base/log.h"
 #include "base/random.h"
+#include "base/try.h"
 
 #include <inttypes.h>
 
@@ -34,11 +35,7 @@ enum status produce_target_open(struct produce_target *target, const char *id, s
     if (status != STATUS_OK) {
         return status;
     }
-    status =
-        producer_topic(target->producer, target->name, &target->topic, &target->partitions, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(producer_topic(target->producer, target->name, &target->topic, &target->partitions, error));
     ensure(target->partitions > 0);
     struct random random;
     random_init(&random, random_system_seed());

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/topics/record_format.h"
 
+#include "base/try.h"
 #include "base/value.h"
 #include "cli/text.h"
 #include "record/base64.h"
@@ -143,10 +144,7 @@ static enum status headers_read(const json_t *list, struct arena *arena, struct 
     size_t count = json_array_size(list);
     struct header *headers = arena_take(arena, count * sizeof *headers);
     for (size_t i = 0; i < count; i++) {
-        enum status status = header_read(json_array_get(list, i), arena, &headers[i], error);
-        if (status != STATUS_OK) {
-            return status;
-        }
+        TRY(header_read(json_array_get(list, i), arena, &headers[i], error));
     }
     input->headers = headers;
     input->header_count = (uint32_t)count;

@@ -214,20 +214,14 @@ static enum status create_missing(const struct creation *creation, const struct 
     for (size_t i = 0; i < config->source_count; i++) {
         bool is_own = config->sources[i].pattern.text == NULL && config->sources[i].cluster == NULL;
         for (size_t t = 0; is_own && t < config->sources[i].topic_count; t++) {
-            enum status status = create_if_missing(creation, config->sources[i].topics[t], error);
-            if (status != STATUS_OK) {
-                return status;
-            }
+            TRY(create_if_missing(creation, config->sources[i].topics[t], error));
         }
     }
     for (size_t i = 0; i < config->sink_count; i++) {
         if (config->sinks[i].use != NULL || config->sinks[i].pattern.text != NULL) {
             continue;
         }
-        enum status status = create_if_missing(creation, config->sinks[i].topic, error);
-        if (status != STATUS_OK) {
-            return status;
-        }
+        TRY(create_if_missing(creation, config->sinks[i].topic, error));
     }
     return config->dead_letter == NULL ? STATUS_OK
                                        : create_if_missing(creation, config->dead_letter, error);

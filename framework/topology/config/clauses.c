@@ -64,12 +64,9 @@ static enum status read_clause(const struct config_reader *reader, const struct 
     value->items = config_take(reader->arena, value->item_count * sizeof *value->items);
     const struct config_node *item = list ? node->first : node;
     for (size_t i = 0; i < value->item_count; i++, item = item->next) {
-        enum status status = read_expression(
-            reader, item, list ? "an expression in a string" : "an expression or a list of them",
-            &value->items[i], error);
-        if (status != STATUS_OK) {
-            return status;
-        }
+        TRY(read_expression(reader, item,
+                            list ? "an expression in a string" : "an expression or a list of them",
+                            &value->items[i], error));
     }
     return STATUS_OK;
 }
@@ -86,10 +83,7 @@ enum status config_read_clauses(const struct config_reader *reader, const struct
     const struct config_node *child = ports ? node->first : node;
     for (size_t i = 0; i < clauses.count; i++, child = child->next) {
         items[i].port = ports ? child->key : NULL;
-        enum status status = read_clause(reader, child, key, &items[i].given, error);
-        if (status != STATUS_OK) {
-            return status;
-        }
+        TRY(read_clause(reader, child, key, &items[i].given, error));
     }
     clauses.items = items;
     memcpy((uint8_t *)base + key->offset, &clauses, sizeof clauses);

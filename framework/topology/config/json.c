@@ -7,6 +7,7 @@
  * The topology file may have a byte order mark, comments, and a comma after the last item. Blanks
  * replace the comments and those commas before the parser runs, so lines and columns stay right.
  */
+#include "base/try.h"
 #include "topology/config/tree.h"
 
 #include <jansson.h>
@@ -286,16 +287,13 @@ enum status config_read_json(const struct config_reader *reader, const char *tex
         return place_error(&(struct place){source, 1, "$"}, error,
                            "expected at most 1 MiB, found more");
     }
-    enum status status = refuse_nul(source, text, size, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(refuse_nul(source, text, size, error));
     /* A value of --set stays strict: there, what is not JSON may be a text, such as a pattern. */
     if (source != reader->file) {
         return read_strict(reader, text, size, source, root, error);
     }
     struct buffer strict = {0};
-    status = make_strict(source, text, size, &strict, error);
+    enum status status = make_strict(source, text, size, &strict, error);
     if (status == STATUS_OK) {
         status = read_strict(reader, buffer_text(&strict), strict.size, source, root, error);
     }

@@ -5,6 +5,7 @@
  * is not known here. Invariant: the value of a property never appears in an error.
  */
 #include "base/log.h"
+#include "base/try.h"
 #include "base/wording.h"
 #include "topology/config/read.h"
 
@@ -206,18 +207,12 @@ enum status config_read_properties(const struct config_reader *reader,
                                    const struct config_node *node, const struct config_key *key,
                                    void *base, struct error *error)
 {
-    enum status status = config_expect(reader, node, NODE_OBJECT, "an object", error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(config_expect(reader, node, NODE_OBJECT, "an object", error));
     struct config_properties properties = {
         .items = config_take(reader->arena, node->count * sizeof *properties.items)};
     for (const struct config_node *child = node->first; child != NULL; child = child->next) {
-        status = read_property(reader, child, key->type == KEY_PROPERTIES,
-                               &properties.items[properties.count++], error);
-        if (status != STATUS_OK) {
-            return status;
-        }
+        TRY(read_property(reader, child, key->type == KEY_PROPERTIES,
+                          &properties.items[properties.count++], error));
     }
     ensure(key->width == sizeof properties && properties.count == node->count);
     memcpy((uint8_t *)base + key->offset, &properties, sizeof properties);

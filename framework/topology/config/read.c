@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "topology/config/read.h"
 
+#include "base/try.h"
 #include "base/value.h"
 #include "base/wording.h"
 
@@ -57,10 +58,7 @@ enum status config_read_text(const struct config_reader *reader, const struct co
                                ? "a string (lists hold strings)"
                            : any || key->extra != NULL ? "a string"
                                                        : "the name of a node or \"node.port\"";
-    enum status status = config_expect(reader, node, NODE_TEXT, expected, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(config_expect(reader, node, NODE_TEXT, expected, error));
     if ((path || use || field || any) && *node->text == 0) {
         return config_node_error(reader, node, error, "expected %s, found \"\"", expected);
     }

@@ -3,6 +3,7 @@
  * Config set: --broker and --set put into the tree before it is read, so that what they say meets
  * the same checks as the file. The tables say what a path means: text, a list or JSON.
  */
+#include "base/try.h"
 #include "topology/config/read.h"
 
 #include <stdio.h>
@@ -157,10 +158,7 @@ static enum status set_clause(const struct set *set, struct config_node *node,
                          set->names[set->count - 2], names[count - 1]);
     }
     if (count == 1) {
-        enum status status = config_expect(set->reader, node, NODE_OBJECT, "an object", set->error);
-        if (status != STATUS_OK) {
-            return status;
-        }
+        TRY(config_expect(set->reader, node, NODE_OBJECT, "an object", set->error));
         node = enter(set, node, names[0]);
     }
     bool object = *set->value == '{';

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Config values: lists of texts, feeds, inputs of operators, parameters. See config/read.h. */
+#include "base/try.h"
 #include "topology/config/read.h"
 
 #include <string.h>
@@ -165,20 +166,14 @@ enum status config_read_params(const struct config_reader *reader, const struct 
                                const struct config_key *key, void *base, struct error *error)
 {
     write_list(key, base, NULL, 1); /* so it stays when they are refused */
-    enum status status = config_expect(reader, node, NODE_OBJECT, "an object", error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(config_expect(reader, node, NODE_OBJECT, "an object", error));
     struct named_value *params = config_take(reader->arena, node->count * sizeof *params);
     size_t count = 0;
     for (const struct config_node *child = node->first; child != NULL; child = child->next) {
         struct named_value *param = &params[count++];
         param->name = child->key;
         param->place = config_place(reader, child);
-        status = read_param(reader, child, key, param, error);
-        if (status != STATUS_OK) {
-            return status;
-        }
+        TRY(read_param(reader, child, key, param, error));
     }
     ensure(count == node->count);
     write_list(key, base, params, count);

@@ -339,10 +339,7 @@ static leat_status write_run(struct records *records, struct session *session, l
     *count = values_measure(session, ctx, cells, columns, records->stride,
                             records->arrays[kind] ? *count : 1);
     if (!session->is_mariadb && outgrows_types(records->places[kind], cells, columns)) {
-        leat_status prepared = prepare_statement(records, session, ctx, (int)kind);
-        if (prepared != LEAT_OK) {
-            return prepared;
-        }
+        TRY(prepare_statement(records, session, ctx, (int)kind));
     }
     values_bind(ctx, session->statements[slot], cells, columns, records->stride, *count);
     leat_status status = session_execute(session, ctx, slot, SESSION_RECORD);
