@@ -319,21 +319,9 @@ static const leat_store_spec stores[] = {
     {0},
 };
 
-static const leat_operator aggregate_operator = {
-    LEAT_OPERATOR_SIZES,
-    .name = "aggregate",
-    .version = "0.2.0",
-    .summary = "counts, sums, extremes and lists per key: running, in windows, or of a table",
-    .params = aggregate_parameters,
-    .outputs = outputs,
-    .stores = stores,
-    .init = aggregate_init,
-    .process = aggregate_process,
-    .timer = aggregate_timer,
-    .close = aggregate_close,
-};
-
-const leat_operator *leat_operator_entry(void)
-{
-    return &aggregate_operator;
-}
+LEAT_OPERATOR(.name = "aggregate", .version = "0.2.0",
+              .summary =
+                  "counts, sums, extremes and lists per key: running, in windows, or of a table",
+              .params = aggregate_parameters, .outputs = outputs, .stores = stores,
+              .init = aggregate_init, .process = aggregate_process, .timer = aggregate_timer,
+              .close = aggregate_close);

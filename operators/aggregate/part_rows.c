@@ -54,19 +54,7 @@ static const leat_store_spec stores[] = {
     {0},
 };
 
-static const leat_operator rows_operator = {
-    LEAT_OPERATOR_SIZES,
-    .name = "aggregate",
-    .version = "0.2.0",
-    .summary = "turns the records of a table into changes of its groups",
-    .params = aggregate_parameters,
-    .stores = stores,
-    .init = rows_init,
-    .process = rows_process,
-    .close = rows_close,
-};
-
-const leat_operator *leat_operator_entry(void)
-{
-    return &rows_operator;
-}
+LEAT_OPERATOR(.name = "aggregate", .version = "0.2.0",
+              .summary = "turns the records of a table into changes of its groups",
+              .params = aggregate_parameters, .stores = stores, .init = rows_init,
+              .process = rows_process, .close = rows_close);

@@ -374,18 +374,7 @@ static const leat_param params[] = {
     {0},
 };
 
-static const leat_operator clause_operator = {
-    LEAT_OPERATOR_SIZES,
-    .name = "clause",
-    .version = "0.1.0",
-    .summary = "evaluates the keys where, by, having and select of a node",
-    .params = params,
-    .init = clause_init,
-    .process = clause_process,
-    .close = clause_close,
-};
-
-const leat_operator *leat_operator_entry(void)
-{
-    return &clause_operator;
-}
+LEAT_OPERATOR(.name = "clause", .version = "0.1.0",
+              .summary = "evaluates the keys where, by, having and select of a node",
+              .params = params, .init = clause_init, .process = clause_process,
+              .close = clause_close);

@@ -313,20 +313,7 @@ static const leat_store_spec stores[] = {
     {0},
 };
 
-static const leat_operator distinct_operator = {
-    LEAT_OPERATOR_SIZES,
-    .name = "distinct",
-    .version = "0.2.0",
-    .summary = "passes the first record with a key or JSON field, unchanged",
-    .params = params,
-    .stores = stores,
-    .init = distinct_init,
-    .process = distinct_process,
-    .timer = distinct_timer,
-    .close = free,
-};
-
-const leat_operator *leat_operator_entry(void)
-{
-    return &distinct_operator;
-}
+LEAT_OPERATOR(.name = "distinct", .version = "0.2.0",
+              .summary = "passes the first record with a key or JSON field, unchanged",
+              .params = params, .stores = stores, .init = distinct_init,
+              .process = distinct_process, .timer = distinct_timer, .close = free);

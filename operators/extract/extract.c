@@ -63,18 +63,6 @@ static const leat_param params[] = {
     {0},
 };
 
-static const leat_operator extract_operator = {
-    LEAT_OPERATOR_SIZES,
-    .name = "extract",
-    .version = "0.1.0",
-    .summary = "makes fields of a JSON value the key, the value, or both",
-    .params = params,
-    .init = extract_init,
-    .process = extract_process,
-    .close = free,
-};
-
-const leat_operator *leat_operator_entry(void)
-{
-    return &extract_operator;
-}
+LEAT_OPERATOR(.name = "extract", .version = "0.1.0",
+              .summary = "makes fields of a JSON value the key, the value, or both",
+              .params = params, .init = extract_init, .process = extract_process, .close = free);

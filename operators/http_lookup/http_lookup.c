@@ -96,18 +96,8 @@ static const leat_param params[] = {
     {0},
 };
 
-static const leat_operator lookup_operator = {
-    LEAT_OPERATOR_SIZES,
-    .name = "http_lookup",
-    .version = "0.1.0",
-    .summary = "joins each record with the answer of an HTTP service, with many requests in flight",
-    .params = params,
-    .init = lookup_init,
-    .process = lookup_process,
-    .close = lookup_close,
-};
-
-const leat_operator *leat_operator_entry(void)
-{
-    return &lookup_operator;
-}
+LEAT_OPERATOR(
+        .name = "http_lookup", .version = "0.1.0",
+        .summary =
+            "joins each record with the answer of an HTTP service, with many requests in flight",
+        .params = params, .init = lookup_init, .process = lookup_process, .close = lookup_close);

@@ -851,22 +851,9 @@ static const leat_store_spec stores[] = {
     {0},
 };
 
-static const leat_operator join_streams_operator = {
-    LEAT_OPERATOR_SIZES,
-    .name = "join_streams",
-    .version = "0.1.0",
-    .summary = "joins records of two streams that have one key and lie near each other in time",
-    .params = params,
-    .inputs = inputs,
-    .outputs = outputs,
-    .stores = stores,
-    .init = streams_init,
-    .process = streams_process,
-    .timer = streams_timer,
-    .close = streams_close,
-};
-
-const leat_operator *leat_operator_entry(void)
-{
-    return &join_streams_operator;
-}
+LEAT_OPERATOR(.name = "join_streams", .version = "0.1.0",
+              .summary =
+                  "joins records of two streams that have one key and lie near each other in time",
+              .params = params, .inputs = inputs, .outputs = outputs, .stores = stores,
+              .init = streams_init, .process = streams_process, .timer = streams_timer,
+              .close = streams_close);

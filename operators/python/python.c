@@ -23,19 +23,7 @@ static leat_status python_process(void *self, leat_context *ctx, const leat_reco
     return call_process(self, &call);
 }
 
-static const leat_operator python_operator = {
-    LEAT_OPERATOR_SIZES,
-    .name = "python",
-    .version = "0.1.0",
-    .summary = "calls a Python function for each record, or for batches of them",
-    .params = script_params,
-    .outputs = script_outputs,
-    .init = python_init,
-    .process = python_process,
-    .close = free,
-};
-
-const leat_operator *leat_operator_entry(void)
-{
-    return &python_operator;
-}
+LEAT_OPERATOR(.name = "python", .version = "0.1.0",
+              .summary = "calls a Python function for each record, or for batches of them",
+              .params = script_params, .outputs = script_outputs, .init = python_init,
+              .process = python_process, .close = free);

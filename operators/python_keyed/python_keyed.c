@@ -224,21 +224,8 @@ static const leat_store_spec stores[] = {
     {0},
 };
 
-static const leat_operator keyed_operator = {
-    LEAT_OPERATOR_SIZES,
-    .name = "python_keyed",
-    .version = "0.1.0",
-    .summary = "calls a Python function for each record, with a state and a timer for its key",
-    .params = script_params,
-    .outputs = script_outputs,
-    .stores = stores,
-    .init = keyed_init,
-    .process = keyed_process,
-    .timer = keyed_timer,
-    .close = free,
-};
-
-const leat_operator *leat_operator_entry(void)
-{
-    return &keyed_operator;
-}
+LEAT_OPERATOR(.name = "python_keyed", .version = "0.1.0",
+              .summary =
+                  "calls a Python function for each record, with a state and a timer for its key",
+              .params = script_params, .outputs = script_outputs, .stores = stores,
+              .init = keyed_init, .process = keyed_process, .timer = keyed_timer, .close = free);

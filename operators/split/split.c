@@ -137,18 +137,6 @@ static const leat_param params[] = {
     {0},
 };
 
-static const leat_operator split_operator = {
-    LEAT_OPERATOR_SIZES,
-    .name = "split",
-    .version = "0.1.0",
-    .summary = "one record a token of the value, key and value are the token",
-    .params = params,
-    .init = split_init,
-    .process = split_process,
-    .close = free,
-};
-
-const leat_operator *leat_operator_entry(void)
-{
-    return &split_operator;
-}
+LEAT_OPERATOR(.name = "split", .version = "0.1.0",
+              .summary = "one record a token of the value, key and value are the token",
+              .params = params, .init = split_init, .process = split_process, .close = free);

@@ -126,19 +126,8 @@ static const leat_port outputs[] = {
     {0},
 };
 
-static const leat_operator sql_operator = {
-    LEAT_OPERATOR_SIZES,
-    .name = "sql",
-    .version = "0.1.0",
-    .summary = "runs one SELECT for each record: filters, reshapes, re-keys, branches, explodes",
-    .params = params,
-    .outputs = outputs,
-    .init = sql_init,
-    .process = sql_process,
-    .close = sql_close,
-};
-
-const leat_operator *leat_operator_entry(void)
-{
-    return &sql_operator;
-}
+LEAT_OPERATOR(.name = "sql", .version = "0.1.0",
+              .summary =
+                  "runs one SELECT for each record: filters, reshapes, re-keys, branches, explodes",
+              .params = params, .outputs = outputs, .init = sql_init, .process = sql_process,
+              .close = sql_close);

@@ -416,20 +416,8 @@ static const leat_store_spec stores[] = {
     {0},
 };
 
-static const leat_operator keyed_operator = {
-    LEAT_OPERATOR_SIZES,
-    .name = "sql_keyed",
-    .version = "0.1.0",
-    .summary = "runs SQL on each record and on a value kept per key, which may end at a time",
-    .params = params,
-    .stores = stores,
-    .init = keyed_init,
-    .process = keyed_process,
-    .timer = keyed_timer,
-    .close = keyed_close,
-};
-
-const leat_operator *leat_operator_entry(void)
-{
-    return &keyed_operator;
-}
+LEAT_OPERATOR(.name = "sql_keyed", .version = "0.1.0",
+              .summary =
+                  "runs SQL on each record and on a value kept per key, which may end at a time",
+              .params = params, .stores = stores, .init = keyed_init, .process = keyed_process,
+              .timer = keyed_timer, .close = keyed_close);
