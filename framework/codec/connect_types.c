@@ -77,8 +77,8 @@ static const struct connect_type *find(const struct type *type, const leat_json_
 
 static bool is_variable_decimal(const struct type *type)
 {
-    return type->count == 2 && text_is(type->fields[0].name, "scale") &&
-           type->fields[0].type->bits == 32 && text_is(type->fields[1].name, "value") &&
+    return type->count == 2 && leat_bytes_are(type->fields[0].name, "scale") &&
+           type->fields[0].type->bits == 32 && leat_bytes_are(type->fields[1].name, "value") &&
            type->fields[1].type->kind == TYPE_BYTES;
 }
 
@@ -151,7 +151,7 @@ static bool has_bit(leat_bytes data, size_t index)
 
 bool print_bits(struct walk *walk, const struct type *type, leat_bytes data)
 {
-    if (text_is(data, DEBEZIUM_PLACEHOLDER)) {
+    if (leat_bytes_are(data, DEBEZIUM_PLACEHOLDER)) {
         return print_base64(walk, data);
     }
     size_t least = type->precision > 0 ? (size_t)type->precision : data.size > 0;

@@ -2,6 +2,7 @@
 #include "codec/csv_rows.h"
 
 #include "base/try.h"
+#include "record/ascii.h"
 
 #include <stdlib.h>
 
@@ -207,14 +208,6 @@ struct bytes csv_cell_unquoted(const struct csv_cell *cell, struct bytes text, s
     return (struct bytes){to, size};
 }
 
-static const char *skip_digits(const char *at, const char *end)
-{
-    while (at < end && *at >= '0' && *at <= '9') {
-        at++;
-    }
-    return at;
-}
-
 size_t csv_thousands_points(struct bytes text)
 {
     if (text.size < sizeof "1.300" - 1) {
@@ -223,16 +216,16 @@ size_t csv_thousands_points(struct bytes text)
     const char *first = text.data;
     const char *end = first + text.size;
     first += *first == '-';
-    const char *at = skip_digits(first, first + 3);
+    const char *at = ascii_skip_digits(first, first + 3);
     if (at == first || *first == '0') {
         return 0;
     }
     size_t points = 0;
-    for (; end - at >= 4 && *at == '.' && skip_digits(at + 1, at + 4) == at + 4; at += 4) {
+    for (; end - at >= 4 && *at == '.' && ascii_skip_digits(at + 1, at + 4) == at + 4; at += 4) {
         points++;
     }
-    return points > 0 &&
-                   (at == end || (*at == ',' && at + 1 < end && skip_digits(at + 1, end) == end))
+    return points > 0 && (at == end ||
+                          (*at == ',' && at + 1 < end && ascii_skip_digits(at + 1, end) == end))
                ? points
                : 0;
 }

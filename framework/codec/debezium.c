@@ -32,7 +32,7 @@ static bool is_placeholder(leat_bytes text)
         return false;
     }
     for (size_t i = 0; i < sizeof placeholders / sizeof *placeholders; i++) {
-        if (text_is(text, placeholders[i])) {
+        if (leat_bytes_are(text, placeholders[i])) {
             return true;
         }
     }

@@ -59,7 +59,7 @@ static bool decode(struct codec *codec, const struct format *format, const struc
     if (wrong != NULL) {
         return walk_fail(walk, "it is not JSON: %s at byte %zu", wrong, at);
     }
-    if (text_is(data, "null")) { /* This is how tools print a tombstone. */
+    if (leat_bytes_are(data, "null")) { /* This is how tools print a tombstone. */
         put_text(walk, "null");
         return true;
     }

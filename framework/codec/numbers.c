@@ -224,9 +224,9 @@ static bool parse_boolean_cell(struct walk *walk, const leat_json_field *value, 
 bool parse_boolean(struct walk *walk, const leat_json_field *value, bool *truth)
 {
     bool digit = value->kind == LEAT_JSON_NUMBER && !walk->strict;
-    *truth = value->kind == LEAT_JSON_TRUE || (digit && text_is(value->text, "1"));
-    return *truth || value->kind == LEAT_JSON_FALSE || (digit && text_is(value->text, "0")) ||
-           parse_boolean_cell(walk, value, truth);
+    *truth = value->kind == LEAT_JSON_TRUE || (digit && leat_bytes_are(value->text, "1"));
+    return *truth || value->kind == LEAT_JSON_FALSE ||
+           (digit && leat_bytes_are(value->text, "0")) || parse_boolean_cell(walk, value, truth);
 }
 
 /* ---- Floats ---- */

@@ -149,8 +149,8 @@ static bool is_public(struct reader *reader, leat_bytes file, uint64_t import_in
 static enum status read_file(struct reader *reader, leat_bytes data, struct type *file)
 {
     leat_bytes syntax = get(reader, data, FILE_SYNTAX, 0).bytes;
-    reader->proto3 = text_is(syntax, "proto3");
-    if (!reader->proto3 && syntax.size > 0 && !text_is(syntax, "proto2")) {
+    reader->proto3 = leat_bytes_are(syntax, "proto3");
+    if (!reader->proto3 && syntax.size > 0 && !leat_bytes_are(syntax, "proto2")) {
         return schema_error(reader->compiler->error,
                             "expected the syntax proto2 or proto3 (editions are not supported)");
     }

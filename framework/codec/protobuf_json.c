@@ -32,7 +32,7 @@ bool protobuf_parse_bytes(struct walk *walk, const leat_json_field *value, leat_
 static int take_number(struct time_text *text, int most, int64_t *number)
 {
     int count = 0;
-    for (*number = 0; count < most && text_is_digit(text_peek(text, 0)); count++) {
+    for (*number = 0; count < most && ascii_is_digit(text_peek(text, 0)); count++) {
         *number = *number * 10 + (*text->at++ - '0');
     }
     return count;

@@ -63,7 +63,7 @@ const struct type *protobuf_scalar(uint64_t code)
 const struct type *protobuf_scalar_named(leat_bytes name)
 {
     for (size_t i = 0; i < sizeof scalars / sizeof *scalars; i++) {
-        if (scalars[i].name != NULL && text_is(name, scalars[i].name)) {
+        if (scalars[i].name != NULL && leat_bytes_are(name, scalars[i].name)) {
             return &scalars[i];
         }
     }
@@ -88,7 +88,7 @@ enum status protobuf_import(struct protobuf_compiler *compiler, leat_bytes name,
         compiler->public_import = schema_copy(compiler->schema, name);
     }
     for (size_t i = 0; i < import_count(compiler); i++) {
-        if (text_is(name, import_at(compiler, i))) {
+        if (leat_bytes_are(name, import_at(compiler, i))) {
             return STATUS_OK;
         }
     }

@@ -7,6 +7,7 @@
  */
 #include "codec/protobuf.h"
 
+#include "record/ascii.h"
 #include "record/time/time_text.h"
 #include "record/utf8.h"
 
@@ -26,11 +27,6 @@ struct parser {
 };
 
 /* ---- Tokens ---- */
-
-static bool is_word_character(char c)
-{
-    return text_is_letter(c) || text_is_digit(c) || c == '_';
-}
 
 static bool begins(const struct parser *parser, const char *two)
 {
@@ -84,9 +80,9 @@ static void advance(struct parser *parser)
         parser->kind = TOKEN_UNCLOSED;
         parser->at = parser->end;
     } else {
-        parser->kind = is_word_character(*parser->at++) ? TOKEN_WORD : TOKEN_SIGN;
+        parser->kind = ascii_is_word(*parser->at++) ? TOKEN_WORD : TOKEN_SIGN;
         while (parser->kind == TOKEN_WORD && parser->at < parser->end &&
-               is_word_character(*parser->at)) {
+               ascii_is_word(*parser->at)) {
             parser->at++;
         }
     }
@@ -113,7 +109,7 @@ static bool refuse(const struct parser *parser, const char *expected)
 
 static bool take(struct parser *parser, const char *word)
 {
-    bool found = text_is(parser->token, word);
+    bool found = leat_bytes_are(parser->token, word);
     if (found) {
         advance(parser);
     }
@@ -129,7 +125,7 @@ static bool expect(struct parser *parser, const char *sign)
 static bool take_name(struct parser *parser, leat_bytes *name)
 {
     *name = parser->token;
-    if (parser->kind != TOKEN_WORD || text_is_digit(*(const char *)name->data)) {
+    if (parser->kind != TOKEN_WORD || ascii_is_digit(*(const char *)name->data)) {
         return refuse(parser, "a name");
     }
     advance(parser);
@@ -251,7 +247,7 @@ static bool read_field_end(struct parser *parser, struct type_field *field)
             !skip_to(parser, "],")) {
             return false;
         }
-        more = text_is(parser->token, ",");
+        more = leat_bytes_are(parser->token, ",");
         advance(parser);
     }
     return expect(parser, ";");
@@ -260,7 +256,7 @@ static bool read_field_end(struct parser *parser, struct type_field *field)
 static bool read_type(struct parser *parser, struct type_field *field)
 {
     leat_bytes name;
-    if (text_is(parser->token, "group")) {
+    if (leat_bytes_are(parser->token, "group")) {
         return refuse(parser, "a type (groups are not supported; use a message)");
     }
     field->line = parser->line;
@@ -305,7 +301,7 @@ static bool read_field(struct parser *parser, const struct type *message, uint32
     }
     field.presence = oneof != 0 || field.required || (!field.repeated && take(parser, "optional"));
     bool labelled = field.presence || field.repeated;
-    if (!labelled && !parser->proto3 && !text_is(parser->token, "map")) {
+    if (!labelled && !parser->proto3 && !leat_bytes_are(parser->token, "map")) {
         return refuse(parser, "optional, required or repeated, as a file is proto2 unless it "
                               "begins with syntax = \"proto3\";");
     }
@@ -384,7 +380,7 @@ static bool read_definition(struct parser *parser, struct type *parent, enum typ
     }
     struct buffer fields = {0};
     bool good = expect(parser, "{");
-    while (good && !text_is(parser->token, "}")) {
+    while (good && !leat_bytes_are(parser->token, "}")) {
         good = take(parser, ";") || (kind == TYPE_ENUM ? read_in_enum(parser, &fields)
                                                        : read_in_message(parser, type, &fields));
     }
@@ -437,7 +433,7 @@ static bool read_in_file(struct parser *parser, struct type *file)
     if (take(parser, "service") || take(parser, "extend")) {
         return skip_block(parser);
     }
-    if (text_is(parser->token, "edition")) {
+    if (leat_bytes_are(parser->token, "edition")) {
         return refuse(parser, "the syntax proto2 or proto3 (editions are not supported)");
     }
     return take(parser, ";") || refuse(parser, "message, enum, import, package or option");

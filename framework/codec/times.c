@@ -75,7 +75,7 @@ static bool print_infinity(struct walk *walk, const struct type *type, __int128 
 static bool parse_infinity(leat_bytes text, const struct type *type, __int128 *stored)
 {
     for (size_t i = 0; i < INFINITY_COUNT; i++) {
-        if (infinity_text(type, i) != NULL && text_is(text, infinity_text(type, i))) {
+        if (infinity_text(type, i) != NULL && leat_bytes_are(text, infinity_text(type, i))) {
             *stored = infinities[i].stored;
             return true;
         }
@@ -198,7 +198,7 @@ static bool take_minutes(struct time_text *text, const struct type *type, bool s
     *units = minute * 60 + (second == 60 ? 59 : second);
     bool point = text_take(text, '.');
     int places = 0;
-    for (; point && text_is_digit(text_peek(text, 0)); text->at++) {
+    for (; point && ascii_is_digit(text_peek(text, 0)); text->at++) {
         *units = places++ < type->scale ? *units * 10 + (*text->at - '0') : *units;
     }
     for (int i = places; i < type->scale; i++) {
@@ -225,7 +225,7 @@ static bool take_hours(struct time_text *text, const struct type *type, bool str
     bool negative = text_take(text, '-');
     int64_t hours = 0;
     int count = 0;
-    for (; count < 12 && text_is_digit(text_peek(text, 0)); count++) {
+    for (; count < 12 && ascii_is_digit(text_peek(text, 0)); count++) {
         hours = hours * 10 + (*text->at++ - '0');
     }
     int64_t units = 0;

@@ -9,11 +9,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-bool text_is(leat_bytes text, const char *word)
-{
-    return text.size == strlen(word) && (text.size == 0 || memcmp(text.data, word, text.size) == 0);
-}
-
 /* ---- JSON ---- */
 
 bool json_is(const leat_json_field *value, const char *word)
@@ -164,7 +159,7 @@ static struct type **name_slot(const struct schema *schema, leat_bytes name)
 {
     size_t mask = schema->name_capacity - 1;
     size_t at = hash_table(name.data, name.size) & mask;
-    while (schema->names[at] != NULL && !text_is(name, schema->names[at]->name)) {
+    while (schema->names[at] != NULL && !leat_bytes_are(name, schema->names[at]->name)) {
         at = (at + 1) & mask;
     }
     return &schema->names[at];

@@ -10,6 +10,7 @@
 #include "base/bytes.h"
 #include "codec/schema.h"
 #include "leat/json.h"
+#include "record/bytes.h"
 
 enum { SCHEMA_NAME_LIMIT = 1000 }; /* Each nested name repeats its scope, so this bounds memory. */
 
@@ -112,7 +113,6 @@ static inline leat_bytes text_of(const char *text)
     return (leat_bytes){bytes.data, bytes.size};
 }
 
-bool text_is(leat_bytes text, const char *word);
 /** Whether a scanned JSON value is this string. */
 bool json_is(const leat_json_field *value, const char *word);
 /** Finds members of a scanned value. All are absent if it is no object. */

@@ -183,7 +183,7 @@ bool walk_enter_record(struct walk *walk, const struct type *type, const leat_js
             if (members[next - 1].kind == LEAT_JSON_ABSENT) {
                 members[next - 1] = value;
             }
-        } else if (text_is(text, "@type")) {
+        } else if (leat_bytes_are(text, "@type")) {
             continue;
         } else if (walk->strict) {
             return false;

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "record/bytes.h"
 #include "task/host/look_ahead.h"
 #include "task/time/late_rows.h"
 #include "task/time/timer.h"
@@ -60,20 +61,14 @@ bool driver_tell_difference(struct error *error, const char *place, struct buffe
 
 /* ---- Comparing ---- */
 
-static bool same_bytes(leat_bytes a, leat_bytes b)
-{
-    return (a.data == NULL) == (b.data == NULL) &&
-           bytes_equal((struct bytes){a.data, a.size}, (struct bytes){b.data, b.size});
-}
-
 static bool same_record(const leat_record *a, const leat_record *b)
 {
     bool same = strcmp(a->topic, b->topic) == 0 && a->timestamp_ms == b->timestamp_ms &&
-                same_bytes(a->key, b->key) && same_bytes(a->value, b->value) &&
+                leat_bytes_same(a->key, b->key) && leat_bytes_same(a->value, b->value) &&
                 a->header_count == b->header_count;
     for (uint32_t i = 0; same && i < a->header_count; i++) {
         same = strcmp(a->headers[i].name, b->headers[i].name) == 0 &&
-               same_bytes(a->headers[i].value, b->headers[i].value);
+               leat_bytes_same(a->headers[i].value, b->headers[i].value);
     }
     return same;
 }

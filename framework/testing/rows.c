@@ -2,6 +2,7 @@
 #include "testing/rows.h"
 
 #include "base/status.h"
+#include "record/bytes.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -39,15 +40,10 @@ static struct bytes bytes_in(leat_bytes bytes)
     return (struct bytes){bytes.data, bytes.size};
 }
 
-static bool equal(leat_bytes a, leat_bytes b)
-{
-    return (a.data == NULL) == (b.data == NULL) && bytes_equal(bytes_in(a), bytes_in(b));
-}
-
 void rows_write(struct leat_rows *rows, bool keyed, const leat_record *record)
 {
     size_t i = 0;
-    while (keyed && i < rows->count && !equal(rows->rows[i].key, record->key)) {
+    while (keyed && i < rows->count && !leat_bytes_same(rows->rows[i].key, record->key)) {
         i++;
     }
     if (keyed && i < rows->count) {
@@ -96,8 +92,8 @@ bool rows_same(struct leat_rows *expected, struct leat_rows *found, bool any_ord
         qsort(found->rows, found->count, sizeof *found->rows, compare);
     }
     while (i < expected->count && i < found->count &&
-           equal(expected->rows[i].key, found->rows[i].key) &&
-           equal(expected->rows[i].value, found->rows[i].value)) {
+           leat_bytes_same(expected->rows[i].key, found->rows[i].key) &&
+           leat_bytes_same(expected->rows[i].value, found->rows[i].value)) {
         i++;
     }
     if (i == expected->count && i == found->count) {

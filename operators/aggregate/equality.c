@@ -2,6 +2,7 @@
 #include "equality.h"
 
 #include "leat/json.h"
+#include "record/bytes.h"
 
 #include <string.h>
 
@@ -83,12 +84,6 @@ leat_bytes equality_canonical(leat_context *ctx, leat_bytes json)
     return (leat_bytes){made, leat_json_unescape(json, made)};
 }
 
-int equality_compare(leat_bytes a, leat_bytes b)
-{
-    int order = memcmp(a.data, b.data, a.size < b.size ? a.size : b.size);
-    return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
-}
-
 int equality_compare_strings(leat_context *ctx, leat_bytes a, leat_bytes b)
 {
     if (a.size == 0 || b.size == 0) {
@@ -97,5 +92,5 @@ int equality_compare_strings(leat_context *ctx, leat_bytes a, leat_bytes b)
     a = equality_canonical(ctx, a);
     b = equality_canonical(ctx, b);
     /* The closing quotes are left out. */
-    return equality_compare((leat_bytes){a.data, a.size - 1}, (leat_bytes){b.data, b.size - 1});
+    return leat_bytes_compare((leat_bytes){a.data, a.size - 1}, (leat_bytes){b.data, b.size - 1});
 }

@@ -8,8 +8,6 @@
 /** Bytes that only equal values share: of a number its digits and exponent, as in `-125e-1`; of a
  *  string its unescaped text in quotes; else the JSON text. A view of it, or in scratch memory. */
 leat_bytes equality_canonical(leat_context *ctx, leat_bytes json);
-/** Compares as memcmp does. Of two that begin alike the shorter one is less. */
-int equality_compare(leat_bytes a, leat_bytes b);
 /** Compares two JSON strings by their bytes. Returns 0 if either text is empty. */
 int equality_compare_strings(leat_context *ctx, leat_bytes a, leat_bytes b);
 

@@ -7,6 +7,7 @@
 #include "equality.h"
 #include "groups.h"
 #include "old_rows.h"
+#include "record/bytes.h"
 #include "record/extensions/flags.h"
 
 enum { CHANGE_REMOVES = 1, CHANGE_ADDS = 2 };
@@ -101,7 +102,7 @@ static leat_status send_changes(leat_context *ctx, const leat_record *record, co
 {
     const leat_bytes none = {0};
     if (old->group.data != NULL && new->group.data != NULL &&
-        equality_compare(old->group, new->group) == 0) {
+        leat_bytes_compare(old->group, new->group) == 0) {
         return send_change(ctx, *record, new->group, old->totals, new->totals);
     }
     TRY(send_change(ctx, *record, old->group, old->totals, none));

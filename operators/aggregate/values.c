@@ -5,6 +5,7 @@
 #include "base/stored.h"
 #include "base/try.h"
 #include "equality.h"
+#include "record/bytes.h"
 
 struct values_reader {
     leat_cursor *cursor;
@@ -39,8 +40,9 @@ static void add_entry(struct values *values, const struct values_reader *reader)
 static void sift_down(struct values_reader *heap, size_t size, size_t at)
 {
     for (size_t child = 2 * at + 1; child < size; at = child, child = 2 * at + 1) {
-        child += child + 1 < size && equality_compare(heap[child + 1].value, heap[child].value) < 0;
-        if (equality_compare(heap[at].value, heap[child].value) <= 0) {
+        child +=
+            child + 1 < size && leat_bytes_compare(heap[child + 1].value, heap[child].value) < 0;
+        if (leat_bytes_compare(heap[at].value, heap[child].value) <= 0) {
             return;
         }
         struct values_reader parent = heap[at];
@@ -95,7 +97,7 @@ static leat_status take_listed(struct values *values)
     size_t last = values->listed_count - 1, first = last;
     for (size_t i = last; i-- > 0;) {
         leat_bytes value = listed[i];
-        int order = equality_compare(value, listed[last]);
+        int order = leat_bytes_compare(value, listed[last]);
         if (order == 0 || (order > 0) == values->descending) {
             first = order == 0 ? first - 1 : last;
             listed[i] = listed[first];
@@ -134,7 +136,7 @@ leat_status values_next(struct values *values)
         add_entry(values, values->heap);
         TRY(advance(values, values->heap));
         sift_down(values->heap, values->heap_size, 0);
-    } while (values->heap_size > 0 && equality_compare(values->heap->value, values->value) == 0);
+    } while (values->heap_size > 0 && leat_bytes_compare(values->heap->value, values->value) == 0);
     return LEAT_OK;
 }
 

@@ -2,6 +2,7 @@
 #include "http_base/template.h"
 
 #include "base/try.h"
+#include "record/ascii.h"
 #include "record/net/percent.h"
 
 #include <stdlib.h>
@@ -28,14 +29,9 @@ struct template
     struct slot slots[];
 };
 
-static bool is_letter(char c)
-{
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-}
-
 static bool is_letter_or_digit(char c)
 {
-    return is_letter(c) || (c >= '0' && c <= '9');
+    return ascii_is_letter(c) || (c >= '0' && c <= '9');
 }
 
 size_t template_origin_size(const char *url)
@@ -51,7 +47,7 @@ static void warn_of_braces(leat_context *ctx, const char *label, const char *at,
 {
     int size = (int)strcspn(at + 1, "{}/?& ");
     bool known = query_is_parameter(at);
-    if (is_letter(at[1]) && at[1 + size] == '}' && (known || in_path)) {
+    if (ascii_is_letter(at[1]) && at[1 + size] == '}' && (known || in_path)) {
         leat_warn_once(ctx, label,
                        "\"%s\" has {%.*s}, which is sent as it stands; a parameter is written "
                        ":%s%.*s",
@@ -118,8 +114,8 @@ leat_status template_read(leat_context *ctx, const struct template_rules *rules,
             warn_of_braces(ctx, rules->label, text + at, in_path || rules->kind == TEMPLATE_NAME);
         }
         bool code = rules->dated && text[at] == '%';
-        if (!code &&
-            (text[at] != ':' || !is_letter(text[at + 1]) || !is_parameter(template, ctx, at))) {
+        if (!code && (text[at] != ':' || !ascii_is_letter(text[at + 1]) ||
+                      !is_parameter(template, ctx, at))) {
             continue;
         }
         struct slot slot = {.start = at, .value = query->count, .in_path = in_path};

@@ -2,6 +2,7 @@
 #include "decode.h"
 
 #include "base/scratch.h"
+#include "record/bytes.h"
 
 #include <iconv.h>
 #include <stdlib.h>
@@ -9,11 +10,6 @@
 #include <zlib.h>
 
 enum { GZIP_OR_ZLIB = MAX_WBITS + 32 };
-
-static bool begins_with(leat_bytes body, const char *mark)
-{
-    return body.size >= strlen(mark) && memcmp(body.data, mark, strlen(mark)) == 0;
-}
 
 static void decompress(leat_context *ctx, struct web_answer *answer, size_t limit)
 {
@@ -57,12 +53,14 @@ static void convert_utf16(leat_context *ctx, struct web_answer *answer)
 
 void decode_answer(leat_context *ctx, struct web_answer *answer, size_t limit)
 {
-    if (begins_with(answer->body, "\x1f\x8b") || begins_with(answer->body, "\x78")) {
+    if (leat_bytes_begin_with(answer->body, "\x1f\x8b") ||
+        leat_bytes_begin_with(answer->body, "\x78")) {
         decompress(ctx, answer, limit);
     }
-    if (begins_with(answer->body, "\xef\xbb\xbf")) {
+    if (leat_bytes_begin_with(answer->body, "\xef\xbb\xbf")) {
         answer->body = (leat_bytes){(const char *)answer->body.data + 3, answer->body.size - 3};
-    } else if (begins_with(answer->body, "\xff\xfe") || begins_with(answer->body, "\xfe\xff")) {
+    } else if (leat_bytes_begin_with(answer->body, "\xff\xfe") ||
+               leat_bytes_begin_with(answer->body, "\xfe\xff")) {
         convert_utf16(ctx, answer);
     }
 }

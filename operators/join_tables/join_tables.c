@@ -8,6 +8,7 @@
  */
 #include "base/joined.h"
 #include "base/try.h"
+#include "record/bytes.h"
 #include "record/extensions/parts.h"
 #include "record/extensions/timer_roles.h"
 
@@ -199,14 +200,9 @@ static leat_status find_link(const struct join_tables *join, leat_context *ctx,
     return joined_row(join->tables[JOINED_RIGHT], link->foreign, &link->right);
 }
 
-static bool same(leat_bytes a, leat_bytes b)
-{
-    return a.size == b.size && (a.size == 0 || memcmp(a.data, b.data, a.size) == 0);
-}
-
 static leat_status move_entry(const struct join_tables *join, leat_bytes from, leat_bytes to)
 {
-    if (same(from, to)) {
+    if (leat_bytes_equal(from, to)) {
         return LEAT_OK;
     }
     if (from.data != NULL) {
@@ -293,7 +289,7 @@ static leat_status report_left(struct join_tables *join, leat_context *ctx,
     if (status == LEAT_OK) {
         status = find_link(join, ctx, NULL, &left, &link);
     }
-    if (status != LEAT_OK || same(link.entry, entry)) {
+    if (status != LEAT_OK || leat_bytes_equal(link.entry, entry)) {
         return status == LEAT_OK ? report(join, ctx, result, before, left.value, link.right)
                                  : status;
     }

@@ -19,6 +19,7 @@
 #include "base/joined.h"
 #include "base/try.h"
 #include "leat/keyed.h"
+#include "record/bytes.h"
 #include "record/extensions/wording.h"
 #include "record/utf8.h"
 
@@ -306,7 +307,7 @@ static bool beats(leat_context *ctx, struct over_column *column, leat_bytes valu
         }
         return is_number(value);
     }
-    int order = equality_compare(sorted_order(ctx, value), sorted_order(ctx, other));
+    int order = leat_bytes_compare(sorted_order(ctx, value), sorted_order(ctx, other));
     return column->function == OVER_MAX ? order >= 0 : order <= 0;
 }
 

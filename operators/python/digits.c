@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "digits.h"
 
+#include "record/ascii.h"
+
 #include <math.h>
 
 enum {
@@ -68,17 +70,12 @@ const char *digits_find(PyObject *number)
     return pair == NULL ? NULL : PyBytes_AS_STRING(PyTuple_GET_ITEM(pair, 1));
 }
 
-static bool is_digit(char letter)
-{
-    return letter >= '0' && letter <= '9';
-}
-
 bool digits_are_same(const char *one, const char *other)
 {
     one += strspn(one, "-0.");
     other += strspn(other, "-0.");
-    while (is_digit(*one) || is_digit(*other)) {
-        if ((is_digit(*one) ? *one++ : '0') != (is_digit(*other) ? *other++ : '0')) {
+    while (ascii_is_digit(*one) || ascii_is_digit(*other)) {
+        if ((ascii_is_digit(*one) ? *one++ : '0') != (ascii_is_digit(*other) ? *other++ : '0')) {
             return false;
         }
         one += *one == '.';

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "group.h"
 
+#include "record/bytes.h"
 #include "record/json/json.h"
 #include "record/json/json_escape.h"
 #include "values/convert.h"
@@ -35,17 +36,12 @@ bool group_has_column(const struct group *group, const char *name)
     return false;
 }
 
-static bool is_word(leat_bytes key, const char *word)
-{
-    return key.size == strlen(word) && memcmp(key.data, word, key.size) == 0;
-}
-
 /* Whether the key is a number as SQL would write it, so that reading it loses nothing. The ids 1.10
    and 12e45 are texts, since a written fraction has no padding and an exponent has a sign. */
 static bool is_number(leat_bytes key)
 {
     enum { EXACT_DIGITS = 15 };
-    if (key.size == 0 || !leat_json_is_number(key) || is_word(key, "-0")) {
+    if (key.size == 0 || !leat_json_is_number(key) || leat_bytes_are(key, "-0")) {
         return false;
     }
     const char *at = key.data, *end = at + key.size, *point = memchr(at, '.', key.size);
@@ -63,8 +59,8 @@ static bool is_number(leat_bytes key)
 
 bool group_key_is_text(leat_bytes key)
 {
-    return !is_number(key) && !is_word(key, "null") && !is_word(key, "true") &&
-           !is_word(key, "false");
+    return !is_number(key) && !leat_bytes_are(key, "null") && !leat_bytes_are(key, "true") &&
+           !leat_bytes_are(key, "false");
 }
 
 leat_bytes group_read_key(const struct group *group, leat_context *ctx, leat_bytes key)

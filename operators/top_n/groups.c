@@ -5,6 +5,7 @@
 #include "base/joined.h"
 #include "base/scratch.h"
 #include "base/try.h"
+#include "record/bytes.h"
 
 enum { SUMMARY_SIZE = 4 + 4 + 8 + 8 + 8 };
 
@@ -119,7 +120,7 @@ static leat_status send_changed(const struct group *group, struct ranked_rows be
     TRY(ranking_group_object(ranking, ctx, group->key, &key));
     for (uint32_t i = 0; i < larger(larger(before.count, after.count), group->unsent); i++) {
         if (i >= group->unsent && i < before.count && i < after.count &&
-            equality_compare(before.items[i].value, after.items[i].value) == 0) {
+            leat_bytes_compare(before.items[i].value, after.items[i].value) == 0) {
             continue;
         }
         result.key = ranking_add_rank(ctx, key, ranking->rank_in_key, i + 1);
@@ -160,7 +161,7 @@ leat_status group_show(const struct group *group, int64_t time_ms)
 static bool has_rank(const struct group *group, leat_bytes order)
 {
     return order.size > 0 && (group->count < group->ranking->limit ||
-                              equality_compare(order, group->last_order) <= 0);
+                              leat_bytes_compare(order, group->last_order) <= 0);
 }
 
 static leat_status write_change(const struct group *group, struct change change)

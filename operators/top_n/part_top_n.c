@@ -5,6 +5,7 @@
 #include "base/scratch.h"
 #include "base/try.h"
 #include "ranking.h"
+#include "record/bytes.h"
 #include "record/extensions/notes.h"
 
 #include <stdlib.h>
@@ -108,7 +109,7 @@ static leat_status rows_process(void *self, leat_context *ctx, const leat_record
     TRY(leat_put(rows->store, stored_key_of(record->key), stored));
     leat_report_key(ctx, record->key, LEAT_KEY_STATE);
     if (old.group.data != NULL && row.group.data != NULL &&
-        equality_compare(old.group, row.group) != 0) {
+        leat_bytes_compare(old.group, row.group) != 0) {
         TRY(send_change(ctx, change, &old, &none));
         old = none;
     }

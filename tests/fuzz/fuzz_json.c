@@ -120,7 +120,7 @@ static void check_other_ways(const char *name, const char *text, size_t size)
     const char *end = text + size;
     for (const char *at = text; at < end && at < text + 256; at++) {
         ensure(json_plain_end(at, end) == json_plain_end_scalar(at, end));
-        ensure(json_digits_end(at, end) == json_digits_end_scalar(at, end));
+        ensure(json_digits_end(at, end) == ascii_skip_digits(at, end));
     }
     leat_json_field field = {.name = name};
     struct leat_json_pick root = {0}, pick = {.name = {name, strlen(name)}}, item = {.index = 1};

@@ -9,6 +9,7 @@
 #include "cli/input/csv_layout.h"
 #include "codec/csv_rows.h"
 #include "leat/json.h"
+#include "record/ascii.h"
 #include "record/utf8.h"
 
 #include <ctype.h>
@@ -148,15 +149,6 @@ static bool append_number(struct csv *csv, struct column *column, struct bytes t
     return true;
 }
 
-static size_t count_digits(const char *at, const char *end)
-{
-    const char *begin = at;
-    while (at < end && isdigit((unsigned char)*at) != 0) {
-        at++;
-    }
-    return (size_t)(at - begin);
-}
-
 /* Whether the text begins like 1,234 or 1.234 or 1 234, and has only digits and such signs. */
 static bool is_grouped(struct bytes text)
 {
@@ -164,7 +156,7 @@ static bool is_grouped(struct bytes text)
     const char *end = at + text.size;
     at += *at == '-' ? 1 : 0;
     for (size_t group = 0;; group++) {
-        size_t digits = count_digits(at, end);
+        size_t digits = ascii_count_digits(at, end);
         if (digits == 0 || (group == 0 && digits > 3) || (group == 1 && digits != 3)) {
             return false;
         }
@@ -230,7 +222,7 @@ static void note_code(struct csv *csv, struct column *column, struct bytes text,
                       uint64_t line)
 {
     const char *at = text.data;
-    size_t digits = number ? count_digits(at, at + text.size) : 0;
+    size_t digits = number ? ascii_count_digits(at, at + text.size) : 0;
     bool code = digits > 0 && digits < text.size && tolower(at[digits]) == 'e' &&
                 isdigit((unsigned char)at[digits + 1]) != 0;
     column->has_text =
@@ -255,7 +247,8 @@ static void note_width(struct csv *csv, struct column *column, struct bytes text
                        uint64_t line)
 {
     const char *at = text.data;
-    if (column->warned_widths || text.size >= 32 || count_digits(at, at + text.size) != text.size) {
+    if (column->warned_widths || text.size >= 32 ||
+        ascii_count_digits(at, at + text.size) != text.size) {
         return;
     }
     *(number ? &column->number_widths : &column->padded_widths) |= UINT32_C(1) << text.size;

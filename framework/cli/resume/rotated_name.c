@@ -2,6 +2,7 @@
 #include "cli/resume/rotated_name.h"
 
 #include "cli/topics/produce_input.h"
+#include "record/ascii.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -12,11 +13,6 @@ enum { DIGIT_LIMIT = 3 }; /* A longer number is a date, and dates do not rise. *
 struct cut {
     struct bytes before, after;
 };
-
-static bool is_digit(char c)
-{
-    return c >= '0' && c <= '9';
-}
 
 struct bytes without_gz(const char *path)
 {
@@ -79,7 +75,7 @@ static bool has_mark_at(struct bytes from, struct bytes to, size_t at)
     const char *new = to.data;
     size_t rest = from.size - at;
     return to.size >= from.size + 2 && memcmp(old, new, at) == 0 &&
-           strchr(".-_", new[at]) != NULL && is_digit(new[at + 1]) &&
+           strchr(".-_", new[at]) != NULL && ascii_is_digit(new[at + 1]) &&
            memcmp(old + at, new + to.size - rest, rest) == 0;
 }
 

@@ -3,6 +3,7 @@
 
 #include "base/log.h"
 #include "leat/json.h"
+#include "record/ascii.h"
 #include "record/utf8.h"
 
 #include <inttypes.h>
@@ -75,11 +76,6 @@ static struct bytes text_of(struct csv_output *output, const leat_json_field *fi
     return (struct bytes){text, leat_json_unescape(field->text, text)};
 }
 
-static bool is_among(char c, const char *set)
-{
-    return c != 0 && strchr(set, c) != NULL;
-}
-
 /* A spreadsheet runs a cell that begins with = + - or @ as a formula, unless a ' stands in front.
  * Cells with other separators get quotes too, because readers guess the separator. */
 static void append_cell(struct csv_output *output, const leat_json_field *field,
@@ -92,9 +88,9 @@ static void append_cell(struct csv_output *output, const leat_json_field *field,
     const char *at = cell.data;
     bool quoted = false;
     for (size_t i = 0; i < cell.size && !quoted; i++) {
-        quoted = is_among(at[i], ",\"\r\n;\t|");
+        quoted = ascii_is_among(at[i], ",\"\r\n;\t|");
     }
-    bool formula = field->kind == LEAT_JSON_STRING && cell.size > 0 && is_among(*at, "=+-@");
+    bool formula = field->kind == LEAT_JSON_STRING && cell.size > 0 && ascii_is_among(*at, "=+-@");
     buffer_append_text(text, quoted ? "\"" : "");
     buffer_append_text(text, formula ? "'" : "");
     for (const char *end = at + cell.size; at < end;) {

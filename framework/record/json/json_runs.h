@@ -7,6 +7,8 @@
 #ifndef LEAT_RECORD_JSON_RUNS_H
 #define LEAT_RECORD_JSON_RUNS_H
 
+#include "record/ascii.h"
+
 #include <stddef.h>
 #include <stdint.h>
 
@@ -14,15 +16,6 @@
 static inline const char *json_plain_end_scalar(const char *at, const char *end)
 {
     while (at < end && (signed char)*at >= ' ' && *at != '"' && *at != '\\') {
-        at++;
-    }
-    return at;
-}
-
-/** The first byte that is no digit, or else `end`. */
-static inline const char *json_digits_end_scalar(const char *at, const char *end)
-{
-    while (at < end && *at >= '0' && *at <= '9') {
         at++;
     }
     return at;
@@ -100,7 +93,7 @@ static inline const char *json_digits_end(const char *at, const char *end)
         }
     }
 #endif
-    return json_digits_end_scalar(at, end);
+    return ascii_skip_digits(at, end);
 }
 
 #endif

@@ -5,6 +5,8 @@
  */
 #include "record/json/number.h"
 
+#include "record/ascii.h"
+
 /* The value is 0.DIGITS times 10^(point + exponent), with the sign. */
 struct number {
     bool negative;
@@ -16,14 +18,6 @@ struct number {
 
 /* No text in memory has so many digits that `point` could make up for an exponent beyond this. */
 static const int64_t exponent_limit = INT64_C(100000000000000000);
-
-static const char *skip_digits(const char *at, const char *end)
-{
-    while (at < end && *at >= '0' && *at <= '9') {
-        at++;
-    }
-    return at;
-}
 
 static bool parse_exponent(const char *at, const char *end, struct number *number)
 {
@@ -37,7 +31,7 @@ static bool parse_exponent(const char *at, const char *end, struct number *numbe
     at++;
     number->exponent_negative = at < end && *at == '-';
     number->exponent = at + (at < end && (*at == '-' || *at == '+'));
-    return number->exponent < end && skip_digits(number->exponent, end) == end;
+    return number->exponent < end && ascii_skip_digits(number->exponent, end) == end;
 }
 
 /* Reads a JSON number, or one with zeros in front, as a string may hold it. */
@@ -49,8 +43,8 @@ static bool parse(leat_bytes text, struct number *number)
     const char *first = text.data, *end = first + text.size;
     *number = (struct number){.negative = *first == '-'};
     first += number->negative;
-    const char *point = skip_digits(first, end);
-    const char *last = point < end && *point == '.' ? skip_digits(point + 1, end) : point;
+    const char *point = ascii_skip_digits(first, end);
+    const char *last = point < end && *point == '.' ? ascii_skip_digits(point + 1, end) : point;
     if (point == first || last == point + 1 || !parse_exponent(last, end, number)) {
         return false;
     }
@@ -214,7 +208,8 @@ bool leat_json_is_number(leat_bytes text)
         return false;
     }
     const char *first = (const char *)text.data + number.negative;
-    return *first != '0' || skip_digits(first, (const char *)text.data + text.size) == first + 1;
+    return *first != '0' ||
+           ascii_skip_digits(first, (const char *)text.data + text.size) == first + 1;
 }
 
 bool leat_json_compare(leat_bytes a, leat_bytes b, int *order)

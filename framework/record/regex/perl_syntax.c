@@ -63,7 +63,7 @@ const char *leat_regex_find_perl_syntax(const char *pattern)
 {
     for (const char *at = pattern; *at != 0;) {
         char c = *at++;
-        if (c == '\\' && text_is_letter(*at) && !is_among(*at, "wWsSbB")) {
+        if (c == '\\' && ascii_is_letter(*at) && !is_among(*at, "wWsSbB")) {
             return explain_escape(*at);
         }
         if (is_among(c, "(*+?}") && *at == '?') {

@@ -92,7 +92,7 @@ static leat_time_result parse_number(leat_bytes text, leat_time_unit unit, int64
                  : unit == LEAT_TIME_NS ? -6
                                         : 0;
     const char *digits = text.data;
-    if (text.size > 1 && digits[text.size - 1] == '.' && text_is_digit(digits[text.size - 2])) {
+    if (text.size > 1 && digits[text.size - 1] == '.' && ascii_is_digit(digits[text.size - 2])) {
         text.size--; /* Some programs write a whole number as "12.". */
     }
     if (leat_json_integer(text, places, ms, NULL)) {

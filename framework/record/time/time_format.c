@@ -130,7 +130,7 @@ static bool take_epoch(struct time_text *text, struct date *date)
 {
     const char *first = text->at;
     date->epoch_s = 0;
-    for (; text_is_digit(text_peek(text, 0)) && text->at - first < 15; text->at++) {
+    for (; ascii_is_digit(text_peek(text, 0)) && text->at - first < 15; text->at++) {
         date->epoch_s = date->epoch_s * 10 + (*text->at - '0');
     }
     date->kind = DATE_EPOCH;

@@ -10,7 +10,7 @@
 bool leat_date_take_zone(struct time_text *text, struct date *date)
 {
     struct time_text rest = *text;
-    if (leat_text_take_offset(&rest, &date->offset_s) && !text_is_letter(text_peek(&rest, 0))) {
+    if (leat_text_take_offset(&rest, &date->offset_s) && !ascii_is_letter(text_peek(&rest, 0))) {
         date->has_offset = true;
         *text = rest;
         return true;
@@ -110,7 +110,7 @@ static bool take_iso_day(struct time_text *text, struct date *date)
         date->weekday = day % 7;
         return good && day >= 1 && day <= 7;
     }
-    if (text_is_digit(text_peek(text, 2)) && !text_is_digit(text_peek(text, 3))) {
+    if (ascii_is_digit(text_peek(text, 2)) && !ascii_is_digit(text_peek(text, 3))) {
         date->kind = DATE_ORDINAL;
         return text_take_digits(text, 3, 3, &date->day);
     }
@@ -194,7 +194,7 @@ static bool read_with_month_name(struct time_text text, struct date *date)
 bool leat_date_read_standard(struct time_text text, struct date *date)
 {
     *date = (struct date){0};
-    bool year_first = text_is_digit(text_peek(&text, 0)) && text_is_digit(text_peek(&text, 1)) &&
-                      text_is_digit(text_peek(&text, 2));
+    bool year_first = ascii_is_digit(text_peek(&text, 0)) && ascii_is_digit(text_peek(&text, 1)) &&
+                      ascii_is_digit(text_peek(&text, 2));
     return year_first ? read_iso(text, date) : read_with_month_name(text, date);
 }

@@ -32,7 +32,7 @@ bool leat_text_take_word(struct time_text *text, const char *word)
 leat_bytes leat_text_take_letters(struct time_text *text)
 {
     const char *first = text->at;
-    while (text_is_letter(text_peek(text, 0))) {
+    while (ascii_is_letter(text_peek(text, 0))) {
         text->at++;
     }
     return (leat_bytes){first, (size_t)(text->at - first)};
@@ -69,7 +69,7 @@ bool leat_text_take_fraction(struct time_text *text, int *us)
 {
     const char *first = text->at;
     *us = 0;
-    for (int unit = 100000; text_is_digit(text_peek(text, 0)); text->at++, unit /= 10) {
+    for (int unit = 100000; ascii_is_digit(text_peek(text, 0)); text->at++, unit /= 10) {
         *us += (*text->at - '0') * unit;
     }
     return text->at != first;

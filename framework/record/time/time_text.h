@@ -7,6 +7,7 @@
 #define LEAT_RECORD_TIME_TEXT_H
 
 #include "leat/operator.h"
+#include "record/ascii.h"
 
 struct time_text {
     const char *at, *end;
@@ -19,17 +20,6 @@ static inline char text_peek(const struct time_text *text, size_t ahead)
         return 0;
     }
     return text->at[ahead];
-}
-
-/* The functions of ctype.h follow the locale, which a plugin may have set. */
-static inline bool text_is_digit(char c)
-{
-    return c >= '0' && c <= '9';
-}
-
-static inline bool text_is_letter(char c)
-{
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
 }
 
 /** `c` is not 0. */
@@ -45,7 +35,7 @@ static inline bool text_take_digits(struct time_text *text, size_t least, size_t
 {
     size_t count = 0;
     int value = 0;
-    for (; count < most && text_is_digit(text_peek(text, count)); count++) {
+    for (; count < most && ascii_is_digit(text_peek(text, count)); count++) {
         value = value * 10 + (text->at[count] - '0');
     }
     if (count < least) {

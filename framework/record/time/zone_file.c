@@ -315,7 +315,7 @@ static const char *why_missing(void)
 static bool is_zone_name(const char *name)
 {
     for (const char *at = name; *at != 0; at++) {
-        if (!text_is_letter(*at) && !text_is_digit(*at) && strchr("/_+-", *at) == NULL) {
+        if (!ascii_is_letter(*at) && !ascii_is_digit(*at) && strchr("/_+-", *at) == NULL) {
             return false;
         }
     }

@@ -18,6 +18,7 @@
  */
 #include "task/host/answers.h"
 
+#include "record/bytes.h"
 #include "record/utf8.h"
 #include "task/time/sort_queue.h"
 #include "task/warnings/guards.h"
@@ -84,21 +85,14 @@ static bool find_turn(const struct batch *batch, struct place_in_batch *place, i
     return false;
 }
 
-static bool same_bytes(leat_bytes a, leat_bytes b)
-{
-    return a.data == NULL || b.data == NULL
-               ? a.data == b.data
-               : bytes_equal((struct bytes){a.data, a.size}, (struct bytes){b.data, b.size});
-}
-
 static bool same_record(const leat_record *a, const leat_record *b)
 {
     bool same = a->input == b->input && a->flags == b->flags &&
                 a->timestamp_ms == b->timestamp_ms && a->header_count == b->header_count &&
-                same_bytes(a->key, b->key) && same_bytes(a->value, b->value);
+                leat_bytes_same(a->key, b->key) && leat_bytes_same(a->value, b->value);
     for (uint32_t i = 0; same && i < a->header_count; i++) {
         same = strcmp(a->headers[i].name, b->headers[i].name) == 0 &&
-               same_bytes(a->headers[i].value, b->headers[i].value);
+               leat_bytes_same(a->headers[i].value, b->headers[i].value);
     }
     return same;
 }

@@ -3,6 +3,7 @@
 
 #include "base/try.h"
 #include "base/wording.h"
+#include "record/bytes.h"
 #include "record/extensions/emit.h"
 #include "record/utf8.h"
 #include "task/time/timer.h"
@@ -315,12 +316,6 @@ void held_results_settle(struct held_results *held, bool succeeded)
 
 /* ---- Releasing ---- */
 
-static bool is_same_row(leat_bytes one, leat_bytes other)
-{
-    return (one.data == NULL) == (other.data == NULL) &&
-           bytes_equal((struct bytes){one.data, one.size}, (struct bytes){other.data, other.size});
-}
-
 bool held_results_next(struct task *task)
 {
     for (size_t i = 0; i < task->instance_count; i++) {
@@ -328,7 +323,7 @@ bool held_results_next(struct task *task)
         while (!TAILQ_EMPTY(&holder->queue)) {
             struct held_key *key = TAILQ_FIRST(&holder->queue);
             TAILQ_REMOVE(&holder->queue, key, link);
-            if (!key->has_old_row || !is_same_row(key->old_row, key->result.value)) {
+            if (!key->has_old_row || !leat_bytes_same(key->old_row, key->result.value)) {
                 task->held->releasing = &task->instances[i];
                 task->held->released = key;
                 return true;
@@ -371,7 +366,7 @@ static void drop_repeated_rows(struct instance *instance, const struct held_key 
         struct task_output **link = &task->outputs;
         while (*link != NULL) {
             if ((*link)->topic == known->topic &&
-                is_same_row((*link)->record.value, known->record.value)) {
+                leat_bytes_same((*link)->record.value, known->record.value)) {
                 uint32_t sink = task->program->graph->topics[known->topic].node;
                 meters_add(task->meters, meter_slot(sink, METER_IN), -1);
                 *link = (*link)->next;

@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "base/try.h"
+#include "record/bytes.h"
 #include "record/sql_lexer.h"
 #include "record/utf8.h"
 #include "topology/wire_forms.h"
@@ -121,11 +122,6 @@ static bool copy_part(const struct row_key *check, const struct config_column *c
 
 /* ---- Keys ---- */
 
-static bool contains(leat_bytes key, const char *text)
-{
-    return key.data != NULL && memmem(key.data, key.size, text, strlen(text)) != NULL;
-}
-
 __attribute__((cold)) static void warn(struct row_key *check, leat_bytes key, const char *column,
                                        const leat_json_field *field)
 {
@@ -138,7 +134,7 @@ __attribute__((cold)) static void warn(struct row_key *check, leat_bytes key, co
             ? memory_text("no key")
             : memory_format("the key \"%s\"", leat_utf8_excerpt(key.data, key.size).text);
     check->has_warned = true;
-    if (contains(key, "\"schema\":") && contains(key, "\"payload\":")) {
+    if (leat_bytes_contain(key, "\"schema\":") && leat_bytes_contain(key, "\"payload\":")) {
         warnings_once(check->warnings, check->node, "primary_key",
                       "a key has a schema of Kafka Connect around its PRIMARY KEY (%s), so joins "
                       "do not find its row; add key_format = 'connect_json' to the source's WITH",

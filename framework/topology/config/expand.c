@@ -3,15 +3,11 @@
  * Config expand: ${NAME}, ${NAME:-default} and $${ in the texts of the file. Keys and values of the
  * command line are left alone. As in a shell the default also stands in for an empty variable.
  */
+#include "record/ascii.h"
 #include "topology/config/tree.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-static bool is_name_char(char c)
-{
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_';
-}
 
 /* `*at` stands after "${"; it ends after "}". */
 static enum status expand_one(const struct config_reader *reader, const struct config_node *node,
@@ -20,7 +16,7 @@ static enum status expand_one(const struct config_reader *reader, const struct c
     ensure((*at)[-1] == '{' && (*at)[-2] == '$');
     const char *close = strchr(*at, '}');
     size_t name_size = 0;
-    while (is_name_char((*at)[name_size])) {
+    while (ascii_is_word((*at)[name_size])) {
         name_size++;
     }
     if (close == NULL) {

@@ -4,6 +4,7 @@
 #include "aggregate/equality.h"
 #include "base/stored.h"
 #include "base/try.h"
+#include "record/bytes.h"
 #include "record/sql_lexer.h"
 #include "record/utf8.h"
 #include "sorted.h"
@@ -80,8 +81,8 @@ leat_status extreme_read(const struct call *call, const leat_json_field *field)
 
 static int compare_texts(leat_context *ctx, leat_bytes one, leat_bytes other)
 {
-    int order = equality_compare(sorted_order(ctx, one), sorted_order(ctx, other));
-    return order != 0 ? order : equality_compare(one, other);
+    int order = leat_bytes_compare(sorted_order(ctx, one), sorted_order(ctx, other));
+    return order != 0 ? order : leat_bytes_compare(one, other);
 }
 
 static void take_number(const struct call *call, const struct total *later)

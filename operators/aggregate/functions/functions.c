@@ -8,6 +8,7 @@
 #include "lists.h"
 #include "ordered.h"
 #include "percentile.h"
+#include "record/bytes.h"
 #include "record/extensions/parts.h"
 #include "record/extensions/wording.h"
 #include "record/utf8.h"
@@ -70,8 +71,8 @@ static leat_status keep_json(const struct call *call, const struct total *later,
 
 static bool differ(leat_context *ctx, leat_bytes one, leat_bytes other)
 {
-    return one.size > 0 && other.size > 0 && equality_compare(one, other) != 0 &&
-           equality_compare(equality_canonical(ctx, one), equality_canonical(ctx, other)) != 0;
+    return one.size > 0 && other.size > 0 && leat_bytes_compare(one, other) != 0 &&
+           leat_bytes_compare(equality_canonical(ctx, one), equality_canonical(ctx, other)) != 0;
 }
 
 /* Warns that the column keeps one of two values, and that the file does not say which. */

@@ -2,6 +2,7 @@
 #include "list_cache.h"
 
 #include "aggregate/equality.h"
+#include "record/bytes.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -100,7 +101,7 @@ bool list_has_item(leat_context *ctx, const struct list_items *items, leat_bytes
         }
         size_t start = i == 0 ? 0 : items->ends[i - 1] + 1;
         leat_bytes known = {(const char *)items->text.data + start, items->ends[i] - start};
-        if (equality_compare(equality_canonical(ctx, known), wanted) == 0) {
+        if (leat_bytes_compare(equality_canonical(ctx, known), wanted) == 0) {
             return true;
         }
     }

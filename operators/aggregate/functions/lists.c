@@ -5,6 +5,7 @@
 #include "aggregate/syntax.h"
 #include "base/try.h"
 #include "list_cache.h"
+#include "record/bytes.h"
 #include "record/extensions/wording.h"
 #include "record/json/json_escape.h"
 #include "sorted.h"
@@ -160,7 +161,7 @@ leat_status list_finish(const struct call *call, struct values *values)
     while (left > 0) {
         TRY(values_next(values));
         leat_bytes before = order, json = sorted_read_json(call->ctx, values->value, &order);
-        if (distinct && equality_compare(before, order) == 0) {
+        if (distinct && leat_bytes_compare(before, order) == 0) {
             left--; /* It is another spelling of the last item. */
             continue;
         }

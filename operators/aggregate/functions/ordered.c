@@ -6,6 +6,7 @@
 #include "base/stored.h"
 #include "base/try.h"
 #include "lists.h"
+#include "record/bytes.h"
 #include "sorted.h"
 
 #include <stdlib.h>
@@ -159,8 +160,8 @@ leat_status ordered_read(const struct call *call, const leat_json_field *field)
 static int compare_items(const void *one, const void *other)
 {
     const struct item *a = one, *b = other;
-    int order = equality_compare(a->order, b->order);
-    return order != 0 ? order : equality_compare(a->json, b->json);
+    int order = leat_bytes_compare(a->order, b->order);
+    return order != 0 ? order : leat_bytes_compare(a->json, b->json);
 }
 
 static bool precedes(struct item item, struct item other)
@@ -174,7 +175,7 @@ static bool precedes(struct item item, struct item other)
 static bool repeats(const struct call *call, struct item before, struct item item)
 {
     return is_distinct(call) && before.json.size > 0 &&
-           equality_compare(before.order, item.order) == 0;
+           leat_bytes_compare(before.order, item.order) == 0;
 }
 
 size_t ordered_skip(leat_bytes *items, size_t size)

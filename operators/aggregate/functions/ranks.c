@@ -5,6 +5,7 @@
 #include "aggregate/totals.h"
 #include "base/try.h"
 #include "lists.h"
+#include "record/bytes.h"
 #include "top.h"
 
 static void append_rank(leat_context *ctx, struct total *text, const char *before, int64_t rank)
@@ -93,7 +94,7 @@ leat_status ranks_update(const struct columns *columns, const struct leat_held_r
     leat_bytes items = totals->text, key = record.key;
     for (int64_t rank = 1; status == LEAT_OK && items.size > 0; rank++) {
         struct top_item item = top_take(&items), old = top_take(&before);
-        if (old.stored.data == NULL || equality_compare(old.json, item.json) != 0) {
+        if (old.stored.data == NULL || leat_bytes_compare(old.json, item.json) != 0) {
             record.key = key_of_rank(ctx, key, rank);
             if (held != NULL) {
                 report_old(columns, held, ctx, record.key, old, rank);

@@ -4,6 +4,7 @@
 #include "aggregate/equality.h"
 #include "aggregate/syntax.h"
 #include "base/stored.h"
+#include "record/bytes.h"
 
 /* An item begins with the number with all bits but the sign inverted, so that these bytes sort as
  * the items do. The time, the size of its JSON text and that text follow. If the size has the bit
@@ -120,7 +121,7 @@ static bool precedes(const struct column *column, struct top_item later, struct 
         return time_us_of(later) < time_us_of(earlier);
     }
     if (order == 0 && (column->function->traits & RANKS) != 0) {
-        order = equality_compare(later.json, earlier.json);
+        order = leat_bytes_compare(later.json, earlier.json);
     }
     return order < 0;
 }

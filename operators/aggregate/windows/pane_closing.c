@@ -17,6 +17,7 @@
 #include "old_panes.h"
 #include "pane_timers.h"
 #include "pane_times.h"
+#include "record/bytes.h"
 #include "record/extensions/store_format.h"
 
 #include <stdlib.h>
@@ -359,9 +360,9 @@ static leat_status step(const struct windows *windows, leat_context *ctx, const 
     struct closing *closing = windows->closing;
     struct pane_merge *merge = &closing->merge;
     bool stands =
-        merge->key.data != NULL && closing->end == end && pane_compare(merge->key, key) == 0;
+        merge->key.data != NULL && closing->end == end && leat_bytes_compare(merge->key, key) == 0;
     leat_status status = stands ? LEAT_OK : open_merge(windows, ctx, end, key);
-    if (status == LEAT_OK && merge->key.data != NULL && pane_compare(merge->key, key) == 0) {
+    if (status == LEAT_OK && merge->key.data != NULL && leat_bytes_compare(merge->key, key) == 0) {
         bool unfinished = false;
         TRY(close_key(windows, ctx, timer->id == PANE_TIMER_STEP, &unfinished));
         status = unfinished ? open_merge(windows, ctx, end, key) : pane_merge_next(merge, ctx);

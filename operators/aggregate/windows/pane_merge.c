@@ -2,6 +2,7 @@
 #include "pane_merge.h"
 
 #include "base/try.h"
+#include "record/bytes.h"
 
 #include <stdlib.h>
 
@@ -77,7 +78,7 @@ static leat_status append(struct pane_run *run, leat_context *ctx, leat_bytes ke
 
 static bool is_beyond(const struct pane_merge *merge, leat_bytes key)
 {
-    return merge->to.data != NULL && pane_compare(key, merge->to) >= 0;
+    return merge->to.data != NULL && leat_bytes_compare(key, merge->to) >= 0;
 }
 
 /* Replaces the entries of the run by those from the scan's on. LEAT_NOT_FOUND: the store ends. */
@@ -129,7 +130,7 @@ leat_status pane_merge_open(struct pane_merge *merge, leat_context *ctx, leat_st
             status = scan_from(&scan, store, pane_key(ctx, PANE_MARK, from));
             continue;
         }
-        if (pane_compare(scan.key, from) < 0) {
+        if (leat_bytes_compare(scan.key, from) < 0) {
             status = scan_from(&scan, store, pane_key(ctx, time, from));
             continue;
         }
@@ -174,7 +175,7 @@ static int compare_runs(const struct pane_run *a, const struct pane_run *b)
     }
     return a->first.key_size <= 8 && a->first.key_size == b->first.key_size
                ? 0
-               : pane_compare(first_key(a), first_key(b));
+               : leat_bytes_compare(first_key(a), first_key(b));
 }
 
 static void take_first(struct pane_merge *merge, struct pane_run *run)

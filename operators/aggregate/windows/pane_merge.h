@@ -51,12 +51,4 @@ leat_status pane_merge_open(struct pane_merge *merge, leat_context *ctx, leat_st
 leat_status pane_merge_next(struct pane_merge *merge, leat_context *ctx);
 void pane_merge_close(struct pane_merge *merge);
 
-/** Orders record keys as a store does. */
-static inline int pane_compare(leat_bytes a, leat_bytes b)
-{
-    size_t size = a.size < b.size ? a.size : b.size;
-    int order = size == 0 ? 0 : memcmp(a.data, b.data, size);
-    return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
-}
-
 #endif

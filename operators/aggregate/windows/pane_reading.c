@@ -3,6 +3,7 @@
 #include "old_panes.h"
 #include "pane_closing.h"
 #include "pane_times.h"
+#include "record/bytes.h"
 
 /* All panes of a key, and a window that moves over them, with those from `first` to before `end`.
  * Each pane before `split` holds the total from itself up to there, and `rest` has the others. So a
@@ -113,7 +114,7 @@ leat_status pane_read(const struct windows *windows, leat_context *ctx, leat_byt
     status = status == LEAT_OK ? old_panes_find(windows, ctx, from, &old) : status;
     while (status == LEAT_OK) {
         leat_bytes bound = merge.key.data != NULL ? merge.key : to;
-        if (old.data != NULL && (bound.data == NULL || pane_compare(old, bound) < 0)) {
+        if (old.data != NULL && (bound.data == NULL || leat_bytes_compare(old, bound) < 0)) {
             status = read_old(windows, ctx, &old);
         } else if (merge.key.data != NULL) {
             status = read_key(windows, ctx, merge.key, merge.panes, merge.count);

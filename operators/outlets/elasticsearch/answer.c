@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlets/elasticsearch/answer.h"
 
+#include "record/bytes.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -33,26 +35,11 @@ static struct cause read_cause(const leat_json_field *error)
     return (struct cause){string_of(&fields[0]), string_of(&fields[1]), fields[2], of_processor};
 }
 
-static bool begins_with(leat_bytes text, const char *prefix)
-{
-    return text.size >= strlen(prefix) && memcmp(text.data, prefix, strlen(prefix)) == 0;
-}
-
-static bool equals(leat_bytes text, const char *word)
-{
-    return text.size == strlen(word) && begins_with(text, word);
-}
-
-static bool contains(leat_bytes text, const char *part)
-{
-    return memmem(text.data, text.size, part, strlen(part)) != NULL;
-}
-
 #define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
 static bool begins_with_any(leat_bytes text, const char *const *prefixes)
 {
-    while (*prefixes != NULL && !begins_with(text, *prefixes)) {
+    while (*prefixes != NULL && !leat_bytes_begin_with(text, *prefixes)) {
         prefixes++;
     }
     return *prefixes != NULL;
@@ -67,8 +54,8 @@ bool answer_refuses_id(const struct result *result)
     }
     return begins_with_any(cause.reason,
                            WORDS("_id must be unset", "Document ID is not supported")) ||
-           (contains(cause.reason, "failed to parse: _id must be unset") &&
-            !contains(cause.reason, "Preview of"));
+           (leat_bytes_contain(cause.reason, "failed to parse: _id must be unset") &&
+            !leat_bytes_contain(cause.reason, "Preview of"));
 }
 
 static bool is_fault_of_set_up(const struct result *result)
@@ -93,13 +80,13 @@ static bool is_fault_of_set_up(const struct result *result)
 /* A processor has met another type than it needs, in its field or on the path to it. */
 static bool is_of_wrong_type(struct cause cause)
 {
-    if (equals(cause.type, "class_cast_exception")) {
-        return begins_with(cause.reason, "class java.");
+    if (leat_bytes_are(cause.type, "class_cast_exception")) {
+        return leat_bytes_begin_with(cause.reason, "class java.");
     }
     return begins_with_any(cause.reason, WORDS("[", "value [", "cannot ")) &&
-           (contains(cause.reason, "] is not a boolean value") ||
-            contains(cause.reason, "] in list field [") ||
-            contains(cause.reason, " as part of path ["));
+           (leat_bytes_contain(cause.reason, "] is not a boolean value") ||
+            leat_bytes_contain(cause.reason, "] in list field [") ||
+            leat_bytes_contain(cause.reason, " as part of path ["));
 }
 
 /* OpenSearch does not name the processor, and gives some of their failures the status 500. With
@@ -126,15 +113,16 @@ static bool is_fault_in_pipeline(const struct result *result)
 static bool is_fault_of_document(const leat_json_field *error)
 {
     const struct cause cause = read_cause(error);
-    if (equals(cause.type, "illegal_argument_exception")) {
+    if (leat_bytes_are(cause.type, "illegal_argument_exception")) {
         /* The last two are for a new field that has two types in one document, as in [1, "x"]. */
-        return begins_with(cause.reason, "Limit of ") || contains(cause.reason, "immense term") ||
-               contains(cause.reason, "] cannot be changed from type [") ||
-               begins_with(cause.reason, "can't merge a non object mapping [");
+        return leat_bytes_begin_with(cause.reason, "Limit of ") ||
+               leat_bytes_contain(cause.reason, "immense term") ||
+               leat_bytes_contain(cause.reason, "] cannot be changed from type [") ||
+               leat_bytes_begin_with(cause.reason, "can't merge a non object mapping [");
     }
-    return equals(cause.type, "mapper_parsing_exception") ||
-           equals(cause.type, "document_parsing_exception") ||
-           equals(cause.type, "strict_dynamic_mapping_exception");
+    return leat_bytes_are(cause.type, "mapper_parsing_exception") ||
+           leat_bytes_are(cause.type, "document_parsing_exception") ||
+           leat_bytes_are(cause.type, "strict_dynamic_mapping_exception");
 }
 
 static enum outcome judge(const struct result *result)
@@ -169,7 +157,7 @@ bool answer_is(const struct result *result, const char *word)
 {
     char status[16];
     (void)snprintf(status, sizeof status, "%d", result->status);
-    return strcmp(word, status) == 0 || equals(read_cause(&result->error).type, word);
+    return strcmp(word, status) == 0 || leat_bytes_are(read_cause(&result->error).type, word);
 }
 
 /* An item is like {"index":{"status":201}}. */
@@ -187,7 +175,7 @@ static bool read_item(const leat_json_field *item, struct result *result)
     }
     *result =
         (struct result){.status = (int)status, .error = fields[1], .index = string_of(&fields[2])};
-    result->deletes = equals(action.text, "delete");
+    result->deletes = leat_bytes_are(action.text, "delete");
     result->outcome = judge(result);
     return true;
 }
@@ -224,8 +212,8 @@ bool answer_read(leat_bytes text, struct result *results, size_t count)
 
 bool answer_names_stream(const struct result *result)
 {
-    return begins_with(read_cause(&result->error).reason,
-                       "only write ops with an op_type of create");
+    return leat_bytes_begin_with(read_cause(&result->error).reason,
+                                 "only write ops with an op_type of create");
 }
 
 /* Appends ": TYPE: REASON". A long reason is cut between two characters. */

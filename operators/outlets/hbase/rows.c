@@ -2,6 +2,7 @@
 #include "outlets/hbase/rows.h"
 
 #include "base/try.h"
+#include "record/bytes.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -67,11 +68,6 @@ static size_t hash(leat_bytes bytes)
         sum = (sum ^ ((const uint8_t *)bytes.data)[i]) * UINT64_C(0x100000001b3);
     }
     return (size_t)(sum ^ sum >> 32);
-}
-
-static bool same(leat_bytes a, leat_bytes b)
-{
-    return a.size == b.size && (a.size == 0 || memcmp(a.data, b.data, a.size) == 0);
 }
 
 /* ---- Records ---- */
@@ -142,7 +138,7 @@ static leat_status read_record(const struct row_rules *rules, leat_context *ctx,
 static struct row *find_row(struct rows *rows, uint32_t *slots, size_t mask, leat_bytes key)
 {
     size_t at = hash(key) & mask;
-    while (slots[at] != 0 && !same(rows->items[slots[at] - 1].key, key)) {
+    while (slots[at] != 0 && !leat_bytes_equal(rows->items[slots[at] - 1].key, key)) {
         at = (at + 1) & mask;
     }
     if (slots[at] == 0) {
@@ -188,7 +184,8 @@ leat_status rows_reduce(struct rows *rows, const struct row_rules *rules, leat_c
 static size_t *find_slot(const struct rows *rows, leat_bytes column)
 {
     size_t mask = 2 * rows->capacity - 1, at = hash(column) & mask;
-    while (rows->slots[at] != 0 && !same(rows->cells[rows->slots[at] - 1].column, column)) {
+    while (rows->slots[at] != 0 &&
+           !leat_bytes_equal(rows->cells[rows->slots[at] - 1].column, column)) {
         at = (at + 1) & mask;
     }
     return &rows->slots[at];
@@ -216,7 +213,7 @@ static void make_room(struct rows *rows, leat_context *ctx, size_t count)
 static size_t add_cell(struct rows *rows, leat_context *ctx, size_t count, struct cell cell)
 {
     for (size_t i = 0; count <= FEW_CELLS && i < count; i++) {
-        if (same(rows->cells[i].column, cell.column)) {
+        if (leat_bytes_equal(rows->cells[i].column, cell.column)) {
             return count;
         }
     }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlets/sql/times.h"
 
+#include "record/ascii.h"
+
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
@@ -11,15 +13,6 @@ enum { ID_SIZE = 128, UTC_SIZE = 48, FRACTION_SIZE = 10 };
 static bool is_column(struct time_place place)
 {
     return *place.name != ':';
-}
-
-static size_t count_digits(const char *at, const char *end)
-{
-    size_t count = 0;
-    while (at + count < end && at[count] >= '0' && at[count] <= '9') {
-        count++;
-    }
-    return count;
 }
 
 /* ---- Numbers ---- */
@@ -51,9 +44,9 @@ leat_status times_check_number(leat_context *ctx, struct time_place place,
     }
     const char *text = value->bytes.data;
     const char *end = text + value->bytes.size;
-    size_t whole = count_digits(text, end);
+    size_t whole = ascii_count_digits(text, end);
     size_t places =
-        text + whole < end && text[whole] == '.' ? count_digits(text + whole + 1, end) : 0;
+        text + whole < end && text[whole] == '.' ? ascii_count_digits(text + whole + 1, end) : 0;
     bool numeral = whole > 0 && whole + places + (places > 0) == value->bytes.size;
     bool mysql = place.dialect == SQL_MYSQL;
     /* A string such as "2024.122" is a year and its day to PostgreSQL. */
@@ -90,7 +83,7 @@ static enum zone find_zone(leat_bytes text)
     const char *end = (const char *)text.data + text.size;
     const char *at = text.data;
     while (at < end && *at != ':' &&
-           (*at != 'T' || at == text.data || count_digits(at - 1, at) == 0)) {
+           (*at != 'T' || at == text.data || ascii_count_digits(at - 1, at) == 0)) {
         at++;
     }
     enum zone zone = ZONE_NONE;
@@ -99,7 +92,7 @@ static enum zone find_zone(leat_bytes text)
         if (*at == '+' || *at == '-') {
             for (; at + size < end && (at[size] == '0' || at[size] == ':'); size++) {
             }
-            if (count_digits(at + size, end) > 0) {
+            if (ascii_count_digits(at + size, end) > 0) {
                 return ZONE_OTHER;
             }
             zone = ZONE_UTC;
@@ -134,7 +127,7 @@ static bool to_utc(leat_context *ctx, leat_bytes *text)
     while (fraction < end && *fraction != '.' && *fraction != ',') {
         fraction++;
     }
-    size_t places = fraction < end ? count_digits(++fraction, end) : 0;
+    size_t places = fraction < end ? ascii_count_digits(++fraction, end) : 0;
     char *utc = leat_scratch(ctx, UTC_SIZE);
     int size = snprintf(utc, UTC_SIZE, "%04d-%02d-%02d %02d:%02d:%02d%s%.*s", date.tm_year + 1900,
                         date.tm_mon + 1, date.tm_mday, date.tm_hour, date.tm_min, date.tm_sec,

@@ -6,6 +6,7 @@
  */
 #include "regexp_outline.h"
 
+#include "record/ascii.h"
 #include "record/utf8.h"
 
 #define PCRE2_CODE_UNIT_WIDTH 8
@@ -34,11 +35,6 @@ struct parser {
     bool has_failed;
 };
 
-static bool is_among(char c, const char *set)
-{
-    return c != 0 && strchr(set, c) != NULL;
-}
-
 static int32_t give_up(struct parser *parser)
 {
     parser->has_failed = true;
@@ -54,7 +50,7 @@ static bool skip_ignored(struct parser *parser)
         if (at[0] == '\\' && (at[1] == 'E' || (at[1] == 'Q' && !parser->is_quoting))) {
             parser->is_quoting = at[1] == 'Q';
             parser->at += 2;
-        } else if (is_extended && is_among(*at, "# \t\n\v\f\r")) {
+        } else if (is_extended && ascii_is_among(*at, "# \t\n\v\f\r")) {
             parser->at += *at == '#' ? strcspn(at, "\n") : 1;
         } else {
             /* The wide blanks that (?x) ignores begin with these bytes. */
@@ -233,7 +229,7 @@ static int32_t parse_brackets(struct parser *parser)
         return give_up(parser);
     }
     for (at += *at == ']'; *at != ']'; at++) {
-        if (*at == 0 || (*at == '\\' && (at[1] == 0 || is_among(at[1], "QEc")))) {
+        if (*at == 0 || (*at == '\\' && (at[1] == 0 || ascii_is_among(at[1], "QEc")))) {
             return give_up(parser);
         }
         if (at[0] == '[' && at[1] == ':') {
@@ -257,7 +253,7 @@ static int32_t parse_escape(struct parser *parser)
     const char *item = parser->at;
     char c = item[1];
     if (c == 0 || (unsigned char)c >= ASCII_COUNT ||
-        (regex_is_word((unsigned char)c) && !is_among(c, "AzZKbBdDwWsShHvVtnrfeapPx_"))) {
+        (regex_is_word((unsigned char)c) && !ascii_is_among(c, "AzZKbBdDwWsShHvVtnrfeapPx_"))) {
         return give_up(parser);
     }
     parser->at += 2;
@@ -270,11 +266,11 @@ static int32_t parse_escape(struct parser *parser)
         int32_t end = leat_regex_tree_add(tree, REGEX_ANCHOR, ANCHOR_TEXT_END);
         return add_lookahead(parser, add_pair(tree, REGEX_SEQUENCE, line_break, end), false);
     }
-    if (is_among(c, signs)) {
+    if (ascii_is_among(c, signs)) {
         return leat_regex_tree_add(parser->tree, REGEX_ANCHOR,
                                    (int32_t)anchors[strchr(signs, c) - signs]);
     }
-    if (is_among(c, "pPx") && *parser->at == '{') {
+    if (ascii_is_among(c, "pPx") && *parser->at == '{') {
         parser->at += strcspn(parser->at, "}");
         parser->at += *parser->at != 0;
     } else if (c == 'x') {
@@ -294,7 +290,7 @@ static int32_t parse_choice(struct parser *parser);
 /* Reads the letters of (?i) or (?i:, up to the last sign. */
 static void parse_options(struct parser *parser)
 {
-    for (bool sets = true; is_among(*parser->at, "imsx-"); parser->at++) {
+    for (bool sets = true; ascii_is_among(*parser->at, "imsx-"); parser->at++) {
         uint32_t option = *parser->at == 'i'   ? PCRE2_CASELESS
                           : *parser->at == 's' ? PCRE2_DOTALL
                           : *parser->at == 'm' ? PCRE2_MULTILINE
@@ -343,7 +339,7 @@ static int32_t parse_lookahead(struct parser *parser)
 
 static int32_t parse_group(struct parser *parser)
 {
-    if (parser->at[1] == '?' && is_among(parser->at[2], "=!")) {
+    if (parser->at[1] == '?' && ascii_is_among(parser->at[2], "=!")) {
         return parse_lookahead(parser);
     }
     const char *at = ++parser->at;
@@ -355,10 +351,10 @@ static int32_t parse_group(struct parser *parser)
     } else if ((strncmp(at, "?<", 2) == 0 && at[2] != '*') || strncmp(at, "?P<", 3) == 0) {
         parser->at += strcspn(at, ">") + 1;
         parser->group_count++;
-    } else if (is_among(*at, "?*")) {
+    } else if (ascii_is_among(*at, "?*")) {
         parser->at++;
         parse_options(parser);
-        if (*at == '*' || !is_among(*parser->at, ":)")) {
+        if (*at == '*' || !ascii_is_among(*parser->at, ":)")) {
             return give_up(parser);
         }
         outer_options = *parser->at == ')' ? parser->options : outer_options;
@@ -400,7 +396,7 @@ static int32_t parse_atom(struct parser *parser)
     static const char signs[] = "([\\.^$";
     static int32_t (*const parsers[])(struct parser *) = {
         parse_group, parse_brackets, parse_escape, parse_dot, parse_anchor, parse_anchor};
-    return !parser->is_quoting && is_among(*parser->at, signs)
+    return !parser->is_quoting && ascii_is_among(*parser->at, signs)
                ? parsers[strchr(signs, *parser->at) - signs](parser)
                : parse_literal(parser);
 }
@@ -414,7 +410,7 @@ static int32_t parse_repeat(struct parser *parser, int32_t node)
     const char *at = parser->at;
     int32_t least = *at == '+';
     int32_t most = *at == '?' ? 1 : REGEX_UNBOUNDED;
-    if (*at == '{' && is_among(at[1], "0123456789, \t")) {
+    if (*at == '{' && ascii_is_among(at[1], "0123456789, \t")) {
         const char *end = at + 1 + strspn(at + 1, digits);
         const char *second = *end == ',' ? end + 1 : at + 1;
         if (end == at + 1 || second[strspn(second, digits)] != '}') {
@@ -423,11 +419,11 @@ static int32_t parse_repeat(struct parser *parser, int32_t node)
         least = (int32_t)strtol(at + 1, NULL, 10);
         most = *second == '}' ? REGEX_UNBOUNDED : (int32_t)strtol(second, NULL, 10);
         at = second + strspn(second, digits);
-    } else if (!is_among(*at, "*+?")) {
+    } else if (!ascii_is_among(*at, "*+?")) {
         return node;
     }
     parser->at = at + 1;
-    if (skip_ignored(parser) && is_among(*parser->at, "?+")) {
+    if (skip_ignored(parser) && ascii_is_among(*parser->at, "?+")) {
         parser->inexact_count += *parser->at++ == '+';
     }
     return leat_regex_tree_add_repeat(parser->tree, node, least, most);
@@ -439,8 +435,8 @@ static int32_t parse_choice(struct parser *parser)
     int32_t choice = leat_regex_tree_add(tree, REGEX_CHOICE, 0);
     for (bool more = true; more; parser->at += more) {
         int32_t sequence = leat_regex_tree_add(tree, REGEX_SEQUENCE, 0);
-        while (!parser->has_failed && !(skip_ignored(parser) && is_among(*parser->at, "|)")) &&
-               *parser->at != 0) {
+        while (!parser->has_failed &&
+               !(skip_ignored(parser) && ascii_is_among(*parser->at, "|)")) && *parser->at != 0) {
             leat_regex_tree_append(tree, sequence, parse_repeat(parser, parse_atom(parser)));
         }
         leat_regex_tree_append(tree, choice, sequence);

@@ -98,7 +98,7 @@ static const char *take_java(struct sql_time_pattern *pattern, const char *at)
     if (at[0] == '\'' && at[1] != '\'') {
         return take_quoted(pattern, at);
     }
-    if (!text_is_letter(*at) && strchr("%[]", *at) == NULL) {
+    if (!ascii_is_letter(*at) && strchr("%[]", *at) == NULL) {
         add_literal(pattern, *at);
         return at + (*at == '\'' ? 2 : 1);
     }
@@ -119,7 +119,7 @@ static const char *take_postgresql(struct sql_time_pattern *pattern, const char 
     if (*at == '"') {
         return take_quoted(pattern, at);
     }
-    if (!text_is_letter(*at)) {
+    if (!ascii_is_letter(*at)) {
         add_literal(pattern, *at);
         return at + 1;
     }
@@ -135,7 +135,7 @@ static const char *take_postgresql(struct sql_time_pattern *pattern, const char 
         return add_conversion(pattern, found, at + size);
     }
     const char *padded = found.data;
-    const char conversion[] = {'%', (char)(text_is_letter(padded[1]) ? '-' : padded[1]),
+    const char conversion[] = {'%', (char)(ascii_is_letter(padded[1]) ? '-' : padded[1]),
                                padded[found.size - 1]};
     return add_conversion(pattern, (leat_bytes){conversion, sizeof conversion}, at + size);
 }
@@ -333,7 +333,7 @@ static bool write_date(struct sql_call *call, const char *translation, const str
             continue;
         }
         struct conversion conversion = {0};
-        if (!text_is_letter(*at)) {
+        if (!ascii_is_letter(*at)) {
             conversion.flag = *at++;
         }
         conversion.extended = *at == 'E';

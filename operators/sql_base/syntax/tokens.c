@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tokens.h"
 
+#include "record/ascii.h"
 #include "record/sql_lexer.h"
 
 #include <sqlite3.h>
@@ -8,11 +9,6 @@
 #include <strings.h>
 
 #define DIGITS "0123456789"
-
-static bool is_digit(char byte)
-{
-    return byte >= '0' && byte <= '9';
-}
 
 static const char *skip_space(const char *at)
 {
@@ -32,7 +28,8 @@ static const char *skip_number(const char *at)
     if (*at == '.') {
         at += 1 + strspn(at + 1, DIGITS "_");
     }
-    bool signed_exponent = (*at | 0x20) == 'e' && (at[1] == '+' || at[1] == '-') && is_digit(at[2]);
+    bool signed_exponent =
+        (*at | 0x20) == 'e' && (at[1] == '+' || at[1] == '-') && ascii_is_digit(at[2]);
     return skip_word(signed_exponent ? at + 2 : at);
 }
 
@@ -43,7 +40,7 @@ static const char *take_name(const char *at, struct step *step)
     struct sql_token name = leat_sql_token(at, SQL_SQLITE);
     if ((name.kind == SQL_NAME || name.kind == SQL_STRING) && !name.unclosed) {
         *step = (struct step){.at = at + 1, .size = (int)name.size - 2, .quote = at[name.size - 1]};
-    } else if (name.kind == SQL_WORD && !is_digit(*at)) {
+    } else if (name.kind == SQL_WORD && !ascii_is_digit(*at)) {
         *step = (struct step){.at = at, .size = (int)name.size};
     } else {
         return NULL;
@@ -164,7 +161,7 @@ struct token token_read(const char *at, bool subscripts)
     if (first.kind == SQL_END || first.unclosed) {
         return token_of(first.unclosed ? TOKEN_UNCLOSED : TOKEN_END, at, end);
     }
-    if (is_digit(*at) || (*at == '.' && is_digit(at[1]))) {
+    if (ascii_is_digit(*at) || (*at == '.' && ascii_is_digit(at[1]))) {
         return token_of(TOKEN_NUMBER, at, skip_number(at));
     }
     if ((*at | 0x20) == 'x' && at[1] == '\'') {

@@ -3,6 +3,7 @@
 
 #include "base/decimal.h"
 #include "decimals.h"
+#include "record/ascii.h"
 #include "record/sql_lexer.h"
 #include "record/utf8.h"
 #include "times.h"
@@ -54,14 +55,6 @@ static leat_bytes without_blanks(leat_bytes text)
     return (leat_bytes){at, (size_t)(end - at)};
 }
 
-static const char *skip_digits(const char *at, const char *end)
-{
-    while (at < end && *at >= '0' && *at <= '9') {
-        at++;
-    }
-    return at;
-}
-
 static const char *skip_sign(const char *at, const char *end)
 {
     return at + (at < end && (*at == '-' || *at == '+'));
@@ -71,15 +64,15 @@ static const char *skip_sign(const char *at, const char *end)
 static bool is_number(leat_bytes text)
 {
     const char *end = (const char *)text.data + text.size;
-    const char *first = skip_sign(text.data, end), *at = skip_digits(first, end);
+    const char *first = skip_sign(text.data, end), *at = ascii_skip_digits(first, end);
     bool has_point = at < end && *at == '.';
-    at = skip_digits(at + has_point, end);
+    at = ascii_skip_digits(at + has_point, end);
     if (at == first + has_point) {
         return false;
     }
     if (at < end && (*at == 'e' || *at == 'E')) {
         at = skip_sign(at + 1, end);
-        return at < end && skip_digits(at, end) == end;
+        return at < end && ascii_skip_digits(at, end) == end;
     }
     return at == end;
 }

@@ -82,7 +82,7 @@ static bool take_number(struct time_text *text, double *number)
     }
     for (;; found = true) {
         in_fraction = in_fraction || text_take(text, '.');
-        if (!text_is_digit(text_peek(text, 0))) {
+        if (!ascii_is_digit(text_peek(text, 0))) {
             *number = digits / divisor;
             return found;
         }

@@ -226,7 +226,7 @@ Test(json, vector_loops_stop_where_the_scalar_ones_do)
             for (int byte = 0; byte < 256; byte++) {
                 text[place] = (char)byte;
                 differences += json_plain_end(text, end) != json_plain_end_scalar(text, end);
-                differences += json_digits_end(text, end) != json_digits_end_scalar(text, end);
+                differences += json_digits_end(text, end) != ascii_skip_digits(text, end);
             }
             text[place] = (char)('0' + place % 10);
         }

@@ -60,7 +60,7 @@ static bool read_short_double(leat_bytes text, double *real)
         return false;
     }
     for (size_t i = *at == '-' ? 1 : 0; i < text.size; i++) {
-        if (text_is_digit(at[i])) {
+        if (ascii_is_digit(at[i])) {
             digits = digits * 10 + (at[i] - '0');
         } else if (at[i] == '.') {
             places = text.size - i - 1;
@@ -80,7 +80,7 @@ static int significant_digits(leat_bytes text)
     int seen = 0;
     int count = 0;
     for (size_t i = 0; i < text.size && at[i] != 'e' && at[i] != 'E'; i++) {
-        if (text_is_digit(at[i]) && (seen > 0 || at[i] != '0')) {
+        if (ascii_is_digit(at[i]) && (seen > 0 || at[i] != '0')) {
             seen += 1;
             count = at[i] == '0' ? count : seen;
         }
