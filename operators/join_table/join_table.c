@@ -461,16 +461,7 @@ static const leat_store_spec stores[] = {
     {0},
 };
 
-static const leat_operator join_table_operator = {
-    LEAT_OPERATOR_SIZES,  .name = "join_table",
-    .version = "0.1.0",   .summary = "joins each record of a stream with a row of a table",
-    .params = params,     .inputs = inputs,
-    .outputs = outputs,   .stores = stores,
-    .init = table_init,   .process = table_process,
-    .timer = table_timer, .close = table_close,
-};
-
-const leat_operator *leat_operator_entry(void)
-{
-    return &join_table_operator;
-}
+LEAT_OPERATOR(.name = "join_table", .version = "0.1.0",
+              .summary = "joins each record of a stream with a row of a table", .params = params,
+              .inputs = inputs, .outputs = outputs, .stores = stores, .init = table_init,
+              .process = table_process, .timer = table_timer, .close = table_close);

@@ -372,16 +372,7 @@ static const leat_store_spec stores[] = {
     {0},
 };
 
-static const leat_operator join_tables_operator = {
-    LEAT_OPERATOR_SIZES,   .name = "join_tables",
-    .version = "0.1.0",    .summary = "joins two tables into one, by key or by a foreign key",
-    .params = params,      .inputs = inputs,
-    .outputs = outputs,    .stores = stores,
-    .init = tables_init,   .process = tables_process,
-    .timer = tables_timer, .close = free,
-};
-
-const leat_operator *leat_operator_entry(void)
-{
-    return &join_tables_operator;
-}
+LEAT_OPERATOR(.name = "join_tables", .version = "0.1.0",
+              .summary = "joins two tables into one, by key or by a foreign key", .params = params,
+              .inputs = inputs, .outputs = outputs, .stores = stores, .init = tables_init,
+              .process = tables_process, .timer = tables_timer, .close = free);

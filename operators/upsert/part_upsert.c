@@ -225,15 +225,6 @@ static const leat_store_spec stores[] = {
     {0},
 };
 
-static const leat_operator upsert_operator = {
-    LEAT_OPERATOR_SIZES, .name = "upsert",
-    .version = "0.1.0",  .summary = "tells a sink with upsert which row a record replaces",
-    .params = params,    .stores = stores,
-    .init = upsert_init, .process = upsert_process,
-    .close = free,
-};
-
-const leat_operator *leat_operator_entry(void)
-{
-    return &upsert_operator;
-}
+LEAT_OPERATOR(.name = "upsert", .version = "0.1.0",
+              .summary = "tells a sink with upsert which row a record replaces", .params = params,
+              .stores = stores, .init = upsert_init, .process = upsert_process, .close = free);
