@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/topics.h"
 
+#include "base/text_list.h"
+
 #include <stdlib.h>
 
 struct value_hint topic_hint(struct broker *broker, const char *name)
@@ -14,10 +16,7 @@ struct value_hint topic_hint(struct broker *broker, const char *name)
         return hint;
     }
     hint = value_hint(name, (const char *const *)names, count);
-    for (size_t i = 0; i < count; i++) {
-        free(names[i]);
-    }
-    free(names);
+    texts_free(names, count);
     return hint;
 }
 

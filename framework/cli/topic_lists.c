@@ -9,21 +9,12 @@
 
 enum { AGAIN_MS = 100 };
 
-void topic_names_finish(struct topic_names *names)
-{
-    for (size_t i = 0; i < names->count; i++) {
-        free(names->items[i]);
-    }
-    free((void *)names->items);
-}
-
 /* Only the broker can tell the placement topic from a user's topic of the same name. */
 static enum status list_names(struct broker *broker, const struct config *config,
-                              struct topic_names *names, struct error *error)
+                              struct text_list *names, struct error *error)
 {
     AUTO_FREE char *placement = placement_topic_name(config);
-    topic_names_finish(names);
-    *names = (struct topic_names){0};
+    text_list_finish(names);
     TRY(broker_topic_list(broker, &names->items, &names->count, error));
     size_t at = 0;
     while (at < names->count && strcmp(names->items[at], placement) != 0) {
@@ -43,7 +34,7 @@ static enum status list_names(struct broker *broker, const struct config *config
 }
 
 enum status topic_names_await(struct broker *broker, const struct config *config, int64_t wait_ms,
-                              struct topic_names *names, struct error *error)
+                              struct text_list *names, struct error *error)
 {
     struct clock *clock = clock_system();
     int64_t until_ms = clock_monotonic_ms(clock) + wait_ms;
@@ -61,7 +52,7 @@ enum status topic_lists_load(struct broker *broker, struct config **config,
     if (!patterns_in_sources(*config)) {
         return STATUS_OK;
     }
-    AUTO(topic_names_finish) struct topic_names names = {0};
+    AUTO(text_list_finish) struct text_list names = {0};
     struct config *fresh = NULL;
     TRY(topic_names_await(broker, *config, (*config)->broker.connect_timeout_ms, &names, error));
     TRY(config_parse_again(*config, &fresh, error));
@@ -75,7 +66,7 @@ enum status topic_lists_load(struct broker *broker, struct config **config,
 
 bool topic_lists_differ(struct broker *broker, const struct config *config)
 {
-    AUTO(topic_names_finish) struct topic_names names = {0};
+    AUTO(text_list_finish) struct text_list names = {0};
     struct error ignored;
     return patterns_in_sources(config) &&
            topic_names_await(broker, config, 0, &names, &ignored) == STATUS_OK &&

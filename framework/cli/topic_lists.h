@@ -6,6 +6,7 @@
 #ifndef LEAT_CLI_TOPIC_LISTS_H
 #define LEAT_CLI_TOPIC_LISTS_H
 
+#include "base/text_list.h"
 #include "broker/broker.h"
 #include "task/program.h"
 
@@ -16,15 +17,9 @@ enum status topic_lists_load(struct broker *broker, struct config **config,
 /** Whether that would give other lists. False if the broker does not say. */
 bool topic_lists_differ(struct broker *broker, const struct config *config);
 
-struct topic_names {
-    char **items;
-    size_t count;
-};
-
 /** Lists all topics but the job's placement topic. The broker may take `wait_ms` to answer.
  *  Finish the list in any case. */
 enum status topic_names_await(struct broker *broker, const struct config *config, int64_t wait_ms,
-                              struct topic_names *names, struct error *error);
-void topic_names_finish(struct topic_names *names);
+                              struct text_list *names, struct error *error);
 
 #endif

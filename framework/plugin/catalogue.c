@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "base/text_list.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -38,21 +39,17 @@ struct entries {
     size_t count;
 };
 
-static void add_directory(struct catalogue_directories *directories, char *directory)
+static void add_directory(struct text_list *directories, char *directory)
 {
     ensure(directory != NULL);
-    for (size_t i = 0; i < directories->count; i++) {
-        if (strcmp(directories->items[i], directory) == 0) {
-            free(directory);
-            return;
-        }
+    if (texts_have((const char *const *)directories->items, directories->count, directory)) {
+        free(directory);
+        return;
     }
-    directories->items =
-        memory_resize(directories->items, (directories->count + 1) * sizeof *directories->items);
-    directories->items[directories->count++] = directory;
+    text_list_add(directories, directory);
 }
 
-static void add_environment(struct catalogue_directories *directories)
+static void add_environment(struct text_list *directories)
 {
     const char *at = getenv("LEAT_OPERATOR_PATH");
     while (at != NULL) {
@@ -65,7 +62,7 @@ static void add_environment(struct catalogue_directories *directories)
     }
 }
 
-static void add_installed(struct catalogue_directories *directories)
+static void add_installed(struct text_list *directories)
 {
     char binary[PATH_MAX];
     ssize_t size = readlink("/proc/self/exe", binary, sizeof binary - 1);
@@ -90,25 +87,16 @@ static void add_installed(struct catalogue_directories *directories)
     free(parent);
 }
 
-void catalogue_directories_init(struct catalogue_directories *directories,
-                                const struct plugin_path *path)
+/* Lists all folders in the order of lookup, none twice; they need not exist. */
+static void list_directories(struct text_list *directories, const struct plugin_path *path)
 {
-    *directories = (struct catalogue_directories){0};
+    *directories = (struct text_list){0};
     for (size_t i = 0; path != NULL && i < path->directory_count; i++) {
         ensure(path->directories[i] != NULL);
         add_directory(directories, memory_text(path->directories[i]));
     }
     add_environment(directories);
     add_installed(directories);
-}
-
-void catalogue_directories_finish(struct catalogue_directories *directories)
-{
-    for (size_t i = 0; i < directories->count; i++) {
-        free(directories->items[i]);
-    }
-    free(directories->items);
-    *directories = (struct catalogue_directories){0};
 }
 
 static void entries_finish(struct entries *entries)
@@ -170,7 +158,7 @@ static int compare_entries(const void *a, const void *b)
     return strcmp(((const struct entry *)a)->name, ((const struct entry *)b)->name);
 }
 
-static void entries_init(struct entries *entries, const struct catalogue_directories *directories)
+static void entries_init(struct entries *entries, const struct text_list *directories)
 {
     *entries = (struct entries){0};
     for (size_t i = 0; i < directories->count; i++) {
@@ -181,7 +169,7 @@ static void entries_init(struct entries *entries, const struct catalogue_directo
     }
 }
 
-static enum status refuse_unknown(const char *name, const struct catalogue_directories *directories,
+static enum status refuse_unknown(const char *name, const struct text_list *directories,
                                   struct error *error)
 {
     ensure(name != NULL && directories != NULL);
@@ -229,8 +217,8 @@ enum status catalogue_find(const char *name, const struct plugin_path *path, cha
                            struct error *error)
 {
     ensure(strchr(name, '/') == NULL);
-    struct catalogue_directories directories;
-    catalogue_directories_init(&directories, path);
+    struct text_list directories;
+    list_directories(&directories, path);
     enum status status = STATUS_NOT_FOUND;
     *file = NULL;
     for (size_t i = 0; *name != 0 && *file == NULL && i < directories.count; i++) {
@@ -247,7 +235,7 @@ enum status catalogue_find(const char *name, const struct plugin_path *path, cha
     if (status != STATUS_OK) {
         status = refuse_unknown(name, &directories, error);
     }
-    catalogue_directories_finish(&directories);
+    text_list_finish(&directories);
     ensure((status == STATUS_OK) == (*file != NULL));
     return status;
 }
@@ -256,11 +244,11 @@ enum status plugin_catalogue(const struct plugin_path *path, struct plugin ***pl
                              size_t *count, struct error *error)
 {
     (void)error; /* what cannot be loaded is a warning, an unreadable folder too */
-    struct catalogue_directories directories;
+    struct text_list directories;
     struct entries entries;
-    catalogue_directories_init(&directories, path);
+    list_directories(&directories, path);
     entries_init(&entries, &directories);
-    catalogue_directories_finish(&directories);
+    text_list_finish(&directories);
     *plugins = memory_allocate((entries.count + 1) * sizeof **plugins);
     *count = 0;
     for (size_t i = 0; i < entries.count; i++) {

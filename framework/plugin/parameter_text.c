@@ -2,6 +2,7 @@
 #include "plugin/parameter_text.h"
 
 #include "base/status.h"
+#include "base/text_list.h"
 #include "base/value.h"
 #include "base/wording.h"
 
@@ -119,10 +120,7 @@ bool parameter_text_parse(const leat_param *param, const char *text, struct para
 void parameter_value_finish(struct parameter_value *value)
 {
     ensure(value->item_count == 0 || value->items != NULL);
-    for (size_t i = 0; i < value->item_count; i++) {
-        free(value->items[i]);
-    }
-    free(value->items);
+    texts_free(value->items, value->item_count);
     free(value->text);
     free(value->file);
     *value = (struct parameter_value){0};

@@ -14,6 +14,7 @@
 #include "base/clock.h"
 #include "base/file_system.h"
 #include "base/log.h"
+#include "base/text_list.h"
 #include "base/try.h"
 
 #include <errno.h>
@@ -458,11 +459,6 @@ static enum status lmdb_table_open(struct store *base, const char *name, struct 
     return STATUS_OK;
 }
 
-static int compare_names(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
 static enum status lmdb_table_list(struct store *base, char ***names, size_t *count,
                                    struct error *error)
 {
@@ -478,7 +474,7 @@ static enum status lmdb_table_list(struct store *base, char ***names, size_t *co
             (*names)[(*count)++] = memory_text(store->tables[i]->name);
         }
     }
-    qsort(*names, *count, sizeof **names, compare_names);
+    qsort(*names, *count, sizeof **names, texts_compare);
     return STATUS_OK;
 }
 

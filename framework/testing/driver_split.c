@@ -8,6 +8,7 @@
  * One sub-topology is split at a time. Each heir has a whole copy of the others, so that the same
  * records reach it.
  */
+#include "base/text_list.h"
 #include "base/try.h"
 #include "task/split/placement.h"
 #include "task/stores/transfer.h"
@@ -168,25 +169,10 @@ static enum status make_heirs(const leat_driver *driver, struct split *split, st
 
 /* ---- Comparing ---- */
 
-struct results {
-    char **texts;
-    size_t count;
-};
-
-static void results_finish(struct results *results)
-{
-    for (size_t i = 0; i < results->count; i++) {
-        free(results->texts[i]);
-    }
-    free((void *)results->texts);
-}
-
 /* Adds the outputs of the split sub-topology, from the output `from` on. */
-static void add_results(struct results *results, const leat_driver *twin, size_t from)
+static void add_results(struct text_list *results, const leat_driver *twin, size_t from)
 {
     const struct graph *graph = twin->program->graph;
-    results->texts = (char **)memory_resize(
-        (void *)results->texts, (results->count + twin->output_count + 1) * sizeof(char *));
     for (size_t i = from; i < twin->output_count; i++) {
         uint32_t writer = graph->topics[twin->outputs[i].topic].node;
         if (writer != GRAPH_NONE && graph->nodes[writer].kind != GRAPH_SOURCE &&
@@ -194,35 +180,29 @@ static void add_results(struct results *results, const leat_driver *twin, size_t
             struct buffer text = {0};
             driver_print_record(&text, &twin->outputs[i].record);
             (void)buffer_text(&text);
-            results->texts[results->count++] = (char *)text.data;
+            text_list_add(results, (char *)text.data);
         }
     }
 }
 
-static int compare_texts(const void *one, const void *other)
-{
-    return strcmp(*(char *const *)one, *(char *const *)other);
-}
-
 static bool same_results(const struct split *split, struct error *error)
 {
-    AUTO(results_finish) struct results expected = {0};
-    AUTO(results_finish) struct results found = {0};
+    AUTO(text_list_finish) struct text_list expected = {0};
+    AUTO(text_list_finish) struct text_list found = {0};
     add_results(&expected, split->whole, split->earlier_outputs);
     for (int32_t heir = 0; heir < split->heir_count; heir++) {
         add_results(&found, split->heirs[heir], 0);
     }
-    ensure(expected.texts != NULL && found.texts != NULL);
-    qsort((void *)expected.texts, expected.count, sizeof(char *), compare_texts);
-    qsort((void *)found.texts, found.count, sizeof(char *), compare_texts);
+    text_list_sort(&expected);
+    text_list_sort(&found);
     for (size_t i = 0; i < expected.count || i < found.count; i++) {
         /* Of two results, the smaller one is missing on the other side. */
         int order = i == expected.count ? 1
                     : i == found.count  ? -1
-                                        : strcmp(expected.texts[i], found.texts[i]);
+                                        : strcmp(expected.items[i], found.items[i]);
         if (order != 0) {
             struct buffer texts[2] = {0};
-            buffer_append_text(&texts[order > 0], order > 0 ? found.texts[i] : expected.texts[i]);
+            buffer_append_text(&texts[order > 0], order > 0 ? found.items[i] : expected.items[i]);
             return driver_tell_difference(error, "outputs", &texts[0], &texts[1]);
         }
     }

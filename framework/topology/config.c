@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "topology/config.h"
 
+#include "base/text_list.h"
 #include "topology/config/read.h"
 #include "topology/config/sql.h"
 
@@ -189,6 +190,11 @@ enum status config_parse(const char *text, size_t size, const char *file,
                          struct error *error)
 {
     return make_config(text, size, file, overrides, TRY_MODE_NONE, config, error);
+}
+
+bool config_source_lists(const struct config_source *source, const char *topic)
+{
+    return texts_have(source->topics, source->topic_count, topic);
 }
 
 enum status config_parse_again_for_try(const struct config *config, enum config_try_mode mode,

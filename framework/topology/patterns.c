@@ -158,20 +158,11 @@ static bool is_internal(const struct config *config, const char *name)
              (config->broker.sticky && strcmp(name + size, PLACEMENT_TOPIC_SUFFIX) == 0)));
 }
 
-static bool lists(const struct config_source *source, const char *name)
-{
-    for (size_t i = 0; i < source->topic_count; i++) {
-        if (strcmp(source->topics[i], name) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static bool is_named_by_source(const struct config *config, const char *name)
 {
     for (size_t i = 0; i < config->source_count; i++) {
-        if (config->sources[i].pattern.text == NULL && lists(&config->sources[i], name)) {
+        if (config->sources[i].pattern.text == NULL &&
+            config_source_lists(&config->sources[i], name)) {
             return true;
         }
     }
@@ -205,7 +196,7 @@ bool patterns_source_reads(const struct config *config, const struct config_sour
                            const char *topic)
 {
     if (source->pattern.text == NULL) {
-        return lists(source, topic);
+        return config_source_lists(source, topic);
     }
     bool reads = !leat_topic_is_remote(topic) && matches(&source->pattern, topic) &&
                  !is_internal(config, topic) && !is_named_by_source(config, topic) &&
@@ -232,7 +223,7 @@ static enum status list_topic(struct config *config, struct config_source *sourc
                               struct error *error)
 {
     for (const struct config_source *other = config->sources; other < source; other++) {
-        if (other->pattern.text != NULL && lists(other, name)) {
+        if (other->pattern.text != NULL && config_source_lists(other, name)) {
             return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
                              "topic %s matches the patterns of the sources \"%s\" and \"%s\", but "
                              "only one source can read it; narrow one pattern",

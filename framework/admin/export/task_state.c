@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/export/task_state.h"
 
+#include "base/text_list.h"
 #include "engine/stores/audit.h"
 #include "engine/stores/checkpoint.h"
 #include "state/directory.h"
@@ -72,11 +73,7 @@ static void note_node(struct task_export *own, const char *table)
     struct exported_state *state = own->state;
     struct manifest *manifest = &own->export->manifest;
     AUTO_FREE char *node = memory_format("%.*s", (int)strcspn(table, "/"), table);
-    bool is_listed = *table == '.';
-    for (size_t i = 0; i < state->node_count && !is_listed; i++) {
-        is_listed = strcmp(state->nodes[i], node) == 0;
-    }
-    if (!is_listed) {
+    if (*table != '.' && !texts_have(state->nodes, state->node_count, node)) {
         const char **nodes =
             (const char **)manifest_allocate(manifest, state->node_count + 1, sizeof *nodes);
         for (size_t i = 0; i < state->node_count; i++) {
@@ -103,11 +100,6 @@ static enum status write_entry(struct task_export *own, const char *table, struc
 }
 
 /* ---- From the changelog ---- */
-
-static int compare_names(const void *a, const void *b)
-{
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
 
 /* The table at index i of `tables` is sorted under the number 2i + 1. The table of a removed node
    gets the even number between its neighbours, and keeps its name in its keys. */
@@ -163,7 +155,7 @@ static void begin_changelog(struct task_export *own)
     for (uint32_t t = 0; t < task->table_count; t++) {
         own->tables[t] = task->tables[t].name;
     }
-    qsort((void *)own->tables, task->table_count, sizeof *own->tables, compare_names);
+    qsort((void *)own->tables, task->table_count, sizeof *own->tables, texts_compare);
     own->load = sorted_load_create(own->export->directory, SORT_SIZE);
     sorted_load_avoid_cache(own->load);
     own->marker.size = 0;

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/optional_topics.h"
 #include "base/random.h"
+#include "base/text_list.h"
 #include "broker/kafka/error.h"
 #include "broker/kafka/handle.h"
 #include "broker/kafka/request.h"
@@ -278,11 +279,6 @@ enum status kafka_topic_settings(struct broker *base, const char *name,
                     visit_override, &visitor, error);
 }
 
-static int compare_names(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
 enum status kafka_topic_list(struct broker *base, char ***names, size_t *count, struct error *error)
 {
     const struct rd_kafka_metadata *metadata = NULL;
@@ -299,7 +295,7 @@ enum status kafka_topic_list(struct broker *base, char ***names, size_t *count, 
         }
     }
     rd_kafka_metadata_destroy(metadata);
-    qsort(list, used, sizeof *list, compare_names);
+    qsort(list, used, sizeof *list, texts_compare);
     *names = list;
     *count = used;
     return STATUS_OK;

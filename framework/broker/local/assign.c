@@ -2,6 +2,7 @@
 #include "broker/local/assign.h"
 
 #include "base/hash.h"
+#include "base/text_list.h"
 #include "broker/local/topic.h"
 
 #include <fcntl.h>
@@ -41,12 +42,7 @@ static const char **subscribed(const struct local_group *group, size_t *count)
 static bool subscribes(const struct local_group_member *member, const char *topic)
 {
     ensure(*topic != 0);
-    for (size_t i = 0; i < member->topic_count; i++) {
-        if (strcmp(member->topics[i], topic) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return texts_have((const char *const *)member->topics, member->topic_count, topic);
 }
 
 static void give(struct local_group_member *member, const char *topic, int32_t first, int32_t count)

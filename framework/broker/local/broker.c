@@ -8,6 +8,7 @@
  * its offsets in one LMDB write transaction, so the stable end is the end.
  */
 #include "broker/local/broker.h"
+#include "base/text_list.h"
 #include "broker/local/log.h"
 #include "broker/local/opening.h"
 #include "broker/local/outside.h"
@@ -82,19 +83,13 @@ static enum status local_topic_get(struct broker *broker, const char *name,
     return status;
 }
 
-struct names {
-    char **items;
-    size_t count;
-};
-
 static enum status name_add(void *argument, const char *name, const struct local_topic *topic)
 {
     ensure(local_topic_name_valid(name) && topic->partition_count > 0);
-    struct names *names = argument;
+    struct text_list *names = argument;
     (void)topic;
     if (strncmp(name, "__", 2) != 0) {
-        names->items = memory_resize(names->items, (names->count + 1) * sizeof *names->items);
-        names->items[names->count++] = memory_text(name);
+        text_list_add(names, memory_text(name));
     }
     return STATUS_OK;
 }
@@ -103,7 +98,7 @@ static enum status local_topic_list(struct broker *broker, char ***names, size_t
                                     struct error *error)
 {
     ensure(names != NULL && count != NULL);
-    struct names found = {memory_allocate(sizeof *found.items), 0};
+    struct text_list found = {memory_allocate(sizeof *found.items), 0};
     MDB_txn *txn = NULL;
     enum status status = read_begin(broker, &txn, error);
     if (status == STATUS_OK) {
@@ -111,10 +106,7 @@ static enum status local_topic_list(struct broker *broker, char ***names, size_t
         local_read_end(local_of(broker)->environment, txn);
     }
     if (status != STATUS_OK) {
-        for (size_t i = 0; i < found.count; i++) {
-            free(found.items[i]);
-        }
-        free(found.items);
+        text_list_finish(&found);
         return status;
     }
     *names = found.items;

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/text_list.h"
 #include "base/try.h"
 #include "broker/local/assign.h"
 #include "broker/local/topic.h"
@@ -41,10 +42,7 @@ struct local_group_member *local_group_find_instance(struct local_group *group,
 static void topics_clear(struct local_group_member *member)
 {
     ensure(member->topic_count == 0 || member->topics != NULL);
-    for (size_t i = 0; i < member->topic_count; i++) {
-        free(member->topics[i]);
-    }
-    free(member->topics);
+    texts_free(member->topics, member->topic_count);
     member->topics = NULL;
     member->topic_count = 0;
 }

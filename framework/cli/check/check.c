@@ -323,8 +323,8 @@ static int run_check(const struct command_line *line)
             strict_add_failures(program, failures);
         }
         (void)json_array_extend(warnings, hints);
-        for (size_t i = 0; i < compatibility.warning_count; i++) {
-            (void)json_array_append_new(warnings, describe_text(compatibility.warnings[i]));
+        for (size_t i = 0; i < compatibility.warnings.count; i++) {
+            (void)json_array_append_new(warnings, describe_text(compatibility.warnings.items[i]));
         }
         print_good(line, program, warnings, unchecked, failures, &compatibility);
         code = json_array_size(failures) > 0 ? EXIT_USAGE : EXIT_DONE;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/test/case_run.h"
 
+#include "base/text_list.h"
 #include "base/try.h"
 #include "base/value.h"
 #include "cli/json_text.h"
@@ -67,10 +68,7 @@ static bool find_name(const struct graph *graph, enum case_kind kind, const char
     size_t count = 0;
     name = kind == CASE_TO ? config_qualify_topic(graph->config, name) : name;
     const char **names = list_names(graph, kind, &count);
-    bool found = false;
-    for (size_t i = 0; i < count; i++) {
-        found = found || strcmp(names[i], name) == 0;
-    }
+    bool found = texts_have(names, count, name);
     const struct config *config = graph->config;
     for (size_t i = 0; i < (kind == CASE_TO ? config->source_count : config->sink_count); i++) {
         found = found || (kind == CASE_TO ? patterns_source_reads(config, &config->sources[i], name)

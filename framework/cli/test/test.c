@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Command test: runs cases of a topology in the test driver, without a broker. */
+#include "base/text_list.h"
 #include "cli/cli.h"
 #include "cli/test/case_run.h"
 #include "cli/text.h"
@@ -17,17 +18,6 @@ static const struct option_spec options[] = {
      "restart after every step, as after a crash: finds operators that keep state in memory", NULL},
     {0}};
 
-struct files {
-    char **names;
-    size_t count;
-};
-
-static void add_file(struct files *files, char *name)
-{
-    files->names = memory_resize(files->names, (files->count + 1) * sizeof *files->names);
-    files->names[files->count++] = name;
-}
-
 static int is_case(const struct dirent *entry)
 {
     const char *dot = strrchr(entry->d_name, '.');
@@ -35,11 +25,11 @@ static int is_case(const struct dirent *entry)
 }
 
 /* A case, or all cases of a folder in the order of their names. */
-static enum status add_argument(struct files *files, const char *argument, struct error *error)
+static enum status add_argument(struct text_list *files, const char *argument, struct error *error)
 {
     struct stat facts;
     if (stat(argument, &facts) != 0 || !S_ISDIR(facts.st_mode)) {
-        add_file(files, memory_text(argument)); /* if it is not there, reading it says so */
+        text_list_add(files, memory_text(argument)); /* if it is not there, reading it says so */
         return STATUS_OK;
     }
     struct dirent **entries = NULL;
@@ -50,8 +40,8 @@ static enum status add_argument(struct files *files, const char *argument, struc
     }
     size_t size = strlen(argument);
     for (int i = 0; i < count; i++) {
-        add_file(files, memory_format("%s%s%s", argument, argument[size - 1] == '/' ? "" : "/",
-                                      entries[i]->d_name));
+        text_list_add(files, memory_format("%s%s%s", argument, argument[size - 1] == '/' ? "" : "/",
+                                           entries[i]->d_name));
         free(entries[i]);
     }
     free(entries);
@@ -112,7 +102,7 @@ static enum status test_case(const struct command_line *line, const char *file,
 
 static int run_test(const struct command_line *line)
 {
-    struct files files = {0};
+    struct text_list files = {0};
     struct error error = {0};
     enum status status = STATUS_OK;
     bool all_good = true;
@@ -125,13 +115,10 @@ static int run_test(const struct command_line *line)
     struct warnings *log = warnings_create();
     for (size_t i = 0; status == STATUS_OK && i < files.count; i++) {
         bool good = true;
-        status = test_case(line, files.names[i], log, &good, &error);
+        status = test_case(line, files.items[i], log, &good, &error);
         all_good = all_good && good;
     }
-    for (size_t i = 0; i < files.count; i++) {
-        free(files.names[i]);
-    }
-    free(files.names);
+    text_list_finish(&files);
     warnings_destroy(log);
     return status != STATUS_OK ? command_failed(&error) : all_good ? EXIT_DONE : EXIT_DIFFERENT;
 }

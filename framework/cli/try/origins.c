@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/try/origins.h"
 
+#include "base/text_list.h"
 #include "cli/spool/spool.h"
 
 #include <inttypes.h>
@@ -43,10 +44,7 @@ void origins_destroy(struct origins *origins)
     for (uint32_t t = 0; t < origins->graph->topic_count; t++) {
         spool_destroy(origins->lists[t].entries);
     }
-    for (uint32_t i = 0; i < origins->input_count; i++) {
-        free(origins->inputs[i]);
-    }
-    free((void *)origins->inputs);
+    texts_free(origins->inputs, origins->input_count);
     free(origins->lists);
     free(origins);
 }

@@ -5,19 +5,9 @@
 #include "engine/setup/settings.h"
 #include "topology/patterns.h"
 
-static bool lists(const struct config_source *source, const char *topic)
-{
-    for (size_t i = 0; i < source->topic_count; i++) {
-        if (strcmp(source->topics[i], topic) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void add_topic(struct config *config, struct config_source *source, const char *topic)
 {
-    if (lists(source, topic)) {
+    if (config_source_lists(source, topic)) {
         return;
     }
     const char **topics =
@@ -33,7 +23,7 @@ static bool is_taken(const struct config *config, const struct config_source *so
                      const char *topic)
 {
     for (size_t i = 0; i < config->source_count; i++) {
-        if (&config->sources[i] != source && lists(&config->sources[i], topic)) {
+        if (&config->sources[i] != source && config_source_lists(&config->sources[i], topic)) {
             return true;
         }
     }
@@ -85,7 +75,7 @@ static enum status list_real_topics(const struct sample *sample, struct config *
                                     size_t index, struct error *error)
 {
     struct config_source *source = &config->sources[index];
-    AUTO(topic_names_finish) struct topic_names names = {0};
+    AUTO(text_list_finish) struct text_list names = {0};
     TRY(topic_names_await(sample->broker, sample->real,
                           settings_connect_timeout(sample->real, SETTINGS_READ), &names, error));
     for (size_t i = 0; i < names.count; i++) {

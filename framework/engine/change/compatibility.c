@@ -53,10 +53,7 @@ struct check {
 
 static void check_finish(struct check *check)
 {
-    for (size_t i = 0; i < check->topic_count; i++) {
-        free(check->topics[i]);
-    }
-    free((void *)check->topics);
+    texts_free(check->topics, check->topic_count);
     arena_finish(&check->arena);
 }
 
@@ -588,14 +585,6 @@ static bool was_left_out(const struct check *check, uint32_t node)
     return has_read && !check->incomplete && !check->compatibility->same_shape;
 }
 
-/* Takes the text. */
-static void add_warning(struct compatibility *compatibility, char *text)
-{
-    size_t size = (compatibility->warning_count + 1) * sizeof *compatibility->warnings;
-    compatibility->warnings = (char **)memory_resize((void *)compatibility->warnings, size);
-    compatibility->warnings[compatibility->warning_count++] = text;
-}
-
 /* Warns of each node that goes on with the state from before its removal. In a job in SQL, the
    verdict `stale` has told that already. */
 static void check_returns(const struct check *check)
@@ -605,11 +594,11 @@ static void check_returns(const struct check *check)
         const struct node_change *change = &compatibility->changes[i];
         if (change->verdict >= VERDICT_KEPT && change->verdict < VERDICT_STALE &&
             was_left_out(check, graph_find(check->graph, change->node))) {
-            add_warning(compatibility,
-                        memory_format("%s: it goes on with its old state, and has missed the "
-                                      "records that were read while the file lacked it, so its "
-                                      "results may be too low; to compute them again, " RECOMPUTE,
-                                      wording_node(change->node).text));
+            text_list_add(&compatibility->warnings,
+                          memory_format("%s: it goes on with its old state, and has missed the "
+                                        "records that were read while the file lacked it, so its "
+                                        "results may be too low; to compute them again, " RECOMPUTE,
+                                        wording_node(change->node).text));
         }
     }
 }
@@ -706,8 +695,8 @@ static void check_written_rows(const struct check *check, const struct sql_depen
     }
     AUTO(buffer_finish) struct buffer text = {0};
     if (compare_query(check, view, true, &text) > STALE_APPENDED) {
-        add_warning(
-            compatibility,
+        text_list_add(
+            &compatibility->warnings,
             memory_format("view \"%s\": %s, so each row that it has written stays stale until that "
                           "row changes; to write all rows again, " RECOMPUTE,
                           view->name, buffer_text(&text)));
@@ -855,10 +844,7 @@ enum status compatibility_check_export(struct compatibility *compatibility,
 
 void compatibility_finish(struct compatibility *compatibility)
 {
-    for (size_t i = 0; i < compatibility->warning_count; i++) {
-        free(compatibility->warnings[i]);
-    }
-    free((void *)compatibility->warnings);
+    text_list_finish(&compatibility->warnings);
     free(compatibility->changes);
     *compatibility = (struct compatibility){0};
 }
@@ -917,8 +903,8 @@ void compatibility_warn(const struct compatibility *compatibility)
                       wording_node(change->node).text, change->text);
         }
     }
-    for (size_t i = 0; i < compatibility->warning_count; i++) {
-        log_warn("runtime", "%s", compatibility->warnings[i]);
+    for (size_t i = 0; i < compatibility->warnings.count; i++) {
+        log_warn("runtime", "%s", compatibility->warnings.items[i]);
     }
 }
 

@@ -10,6 +10,7 @@
 #ifndef LEAT_ENGINE_COMPATIBILITY_H
 #define LEAT_ENGINE_COMPATIBILITY_H
 
+#include "base/text_list.h"
 #include "engine/change/shape.h"
 #include "engine/change/verdict.h"
 #include "engine/environment.h"
@@ -26,8 +27,8 @@ struct node_change {
 struct compatibility {
     struct node_change *changes; /* The file's stateful nodes, and then those that are gone. */
     size_t change_count;
-    char **warnings; /* These are on nodes that return, and on stale rows that views wrote. */
-    size_t warning_count;
+    /* These are on nodes that return, and on stale rows that views wrote. */
+    struct text_list warnings;
     bool lacks_queries; /* Some state of a job in SQL has no record of the query that made it. */
     bool made;          /* The check has run to its end. */
     bool same_shape;    /* The shape is unchanged, so the process may join running members. */

@@ -16,6 +16,7 @@
 
 #include "base/bounds.h"
 #include "base/hash.h"
+#include "base/text_list.h"
 #include "record/base64.h"
 
 #include <stdio.h>
@@ -54,16 +55,11 @@ static int32_t add_member(struct placement_table *table, const char *name, bool 
     return table->member_count++;
 }
 
-static int compare_names(const void *a, const void *b)
-{
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 void placement_table_set_members(struct placement_table *table, const char **names, size_t count)
 {
     ensure(table->member_count == 0);
     if (count > 1) {
-        qsort((void *)names, count, sizeof *names, compare_names);
+        qsort((void *)names, count, sizeof *names, texts_compare);
     }
     for (size_t i = 0; i < count; i++) {
         if (i == 0 || strcmp(names[i], names[i - 1]) != 0) {

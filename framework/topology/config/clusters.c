@@ -156,10 +156,8 @@ const struct config_remote_topic *config_find_remote(const struct config *config
 static bool is_read(const struct config *config, const char *topic)
 {
     for (size_t i = 0; i < config->source_count; i++) {
-        for (size_t t = 0; t < config->sources[i].topic_count; t++) {
-            if (strcmp(config->sources[i].topics[t], topic) == 0) {
-                return true;
-            }
+        if (config_source_lists(&config->sources[i], topic)) {
+            return true;
         }
     }
     return false;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Plan fields: follows the names of fields through the job, and warns of one that cannot exist. */
 #include "base/bytes.h"
+#include "base/text_list.h"
 #include "topology/plan/findings.h"
 
 #include <stdlib.h>
@@ -15,12 +16,7 @@ struct names {
 
 static bool has_name(const struct names *names, const char *name)
 {
-    for (size_t i = 0; i < names->count; i++) {
-        if (strcmp(names->items[i], name) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return texts_have(names->items, names->count, name);
 }
 
 static void add_name(struct names *names, const char *name)
