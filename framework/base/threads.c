@@ -46,3 +46,20 @@ struct threads *threads_system(void)
     static struct threads system = {system_start, system_join};
     return &system;
 }
+
+void threads_condition_init(pthread_cond_t *condition)
+{
+    pthread_condattr_t monotonic;
+    ensure(pthread_condattr_init(&monotonic) == 0);
+    ensure(pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC) == 0);
+    ensure(pthread_cond_init(condition, &monotonic) == 0);
+    ensure(pthread_condattr_destroy(&monotonic) == 0);
+}
+
+struct timespec threads_deadline(clockid_t id, int64_t ms)
+{
+    struct timespec now;
+    ensure(clock_gettime(id, &now) == 0);
+    int64_t ns = now.tv_nsec + ms % 1000 * 1000000;
+    return (struct timespec){now.tv_sec + ms / 1000 + ns / 1000000000, ns % 1000000000};
+}

@@ -3,6 +3,7 @@
 
 #include "base/log.h"
 #include "base/status.h"
+#include "base/threads.h"
 
 #include <pthread.h>
 #include <signal.h>
@@ -50,12 +51,8 @@ static void unregister(void *caller)
 
 static void prepare(void)
 {
-    pthread_condattr_t monotonic;
     ensure(pthread_key_create(&thread_exit, unregister) == 0);
-    ensure(pthread_condattr_init(&monotonic) == 0);
-    ensure(pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC) == 0);
-    ensure(pthread_cond_init(&watchdog.wake, &monotonic) == 0);
-    ensure(pthread_condattr_destroy(&monotonic) == 0);
+    threads_condition_init(&watchdog.wake);
 }
 
 static void prepare_once(void)
@@ -81,7 +78,7 @@ void watchdog_note_stop(void)
 }
 
 /* A signal stays pending if the thread that would take it is the one that hangs. */
-static bool is_stopping(void)
+bool watchdog_is_stopping(void)
 {
     sigset_t pending;
     ensure(sigpending(&pending) == 0);
@@ -103,7 +100,7 @@ static int64_t count_wait(struct caller *caller, int64_t elapsed_ms)
 /* A call may only be waiting for a full log. Then the warning waits too, and no time is counted. */
 const char *watchdog_check(int64_t elapsed_ms)
 {
-    int64_t grace_ms = is_stopping() ? WATCHDOG_STOP_GRACE_MS : WATCHDOG_GRACE_MS;
+    int64_t grace_ms = watchdog_is_stopping() ? WATCHDOG_STOP_GRACE_MS : WATCHDOG_GRACE_MS;
     const char *late = NULL;
     const char *hanging = NULL;
     ensure(pthread_mutex_lock(&lock) == 0);

@@ -32,6 +32,8 @@ void watchdog_start(void);
 void watchdog_stop(void);
 /** Records that a signal has asked the process to stop. */
 void watchdog_note_stop(void);
+/** Returns whether SIGINT or SIGTERM has arrived, even if no thread has handled it yet. */
+bool watchdog_is_stopping(void);
 
 /** Adds `elapsed_ms` to each call that the previous check has seen too, and warns of those that are
  * late. Returns the name of a call that has used up its grace, or NULL. */

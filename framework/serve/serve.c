@@ -2,6 +2,7 @@
 #include "serve/serve.h"
 
 #include "base/clock.h"
+#include "base/threads.h"
 #include "serve/http.h"
 #include "serve/notify.h"
 #include "serve/terminal.h"
@@ -36,11 +37,7 @@ static void show(struct serve *serve)
 /* Waits; false when it is time to end. */
 static bool wait_for(struct serve *serve, int64_t ms)
 {
-    struct timespec until;
-    ensure(clock_gettime(CLOCK_MONOTONIC, &until) == 0);
-    until.tv_nsec += ms * 1000000;
-    until.tv_sec += until.tv_nsec / 1000000000;
-    until.tv_nsec %= 1000000000;
+    const struct timespec until = threads_deadline(CLOCK_MONOTONIC, ms);
     ensure(pthread_mutex_lock(&serve->lock) == 0);
     int code = 0;
     while (!serve->rests && code == 0) {
@@ -76,12 +73,8 @@ static void *follow(void *argument)
 
 static void start(struct serve *serve)
 {
-    pthread_condattr_t attributes;
     ensure(pthread_mutex_init(&serve->lock, NULL) == 0);
-    ensure(pthread_condattr_init(&attributes) == 0);
-    ensure(pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC) == 0);
-    ensure(pthread_cond_init(&serve->wake, &attributes) == 0);
-    ensure(pthread_condattr_destroy(&attributes) == 0);
+    threads_condition_init(&serve->wake);
     ensure(pthread_create(&serve->thread, NULL, follow, serve) == 0);
 }
 

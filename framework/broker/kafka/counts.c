@@ -2,6 +2,7 @@
 #include "broker/kafka/counts.h"
 
 #include "base/clock.h"
+#include "base/threads.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -77,13 +78,9 @@ static void *answer_questions(void *argument)
 struct kafka_counts *kafka_counts_create(struct broker_kafka *broker)
 {
     struct kafka_counts *counts = memory_allocate(sizeof *counts);
-    pthread_condattr_t monotonic;
     counts->broker = broker;
     ensure(pthread_mutex_init(&counts->lock, NULL) == 0);
-    ensure(pthread_condattr_init(&monotonic) == 0);
-    ensure(pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC) == 0);
-    ensure(pthread_cond_init(&counts->changed, &monotonic) == 0);
-    ensure(pthread_condattr_destroy(&monotonic) == 0);
+    threads_condition_init(&counts->changed);
     ensure(pthread_create(&counts->thread, NULL, answer_questions, counts) == 0);
     return counts;
 }
@@ -125,10 +122,7 @@ void kafka_counts_ask(struct kafka_counts *counts, const char *const *topics, si
 enum status kafka_counts_take(struct kafka_counts *counts, int32_t *answer, int64_t timeout_ms,
                               struct error *error)
 {
-    struct timespec until;
-    ensure(clock_gettime(CLOCK_MONOTONIC, &until) == 0);
-    int64_t ns = until.tv_nsec + timeout_ms * 1000000;
-    until = (struct timespec){until.tv_sec + ns / 1000000000, ns % 1000000000};
+    const struct timespec until = threads_deadline(CLOCK_MONOTONIC, timeout_ms);
     ensure(pthread_mutex_lock(&counts->lock) == 0);
     while (is_open(counts) &&
            pthread_cond_timedwait(&counts->changed, &counts->lock, &until) == 0) {

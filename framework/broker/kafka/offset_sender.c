@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/status.h"
+#include "base/threads.h"
 
 #include <pthread.h>
 #include <stdlib.h>
@@ -69,14 +70,10 @@ static void *serve(void *opaque)
 struct kafka_offset_sender *kafka_offset_sender_create(rd_kafka_t *rk, int timeout_ms)
 {
     struct kafka_offset_sender *sender = memory_allocate(sizeof *sender);
-    pthread_condattr_t monotonic;
     sender->rk = rk;
     sender->timeout_ms = timeout_ms;
     ensure(pthread_mutex_init(&sender->lock, NULL) == 0);
-    ensure(pthread_condattr_init(&monotonic) == 0);
-    ensure(pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC) == 0);
-    ensure(pthread_cond_init(&sender->changed, &monotonic) == 0);
-    ensure(pthread_condattr_destroy(&monotonic) == 0);
+    threads_condition_init(&sender->changed);
     if (pthread_create(&sender->thread, NULL, serve, sender) != 0) {
         free_sender(sender);
         return NULL;
@@ -89,10 +86,7 @@ bool kafka_offset_sender_send(struct kafka_offset_sender *sender,
                               struct kafka_group_metadata *group, int64_t wait_ms,
                               rd_kafka_error_t **answer)
 {
-    struct timespec until;
-    ensure(clock_gettime(CLOCK_MONOTONIC, &until) == 0);
-    int64_t ns = until.tv_nsec + wait_ms * 1000000;
-    until = (struct timespec){until.tv_sec + ns / 1000000000, ns % 1000000000};
+    const struct timespec until = threads_deadline(CLOCK_MONOTONIC, wait_ms);
     ensure(pthread_mutex_lock(&sender->lock) == 0 && !sender->calling);
     sender->offsets = offsets;
     sender->group = kafka_group_metadata_retain(group);

@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/clock.h"
+#include "base/threads.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -175,9 +176,6 @@ bool kafka_shared_close(struct broker_kafka *broker)
         destroy(broker->shared);
         broker->shared = next;
     }
-    struct timespec until;
-    ensure(clock_gettime(CLOCK_REALTIME, &until) == 0);
-    until.tv_sec += CLOSERS_WAIT_S;
-    join_closers(broker, until);
+    join_closers(broker, threads_deadline(CLOCK_REALTIME, CLOSERS_WAIT_S * INT64_C(1000)));
     return broker->closing == NULL;
 }

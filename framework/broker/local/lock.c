@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/threads.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -132,11 +133,7 @@ void local_lock_close(struct local_lock *lock)
 static int mutex_wait(pthread_mutex_t *mutex, int64_t wait_ms)
 {
     ensure(wait_ms > 0);
-    struct timespec until;
-    (void)clock_gettime(CLOCK_REALTIME, &until);
-    int64_t ns = until.tv_nsec + wait_ms % 1000 * 1000000;
-    until.tv_sec += (time_t)(wait_ms / 1000 + ns / 1000000000);
-    until.tv_nsec = (long)(ns % 1000000000);
+    const struct timespec until = threads_deadline(CLOCK_REALTIME, wait_ms);
     return pthread_mutex_timedlock(mutex, &until);
 }
 

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/threads.h"
 #include "broker/local/compaction.h"
 #include "broker/local/group.h"
 #include "broker/local/log.h"
@@ -304,11 +305,7 @@ struct local_upkeep *local_upkeep_start(struct local_environment *environment)
     ensure(environment != NULL);
     struct local_upkeep *upkeep = memory_allocate(sizeof *upkeep);
     upkeep->environment = environment;
-    pthread_condattr_t attributes;
-    ensure(pthread_condattr_init(&attributes) == 0);
-    ensure(pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC) == 0);
-    ensure(pthread_cond_init(&upkeep->changed, &attributes) == 0);
-    (void)pthread_condattr_destroy(&attributes);
+    threads_condition_init(&upkeep->changed);
     ensure(pthread_mutex_init(&upkeep->mutex, NULL) == 0);
     /* Signals are the program's: one that is handled here would end it without its last commit. */
     sigset_t all;

@@ -13,8 +13,4 @@
  *  LEAT_CALL_LIMIT. It is internal to the shipped operators, and no part of the plugin ABI. */
 extern const struct leat_call_limit call_limit_extension;
 
-/** Records that a signal has asked the process to stop. The table's `is_stopping` then returns
- *  true, so that a watchdog can interrupt a callback that would delay the shutdown. */
-void call_limit_note_stop(void);
-
 #endif
