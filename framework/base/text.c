@@ -10,20 +10,13 @@
 #include <stdio.h>
 #include <time.h>
 
-/* Controls could drive the terminal, and separators would break the line apart. */
-static bool printable(uint32_t point)
-{
-    return point >= 0x20 && point != 0x7f && !(point >= 0x80 && point < 0xa0) && point != 0x2028 &&
-           point != 0x2029 && !(point >= 0x202a && point <= 0x202e) && point != 0xfeff;
-}
-
 void text_print(struct buffer *out, struct bytes bytes)
 {
     const uint8_t *at = bytes.data;
     for (size_t left = bytes.size, size; left > 0; at += size, left -= size) {
         uint32_t point;
         size = leat_utf8_decode(at, left, &point);
-        if (size > 0 && printable(point) && point != '\\') {
+        if (size > 0 && leat_utf8_is_printable(point) && point != '\\') {
             buffer_append(out, at, size);
             continue;
         }

@@ -81,10 +81,7 @@ enum status command_config_mistakes(const struct command_line *line, size_t inde
 /** Loads argument 0 for `topology try`: see enum config_try_mode. */
 enum status command_config_for_try(const struct command_line *line, struct config **config,
                                    struct error *error);
-/** Opens the broker the config names (checks the Kafka properties with kafka_property_refusal). */
-enum status command_broker(const struct config *config, enum settings_use use,
-                           struct broker **broker, struct error *error);
-/** The same without the other clusters, for a command that must not touch them. */
+/** Opens the broker without the other clusters, for a command that must not touch them. */
 enum status command_home_broker(const struct config *config, enum settings_use use,
                                 struct broker **broker, struct error *error);
 /** What a command needs that looks at an application from outside. */

@@ -72,12 +72,6 @@ enum status command_config_for_try(const struct command_line *line, struct confi
     return load(line, 0, NULL, TRY_MODE_RUN, config, error);
 }
 
-enum status command_broker(const struct config *config, enum settings_use use,
-                           struct broker **broker, struct error *error)
-{
-    return settings_open_broker(config, use, broker, error);
-}
-
 enum status command_home_broker(const struct config *config, enum settings_use use,
                                 struct broker **broker, struct error *error)
 {
@@ -93,7 +87,7 @@ enum status command_job_open(const struct command_line *line, enum settings_use 
         status = program_load(job->config, &job->program, error);
     }
     if (status == STATUS_OK) {
-        status = command_broker(job->config, use, &job->broker, error);
+        status = settings_open_broker(job->config, use, &job->broker, error);
     }
     return status == STATUS_OK ? topic_lists_load(job->broker, &job->config, &job->program, error)
                                : status;

@@ -55,7 +55,7 @@ enum status topic_lists_load(struct broker *broker, struct config **config,
     AUTO(text_list_finish) struct text_list names = {0};
     struct config *fresh = NULL;
     TRY(topic_names_await(broker, *config, (*config)->broker.connect_timeout_ms, &names, error));
-    TRY(config_parse_again(*config, &fresh, error));
+    TRY(config_parse_again(*config, TRY_MODE_NONE, &fresh, error));
     program_destroy(*program);
     config_destroy(*config);
     *program = NULL;

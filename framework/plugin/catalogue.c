@@ -240,10 +240,8 @@ enum status catalogue_find(const char *name, const struct plugin_path *path, cha
     return status;
 }
 
-enum status plugin_catalogue(const struct plugin_path *path, struct plugin ***plugins,
-                             size_t *count, struct error *error)
+void plugin_catalogue(const struct plugin_path *path, struct plugin ***plugins, size_t *count)
 {
-    (void)error; /* what cannot be loaded is a warning, an unreadable folder too */
     struct text_list directories;
     struct entries entries;
     list_directories(&directories, path);
@@ -261,5 +259,4 @@ enum status plugin_catalogue(const struct plugin_path *path, struct plugin ***pl
     }
     ensure(*count <= entries.count);
     entries_finish(&entries);
-    return STATUS_OK;
 }

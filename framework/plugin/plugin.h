@@ -93,8 +93,7 @@ const char *plugin_kind_name(enum plugin_kind kind);
 
 /** All plugins that plugin_load would find, in byte order of their names, the first of a name
  * only. Unloadable files become a warning in the log. Unload each; free the array. */
-enum status plugin_catalogue(const struct plugin_path *path, struct plugin ***plugins,
-                             size_t *count, struct error *error);
+void plugin_catalogue(const struct plugin_path *path, struct plugin ***plugins, size_t *count);
 
 /* ---- Parameters: the values of one node, checked against its plugin's table. Getters cannot fail:
    an unknown name is a bug and aborts with a line. Read-only: any thread. ---- */

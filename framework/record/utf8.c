@@ -75,8 +75,7 @@ bool leat_utf8_is_text(const void *data, size_t size)
     return size == 0 || (leat_utf8_prefix(data, size) == size && memchr(data, 0, size) == NULL);
 }
 
-/* Control characters could drive a terminal, and the others are invisible or reorder a line. */
-static bool is_printable(uint32_t point)
+bool leat_utf8_is_printable(uint32_t point)
 {
     return point >= 0x20 && !(point >= 0x7f && point < 0xa0) &&
            !(point >= 0x2028 && point <= 0x202e) && point != 0xfeff;
@@ -91,7 +90,7 @@ struct leat_excerpt leat_utf8_excerpt(const void *data, size_t size)
     while (at < size && at < LEAT_EXCERPT_BYTES) {
         uint32_t point = 0;
         size_t length = leat_utf8_decode(bytes + at, size - at, &point);
-        if (length > 0 && is_printable(point)) {
+        if (length > 0 && leat_utf8_is_printable(point)) {
             memcpy(to, bytes + at, length);
             to += length;
             at += length;

@@ -16,6 +16,10 @@ size_t leat_utf8_prefix(const void *data, size_t size);
 /** Whether the bytes are UTF-8 without NUL, which is what databases take as text. */
 bool leat_utf8_is_text(const void *data, size_t size);
 
+/** False for control characters, which could drive a terminal, and for those that are invisible
+ *  or reorder a line. */
+bool leat_utf8_is_printable(uint32_t point);
+
 enum { LEAT_EXCERPT_BYTES = 40 };
 
 struct leat_excerpt {

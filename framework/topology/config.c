@@ -197,17 +197,11 @@ bool config_source_lists(const struct config_source *source, const char *topic)
     return texts_have(source->topics, source->topic_count, topic);
 }
 
-enum status config_parse_again_for_try(const struct config *config, enum config_try_mode mode,
-                                       struct config **again, struct error *error)
+enum status config_parse_again(const struct config *config, enum config_try_mode mode,
+                               struct config **again, struct error *error)
 {
     return make_config(config->text.data, config->text.size, config->file, config->overrides, mode,
                        again, error);
-}
-
-enum status config_parse_again(const struct config *config, struct config **again,
-                               struct error *error)
-{
-    return config_parse_again_for_try(config, TRY_MODE_NONE, again, error);
 }
 
 /* At most one byte more than a file may have, so that config_parse sees that it is too long. */

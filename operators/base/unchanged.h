@@ -22,12 +22,7 @@
 /** Null if the record has none. */
 static inline leat_bytes unchanged_note(const leat_record *record)
 {
-    for (uint32_t i = record->header_count; i > 0; i--) {
-        if (strcmp(record->headers[i - 1].name, UNCHANGED_HEADER) == 0) {
-            return record->headers[i - 1].value;
-        }
-    }
-    return (leat_bytes){0};
+    return leat_header_find(record, UNCHANGED_HEADER);
 }
 
 /** Replaces the note. A null one removes it. */

@@ -8,8 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { BODY_NUMBER_SIZE = 20 };
-
 /** All zero at first. Free `data`. */
 struct body {
     char *data;
@@ -44,18 +42,6 @@ static inline bool body_append(struct body *body, const void *data, size_t size)
         body_set_end(body, mempcpy(to, data, size));
     }
     return to != NULL;
-}
-
-/** Writes at most BODY_NUMBER_SIZE digits, and returns their end. */
-static inline char *body_put_number(char *to, uint64_t number)
-{
-    char digits[BODY_NUMBER_SIZE];
-    size_t first = sizeof digits;
-    do {
-        digits[--first] = (char)('0' + number % 10);
-        number /= 10;
-    } while (number > 0);
-    return mempcpy(to, digits + first, sizeof digits - first);
 }
 
 #endif

@@ -95,11 +95,6 @@ enum status import_plan(struct import *import, struct error *error)
     return STATUS_OK;
 }
 
-enum status import_check_rewind(const struct import *import, struct error *error)
-{
-    return rewind_check(import, error);
-}
-
 /* ---- X3: fences ---- */
 
 /* Only its changelog names a worker in its claim. Once that is deleted, nobody could fence the

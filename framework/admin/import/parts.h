@@ -43,7 +43,6 @@ enum status sinks_move(const struct import *import, struct error *error);
 
 /** Sets `repeated_count` of each source by the present offsets. */
 void rewind_count(struct import *import);
-enum status rewind_check(const struct import *import, struct error *error);
 
 /* ---- offsets.c ---- */
 

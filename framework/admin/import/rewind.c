@@ -3,6 +3,7 @@
  * Refuses an import after which an output would get results that it may have already. Outputs
  * cannot be taken back, so the user must accept that with --rewind.
  */
+#include "admin/import/import.h"
 #include "admin/import/parts.h"
 
 #include "admin/export/outputs.h"
@@ -197,7 +198,7 @@ static void log_kept_rows(const struct import *import)
     }
 }
 
-enum status rewind_check(const struct import *import, struct error *error)
+enum status import_check_rewind(const struct import *import, struct error *error)
 {
     ensure(import->step == IMPORT_PLANNED);
     if (import->options.rewind) {

@@ -207,12 +207,9 @@ static int show_one(const struct command_line *line, const char *name)
 
 static int show_all(const struct command_line *line)
 {
-    struct error error = {0};
     struct plugin **plugins = NULL;
     size_t count = 0;
-    if (plugin_catalogue(NULL, &plugins, &count, &error) != STATUS_OK) {
-        return command_failed(&error);
-    }
+    plugin_catalogue(NULL, &plugins, &count);
     int width = 0;
     for (size_t i = 0; i < count; i++) {
         int size = (int)strlen(plugins[i]->name);

@@ -9,12 +9,9 @@
 static int run_schema(const struct command_line *line)
 {
     (void)line;
-    struct error error;
     struct plugin **plugins = NULL;
     size_t count = 0;
-    if (plugin_catalogue(NULL, &plugins, &count, &error) != STATUS_OK) {
-        return command_failed(&error);
-    }
+    plugin_catalogue(NULL, &plugins, &count);
     AUTO_FREE char *keys = config_schema();
     json_t *schema = json_loads(keys, 0, NULL);
     ensure(schema != NULL);

@@ -93,7 +93,7 @@ static enum status serve_and_run(struct command_job *job, struct runtime_options
     metrics_set_phase(metrics, PROCESS_CONNECTING);
     enum status status = serve_open(shown, &serve, error);
     if (status == STATUS_OK && job->broker == NULL) {
-        status = command_broker(config, SETTINGS_RUN, &job->broker, error);
+        status = settings_open_broker(config, SETTINGS_RUN, &job->broker, error);
         if (status == STATUS_OK && patterns_in_sources(config)) {
             status = error_set(error, STATUS_RETRY, ERROR_OUTDATED,
                                "listing the topics of the patterns");

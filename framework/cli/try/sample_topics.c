@@ -49,7 +49,7 @@ enum status sample_open_broker(struct sample *sample, const struct config *confi
 {
     const struct config_cluster *cluster = NULL;
     if (sample->real == NULL) {
-        TRY(config_parse_again_for_try(config, TRY_MODE_READ, &sample->real, error));
+        TRY(config_parse_again(config, TRY_MODE_READ, &sample->real, error));
     }
     if (source->cluster != NULL) {
         TRY(config_find_cluster(sample->real, source->cluster, &cluster, error));

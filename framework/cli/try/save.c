@@ -125,7 +125,7 @@ enum status save_case(struct external_sort *steps, const struct program *program
     struct config *config = NULL;
     TRY(write_steps(steps, draft, error));
     TRY(case_steps_read(draft, &lines, error));
-    TRY(config_parse_again_for_try(program->config, TRY_MODE_CASE, &config, error));
+    TRY(config_parse_again(program->config, TRY_MODE_CASE, &config, error));
     ensure(setenv("TMPDIR", directory, 1) == 0); /* The driver puts its stores there. */
     struct case_run run = {.driver = driver_adopt(config, program->warnings),
                            .steps = &lines,

@@ -8,16 +8,16 @@
 #include <string.h>
 
 /* These cover the names, punctuation and numbers of each part. */
-enum { FIELD_ROOM = 16, HEADER_ROOM = 16, RECORD_ROOM = 96, MOST_DIGITS = 20 };
+enum { FIELD_ROOM = 16, HEADER_ROOM = 16, RECORD_ROOM = 96 };
 
 static char *put(char *to, const char *text)
 {
     return mempcpy(to, text, strlen(text));
 }
 
-static char *put_number(char *to, uint64_t number)
+char *leat_print_number(char *to, uint64_t number)
 {
-    char digits[MOST_DIGITS];
+    char digits[LEAT_PRINT_NUMBER_ROOM];
     size_t at = sizeof digits;
     do {
         digits[--at] = (char)('0' + number % 10);
@@ -73,7 +73,7 @@ char *leat_print_field(char *to, const char *name, leat_bytes bytes)
 char *leat_print_time(char *to, int64_t timestamp_ms)
 {
     to = put(to, "\"timestamp_ms\":");
-    return timestamp_ms < 0 ? put(to, "null") : put_number(to, (uint64_t)timestamp_ms);
+    return timestamp_ms < 0 ? put(to, "null") : leat_print_number(to, (uint64_t)timestamp_ms);
 }
 
 size_t leat_print_headers_room(const leat_header *headers, uint32_t count)
@@ -108,8 +108,8 @@ size_t leat_print_record_room(const leat_record *record)
 char *leat_print_record(char *to, const leat_record *record)
 {
     to = leat_print_string(put(to, "{\"topic\":"), view(record->topic));
-    to = put_number(put(to, ",\"partition\":"), (uint64_t)record->partition);
-    to = put_number(put(to, ",\"offset\":"), (uint64_t)record->offset);
+    to = leat_print_number(put(to, ",\"partition\":"), (uint64_t)record->partition);
+    to = leat_print_number(put(to, ",\"offset\":"), (uint64_t)record->offset);
     to = leat_print_time(put(to, ","), record->timestamp_ms);
     to = leat_print_field(put(to, ","), "key", record->key);
     to = leat_print_field(put(to, ","), "value", record->value);

@@ -10,6 +10,9 @@
 
 #include "leat/operator.h"
 
+char *leat_print_number(char *to, uint64_t number);
+enum { LEAT_PRINT_NUMBER_ROOM = 20 };
+
 /** A string with its quotes. What is not UTF-8 becomes U+FFFD. */
 char *leat_print_string(char *to, leat_bytes bytes);
 size_t leat_print_string_room(leat_bytes bytes);

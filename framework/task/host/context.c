@@ -730,38 +730,28 @@ static const void *host_extension(leat_context *context, const char *id)
                    : NULL;
     }
     static const struct leat_sightings sightings = {host_sight, input_end_report_empty_window};
-    if (strcmp(id, LEAT_CALL_LIMIT) == 0) {
-        return &call_limit_extension;
-    }
-    if (strcmp(id, LEAT_FIELDS) == 0) {
-        return &declare_fields;
-    }
-    if (strcmp(id, LEAT_PARTS) == 0) {
-        return &declare_parts;
-    }
-    if (strcmp(id, LEAT_TIMER_ROLES) == 0) {
-        return &declare_timer_roles;
-    }
-    if (strcmp(id, LEAT_CONTINUATIONS) == 0) {
-        return &continuations_extension;
-    }
-    if (strcmp(id, LEAT_RECORD_LIMITS) == 0) {
-        return &record_limits_extension;
-    }
-    if (strcmp(id, LEAT_STORE_FORMAT) == 0) {
-        return &store_format_extension;
-    }
-    if (strcmp(id, LEAT_WRITE_BUFFER) == 0) {
-        return &write_buffer_extension;
+    static const struct {
+        const char *id;
+        const void *table;
+    } extensions[] = {
+        {LEAT_CALL_LIMIT, &call_limit_extension},
+        {LEAT_FIELDS, &declare_fields},
+        {LEAT_PARTS, &declare_parts},
+        {LEAT_TIMER_ROLES, &declare_timer_roles},
+        {LEAT_CONTINUATIONS, &continuations_extension},
+        {LEAT_RECORD_LIMITS, &record_limits_extension},
+        {LEAT_STORE_FORMAT, &store_format_extension},
+        {LEAT_WRITE_BUFFER, &write_buffer_extension},
+        {LEAT_SPLIT, &key_finder_extension},
+        {LEAT_SIGHTINGS, &sightings},
+    };
+    for (size_t i = 0; i < sizeof extensions / sizeof *extensions; i++) {
+        if (strcmp(id, extensions[i].id) == 0) {
+            return extensions[i].table;
+        }
     }
     if (strcmp(id, LEAT_USER_FUNCTIONS) == 0) {
         return &instance_of(context)->task->program->functions;
-    }
-    if (strcmp(id, LEAT_SPLIT) == 0) {
-        return &key_finder_extension;
-    }
-    if (strcmp(id, LEAT_SIGHTINGS) == 0) {
-        return &sightings;
     }
     return strcmp(id, LEAT_SHARED_PICKS) == 0 ? &instance_of(context)->task->shared
                                               : held_results_extension(instance_of(context), id);

@@ -5,6 +5,7 @@
 #include "http_base/line.h"
 #include "http_base/record_id.h"
 #include "record/json/json_escape.h"
+#include "record/json/print.h"
 #include "record/topic_name.h"
 
 enum { LONGEST_ID = 512, SYNTAX_SIZE = 128, OFFSET_BITS = 20 };
@@ -246,7 +247,7 @@ bool action_write(const struct action *action, bool creates, struct body *body)
         to = put_member(to, ",\"routing\":\"", action->routing);
     }
     if (!creates) {
-        to = body_put_number(stpcpy(to, ",\"version\":"), (uint64_t)action->version);
+        to = leat_print_number(stpcpy(to, ",\"version\":"), (uint64_t)action->version);
         to = stpcpy(to, ",\"version_type\":\"external\"");
     }
     to = stpcpy(to, "}}\n");

@@ -5,6 +5,7 @@
 #include "http_base/body.h"
 #include "http_base/verdict.h"
 #include "record/base64.h"
+#include "record/json/print.h"
 #include "record/net/percent.h"
 
 #include <stdio.h>
@@ -194,9 +195,10 @@ leat_status gateway_delete(struct gateway *gateway, leat_context *ctx, leat_byte
     }
     const leat_bytes family = {gateway->family, strlen(gateway->family)};
     size_t encoded = leat_base64_size(row.size) + leat_base64_size(family.size);
-    char *resource = leat_scratch(ctx, 3 * encoded + sizeof "//" + BODY_NUMBER_SIZE + sizeof query);
+    char *resource =
+        leat_scratch(ctx, 3 * encoded + sizeof "//" + LEAT_PRINT_NUMBER_ROOM + sizeof query);
     char *to = put_segment(put_segment(resource, ctx, row), ctx, family);
-    (void)stpcpy(body_put_number(to, (uint64_t)timestamp), query);
+    (void)stpcpy(leat_print_number(to, (uint64_t)timestamp), query);
     TRY(ask(gateway, ctx, "DELETE", resource, (leat_bytes){0}, deadline_ms));
     if (names_encoded_family(gateway, ctx)) {
         return leat_fail(

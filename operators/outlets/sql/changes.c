@@ -4,25 +4,15 @@
 #include <string.h>
 #include <strings.h>
 
-leat_bytes changes_header(const leat_record *record, const char *name)
-{
-    for (uint32_t i = record->header_count; i > 0; i--) {
-        if (strcmp(record->headers[i - 1].name, name) == 0) {
-            return record->headers[i - 1].value;
-        }
-    }
-    return (leat_bytes){0};
-}
-
 bool changes_is_event(const leat_record *record)
 {
-    return changes_header(record, "leat.op").data != NULL;
+    return leat_header_find(record, "leat.op").data != NULL;
 }
 
 leat_bytes changes_deleted_row(const leat_record *record)
 {
     bool concerned = record->key.size == 0 && record->value.data == NULL;
-    return concerned ? changes_header(record, "leat.before") : (leat_bytes){0};
+    return concerned ? leat_header_find(record, "leat.before") : (leat_bytes){0};
 }
 
 static bool is_symbol(struct sql_token token, char symbol)

@@ -5,8 +5,6 @@
 
 #include "outlets/sql/query.h"
 
-/** The value of the last header with this name, or null. */
-leat_bytes changes_header(const leat_record *record, const char *name);
 bool changes_is_event(const leat_record *record);
 /** The row that a tombstone without a key deletes, or null. */
 leat_bytes changes_deleted_row(const leat_record *record);

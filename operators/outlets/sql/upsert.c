@@ -297,7 +297,7 @@ static leat_status watch_key(struct upsert_table *table, leat_context *ctx,
                              const leat_record *record, const struct upsert_row *row)
 {
     if (!table->deletes || record->key.data == NULL ||
-        changes_header(record, LEAT_REPLACES_HEADER).data != NULL) {
+        leat_header_find(record, LEAT_REPLACES_HEADER).data != NULL) {
         return LEAT_OK;
     }
     if (!row->deleted) {
@@ -423,7 +423,7 @@ static bool is_same_key(leat_bytes one, leat_bytes other)
 size_t upsert_list_steps(struct upsert_table *table, leat_context *ctx, const leat_record *record,
                          leat_record steps[UPSERT_STEP_LIMIT])
 {
-    leat_bytes old = changes_header(record, LEAT_REPLACES_HEADER);
+    leat_bytes old = leat_header_find(record, LEAT_REPLACES_HEADER);
     steps[0] = steps[1] = *record;
     if (!table->deletes || old.data == NULL) {
         return 1;
@@ -432,7 +432,7 @@ size_t upsert_list_steps(struct upsert_table *table, leat_context *ctx, const le
     leat_bytes deleted =
         old.size > 0 ? primary_key_of(table, ctx, old, record->key)
                      : primary_key_of_unknown(table, ctx, record->key,
-                                              changes_header(record, LEAT_MAY_REPLACE_HEADER));
+                                              leat_header_find(record, LEAT_MAY_REPLACE_HEADER));
     if (deleted.data == NULL || (has_row && old.size == 0)) {
         return has_row;
     }
@@ -545,7 +545,7 @@ leat_status upsert_bind(struct upsert_table *table, leat_context *ctx, const lea
         }
     }
     if (row->deleted) {
-        bind_replaced(table, ctx, changes_header(record, LEAT_REPLACES_HEADER), row);
+        bind_replaced(table, ctx, leat_header_find(record, LEAT_REPLACES_HEADER), row);
     }
     if (table->dialect == SQL_POSTGRESQL) {
         bind_identities(table, ctx, fields, row);

@@ -202,8 +202,7 @@ Test(plugin, lists_all_plugins_in_byte_order_and_warns_of_the_rest)
     write_file("broken.so", "text");
     write_file("README.md", "text");
     log_set_sink(keep_line, NULL);
-    cr_assert_eq(plugin_catalogue(&(struct plugin_path){directories, 2}, &plugins, &count, &error),
-                 STATUS_OK);
+    plugin_catalogue(&(struct plugin_path){directories, 2}, &plugins, &count);
     log_set_sink(NULL, NULL);
     const char *const uses[] = {"aggregate", "extract", "sqlite", "zz"};
     const char *const names[] = {"filter", "extract", "sqlite", "split"};
