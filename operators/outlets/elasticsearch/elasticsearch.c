@@ -12,6 +12,7 @@
 #include "outlets/elasticsearch/answer.h"
 #include "outlets/elasticsearch/blame.h"
 #include "outlets/elasticsearch/names.h"
+#include "outlets/plugin.h"
 
 #include <poll.h>
 
@@ -108,12 +109,7 @@ static leat_status open_outlet(leat_context *ctx, void **self)
         status = names_probe(&outlet->names, ctx, &outlet->transfer, name,
                              network_now_ms() + outlet->timeout_ms);
     }
-    if (status != LEAT_OK || self == NULL) {
-        close_outlet(outlet);
-        return status;
-    }
-    *self = outlet;
-    return LEAT_OK;
+    return sink_end_open(outlet, status, self, close_outlet);
 }
 
 /* ---- The queue ---- */
@@ -436,19 +432,7 @@ static const leat_param params[] = {
      "es|aoss: the name in signatures; aoss for an address of OpenSearch Serverless"},
     {0}};
 
-static const leat_outlet descriptor = {
-    LEAT_OUTLET_SIZES,
-    .flags = LEAT_OUTLET_INTENTS | LEAT_OUTLET_CHECKS,
-    .name = "elasticsearch",
-    .version = "1.0",
-    .summary = "Writes documents into Elasticsearch or OpenSearch, exactly once",
-    .params = params,
-    .open = open_outlet,
-    .write = write_batch,
-    .close = close_outlet,
-};
-
-const leat_outlet *leat_outlet_entry(void)
-{
-    return &descriptor;
-}
+SINK_PLUGIN(.flags = LEAT_OUTLET_INTENTS | LEAT_OUTLET_CHECKS, .name = "elasticsearch",
+            .version = "1.0",
+            .summary = "Writes documents into Elasticsearch or OpenSearch, exactly once",
+            .params = params, .open = open_outlet, .write = write_batch, .close = close_outlet);

@@ -7,6 +7,7 @@
 #include "outlets/files/bucket.h"
 #include "outlets/files/content.h"
 #include "outlets/files/folder.h"
+#include "outlets/plugin.h"
 #include "record/extensions/sink_pattern.h"
 
 #include <stdlib.h>
@@ -95,12 +96,7 @@ static leat_status open_outlet(leat_context *ctx, void **self)
     } else if (status == LEAT_OK && self != NULL && leat_outlet_is_probing(ctx)) {
         status = bucket_probe(&outlet->bucket, ctx, network_now_ms() + outlet->timeout_ms);
     }
-    if (status != LEAT_OK || self == NULL) {
-        close_outlet(outlet);
-        return status;
-    }
-    *self = outlet;
-    return LEAT_OK;
+    return sink_end_open(outlet, status, self, close_outlet);
 }
 
 /* ---- A batch ---- */
@@ -172,22 +168,8 @@ static const leat_param params[] = {
     WEB_AWS_PARAMS,
     {0}};
 
-static const leat_outlet descriptor = {
-    LEAT_OUTLET_SIZES,
-    .flags = LEAT_OUTLET_CHECKS | LEAT_OUTLET_INTENTS,
-    .name = "files",
-    .version = "1.0",
-    .summary = "Writes JSON Lines or Parquet into a directory or S3, each record exactly once",
-    .params = params,
-    .open = open_outlet,
-    .write = write_batch,
-    .close = close_outlet,
-    .commit_interval_ms = 60000,
-    .commit_records = 1000000,
-    .commit_size = 32 << 20,
-};
-
-const leat_outlet *leat_outlet_entry(void)
-{
-    return &descriptor;
-}
+SINK_PLUGIN(.flags = LEAT_OUTLET_CHECKS | LEAT_OUTLET_INTENTS, .name = "files", .version = "1.0",
+            .summary =
+                "Writes JSON Lines or Parquet into a directory or S3, each record exactly once",
+            .params = params, .open = open_outlet, .write = write_batch, .close = close_outlet,
+            .commit_interval_ms = 60000, .commit_records = 1000000, .commit_size = 32 << 20);

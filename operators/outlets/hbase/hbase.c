@@ -7,6 +7,7 @@
 #include "http_base/body.h"
 #include "outlets/hbase/gateway.h"
 #include "outlets/hbase/rows.h"
+#include "outlets/plugin.h"
 #include "record/base64.h"
 
 #include <inttypes.h>
@@ -60,12 +61,7 @@ static leat_status open_outlet(leat_context *ctx, void **self)
     if (status == LEAT_OK && self != NULL) {
         status = gateway_read_schema(&outlet->gateway, ctx, network_now_ms() + outlet->timeout_ms);
     }
-    if (status != LEAT_OK || self == NULL) {
-        close_outlet(outlet);
-        return status;
-    }
-    *self = outlet;
-    return LEAT_OK;
+    return sink_end_open(outlet, status, self, close_outlet);
 }
 
 /* ---- Requests ---- */
@@ -192,19 +188,6 @@ static const leat_param params[] = {
     WEB_PARAMS,
     {0}};
 
-static const leat_outlet descriptor = {
-    LEAT_OUTLET_SIZES,
-    .flags = LEAT_OUTLET_INTENTS | LEAT_OUTLET_CHECKS,
-    .name = "hbase",
-    .version = "1.0",
-    .summary = "Writes rows into HBase through its REST gateway, exactly once",
-    .params = params,
-    .open = open_outlet,
-    .write = write_batch,
-    .close = close_outlet,
-};
-
-const leat_outlet *leat_outlet_entry(void)
-{
-    return &descriptor;
-}
+SINK_PLUGIN(.flags = LEAT_OUTLET_INTENTS | LEAT_OUTLET_CHECKS, .name = "hbase", .version = "1.0",
+            .summary = "Writes rows into HBase through its REST gateway, exactly once",
+            .params = params, .open = open_outlet, .write = write_batch, .close = close_outlet);

@@ -7,6 +7,7 @@
 #include "http_base/line.h"
 #include "http_base/multi_status.h"
 #include "http_base/verdict.h"
+#include "outlets/plugin.h"
 
 #include <ctype.h>
 #include <inttypes.h>
@@ -141,13 +142,10 @@ static leat_status open_outlet(leat_context *ctx, void **self)
         return leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");
     }
     leat_status status = configure(outlet, ctx);
-    if (status != LEAT_OK || self == NULL) {
-        close_outlet(outlet);
-        return status;
+    if (status == LEAT_OK && self != NULL) {
+        leat_outlet_skip_probe(ctx, "any request to its service could have an effect");
     }
-    leat_outlet_skip_probe(ctx, "any request to its service could have an effect");
-    *self = outlet;
-    return LEAT_OK;
+    return sink_end_open(outlet, status, self, close_outlet);
 }
 
 /* ---- A batch ---- */
@@ -266,21 +264,8 @@ static const leat_param params[] = {
      "further statuses that blame a record of the batch, like \"500\""},
     {0}};
 
-static const leat_outlet descriptor = {
-    LEAT_OUTLET_SIZES,
-    .flags = LEAT_OUTLET_INTENTS | LEAT_OUTLET_AT_LEAST_ONCE | LEAT_OUTLET_CHECKS,
-    .name = "http_batch",
-    .version = "1.0",
-    .summary = "Sends each batch to an address as one request, at least once",
-    .params = params,
-    .open = open_outlet,
-    .write = write_batch,
-    .close = close_outlet,
-    .commit_interval_ms = 1000,
-    .commit_size = 4 << 20,
-};
-
-const leat_outlet *leat_outlet_entry(void)
-{
-    return &descriptor;
-}
+SINK_PLUGIN(.flags = LEAT_OUTLET_INTENTS | LEAT_OUTLET_AT_LEAST_ONCE | LEAT_OUTLET_CHECKS,
+            .name = "http_batch", .version = "1.0",
+            .summary = "Sends each batch to an address as one request, at least once",
+            .params = params, .open = open_outlet, .write = write_batch, .close = close_outlet,
+            .commit_interval_ms = 1000, .commit_size = 4 << 20);

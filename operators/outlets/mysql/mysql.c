@@ -4,6 +4,7 @@
  * position of its partition.
  */
 #include "base/try.h"
+#include "outlets/plugin.h"
 #include "outlets/sql/position.h"
 #include "outlets/sql/statements.h"
 #include "record/extensions/sink_settings.h"
@@ -66,12 +67,7 @@ static leat_status open_outlet(leat_context *ctx, void **self)
     leat_status status = leat_sink_setting_status(ctx, session_init(&outlet->session, ctx));
     status = status == LEAT_OK ? records_read(ctx, &outlet->records) : status;
     status = status == LEAT_OK ? connect_again(outlet, ctx) : status;
-    if (status != LEAT_OK) {
-        close_outlet(outlet);
-        return status;
-    }
-    *self = outlet;
-    return LEAT_OK;
+    return sink_end_open(outlet, status, self, close_outlet);
 }
 
 /* ---- Positions ---- */
@@ -223,20 +219,7 @@ static const leat_param params[] = {
     STATEMENTS_PARAMS,
     {0}};
 
-static const leat_outlet descriptor = {
-    LEAT_OUTLET_SIZES,
-    .flags = LEAT_OUTLET_POSITIONS | LEAT_OUTLET_CHECKS,
-    .name = "mysql",
-    .version = "1.0",
-    .summary = "Writes records into MariaDB or MySQL, each exactly once",
-    .params = params,
-    .open = open_outlet,
-    .position = read_position,
-    .write = write_batch,
-    .close = close_outlet,
-};
-
-const leat_outlet *leat_outlet_entry(void)
-{
-    return &descriptor;
-}
+SINK_PLUGIN(.flags = LEAT_OUTLET_POSITIONS | LEAT_OUTLET_CHECKS, .name = "mysql", .version = "1.0",
+            .summary = "Writes records into MariaDB or MySQL, each exactly once", .params = params,
+            .open = open_outlet, .position = read_position, .write = write_batch,
+            .close = close_outlet);

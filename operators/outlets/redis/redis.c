@@ -12,6 +12,7 @@
  * script knows the keys of a record, so it runs on the node that was used last, and reports the
  * first key that belongs elsewhere. The same call with that key declared is then answered by MOVED.
  */
+#include "outlets/plugin.h"
 #include "script.h"
 #include "wire.h"
 
@@ -369,12 +370,7 @@ static leat_status open_outlet(leat_context *ctx, void **self)
         leat_sink_setting_status(ctx, wire_address_read(&outlet->node->address, ctx));
     status = status == LEAT_OK ? script_read(ctx, &outlet->script) : status;
     status = status == LEAT_OK ? connect_again(outlet, ctx) : status;
-    if (status != LEAT_OK) {
-        close_outlet(outlet);
-        return status;
-    }
-    *self = outlet;
-    return LEAT_OK;
+    return sink_end_open(outlet, status, self, close_outlet);
 }
 
 /* ---- Positions ---- */
@@ -586,20 +582,7 @@ static const leat_param params[] = {
      "text or a list of lines"},
     {0}};
 
-static const leat_outlet descriptor = {
-    LEAT_OUTLET_SIZES,
-    .flags = LEAT_OUTLET_POSITIONS | LEAT_OUTLET_CHECKS,
-    .name = "redis",
-    .version = "1.1",
-    .summary = "Writes records into Redis, each exactly once",
-    .params = params,
-    .open = open_outlet,
-    .position = read_position,
-    .write = write_batch,
-    .close = close_outlet,
-};
-
-const leat_outlet *leat_outlet_entry(void)
-{
-    return &descriptor;
-}
+SINK_PLUGIN(.flags = LEAT_OUTLET_POSITIONS | LEAT_OUTLET_CHECKS, .name = "redis", .version = "1.1",
+            .summary = "Writes records into Redis, each exactly once", .params = params,
+            .open = open_outlet, .position = read_position, .write = write_batch,
+            .close = close_outlet);

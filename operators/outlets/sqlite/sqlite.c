@@ -4,6 +4,7 @@
  * position of its partition.
  */
 #include "base/try.h"
+#include "outlets/plugin.h"
 #include "outlets/sql/position.h"
 #include "table.h"
 
@@ -269,12 +270,7 @@ static leat_status open_outlet(leat_context *ctx, void **self)
     for (int i = BEGIN; i < OWN_COUNT && status == LEAT_OK; i++) {
         status = prepare_own(outlet, ctx, i);
     }
-    if (status != LEAT_OK) {
-        close_outlet(outlet);
-        return status;
-    }
-    *self = outlet;
-    return LEAT_OK;
+    return sink_end_open(outlet, status, self, close_outlet);
 }
 
 /* ---- Positions ---- */
@@ -444,20 +440,7 @@ static const leat_param params[] = {
     {"foreign_keys", LEAT_PARAM_BOOL, "false", "whether SQLite enforces the schema's foreign keys"},
     {0}};
 
-static const leat_outlet descriptor = {
-    LEAT_OUTLET_SIZES,
-    .flags = LEAT_OUTLET_POSITIONS | LEAT_OUTLET_CHECKS,
-    .name = "sqlite",
-    .version = "1.0",
-    .summary = "Writes records into an SQLite database, each exactly once",
-    .params = params,
-    .open = open_outlet,
-    .position = read_position,
-    .write = write_batch,
-    .close = close_outlet,
-};
-
-const leat_outlet *leat_outlet_entry(void)
-{
-    return &descriptor;
-}
+SINK_PLUGIN(.flags = LEAT_OUTLET_POSITIONS | LEAT_OUTLET_CHECKS, .name = "sqlite", .version = "1.0",
+            .summary = "Writes records into an SQLite database, each exactly once",
+            .params = params, .open = open_outlet, .position = read_position, .write = write_batch,
+            .close = close_outlet);
