@@ -4,6 +4,7 @@
 #include "base/log.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdatomic.h>
 #include <stdint.h>
 #include <string.h>
@@ -58,6 +59,18 @@ enum status file_system_pid_taken(const char *directory, struct error *error)
                      "second container; run both in one container, or let them share a pid "
                      "namespace",
                      directory, (long)getpid());
+}
+
+int file_system_sync(const char *directory)
+{
+    int descriptor = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (descriptor < 0) {
+        return errno;
+    }
+    int code = fsync(descriptor) == 0 ? 0 : errno;
+    (void)close(descriptor);
+    errno = code;
+    return code;
 }
 
 void file_system_raise_open_limit(void)

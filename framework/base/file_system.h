@@ -17,6 +17,10 @@ enum status file_system_check(const char *directory, const char *key, bool refus
  * of its pid, so two containers in which the program has one pid exclude each other. */
 enum status file_system_pid_taken(const char *directory, struct error *error);
 
+/** Flushes a directory, since a new file's name is on disk only then. Returns 0, or sets and
+ *  returns errno. */
+int file_system_sync(const char *directory);
+
 /** Lets the process open as many files as its hard limit allows. */
 void file_system_raise_open_limit(void);
 

@@ -4,6 +4,7 @@
 #define LEAT_CODEC_WIRE_H
 
 #include "codec/walk.h"
+#include "record/varint.h"
 
 #include <endian.h>
 
@@ -34,16 +35,6 @@ __attribute__((always_inline)) static inline bool wire_varint(struct wire *wire,
         }
     }
     return false;
-}
-
-static inline int64_t from_zigzag(uint64_t number)
-{
-    return (int64_t)(number >> 1) ^ -(int64_t)(number & 1);
-}
-
-static inline uint64_t to_zigzag(int64_t number)
-{
-    return (uint64_t)number << 1 ^ (number < 0 ? UINT64_MAX : 0);
 }
 
 static inline bool wire_zigzag(struct wire *wire, int64_t *number)
@@ -82,12 +73,7 @@ static inline bool wire_fixed(struct wire *wire, size_t size, uint64_t *number)
 
 static inline size_t write_varint(uint8_t *to, uint64_t number)
 {
-    size_t size = 0;
-    for (; number >= 0x80; number >>= 7) {
-        to[size++] = (uint8_t)(number | 0x80);
-    }
-    to[size] = (uint8_t)number;
-    return size + 1;
+    return (size_t)(varint_put(to, number) - to);
 }
 
 static inline void put_varint(struct walk *walk, uint64_t number)

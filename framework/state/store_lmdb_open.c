@@ -10,6 +10,7 @@
  *    that aborts would be lost with it.
  *  - A reader makes no file: it would belong to the reader's user and keep the writer out.
  */
+#include "base/file_system.h"
 #include "base/try.h"
 #include "state/store_lmdb.h"
 
@@ -399,18 +400,6 @@ static enum status admit(struct lmdb_store *store, int file, struct lmdb_facts *
     return status;
 }
 
-/* A new file's name is on disk only when its folder is. */
-static int sync_folder(const char *path)
-{
-    int folder = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (folder < 0) {
-        return errno;
-    }
-    int code = fsync(folder) == 0 ? 0 : errno;
-    (void)close(folder);
-    return code;
-}
-
 static unsigned writer_flags(const struct lmdb_store *store)
 {
     return MDB_NOTLS | MDB_NORDAHEAD | (unsigned)(store->durable ? MDB_NOMETASYNC : MDB_NOSYNC);
@@ -446,7 +435,7 @@ static enum status open_writing(struct lmdb_store *store, struct error *error)
     code = code != 0 ? code : open_tables(store);
     code = code != 0 ? code : open_reader(store);
     if (code == 0 && fresh) {
-        code = sync_folder(store->path);
+        code = file_system_sync(store->path);
     }
     if (code != 0) {
         /* The reserved databases are made when missing, so "not found" is damage here. */
@@ -590,7 +579,7 @@ static int place_copy(const char *directory, const char *pending)
     if (file >= 0) {
         (void)close(file);
     }
-    code = code != 0 ? code : sync_folder(directory);
+    code = code != 0 ? code : file_system_sync(directory);
     code = code != 0 ? code : unlink(boot) == 0 || errno == ENOENT ? 0 : errno;
     free(boot);
     free(lock);

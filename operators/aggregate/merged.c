@@ -4,6 +4,7 @@
 #include "base/stored.h"
 #include "base/try.h"
 #include "functions/sorted.h"
+#include "record/varint.h"
 
 #include <stdlib.h>
 
@@ -256,15 +257,6 @@ leat_status merged_add(const struct merger *merger, leat_context *ctx, struct me
 
 /* ---- The record ---- */
 
-static unsigned char *put_varint(unsigned char *at, uint64_t number)
-{
-    for (; number >= 0x80; number >>= 7) {
-        *at++ = (unsigned char)(number | 0x80);
-    }
-    *at++ = (unsigned char)number;
-    return at;
-}
-
 static bool take_varint(leat_bytes *rest, uint64_t *number)
 {
     uint64_t byte = 0;
@@ -293,7 +285,7 @@ static leat_bytes write_group(const struct merger *merger, leat_context *ctx,
     unsigned char *at = mempcpy(made, totals.data, totals.size);
     at += windows->columns.count == 0 ? decimal_write(group->amount, 0, (char *)at) : 0;
     for (const struct distinct_value *value = set->newest; value != NULL; value = value->next) {
-        at = mempcpy(put_varint(put_varint(at, value->mask), value->size), value->bytes,
+        at = mempcpy(varint_put(varint_put(at, value->mask), value->size), value->bytes,
                      value->size);
     }
     return (leat_bytes){made, (size_t)(at - made)};

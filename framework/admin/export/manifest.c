@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/export/manifest.h"
 
+#include "base/file_system.h"
 #include "base/hash.h"
 #include "leat/version.h"
 #include "state/directory_files.h"
@@ -150,18 +151,6 @@ static json_t *pack_manifest(const struct manifest *manifest)
                      inputs, "states", states, "outputs", outputs, "positions", positions);
 }
 
-static bool sync_directory(const char *path)
-{
-    int descriptor = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    bool synced = descriptor >= 0 && fsync(descriptor) == 0;
-    int code = errno;
-    if (descriptor >= 0) {
-        (void)close(descriptor);
-    }
-    errno = code;
-    return synced;
-}
-
 /* A manifest that is written in part lacks its checksum, so it needs no temporary name. */
 enum status manifest_write(const struct manifest *manifest, const char *directory,
                            struct error *error)
@@ -176,12 +165,12 @@ enum status manifest_write(const struct manifest *manifest, const char *director
     bool written = descriptor >= 0 &&
                    dprintf(descriptor, HEAD_FORMAT "%s", hash_crc32c(0, rest, strlen(rest)),
                            rest) == (int)(HEAD_SIZE + strlen(rest)) &&
-                   fsync(descriptor) == 0 && sync_directory(directory);
+                   fsync(descriptor) == 0 && file_system_sync(directory) == 0;
     enum status status = written ? STATUS_OK : directory_failed(error, errno, "writing", path);
     if (descriptor >= 0) {
         (void)close(descriptor);
     }
-    (void)sync_directory(parent); /* The user may lack the right to read it. */
+    (void)file_system_sync(parent); /* The user may lack the right to read it. */
     return status;
 }
 

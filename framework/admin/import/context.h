@@ -107,13 +107,6 @@ static inline const struct exported_state *import_state_of(const struct import *
     return sub->stateful ? manifest_find_state(&import->manifest, sub->name) : NULL;
 }
 
-/** Returns the name of a topic without its cluster. */
-static inline const char *import_bare_name(const char *topic)
-{
-    const char *slash = strchr(topic, '/');
-    return slash == NULL ? topic : slash + 1;
-}
-
 /** Returns whether a topic has the name of one of the job's repartitions. */
 static inline bool import_is_repartition(const struct import *import, const char *topic)
 {

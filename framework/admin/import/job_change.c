@@ -10,6 +10,7 @@
 #include "base/wording.h"
 #include "engine/change/groupings.h"
 #include "engine/setup/partitioners.h"
+#include "record/topic_name.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -40,8 +41,8 @@ static bool is_only_topic(const struct manifest *manifest, const struct exported
 /* MirrorMaker 2 puts the name of the origin and a dot before that of a topic. */
 static bool is_mirror_name(const char *mirror, const char *topic)
 {
-    const char *dot = strchr(import_bare_name(mirror), '.');
-    return dot != NULL && strcmp(dot + 1, import_bare_name(topic)) == 0;
+    const char *dot = strchr(leat_topic_bare(mirror), '.');
+    return dot != NULL && strcmp(dot + 1, leat_topic_bare(topic)) == 0;
 }
 
 /* Returns how surely a topic is the exported one, from 0 to 4. A source that keeps its name may
@@ -58,7 +59,7 @@ static int likeness(const struct import *import, const struct graph_topic *topic
     if (graph_find_input(graph, input->topic) != GRAPH_NONE) {
         return 0;
     }
-    if (strcmp(import_bare_name(input->topic), import_bare_name(topic->name)) == 0) {
+    if (strcmp(leat_topic_bare(input->topic), leat_topic_bare(topic->name)) == 0) {
         return same_node ? 3 : 2;
     }
     if (same_node &&
@@ -175,7 +176,7 @@ static enum status check_same_job(const struct import *import, struct error *err
              i++) {
             const struct exported_input *input = &manifest->inputs[i];
             shares_source |=
-                strcmp(import_bare_name(input->topic), import_bare_name(topic->name)) == 0 ||
+                strcmp(leat_topic_bare(input->topic), leat_topic_bare(topic->name)) == 0 ||
                 strcmp(input->node, graph->nodes[topic->node].name) == 0;
         }
     }

@@ -3,6 +3,7 @@
 
 #include "broker/log_check.h"
 #include "outlet/progress.h"
+#include "record/topic_name.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -203,7 +204,7 @@ static bool is_same_log(const struct comparison *comparison)
     for (int32_t p = 0; p < exported->partition_count && noted == 0; p++) {
         noted = exported->offsets[p].note.identity.cluster;
     }
-    if (strcmp(import_bare_name(comparison->topic), import_bare_name(exported->topic)) != 0) {
+    if (strcmp(leat_topic_bare(comparison->topic), leat_topic_bare(exported->topic)) != 0) {
         return false;
     }
     if (strchr(comparison->topic, '/') == NULL && strchr(exported->topic, '/') == NULL) {

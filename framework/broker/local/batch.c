@@ -3,6 +3,7 @@
 
 #include "base/hash.h"
 #include "base/status.h"
+#include "record/varint.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -13,16 +14,6 @@ _Static_assert(sizeof(struct local_batch_header) == HEADER_SIZE, "the header has
 _Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "batches are stored little-endian");
 _Static_assert(5 * VARINT_MOST + 4 <= LOCAL_RECORD_OVERHEAD,
                "five varints and the size of the headers");
-
-static uint8_t *varint_put(uint8_t *at, uint64_t value)
-{
-    while (value >= 0x80) {
-        *at++ = (uint8_t)(value | 0x80);
-        value >>= 7;
-    }
-    *at++ = (uint8_t)value;
-    return at;
-}
 
 /* NULL at the end or when too long. */
 static const uint8_t *varint_get_slow(const uint8_t *at, const uint8_t *end, uint64_t *value)
@@ -49,16 +40,6 @@ static inline const uint8_t *varint_get(const uint8_t *at, const uint8_t *end, u
         return at + 1;
     }
     return varint_get_slow(at, end, value);
-}
-
-static uint64_t zigzag(int64_t value)
-{
-    return ((uint64_t)value << 1) ^ (uint64_t)(value >> 63);
-}
-
-static int64_t unzigzag(uint64_t value)
-{
-    return (int64_t)(value >> 1) ^ -(int64_t)(value & 1);
 }
 
 /* ---- Writing ---- */
@@ -147,7 +128,7 @@ static struct local_span *span_for(struct local_builder *builder, const struct l
 static uint8_t *record_put(uint8_t *at, const struct local_record *record, int64_t base_ms)
 {
     ensure(record->packed_headers.data == NULL || record->header_count > 0);
-    at = varint_put(at, zigzag(record->timestamp_ms - base_ms));
+    at = varint_put(at, to_zigzag(record->timestamp_ms - base_ms));
     at = varint_put(at, record->key.data == NULL ? 0 : record->key.size + 1);
     at = varint_put(at, record->value.data == NULL ? 0 : record->value.size + 1);
     at = varint_put(at, record->header_count);
@@ -307,7 +288,7 @@ bool local_reader_next(struct local_reader *reader, struct local_record *record)
         return false;
     }
     if (delta > UINT32_MAX ||
-        __builtin_add_overflow(reader->base_ms, unzigzag(time), &record->timestamp_ms)) {
+        __builtin_add_overflow(reader->base_ms, from_zigzag(time), &record->timestamp_ms)) {
         return false;
     }
     record->offset = reader->base_offset + (int64_t)delta;

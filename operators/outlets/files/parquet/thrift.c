@@ -1,17 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlets/files/parquet/thrift.h"
 
-enum { LONG_LIST = 15 }; /* From this count on, the count follows the list's first byte. */
+#include "record/varint.h"
 
-size_t thrift_varint(uint8_t *to, uint64_t number)
-{
-    size_t size = 0;
-    for (; number >= 0x80; number >>= 7) {
-        to[size++] = (uint8_t)(number | 0x80);
-    }
-    to[size++] = (uint8_t)number;
-    return size;
-}
+enum { LONG_LIST = 15 }; /* From this count on, the count follows the list's first byte. */
 
 static void put(struct thrift *thrift, const void *data, size_t size)
 {
@@ -27,7 +19,7 @@ static void put_nibbles(struct thrift *thrift, size_t high, unsigned low)
 static void put_varint(struct thrift *thrift, uint64_t number)
 {
     uint8_t bytes[VARINT_SIZE];
-    put(thrift, bytes, thrift_varint(bytes, number));
+    put(thrift, bytes, (size_t)(varint_put(bytes, number) - bytes));
 }
 
 static void put_zigzag(struct thrift *thrift, int64_t number)

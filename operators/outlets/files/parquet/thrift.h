@@ -28,9 +28,6 @@ struct thrift {
     int last_ids[THRIFT_DEPTH];
 };
 
-/** Writes at most VARINT_SIZE bytes of ULEB128, and returns how many. */
-size_t thrift_varint(uint8_t *to, uint64_t number);
-
 void thrift_true(struct thrift *thrift, int id);
 void thrift_i32(struct thrift *thrift, int id, int32_t number);
 void thrift_i64(struct thrift *thrift, int id, int64_t number);

@@ -10,6 +10,7 @@
 
 #include "outlets/files/parquet/metadata.h"
 #include "outlets/files/parquet/thrift.h"
+#include "record/varint.h"
 
 #define MAGIC "PAR1"
 
@@ -78,7 +79,7 @@ static bool put_levels(struct body *page, const uint8_t *present, size_t row_cou
 {
     size_t size = (row_count + 7) / 8;
     uint8_t run[VARINT_SIZE];
-    size_t run_size = thrift_varint(run, size << 1 | 1);
+    size_t run_size = (size_t)(varint_put(run, size << 1 | 1) - run);
     uint32_t total = (uint32_t)(run_size + size);
     return body_append(page, &total, sizeof total) && body_append(page, run, run_size) &&
            body_append(page, present, size);
