@@ -16,6 +16,7 @@ enum { SCRIPT_SIZE = 32, LOGGED_SIZE = 4096, HEADER_MEMORY = 256 << 10 };
 static struct {
     struct MHD_Daemon *daemon;
     server_mock *mock;
+    struct server_request *request; /* The mock is answering it. */
     char url[256];
     CURL *curl;
     pthread_mutex_t lock; /* of the rest */
@@ -28,15 +29,10 @@ static struct {
     struct buffer log, taken;
 } server;
 
-struct request {
-    struct buffer target, body;
-    bool begun;
-};
-
 static void *begin_request(void *opaque, const char *target, struct MHD_Connection *connection)
 {
     (void)opaque, (void)connection;
-    struct request *request = memory_allocate(sizeof *request);
+    struct server_request *request = memory_allocate(sizeof *request);
     buffer_append_text(&request->target, target);
     return request;
 }
@@ -45,7 +41,7 @@ static void end_request(void *opaque, struct MHD_Connection *connection, void **
                         enum MHD_RequestTerminationCode code)
 {
     (void)opaque, (void)connection, (void)code;
-    struct request *request = *state;
+    struct server_request *request = *state;
     if (request != NULL) {
         buffer_finish(&request->target);
         buffer_finish(&request->body);
@@ -54,7 +50,7 @@ static void end_request(void *opaque, struct MHD_Connection *connection, void **
 }
 
 /* Logs a request of the sink, and returns the status of the script or 0. */
-static unsigned play(const char *method, struct request *request, struct buffer *answer)
+static unsigned play(const char *method, struct server_request *request, struct buffer *answer)
 {
     (void)pthread_mutex_lock(&server.lock);
     buffer_format(&server.log, "%s %s\n", method, buffer_text(&request->target));
@@ -78,8 +74,8 @@ static enum MHD_Result take(void *opaque, struct MHD_Connection *connection, con
                             const char *method, const char *version, const char *data, size_t *size,
                             void **state)
 {
-    (void)opaque, (void)path, (void)version;
-    struct request *request = *state;
+    (void)opaque, (void)version;
+    struct server_request *request = *state;
     if (!request->begun || *size > 0) {
         buffer_append(&request->body, data, *size);
         request->begun = true;
@@ -90,12 +86,15 @@ static enum MHD_Result take(void *opaque, struct MHD_Connection *connection, con
     bool own = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "X-Test") != NULL;
     unsigned status = own ? 0 : play(method, request, &answer);
     if (status == 0) {
+        request->connection = connection;
+        request->path = path;
+        server.request = request;
         status = server.mock(method, buffer_text(&request->target), buffer_text(&request->body),
                              &answer);
     }
     struct MHD_Response *response =
         MHD_create_response_from_buffer(answer.size, answer.data, MHD_RESPMEM_MUST_COPY);
-    if (status == 429) {
+    if (status == 429 || request->asks_to_wait) {
         (void)MHD_add_response_header(response, "Retry-After", "2");
     }
     enum MHD_Result result = MHD_queue_response(connection, status, response);
@@ -176,6 +175,11 @@ long server_ask(const char *method, const char *path, const char *body, json_t *
     free(url);
     curl_slist_free_all(headers);
     return status;
+}
+
+struct server_request *server_request(void)
+{
+    return server.request;
 }
 
 void server_script(unsigned status, const char *body)

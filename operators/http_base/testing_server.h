@@ -25,6 +25,17 @@ long server_ask(const char *method, const char *path, const char *body, json_t *
 
 /* The rest is for the mock alone. */
 
+struct server_request {
+    struct MHD_Connection *connection;
+    const char *path; /* It is decoded. */
+    struct buffer target, body;
+    bool begun;
+    bool asks_to_wait; /* The mock sets it to answer with `Retry-After: 2`, as 429 always does. */
+};
+
+/** Returns the request that the mock is called for. */
+struct server_request *server_request(void);
+
 /** Appends to the answers that the sink's next requests get in place of the mock's. The status 0
  * lets the mock answer. `body` outlives the server. */
 void server_script(unsigned status, const char *body);

@@ -7,7 +7,7 @@ leat_add_operator(files ${sources})
 target_link_libraries(files PRIVATE outlets_web ZLIB::ZLIB Zstd::Zstd)
 if(LEAT_TESTS)
     leat_add_test(files LABEL operator SOURCES ${sources} testing_s3.c testing_store.c
-        LINK outlets_testing leat_testing outlets_web ZLIB::ZLIB Zstd::Zstd MicroHttpd::MicroHttpd)
+        LINK outlets_web_testing ZLIB::ZLIB Zstd::Zstd MicroHttpd::MicroHttpd)
     target_link_options(test_files PRIVATE -Wl,--wrap=fsync,--wrap=link)
     leat_add_script_test(files_job LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_job.py")
     set(peers "${PROJECT_SOURCE_DIR}/build/tools/peers/bin/python3" -B)

@@ -4,12 +4,10 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "http_base/signature.h"
+#include "http_base/testing_server.h"
 
-#include <arpa/inet.h>
-#include <criterion/criterion.h>
 #include <microhttpd.h>
 #include <stdatomic.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -19,21 +17,14 @@ struct object {
     struct buffer body;
 };
 
-struct request {
-    char *target;
-    struct buffer body;
-    bool begun;
-};
-
-static struct MHD_Daemon *server;
 static struct object *objects;
 static struct buffer log_of_puts;
 static atomic_uint countdown, refusal;
 static atomic_int delay_ms;
 
-static const char *header(struct MHD_Connection *connection, const char *name)
+static const char *header(const struct server_request *request, const char *name)
 {
-    const char *value = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, name);
+    const char *value = MHD_lookup_connection_value(request->connection, MHD_HEADER_KIND, name);
     return value == NULL ? "-" : value;
 }
 
@@ -47,41 +38,42 @@ static struct object *find(const char *path)
 }
 
 /* A real server signs its own encoding of the path, so any other one gives another signature. */
-static bool is_signed(struct MHD_Connection *connection, const struct request *request)
+static bool is_signed(struct server_request *request)
 {
     static const char plain[] =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~/%";
     char hash[SHA256_TEXT_SIZE];
     sha256_text((leat_bytes){request->body.data, request->body.size}, hash);
-    const char *authorization = header(connection, "Authorization");
+    const char *authorization = header(request, "Authorization");
     return strstr(authorization, "AWS4-HMAC-SHA256 Credential=" S3_USER "/") == authorization &&
            strstr(authorization, "/" S3_REGION "/s3/aws4_request") != NULL &&
-           strcmp(header(connection, "x-amz-content-sha256"), hash) == 0 &&
-           request->target[strspn(request->target, plain)] == 0;
+           strcmp(header(request, "x-amz-content-sha256"), hash) == 0 &&
+           strspn(buffer_text(&request->target), plain) == request->target.size;
 }
 
-static unsigned put(struct MHD_Connection *connection, const char *path, struct request *request)
+static unsigned put(struct server_request *request)
 {
     clock_sleep_ms(clock_system(), delay_ms);
     if (countdown > 0 && --countdown == 0) {
         return refusal;
     }
-    if (!is_signed(connection, request)) {
+    if (!is_signed(request)) {
         return MHD_HTTP_FORBIDDEN;
     }
-    if (find(path) != NULL && strcmp(header(connection, "If-None-Match"), "*") == 0) {
+    if (find(request->path) != NULL && strcmp(header(request, "If-None-Match"), "*") == 0) {
         return MHD_HTTP_PRECONDITION_FAILED;
     }
-    const struct object object = {objects, memory_format("%s", path), request->body};
+    const struct object object = {objects, memory_format("%s", request->path), request->body};
     objects = memory_copy(&object, sizeof object);
     request->body = (struct buffer){0};
     return MHD_HTTP_OK;
 }
 
-static unsigned get(struct MHD_Connection *connection, const char *path, struct buffer *answer)
+static unsigned get(const struct server_request *request, struct buffer *answer)
 {
-    const char *prefix = MHD_lookup_connection_value(connection, MHD_GET_ARGUMENT_KIND, "prefix");
-    const struct object *found = find(path);
+    const char *prefix =
+        MHD_lookup_connection_value(request->connection, MHD_GET_ARGUMENT_KIND, "prefix");
+    const struct object *found = find(request->path);
     if (found != NULL) {
         buffer_append(answer, found->body.data, found->body.size);
     }
@@ -94,75 +86,29 @@ static unsigned get(struct MHD_Connection *connection, const char *path, struct 
     return found != NULL || prefix != NULL ? MHD_HTTP_OK : MHD_HTTP_NOT_FOUND;
 }
 
-static enum MHD_Result take(void *opaque, struct MHD_Connection *connection, const char *path,
-                            const char *method, const char *version, const char *data, size_t *size,
-                            void **state)
+static unsigned s3_mock(const char *method, const char *target, const char *body,
+                        struct buffer *answer)
 {
-    struct request *request = *state;
-    (void)opaque, (void)version;
-    if (!request->begun || *size > 0) {
-        buffer_append(&request->body, data, *size);
-        request->begun = true;
-        *size = 0;
-        return MHD_YES;
-    }
-    struct buffer answer = {0};
+    (void)body; /* The request has all of it, which may hold NUL. */
+    struct server_request *request = server_request();
     bool puts = strcmp(method, "PUT") == 0;
-    unsigned status = puts ? put(connection, path, request) : get(connection, path, &answer);
+    unsigned status = puts ? put(request) : get(request, answer);
     if (puts) {
-        buffer_format(&log_of_puts, "%s %s %s %u\n", request->target,
-                      header(connection, "Content-Type"),
-                      header(connection, "x-amz-security-token"), status);
+        buffer_format(&log_of_puts, "%s %s %s %u\n", target, header(request, "Content-Type"),
+                      header(request, "x-amz-security-token"), status);
     }
-    struct MHD_Response *response =
-        MHD_create_response_from_buffer(answer.size, answer.data, MHD_RESPMEM_MUST_FREE);
-    if (status == refusal) {
-        (void)MHD_add_response_header(response, "Retry-After", "2");
-    }
-    enum MHD_Result result = MHD_queue_response(connection, status, response);
-    MHD_destroy_response(response);
-    return result;
-}
-
-static void *begin(void *opaque, const char *target, struct MHD_Connection *connection)
-{
-    (void)opaque, (void)connection;
-    const struct request request = {.target = memory_format("%s", target)};
-    return memory_copy(&request, sizeof request);
-}
-
-static void forget(void *opaque, struct MHD_Connection *connection, void **state,
-                   enum MHD_RequestTerminationCode code)
-{
-    struct request *request = *state;
-    (void)opaque, (void)connection, (void)code;
-    if (request != NULL) {
-        buffer_finish(&request->body);
-        free(request->target);
-        free(request);
-    }
+    request->asks_to_wait = status == refusal;
+    return status;
 }
 
 const char *s3_start(void)
 {
-    static char url[32];
-    const struct sockaddr_in loopback = {.sin_family = AF_INET,
-                                         .sin_addr = {htonl(INADDR_LOOPBACK)}};
-    server =
-        MHD_start_daemon(MHD_USE_INTERNAL_POLLING_THREAD, 0, NULL, NULL, take, NULL,
-                         MHD_OPTION_NOTIFY_COMPLETED, forget, NULL, MHD_OPTION_URI_LOG_CALLBACK,
-                         begin, NULL, MHD_OPTION_SOCK_ADDR, &loopback, MHD_OPTION_END);
-    cr_assert_not_null(server);
-    (void)snprintf(url, sizeof url, "http://127.0.0.1:%u",
-                   MHD_get_daemon_info(server, MHD_DAEMON_INFO_BIND_PORT)->port);
-    return url;
+    return server_start(s3_mock, NULL);
 }
 
 void s3_stop(void)
 {
-    if (server != NULL) {
-        MHD_stop_daemon(server);
-    }
+    server_stop();
     while (objects != NULL) {
         struct object *next = objects->next;
         buffer_finish(&objects->body);
