@@ -9,7 +9,6 @@
 #include "engine/placement/topic.h"
 #include "engine/setup/stand_ins.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

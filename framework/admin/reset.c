@@ -13,7 +13,6 @@
 #include "outlet/outlet.h"
 #include "outlet/progress.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 enum { UNANSWERED_MS = 30000 };

@@ -10,7 +10,6 @@
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 enum { WARNING_SIZE = 1024, LOG_PATIENCE_MS = 10000 };
 

@@ -4,8 +4,6 @@
 #include "base/bytes.h"
 #include "base/try.h"
 
-#include <stdlib.h>
-
 /* How the source reaches a node: through nodes that keep nothing of it, or through a state. */
 enum { AS_RECORDS = 1, AS_COMPUTED = 2 };
 

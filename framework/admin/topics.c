@@ -3,8 +3,6 @@
 
 #include "base/text_list.h"
 
-#include <stdlib.h>
-
 struct value_hint topic_hint(struct broker *broker, const char *name)
 {
     char **names = NULL;

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/value.h"
 
-#include "base/bytes.h"
 #include "base/wording.h"
 #include "record/json/similar.h"
 

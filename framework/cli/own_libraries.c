@@ -16,7 +16,6 @@
 #include <libgen.h>
 #include <limits.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 enum { SASL_PATH_TYPE_PLUGIN = 0 }; /* This is from sasl/sasl.h. */

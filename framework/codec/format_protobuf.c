@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The format protobuf. Its frame ends with indexes, which lead to a message of the schema. */
 #include "codec/codec.h"
-#include "codec/protobuf.h"
 
 static void append_zigzag(struct buffer *out, int64_t number)
 {

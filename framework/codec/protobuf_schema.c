@@ -5,8 +5,6 @@
 
 #include "record/utf8.h"
 
-#include <stdlib.h>
-
 enum { IMPORT_LIMIT = 5 * SCHEMA_REFERENCE_LIMIT }; /* Missing and built-in ones count too. */
 
 /* The index is the type's code in a descriptor. */

@@ -8,7 +8,6 @@
 #include "codec/protobuf.h"
 
 #include "record/ascii.h"
-#include "record/time/time_text.h"
 #include "record/utf8.h"
 
 #include <stdio.h>

@@ -13,7 +13,6 @@
 #include "base/clock.h"
 #include "base/random.h"
 #include "base/threads.h"
-#include "base/try.h"
 #include "broker/broker.h"
 #include "engine/keys/key_guard.h"
 #include "metrics/metrics.h"

@@ -8,7 +8,6 @@
 #define LEAT_ENGINE_RUNTIME_H
 
 #include "engine/worker.h"
-#include "metrics/metrics.h"
 
 /** A thread that is no worker: the writer of a database sink. */
 struct companion {

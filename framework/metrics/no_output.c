@@ -5,8 +5,6 @@
 #include "base/try.h"
 #include "base/wording.h"
 
-#include <inttypes.h>
-
 enum { MOST_NODES = 3 }; /* The sentence names no more. */
 
 /* ---- Where records end ---- */

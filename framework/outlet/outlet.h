@@ -8,7 +8,6 @@
 
 #include "base/clock.h"
 #include "base/status.h"
-#include "base/warnings.h"
 #include "plugin/plugin.h"
 #include "topology/graph.h"
 

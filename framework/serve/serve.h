@@ -8,7 +8,6 @@
 
 #include "base/value.h"
 #include "broker/broker.h"
-#include "metrics/metrics.h"
 #include "task/program.h"
 
 struct serve_options {

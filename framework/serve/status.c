@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Status: see answers.h. The page reads it, and so may others: docs/reference/metrics.md. */
 #include "base/text.h"
-#include "base/try.h"
 #include "leat/version.h"
 #include "serve/answers.h"
 
 #include <inttypes.h>
 #include <math.h>
 #include <stdlib.h>
-#include <string.h>
 
 static void put_text(struct buffer *out, const char *key, const char *text)
 {

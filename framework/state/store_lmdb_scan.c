@@ -7,7 +7,6 @@
 #include "state/store_lmdb.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 /* Returns a scan that has not begun. Operators scan for each record, so the memory and the
    MDB_cursors of a closed scan are used again. */

@@ -28,7 +28,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 enum { TASK_ARENA_KEEP = 1 << 20 };
 

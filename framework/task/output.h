@@ -10,7 +10,6 @@
 #ifndef LEAT_TASK_OUTPUT_H
 #define LEAT_TASK_OUTPUT_H
 
-#include "base/bytes.h"
 #include "leat/operator.h"
 #include "task/time/sort_key.h"
 

@@ -10,7 +10,6 @@
 #ifndef LEAT_TASK_PROGRAM_H
 #define LEAT_TASK_PROGRAM_H
 
-#include "base/warnings.h"
 #include "plugin/plugin.h"
 #include "record/extensions/functions.h"
 #include "task/time/late.h"

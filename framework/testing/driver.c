@@ -13,7 +13,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 static int remove_entry(const char *path, const struct stat *facts, int kind, struct FTW *place)
 {

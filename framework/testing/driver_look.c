@@ -2,7 +2,6 @@
 #include "testing/driver.h"
 #include "topology/patterns.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

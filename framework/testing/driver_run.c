@@ -12,7 +12,6 @@
 #include "topology/patterns.h"
 #include "topology/source_time.h"
 
-#include <inttypes.h>
 #include <string.h>
 
 static leat_status answer_of(enum status status)

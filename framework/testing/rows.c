@@ -5,7 +5,6 @@
 #include "record/bytes.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 void rows_init(struct leat_rows *rows)
 {

@@ -6,7 +6,6 @@
 #ifndef LEAT_TOPOLOGY_FIELD_FILTER_H
 #define LEAT_TOPOLOGY_FIELD_FILTER_H
 
-#include "base/warnings.h"
 #include "record/json/picks.h"
 #include "topology/config.h"
 

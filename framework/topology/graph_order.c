@@ -3,7 +3,6 @@
 #include "base/bytes.h"
 #include "topology/graph_build.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 static void count_feeds(const struct graph_node *node, uint32_t *counts)

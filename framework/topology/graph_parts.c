@@ -7,7 +7,6 @@
 #include "base/bytes.h"
 #include "topology/graph_build.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -6,7 +6,6 @@
 #ifndef LEAT_TOPOLOGY_SOURCE_TIME_H
 #define LEAT_TOPOLOGY_SOURCE_TIME_H
 
-#include "base/warnings.h"
 #include "leat/json.h"
 #include "topology/config.h"
 

@@ -5,7 +5,6 @@
 #include "aggregate/functions/lists.h"
 #include "aggregate/functions/ordered.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 

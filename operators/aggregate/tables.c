@@ -4,7 +4,6 @@
 #include "base/stored.h"
 #include "base/try.h"
 #include "base/unchanged.h"
-#include "equality.h"
 #include "groups.h"
 #include "old_rows.h"
 #include "record/bytes.h"

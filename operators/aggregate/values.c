@@ -4,7 +4,6 @@
 
 #include "base/stored.h"
 #include "base/try.h"
-#include "equality.h"
 #include "record/bytes.h"
 
 struct values_reader {

@@ -4,7 +4,6 @@
 #include "base/try.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 struct extract {
     leat_json_field fields[2]; /* those that are named, key first */

@@ -4,7 +4,6 @@
 #define LEAT_WEB_BODY_H
 
 #include <stdbool.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 

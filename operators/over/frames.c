@@ -13,7 +13,6 @@
  */
 #include "frames.h"
 
-#include "aggregate/equality.h"
 #include "aggregate/functions/deviation.h"
 #include "aggregate/functions/sorted.h"
 #include "base/joined.h"

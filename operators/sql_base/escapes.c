@@ -8,7 +8,6 @@
 #include "database.h"
 #include "record/json/json.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 static bool is_wanted(const char *literals, const char *name, size_t size)

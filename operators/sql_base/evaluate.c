@@ -10,7 +10,6 @@
 #include "lost_kinds.h"
 #include "values/long_decimals.h"
 #include "values/sqlite_values.h"
-#include "values/times.h"
 
 #include <math.h>
 #include <string.h>

@@ -2,7 +2,6 @@
 #include "group.h"
 
 #include "record/bytes.h"
-#include "record/json/json.h"
 #include "record/json/json_escape.h"
 #include "values/convert.h"
 

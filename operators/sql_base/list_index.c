@@ -14,7 +14,6 @@
 #include <limits.h>
 #include <math.h>
 #include <stdlib.h>
-#include <string.h>
 
 enum { LEAST_ITEMS = 16, ITEM_KEYS_MOST = 4 };
 

@@ -9,7 +9,6 @@
 #include "table_keys.h"
 #include "windows.h"
 
-#include <inttypes.h>
 #include <string.h>
 #include <strings.h>
 

@@ -2,7 +2,6 @@
 /* The grammar of SET and CREATE. */
 #include "create_table.h"
 #include "final_select.h"
-#include "record/json/json.h"
 #include "sql_base/values/times.h"
 #include "syntax.h"
 

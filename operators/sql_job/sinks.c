@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sinks.h"
 
-#include "record/extensions/replaced_rows.h"
 #include "record/sql_lexer.h"
 #include "table_keys.h"
 

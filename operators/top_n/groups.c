@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "groups.h"
 
-#include "aggregate/equality.h"
 #include "base/joined.h"
 #include "base/scratch.h"
 #include "base/try.h"

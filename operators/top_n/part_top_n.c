@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The first half of a top_n over a table (ranking.h). The plan puts it in place. */
-#include "aggregate/equality.h"
 #include "base/joined.h"
 #include "base/scratch.h"
 #include "base/try.h"

@@ -6,7 +6,6 @@
 #include "engine/recovery/lost_state.h"
 #include "policy/start.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 enum { ANSWER_MS = 5000, STABLE_MS = 1000 };

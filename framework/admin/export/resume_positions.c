@@ -5,7 +5,6 @@
 #include "base/log.h"
 #include "base/text.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /* The count ends here, so that a long backlog does not hold up the export. */

@@ -7,7 +7,6 @@
 #include "state/directory.h"
 #include "state/sorted_load.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -15,7 +15,6 @@
 #include "outlet/progress.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 enum { ANSWER_MS = 5000 };

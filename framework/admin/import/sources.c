@@ -14,7 +14,6 @@
 #include "topology/patterns.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 
 /* Applies --sources as `topology reset` applies --to, or without that option `start`. */
 static enum status choose_offset(const struct import *import, const struct graph_topic *topic,

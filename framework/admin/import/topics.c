@@ -12,7 +12,6 @@
 #include "base/log.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 static bool is_internal(const struct graph_topic *topic)

@@ -6,7 +6,6 @@
 #include "base/text_list.h"
 #include "base/try.h"
 #include "broker/local/assign.h"
-#include "broker/local/topic.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -6,7 +6,6 @@
 #include "base/value.h"
 #include "broker/local/log.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 enum {

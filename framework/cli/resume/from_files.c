@@ -12,7 +12,6 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <stdio.h>
 
 enum { WAIT_MS = 100, STOP_EVERY = 4096 };
 

@@ -6,7 +6,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
 /* Of a source's record: an input and a line. Of a repartition's: a topic and an offset. */
 struct entry {

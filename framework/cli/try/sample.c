@@ -2,7 +2,6 @@
 #include "cli/try/sample.h"
 
 #include "admin/topics.h"
-#include "base/bounds.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/wording.h"

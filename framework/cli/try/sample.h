@@ -7,7 +7,6 @@
 #define LEAT_CLI_TRY_SAMPLE_H
 
 #include "cli/input/reader.h"
-#include "cli/spool/external_sort.h"
 #include "cli/try/job.h"
 #include "cli/try/origins.h"
 

@@ -9,7 +9,6 @@
 #include "base/hash.h"
 #include "engine/offset_metadata.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /* The reserve is for the notes that end the metadata, and for what an import adds. */

@@ -13,8 +13,6 @@
 #include "engine/change/former_members.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
-#include <string.h>
 
 enum {
     POLL_MS = 1000,

@@ -15,7 +15,6 @@
 #define LEAT_ENGINE_RECOVERY_LOCAL_STORE_H
 
 #include "engine/stores/checkpoint.h"
-#include "state/directory.h"
 
 struct local_store;
 

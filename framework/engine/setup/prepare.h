@@ -9,7 +9,6 @@
 
 #include "engine/change/compatibility.h"
 #include "engine/setup/internal_topic.h"
-#include "engine/worker.h"
 
 struct prepared_topics {
     struct topic_facts *items; /* by index of graph->topics */

@@ -3,7 +3,6 @@
 
 #include "base/hash.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 enum { STAMP_FORMAT = 1, STAMP_FORMAT_WATERMARKS = 2, STAMP_FORMAT_PACKS = 3, POSITION_FORMAT = 1 };

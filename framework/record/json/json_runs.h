@@ -9,7 +9,6 @@
 
 #include "record/ascii.h"
 
-#include <stddef.h>
 #include <stdint.h>
 
 /** The first quote, backslash, control character or byte beyond ASCII, or else `end`. */

@@ -8,7 +8,6 @@
 
 #include <openssl/err.h>
 #include <openssl/pem.h>
-#include <stdbool.h>
 
 /** Says what a file should have held. `setting` is NULL if all files are right. */
 struct leat_pem_fault {

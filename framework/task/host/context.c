@@ -39,7 +39,6 @@
 #include "topology/sql_quotation.h"
 #include "topology/wire_forms.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 

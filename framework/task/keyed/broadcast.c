@@ -14,9 +14,6 @@
 #include "base/wording.h"
 #include "task/keyed/expiry.h"
 #include "task/time/timer.h"
-#include "task/work.h"
-
-#include <string.h>
 
 enum { TIME_SIZE = 8, TAIL_SIZE = TIME_SIZE + 1 };
 /* A replaced version is kept for so long, for records that are out of order. */

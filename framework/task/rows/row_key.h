@@ -9,7 +9,6 @@
 #ifndef LEAT_TASK_ROW_KEY_H
 #define LEAT_TASK_ROW_KEY_H
 
-#include "base/warnings.h"
 #include "task/rows/row_edits.h"
 #include "topology/config.h"
 

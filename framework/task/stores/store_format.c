@@ -7,8 +7,6 @@
  */
 #include "task/stores/store_format.h"
 
-#include "task/program/declare.h"
-
 /* This flag says that the operator also reads older formats of its stores. It is kept with the
    LEAT_NODE_ flags, which are copied to the graph when the job is planned. */
 enum { NODE_OLDER_FORMATS = 1 << 30 };

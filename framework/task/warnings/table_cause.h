@@ -7,7 +7,6 @@
 #define LEAT_TASK_WARNINGS_TABLE_CAUSE_H
 
 #include "base/bytes.h"
-#include "base/warnings.h"
 #include "topology/graph.h"
 
 /** Returns whether such a table is the likely cause, and a longer wait is no good advice, if

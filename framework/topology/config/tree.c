@@ -3,7 +3,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 enum { FOUND_SIZE = 40, PATH_KEY_SIZE = 60 };

@@ -3,7 +3,6 @@
 #include "base/wording.h"
 #include "record/extensions/notes.h"
 #include "record/sql_lexer.h"
-#include "topology/config/tree.h"
 #include "topology/plan/findings.h"
 
 #define EMIT_COMMIT wording_either("emit \"commit\"", "emit = 'commit'")

@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 #include "base/try.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 static bool is_table(const struct declared *declared, const struct config_input *input)

@@ -14,7 +14,6 @@
 #include "topology/plan/findings.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 enum { IDLE_MARGIN_MS = 4000 }; /* A pause takes 2 s to be seen, and 2 s to pass a repartition. */
 

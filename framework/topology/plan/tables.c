@@ -7,7 +7,6 @@
 #include "topology/plan/findings.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 /* Names only those fixes that the node accepts. After a lookup that has changed the key, the key
    names no row any more. The job may be right if its rows never change before a lookup, or if it

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "extremes.h"
 
-#include "aggregate/equality.h"
 #include "base/stored.h"
 #include "base/try.h"
 #include "record/bytes.h"

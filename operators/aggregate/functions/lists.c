@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "lists.h"
 
-#include "aggregate/equality.h"
 #include "aggregate/syntax.h"
 #include "base/try.h"
 #include "list_cache.h"

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ordered.h"
 
-#include "aggregate/equality.h"
 #include "aggregate/syntax.h"
 #include "base/stored.h"
 #include "base/try.h"

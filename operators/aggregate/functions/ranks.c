@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ranks.h"
 
-#include "aggregate/equality.h"
 #include "aggregate/totals.h"
 #include "base/try.h"
 #include "lists.h"

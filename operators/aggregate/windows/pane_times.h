@@ -18,7 +18,6 @@
 #define LEAT_AGGREGATE_PANE_TIMES_H
 
 #include "base/periods.h"
-#include "base/stored.h"
 #include "windows.h"
 
 static inline struct periods pane_periods(const struct windows *windows, int64_t length)

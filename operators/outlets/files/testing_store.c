@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlets/files/testing_store.h"
 
-#include "http_base/template.h"
 #include "outlets/files/testing_s3.h"
 #include "record/net/percent.h"
 

@@ -2,8 +2,6 @@
 /* Writes the JSON objects that Debezium sends for hstore, point, line and circle as their text. */
 #include "types.h"
 
-#include "record/json/json.h"
-
 #include <string.h>
 
 enum { MOST_NUMBERS = 3 };

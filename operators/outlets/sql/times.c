@@ -5,7 +5,6 @@
 
 #include <ctype.h>
 #include <stdio.h>
-#include <string.h>
 #include <time.h>
 
 enum { ID_SIZE = 128, UTC_SIZE = 48, FRACTION_SIZE = 10 };

@@ -4,7 +4,6 @@
 #include "carry.h"
 #include "constants.h"
 #include "sql_base/evaluate.h"
-#include "sql_base/functions/table.h"
 #include "sql_base/list_index.h"
 
 #include <string.h>

@@ -5,7 +5,6 @@
 #include "sql_base/values/times.h"
 
 #include <math.h>
-#include <string.h>
 
 enum {
     KINDS_WRITTEN = KINDS_NUMBER | KINDS_TIME | KINDS_INTERVAL | KINDS_JSON,

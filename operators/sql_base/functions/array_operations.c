@@ -4,7 +4,6 @@
 #include "arithmetic.h"
 #include "arrays.h"
 #include "compare.h"
-#include "groups.h"
 #include "record/sql_lexer.h"
 #include "results.h"
 

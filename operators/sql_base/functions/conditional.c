@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The functions that choose one of their arguments. */
 #include "compare.h"
-#include "groups.h"
 #include "sql_base/values/carried.h"
 
 /* Compares two arguments. A numeral counts as its number, and two long ids by all their digits. */

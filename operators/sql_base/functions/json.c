@@ -4,7 +4,6 @@
 #include "arrays.h"
 #include "canonical.h"
 #include "compare.h"
-#include "groups.h"
 #include "maps.h"
 #include "record/json/path.h"
 #include "results.h"

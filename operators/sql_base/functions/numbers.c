@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The functions on numbers. Those of SQLite keep the kind of its result: round(5) is 5.0. */
 #include "arguments.h"
-#include "groups.h"
 #include "results.h"
 #include "sql_base/values/decimals.h"
 #include "sql_base/values/long_decimals.h"

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The rows of the operators. evaluate.c computes logic, comparisons and arithmetic by itself. */
 #include "arguments.h"
-#include "groups.h"
 #include "sql_base/values/long_decimals.h"
 #include "sql_base/values/times.h"
 

@@ -6,7 +6,6 @@
  * and the modifiers follow it.
  */
 #include "arguments.h"
-#include "groups.h"
 #include "record/sql_lexer.h"
 #include "record/time/time_text.h"
 #include "results.h"

@@ -4,7 +4,6 @@
 
 #include "arguments.h"
 #include "arrays.h"
-#include "groups.h"
 #include "record/utf8.h"
 #include "results.h"
 

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The functions that write and read times. Their arguments are a value, a pattern and a zone. */
 #include "arguments.h"
-#include "groups.h"
 #include "number_pattern.h"
 #include "record/time/time_date.h"
 #include "results.h"

@@ -4,7 +4,6 @@
 #include "base/periods.h"
 #include "cache.h"
 #include "casts.h"
-#include "groups.h"
 #include "record/sql_lexer.h"
 #include "results.h"
 #include "zones.h"

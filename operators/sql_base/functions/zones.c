@@ -5,7 +5,6 @@
 #include "record/time/zone.h"
 #include "record/utf8.h"
 #include "sql_base/values/calendar.h"
-#include "sql_base/values/times.h"
 
 #include <string.h>
 

@@ -5,6 +5,7 @@
 #if (defined(__x86_64__) || defined(__aarch64__)) && defined(__LP64__) && !defined(LEAT_SANITIZED)
 
 #include <link.h>
+#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 #include <sys/mman.h>

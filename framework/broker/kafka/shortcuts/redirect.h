@@ -12,8 +12,6 @@
 
 #include "broker/libraries.h"
 
-#include <stdbool.h>
-
 enum redirect_result {
     REDIRECT_DONE,
     REDIRECT_UNUSED, /* The library does not call this function. */

@@ -2,7 +2,6 @@
 /* A conversion returns NULL if the value fits. Otherwise it returns the end of the message. */
 #include "outlets/files/parquet/cell.h"
 
-#include "record/json/number.h"
 #include "record/time/time_date.h"
 #include "record/utf8.h"
 
