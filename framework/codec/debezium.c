@@ -3,6 +3,7 @@
 #include "codec/walk.h"
 
 #include "record/json/json.h"
+#include "record/json/path.h"
 
 #define PLACEHOLDER DEBEZIUM_PLACEHOLDER
 #define PLACEHOLDER_BASE64 "X19kZWJleml1bV91bmF2YWlsYWJsZV92YWx1ZQ=="
@@ -44,25 +45,12 @@ static leat_bytes written_from(const struct walk *walk, size_t start)
     return (leat_bytes){walk->out.data + start, walk->out.size - start};
 }
 
-static leat_json_field member_of(const leat_json_field *object, const leat_json_field *wanted)
-{
-    leat_json_field name;
-    leat_json_field value;
-    for (size_t at = 0;
-         object->kind == LEAT_JSON_OBJECT && leat_json_next(object->text, &at, &name, &value);) {
-        if (leat_json_same(name.text, name.escaped, wanted->text, wanted->escaped)) {
-            return value;
-        }
-    }
-    return (leat_json_field){0};
-}
-
 /* Writes what the old row has for this column, and returns whether that can be a large value.
    Without REPLICA IDENTITY FULL, the old row has null or an empty value outside the key. */
 static bool put_old_value(struct walk *walk, const leat_json_field *before,
                           const leat_json_field *column)
 {
-    leat_json_field value = member_of(before, column);
+    leat_json_field value = leat_json_member(*before, column->text, column->escaped);
     size_t start = walk->out.size;
     if (value.kind != LEAT_JSON_ABSENT) {
         json_compact(&walk->out, &value);
@@ -207,7 +195,7 @@ bool debezium_check_row(struct walk *walk, const struct type *type, const leat_j
         if (field == NULL) {
             continue;
         }
-        leat_json_field value = member_of(row, &name);
+        leat_json_field value = leat_json_member(*row, name.text, name.escaped);
         if (value.kind == LEAT_JSON_ABSENT &&
             (entry.kind == LEAT_JSON_TRUE || entry.kind == LEAT_JSON_FALSE)) {
             (void)walk_fail(walk, "Debezium left out this unchanged large value (TOAST), and it is "

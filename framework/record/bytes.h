@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Comparisons of leat_bytes. Null counts as empty, except in leat_bytes_same. */
+/* Compares and hashes leat_bytes. Null counts as empty, except in leat_bytes_same. */
 #ifndef LEAT_RECORD_BYTES_H
 #define LEAT_RECORD_BYTES_H
 
@@ -40,6 +40,17 @@ static inline bool leat_bytes_begin_with(leat_bytes bytes, const char *prefix)
 static inline bool leat_bytes_contain(leat_bytes bytes, const char *text)
 {
     return bytes.data != NULL && memmem(bytes.data, bytes.size, text, strlen(text)) != NULL;
+}
+
+#define LEAT_FNV_START UINT64_C(0xcbf29ce484222325)
+
+/** Adds the bytes to a hash by FNV-1a with 64 bits. Stores hold such hashes. */
+static inline uint64_t leat_bytes_fnv(uint64_t hash, leat_bytes bytes)
+{
+    for (size_t i = 0; i < bytes.size; i++) {
+        hash = (hash ^ ((const unsigned char *)bytes.data)[i]) * UINT64_C(0x100000001b3);
+    }
+    return hash;
 }
 
 #endif

@@ -161,3 +161,8 @@ char *leat_sql_unquote(const char *text, size_t size, char quote)
     }
     return name;
 }
+
+bool leat_sql_is_among(const char *text, const char *words)
+{
+    return leat_sql_is_one_of(text, strlen(text), words);
+}

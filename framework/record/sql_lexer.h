@@ -36,6 +36,8 @@ struct sql_token leat_sql_token(const char *at, enum sql_dialect dialect);
 struct sql_token leat_sql_next(const char *at, enum sql_dialect dialect);
 /** Whether the text is one of the words in a list with single blanks, in any case. */
 bool leat_sql_is_one_of(const char *text, size_t size, const char *words);
+/** The same for a text that ends with NUL. */
+bool leat_sql_is_among(const char *text, const char *words);
 /** Copies what stands between quotes, in which the closing `quote` is doubled. Free the copy. NULL
  *  if memory is short. */
 char *leat_sql_unquote(const char *text, size_t size, char quote);

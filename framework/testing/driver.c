@@ -22,7 +22,8 @@ static int remove_entry(const char *path, const struct stat *facts, int kind, st
     return remove(path);
 }
 
-void driver_remove_directory(const leat_driver *driver)
+/* Removes the folder with the stores. */
+static void driver_remove_directory(const leat_driver *driver)
 {
     if (driver->directory != NULL) {
         (void)nftw(driver->directory, remove_entry, 16, FTW_DEPTH | FTW_PHYS);

@@ -114,7 +114,5 @@ bool driver_try_split(const leat_driver *driver, uint64_t seed, struct error *er
 /** A wrong name in a test: one line to stderr, then the end. Removes the stores of `driver` (may be
  * NULL). */
 _Noreturn void driver_misused(const leat_driver *driver, const char *what, const char *name);
-/** Removes the folder with the stores. */
-void driver_remove_directory(const leat_driver *driver);
 
 #endif

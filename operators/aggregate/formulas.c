@@ -71,7 +71,7 @@ static bool is_plain_column(const char *text)
     struct syntax syntax;
     bool plain = copy == NULL || syntax_read(copy, &syntax);
     if (copy != NULL && plain && syntax.function != NULL) {
-        bool of_two = leat_sql_is_one_of(syntax.function, strlen(syntax.function), "min max") &&
+        bool of_two = leat_sql_is_among(syntax.function, "min max") &&
                       syntax_find_outside_brackets(syntax.arguments, ",") != NULL;
         plain = !of_two && functions_read_name(syntax.function).function != NULL;
     }

@@ -2,6 +2,7 @@
 #include "leaders.h"
 
 #include "functions/top.h"
+#include "record/bytes.h"
 
 #include <stdlib.h>
 
@@ -51,13 +52,9 @@ void leaders_clear(struct leaders *leaders)
     leaders->generation += 1;
 }
 
-/* The hash is FNV-1a. */
 static struct slot *find_slot(struct leaders *leaders, leat_bytes key, int64_t pane)
 {
-    uint64_t hash = (uint64_t)pane;
-    for (size_t i = 0; i < key.size; i++) {
-        hash = (hash ^ ((const unsigned char *)key.data)[i]) * UINT64_C(0x100000001b3);
-    }
+    uint64_t hash = leat_bytes_fnv((uint64_t)pane, key);
     struct slot *slot = (void *)(leaders->slots + hash % leaders->slot_count * leaders->slot_size);
     if (slot->generation != leaders->generation || slot->pane != pane ||
         slot->key_size != key.size || memcmp(slot->key, key.data, key.size) != 0) {

@@ -34,19 +34,6 @@ static leat_json_field open_object(leat_bytes text)
     return good ? object : (leat_json_field){0};
 }
 
-static leat_json_field member_of(leat_json_field object, leat_bytes wanted, bool escaped)
-{
-    leat_json_field name;
-    leat_json_field value;
-    for (size_t at = 0;
-         object.kind == LEAT_JSON_OBJECT && leat_json_next(object.text, &at, &name, &value);) {
-        if (wanted.data != NULL && leat_json_same(name.text, name.escaped, wanted, escaped)) {
-            return value;
-        }
-    }
-    return (leat_json_field){0};
-}
-
 static bool is_column(leat_json_field entry)
 {
     return entry.kind == LEAT_JSON_TRUE || entry.kind == LEAT_JSON_FALSE;
@@ -58,7 +45,7 @@ static leat_json_field follow(leat_json_field entry, const char *path)
     for (const char *at = path; *at != 0 && entry.kind == LEAT_JSON_OBJECT;) {
         struct leat_path_step step = {0};
         at = leat_path_step(path, at, &step);
-        entry = member_of(entry, step.name, step.escaped);
+        entry = leat_json_member(entry, step.name, step.escaped);
     }
     return entry;
 }
@@ -70,7 +57,7 @@ leat_json_field unchanged_find(const leat_record *record, const char *field)
     if (note.kind == LEAT_JSON_ABSENT || record->value.data == NULL) {
         return none;
     }
-    leat_json_field entry = member_of(note, (leat_bytes){field, strlen(field)}, false);
+    leat_json_field entry = leat_json_member(note, (leat_bytes){field, strlen(field)}, false);
     if (entry.kind == LEAT_JSON_ABSENT && leat_path_is_valid(field)) {
         entry = follow(note, field);
     }
@@ -175,11 +162,11 @@ leat_bytes unchanged_complete(leat_context *ctx, const leat_record *record, leat
     leat_json_field name;
     leat_json_field entry;
     for (size_t at = 0; leat_json_next(note.text, &at, &name, &entry);) {
-        leat_json_field kept = member_of(stored, name.text, name.escaped);
-        bool absent = member_of(row, name.text, name.escaped).kind == LEAT_JSON_ABSENT;
+        leat_json_field kept = leat_json_member(stored, name.text, name.escaped);
+        bool absent = leat_json_member(row, name.text, name.escaped).kind == LEAT_JSON_ABSENT;
         /* The second test bounds the size if the note has a name twice. */
         if (absent && entry.kind == LEAT_JSON_TRUE && kept.kind != LEAT_JSON_ABSENT &&
-            member_of(note, name.text, name.escaped).text.data == entry.text.data) {
+            leat_json_member(note, name.text, name.escaped).text.data == entry.text.data) {
             end = put_member(end, &name, &kept);
         } else if (absent ? is_column(entry) : entry.kind == LEAT_JSON_OBJECT) {
             lacking = put_member(lacking, &name, absent ? &unknown : &entry);

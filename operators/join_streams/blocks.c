@@ -3,6 +3,7 @@
 
 #include "base/stored.h"
 #include "base/try.h"
+#include "record/bytes.h"
 #include "record/extensions/split.h"
 #include "record/extensions/store_format.h"
 
@@ -59,16 +60,6 @@ leat_status blocks_take_item(leat_context *ctx, leat_bytes *rest, struct block_i
     return LEAT_OK;
 }
 
-static uint64_t hash_of_key(leat_bytes key)
-{
-    const unsigned char *at = key.data;
-    uint64_t hash = UINT64_C(14695981039346656037);
-    for (size_t i = 0; i < key.size; i++) {
-        hash = (hash ^ at[i]) * UINT64_C(1099511628211);
-    }
-    return hash;
-}
-
 /* The hash covers the slice of time, which is as wide as a search. So a search reads two slices at
    most, however many records its key has in others. */
 static uint32_t hash_of(uint64_t key_hash, int64_t slice)
@@ -80,7 +71,7 @@ static uint32_t hash_of(uint64_t key_hash, int64_t slice)
 static leat_status add_to_index(struct blocks *blocks, leat_context *ctx, leat_bytes key,
                                 int64_t time, struct index_place place)
 {
-    uint32_t hash = hash_of(hash_of_key(key), time / blocks->options.width);
+    uint32_t hash = hash_of(leat_bytes_fnv(LEAT_FNV_START, key), time / blocks->options.width);
     return index_add(&blocks->index, hash, place) ? LEAT_OK : fail_memory(ctx);
 }
 
@@ -389,8 +380,7 @@ static leat_status search_slice(const struct blocks *blocks, leat_context *ctx,
         struct block_item item = {0};
         TRY(read_place(blocks, ctx, search, place, &item));
         if (!item.elsewhere && compare_items(&item, &first) >= 0 && item.time <= range->latest &&
-            item.time / blocks->options.width == slice && item.key.size == range->key.size &&
-            (item.key.size == 0 || memcmp(item.key.data, range->key.data, item.key.size) == 0)) {
+            item.time / blocks->options.width == slice && leat_bytes_equal(item.key, range->key)) {
             keep_item(ctx, search, &item);
         }
     }
@@ -404,7 +394,7 @@ leat_status blocks_find(const struct blocks *blocks, leat_context *ctx,
     leat_status status = LEAT_OK;
     if (index_count(&blocks->index) > 0) {
         int64_t width = blocks->options.width, first = range->earliest / width;
-        search.key_hash = hash_of_key(range->key);
+        search.key_hash = leat_bytes_fnv(LEAT_FNV_START, range->key);
         for (int64_t slice = range->latest / width; status == LEAT_OK && slice >= first; slice--) {
             status = search_slice(blocks, ctx, &search, slice);
         }

@@ -60,7 +60,7 @@ static const struct {
 const struct aggregate_function *aggregate_table_find(const char *name)
 {
     for (size_t i = 0; i < sizeof functions / sizeof *functions; i++) {
-        if (leat_sql_is_one_of(name, strlen(name), functions[i].names)) {
+        if (leat_sql_is_among(name, functions[i].names)) {
             return &functions[i];
         }
     }

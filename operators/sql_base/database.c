@@ -61,24 +61,19 @@ static int end_statement(void *unused)
     return 1;
 }
 
-static bool is_one_of(const char *name, const char *names)
-{
-    return leat_sql_is_one_of(name, strlen(name), names);
-}
-
 /* The same record must give the same rows, and nothing of the machine may be reached. */
 static bool function_allowed(const char *name)
 {
-    return !is_one_of(name,
-                      "random randomblob changes total_changes last_insert_rowid load_extension "
-                      "fts3_tokenizer");
+    return !leat_sql_is_among(
+        name, "random randomblob changes total_changes last_insert_rowid load_extension "
+              "fts3_tokenizer");
 }
 
 /* Newer versions of SQLite have tables that tell of its statements, and PRAGMAs as tables. The
  * column is "" where none of a table or WITH is read. */
 static bool column_allowed(const char *table, const char *column)
 {
-    return column[0] == 0 || is_one_of(table, "record json_each json_tree " UNNEST_TABLE);
+    return column[0] == 0 || leat_sql_is_among(table, "record json_each json_tree " UNNEST_TABLE);
 }
 
 static int authorize(void *self, int action, const char *first, const char *second,

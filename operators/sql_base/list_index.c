@@ -8,6 +8,7 @@
 #include "list_index.h"
 
 #include "functions/compare.h"
+#include "record/bytes.h"
 #include "values/convert.h"
 #include "values/times.h"
 
@@ -71,14 +72,9 @@ static void add_number(struct keys *keys, const struct sql_value *number)
     add_integer(keys, integer);
 }
 
-/* The hash is FNV-1a. */
 static void add_bytes(struct keys *keys, leat_bytes bytes)
 {
-    uint64_t hash = UINT64_C(0xcbf29ce484222325);
-    for (size_t i = 0; i < bytes.size; i++) {
-        hash = (hash ^ ((const unsigned char *)bytes.data)[i]) * UINT64_C(0x100000001b3);
-    }
-    add_key(keys, hash);
+    add_key(keys, leat_bytes_fnv(LEAT_FNV_START, bytes));
 }
 
 /* Returns whether a text is a time. It may then equal another by its instant, or by its clock if

@@ -132,9 +132,8 @@ static void check_function_names(struct tree *tree, const struct leat_user_funct
 {
     for (size_t i = 0; i < functions->count; i++) {
         const char *name = functions->rows[i].name;
-        if (leat_sql_is_one_of(name, strlen(name),
-                               "all_digits coalesce div epoch_ms extract greatest json "
-                               "json_build_object json_valid substr trunc try_cast")) {
+        if (leat_sql_is_among(name, "all_digits coalesce div epoch_ms extract greatest json "
+                                    "json_build_object json_valid substr trunc try_cast")) {
             refuse(
                 tree, at,
                 "this plugin has a function %s, and the compiler needs the shipped one; rename it",

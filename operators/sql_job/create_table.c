@@ -16,11 +16,6 @@ struct translation {
     bool is_database, skips_errors;
 };
 
-static bool is_one_of(const char *text, const char *words)
-{
-    return leat_sql_is_one_of(text, strlen(text), words);
-}
-
 static bool is_end(struct token token)
 {
     return token.kind == TOKEN_END || token_is(token, ";");
@@ -88,9 +83,9 @@ static void add_format(struct translation *to, const char *option, const char *n
         {"json_sr json-registry", "'json_schema'"},
         {"csv delimited", "'csv'"}};
     bool of_key = strcmp(option, "key_format") == 0;
-    bool is_known = is_one_of(name, of_key ? "json raw kafka none" : "json debezium-json");
+    bool is_known = leat_sql_is_among(name, of_key ? "json raw kafka none" : "json debezium-json");
     for (size_t i = 0; i < sizeof types / sizeof *types; i++) {
-        if (is_one_of(name, types[i][0])) {
+        if (leat_sql_is_among(name, types[i][0])) {
             add_option(to, option, types[i][1]);
             is_known = true;
         }
@@ -99,10 +94,10 @@ static void add_format(struct translation *to, const char *option, const char *n
         text_format(to->tree, &to->remarks,
                     "; there is no format '%.40s', so convert the records with CREATE OPERATOR",
                     name);
-    } else if (of_flink && is_one_of(name, "avro protobuf")) {
+    } else if (of_flink && leat_sql_is_among(name, "avro protobuf")) {
         add_option(to, tree_format(to->tree, "%s.framing", option), "'none'");
         add_option(to, tree_format(to->tree, "%s.schema", option), "'FILE'");
-    } else if (is_one_of(name, "csv delimited")) {
+    } else if (leat_sql_is_among(name, "csv delimited")) {
         add_option(to, tree_format(to->tree, "%s.columns", option),
                    tree_format(to->tree, "ARRAY[%s]", of_key ? "..." : text_string(&to->fields)));
     } else if (strstr(name, "debezium") != NULL) {
@@ -113,24 +108,27 @@ static void add_format(struct translation *to, const char *option, const char *n
 static void read_option(struct translation *to, struct token key, const char *value)
 {
     const char *name = text_of(to->tree, key);
-    if (is_one_of(name, "topic kafka_topic")) {
+    if (leat_sql_is_among(name, "topic kafka_topic")) {
         add_topics(to, value);
-    } else if (is_one_of(name, "topic-pattern")) {
+    } else if (leat_sql_is_among(name, "topic-pattern")) {
         add_option(to, "pattern", text_quoted(to->tree, value, '\''));
-    } else if (is_one_of(name, "format value.format value_format key.format key_format")) {
-        add_format(to, is_one_of(name, "key.format key_format") ? "key_format" : "format", value,
-                   key.kind == TOKEN_STRING);
-    } else if (is_one_of(name, "debezium-json.schema-include value.debezium-json.schema-include") &&
-               is_one_of(value, "true")) {
+    } else if (leat_sql_is_among(name, "format value.format value_format key.format key_format")) {
+        add_format(to, leat_sql_is_among(name, "key.format key_format") ? "key_format" : "format",
+                   value, key.kind == TOKEN_STRING);
+    } else if (leat_sql_is_among(
+                   name, "debezium-json.schema-include value.debezium-json.schema-include") &&
+               leat_sql_is_among(value, "true")) {
         add_option(to, "format.type", "'connect_json'");
         add_option(to, "key_format", "'connect_json'");
-    } else if (strstr(name, ".ignore-parse-errors") != NULL && is_one_of(value, "true")) {
+    } else if (strstr(name, ".ignore-parse-errors") != NULL && leat_sql_is_among(value, "true")) {
         to->skips_errors = true;
-    } else if (is_one_of(name, "connector")) {
-        to->is_database = is_one_of(value, "jdbc");
-    } else if (is_one_of(name, "scan.startup.mode") && is_one_of(value, "latest-offset")) {
+    } else if (leat_sql_is_among(name, "connector")) {
+        to->is_database = leat_sql_is_among(value, "jdbc");
+    } else if (leat_sql_is_among(name, "scan.startup.mode") &&
+               leat_sql_is_among(value, "latest-offset")) {
         add_option(to, "start", "'latest'");
-    } else if (is_one_of(name, "value.fields-include") && is_one_of(value, "except_key")) {
+    } else if (leat_sql_is_among(name, "value.fields-include") &&
+               leat_sql_is_among(value, "except_key")) {
         text_format(to->tree, &to->remarks,
                     "; a stream reads its key with METADATA FROM 'key' or 'key.FIELD'");
     }
@@ -142,7 +140,7 @@ static bool is_inserted_into(struct tree *tree, const char *name)
     for (struct token token = token_read(tree->begin, true); token.kind != TOKEN_END;
          token = job_next_token(token)) {
         struct token next = job_next_token(token);
-        if (token_is(token, "into") && is_one_of(text_of(tree, next), name) &&
+        if (token_is(token, "into") && leat_sql_is_among(text_of(tree, next), name) &&
             token_is(job_next_token(next), "select with")) {
             return true;
         }

@@ -15,11 +15,6 @@
 /* A computed column has the SQL of those that it reads, so a chain of them may double each time. */
 enum { DERIVATION_SIZE = 32 * 1024 };
 
-static bool is_one_of(const char *name, const char *words)
-{
-    return leat_sql_is_one_of(name, strlen(name), words);
-}
-
 static bool is_named(struct tree *tree, const struct node *node, const char *name)
 {
     return node != NULL && node->type == NODE_NAME && node->token.kind == TOKEN_NAME &&
@@ -63,12 +58,13 @@ static const char *sql_of_metadata(struct job *job, const struct declared_column
 {
     const char *name = declared->metadata;
     const struct type *type = declared->type;
-    if (is_one_of(name, "key") || (is_one_of(name, "topic") && type->kind == TYPE_TEXT) ||
-        (is_one_of(name, "partition offset") &&
+    if (leat_sql_is_among(name, "key") ||
+        (leat_sql_is_among(name, "topic") && type->kind == TYPE_TEXT) ||
+        (leat_sql_is_among(name, "partition offset") &&
          (type_is_number(type) || type->kind == TYPE_TEXT))) {
         return tree_format(job->tree, "record.%s", text_in_lower_case(job->tree, name));
     }
-    if (is_one_of(name, "headers") && type->kind == TYPE_JSON &&
+    if (leat_sql_is_among(name, "headers") && type->kind == TYPE_JSON &&
         (type->is_map || type->element == NULL)) {
         return "headers()";
     }
@@ -94,7 +90,7 @@ static bool reads_primary_key(struct job *job, const struct job_statement *state
         is_part |= is_named(job->tree, statement->key.items[i], declared->name);
     }
     return is_part &&
-           ((statement->key.count == 1 && is_one_of(declared->metadata, "key")) ||
+           ((statement->key.count == 1 && leat_sql_is_among(declared->metadata, "key")) ||
             strcmp(declared->metadata, tree_format(job->tree, "key.%s", declared->name)) == 0);
 }
 
@@ -102,7 +98,7 @@ static void read_metadata(struct job *job, const struct job_statement *statement
                           struct column *column)
 {
     const struct declared_column *declared = column->declaration;
-    if (is_one_of(declared->metadata, "timestamp") &&
+    if (leat_sql_is_among(declared->metadata, "timestamp") &&
         (column->type->kind == TYPE_INTEGER || type_is_time(column->type))) {
         if (has_other_time(job, statement, column)) {
             refuse(job->tree, declared->at,
@@ -262,7 +258,8 @@ static void declare_time(struct job *job, const struct job_statement *statement,
  * `late` of a view may show all columns. */
 static bool is_unread_position(struct tree *tree, const struct declared_column *declared)
 {
-    return declared->metadata != NULL && is_one_of(declared->metadata, "partition offset") &&
+    return declared->metadata != NULL &&
+           leat_sql_is_among(declared->metadata, "partition offset") &&
            !may_be_read(tree, declared) && !may_be_read(tree, &(struct declared_column){"late"});
 }
 
@@ -365,7 +362,7 @@ static void compute_time(const struct scope *records, const struct column *time,
     struct tree *tree = records->job->tree;
     for (int i = 0; i < source->children.count; i++) {
         const struct entry *option = source->children.items[i];
-        if (is_one_of(option->key, "timestamp_zone timestamp_unit timestamp_format")) {
+        if (leat_sql_is_among(option->key, "timestamp_zone timestamp_unit timestamp_format")) {
             refuse(tree, option->at,
                    "%s does not apply to a computed time column; leave it out, and convert times "
                    "with convert_tz, to_timestamp_ltz or strptime",

@@ -137,7 +137,7 @@ static uint32_t add_value(uint32_t hash, const struct entry *value)
 static uint32_t hash_option(const struct option *option, int first_step, const char *names)
 {
     for (int i = first_step; i < option->path.count; i++) {
-        if (leat_sql_is_one_of(option->path.items[i], strlen(option->path.items[i]), names)) {
+        if (leat_sql_is_among(option->path.items[i], names)) {
             return add_value(STORED_HASH_START, &option->value);
         }
     }

@@ -8,7 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-void over_refuse(struct job *job, const struct node *call)
+/* Refuses a call that is none of the forms that the compiler has. */
+static _Noreturn void over_refuse(struct job *job, const struct node *call)
 {
     if (node_calls(call, "rank dense_rank")) {
         refuse(job->tree, call->token.at,

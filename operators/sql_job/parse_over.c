@@ -7,7 +7,8 @@
 #include <string.h>
 #include <strings.h>
 
-struct order_terms job_parse_order(struct parser *parser)
+/* Reads what follows ORDER. */
+static struct order_terms job_parse_order(struct parser *parser)
 {
     struct order_terms terms = {0};
     parser_expect(parser, "BY");

@@ -11,20 +11,11 @@ struct row_writer {
     struct names kept; /* These are the paths for `keep`. */
 };
 
-static bool has_name(struct names names, const char *name)
-{
-    bool found = false;
-    for (int i = 0; !found && i < names.count; i++) {
-        found = strcmp(names.items[i], name) == 0;
-    }
-    return found;
-}
-
 /* ---- Notes ---- */
 
 void row_fields_note_use(struct job *job, struct lineage *lineage, const char *steps)
 {
-    if (lineage == NULL || has_name(lineage->row.used, steps)) {
+    if (lineage == NULL || names_have(lineage->row.used, steps)) {
         return;
     }
     *list_add(job->tree, lineage->row.used) = steps;
@@ -87,7 +78,7 @@ static struct names list_trimmed(struct job *job, struct lineage *lineage)
          i++) {
         const struct names more = list_trimmed(job, lineage->inputs.items[i]);
         for (int j = 0; j < more.count; j++) {
-            if (!has_name(lineage->row.trimmed, more.items[j])) {
+            if (!names_have(lineage->row.trimmed, more.items[j])) {
                 *list_add(job->tree, lineage->row.trimmed) = more.items[j];
             }
         }
@@ -98,7 +89,7 @@ static struct names list_trimmed(struct job *job, struct lineage *lineage)
 
 bool row_fields_are_trimmed(struct job *job, struct lineage *lineage, const char *steps)
 {
-    return has_name(list_trimmed(job, lineage), steps);
+    return names_have(list_trimmed(job, lineage), steps);
 }
 
 /* ---- Trimming ---- */
@@ -111,8 +102,7 @@ static bool has_unknown_reader(const struct job *job)
         const struct option *option = statement->options.items;
         for (int step = 2; statement->kind == STATEMENT_SET && step < option->path.count; step++) {
             const char *key = option->path.items[step];
-            if (leat_sql_is_one_of(key, strlen(key),
-                                   "use from where by having select columns key keep")) {
+            if (leat_sql_is_among(key, "use from where by having select columns key keep")) {
                 return true;
             }
         }

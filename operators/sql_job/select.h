@@ -109,8 +109,6 @@ struct nodes groups_resolve(struct selection *selection);
 
 /** Adds the nodes for the calls with OVER, and a column for each call. */
 void over_compile(struct selection *selection);
-/** Refuses a call that is none of the forms that the compiler has. */
-_Noreturn void over_refuse(struct job *job, const struct node *call);
 
 /* ranks.c */
 

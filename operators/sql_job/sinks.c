@@ -12,7 +12,7 @@ static bool is_one_of(struct job *job, const struct entry *entry, const char *wo
 {
     const char *text = entry != NULL && entry->kind == ENTRY_TEXT ? entry->text : NULL;
     return text != NULL && job->host->expand(job->host, &text) == NULL &&
-           leat_sql_is_one_of(text, strlen(text), words);
+           leat_sql_is_among(text, words);
 }
 
 /* A TIMESTAMP has no offset, which a timestamp of a schema would demand. Takes NULL. */

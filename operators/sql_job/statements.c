@@ -13,11 +13,6 @@
 #include <string.h>
 #include <strings.h>
 
-static bool is_one_of(const char *name, const char *words)
-{
-    return leat_sql_is_one_of(name, strlen(name), words);
-}
-
 /* ---- Options ---- */
 
 /* Sets the key below `object`, from the step `first` of its path on. */
@@ -26,7 +21,7 @@ static void put_option(struct job *job, struct entry *object, const struct optio
 {
     struct entry *entry = object;
     for (int i = first; i < option->path.count; i++) {
-        if (entry->kind == ENTRY_TEXT && is_one_of(entry->key, "format key_format")) {
+        if (entry->kind == ENTRY_TEXT && leat_sql_is_among(entry->key, "format key_format")) {
             const struct entry type = {ENTRY_TEXT, "type", entry->text, entry->at};
             entry->kind = ENTRY_OBJECT;
             *entry_member(job->tree, entry, "type") = type;
@@ -40,7 +35,7 @@ static void put_option(struct job *job, struct entry *object, const struct optio
         entry->at = is_new ? option->at : entry->at;
     }
     if (entry->kind == ENTRY_OBJECT && entry->children.count > 0 &&
-        is_one_of(entry->key, "format key_format")) {
+        leat_sql_is_among(entry->key, "format key_format")) {
         entry = entry_member(job->tree, entry, "type");
     }
     const char *key = entry->key;
@@ -71,7 +66,7 @@ static void check_format(struct job *job, const struct option *option)
     bool is_format = option->path.count == 1 && strcmp(option->path.items[0], "format") == 0 &&
                      option->value.kind == ENTRY_TEXT;
     for (size_t i = 0; is_format && i < sizeof fixes / sizeof *fixes; i++) {
-        if (is_one_of(option->value.text, fixes[i][0])) {
+        if (leat_sql_is_among(option->value.text, fixes[i][0])) {
             refuse(job->tree, option->at, "there is no format '%s'; %s", option->value.text,
                    fixes[i][1]);
         }
@@ -85,7 +80,7 @@ static void put_options(struct job *job, struct entry *node, const struct job_st
     enum { OPTION_LIMIT = 500 };
     const struct option *options = statement->options.items;
     for (int i = 0; i < statement->options.count; i++) {
-        if (i == OPTION_LIMIT || is_one_of(options[i].path.items[0], reserved)) {
+        if (i == OPTION_LIMIT || leat_sql_is_among(options[i].path.items[0], reserved)) {
             refuse(
                 job->tree, options[i].at, "%s",
                 i == OPTION_LIMIT
@@ -111,15 +106,6 @@ static void default_to_own_topic(struct job *job, struct entry *node)
     }
 }
 
-static bool is_generated(const struct job *job, const char *name)
-{
-    bool found = false;
-    for (int i = 0; i < job->generated.count; i++) {
-        found |= strcmp(job->generated.items[i], name) == 0;
-    }
-    return found;
-}
-
 static void set_emit(struct job *job, const struct option *option)
 {
     const char *value = option->value.kind == ENTRY_TEXT ? option->value.text : "";
@@ -143,7 +129,7 @@ void statements_set(struct job *job, const struct option *option)
         set_emit(job, option);
         return;
     }
-    if (!is_one_of(path[0], "sources operators repartitions sinks")) {
+    if (!leat_sql_is_among(path[0], "sources operators repartitions sinks")) {
         put_option(job, &job->root, option, 0);
         return;
     }
@@ -154,22 +140,24 @@ void statements_set(struct job *job, const struct option *option)
                "shows",
                path[0]);
     }
-    bool is_tunable = count == 3 ? is_one_of(path[2], "order partitions on_error retries backoff")
-                                 : count == 4 && strcmp(path[2], "params") == 0 &&
-                                       (is_one_of(path[3], "ttl places list_limit") ||
-                                        (strcmp(path[3], "emit") == 0 && updates_can_merge(node)));
-    if (!is_tunable && (is_generated(job, path[1]) || strcmp(path[0], "repartitions") == 0)) {
+    bool is_tunable = count == 3
+                          ? leat_sql_is_among(path[2], "order partitions on_error retries backoff")
+                          : count == 4 && strcmp(path[2], "params") == 0 &&
+                                (leat_sql_is_among(path[3], "ttl places list_limit") ||
+                                 (strcmp(path[3], "emit") == 0 && updates_can_merge(node)));
+    if (!is_tunable &&
+        (names_have(job->generated, path[1]) || strcmp(path[0], "repartitions") == 0)) {
         refuse(job->tree, option->at,
                "the query decides this key of \"%s\"; on a generated node, SET accepts only order, "
                "partitions, on_error, retries, backoff, and params.ttl, params.places and "
                "params.list_limit, and for a table params.emit",
                path[1]);
     }
-    if (count == 3 && is_one_of(path[2], "topic topics")) {
+    if (count == 3 && leat_sql_is_among(path[2], "topic topics")) {
         entry_remove(node, strcmp(path[2], "topic") == 0 ? "topics" : "topic");
         entry_remove(node, "pattern");
     }
-    if (is_one_of(path[2], "timestamp_zone timestamp_unit timestamp_format") &&
+    if (leat_sql_is_among(path[2], "timestamp_zone timestamp_unit timestamp_format") &&
         entry_find(entry_find(node, "row"), "times") == NULL) {
         job_note(job, option->at,
                  "after SET, %s applies only to the timestamps of the records; to read the columns "

@@ -11,6 +11,8 @@
 #include "document.h"
 #include "types.h"
 
+#include <string.h>
+
 struct nodes {
     struct node **items;
     int count;
@@ -169,8 +171,6 @@ const char *job_parse_name(struct parser *parser);
 /** Reads names with commas between them, and their brackets. */
 struct names job_parse_names(struct parser *parser);
 void job_parse_expressions(struct parser *parser, struct nodes *list);
-/** Reads what follows ORDER. */
-struct order_terms job_parse_order(struct parser *parser);
 /** Reads ORDER BY with LIMIT, if both come next. */
 void job_parse_limit(struct parser *parser, struct query *query);
 /** Reads any WINDOW clause. A call or a window that names a window gets it as its `definition`. */
@@ -181,5 +181,14 @@ struct over_clause job_parse_over(struct tree *tree, const struct node *call);
 bool job_read_period(struct tree *tree, const struct node *node, int *months, int64_t *ms);
 /** Whether the node is a constant INTERVAL. It is refused unless it has a fixed length. */
 bool job_read_interval(struct tree *tree, const struct node *node, int64_t *ms);
+
+static inline bool names_have(struct names names, const char *name)
+{
+    bool found = false;
+    for (int i = 0; !found && i < names.count; i++) {
+        found = strcmp(names.items[i], name) == 0;
+    }
+    return found;
+}
 
 #endif

@@ -80,7 +80,8 @@ uint32_t windows_hash(uint32_t hash, const struct window_call *window)
 
 /* A node that groups by the ends of overlapping windows can compute their starts only from a fixed
  * length. */
-struct meaning windows_meaning_at(struct meaning bound, enum window_stage stage)
+/* Returns the meaning that a bound has at a later stage. */
+static struct meaning windows_meaning_at(struct meaning bound, enum window_stage stage)
 {
     const struct window_call *window = bound.window;
     if (window->kind == WINDOW_SESSION ||

@@ -24,8 +24,6 @@ bool windows_have_same(const struct meaning *one, const struct meaning *other);
 bool windows_end_together(const struct meaning *one, const struct meaning *other);
 /** Continues a hash of lineage.h. */
 uint32_t windows_hash(uint32_t hash, const struct window_call *window);
-/** Returns the meaning that a bound has at a later stage. */
-struct meaning windows_meaning_at(struct meaning bound, enum window_stage stage);
 /** Returns the bound as a column that reads the fields `window_start` and `window_end`. */
 struct column windows_read_bound(struct job *job, const struct column *before,
                                  enum window_stage stage);

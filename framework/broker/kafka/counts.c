@@ -75,18 +75,19 @@ static void *answer_questions(void *argument)
     return NULL;
 }
 
-struct kafka_counts *kafka_counts_create(struct broker_kafka *broker)
+static void *counter_create(struct broker *broker)
 {
     struct kafka_counts *counts = memory_allocate(sizeof *counts);
-    counts->broker = broker;
+    counts->broker = kafka_of(broker);
     ensure(pthread_mutex_init(&counts->lock, NULL) == 0);
     threads_condition_init(&counts->changed);
     ensure(pthread_create(&counts->thread, NULL, answer_questions, counts) == 0);
     return counts;
 }
 
-void kafka_counts_destroy(struct kafka_counts *counts)
+static void counter_destroy(void *counter)
 {
+    struct kafka_counts *counts = counter;
     if (counts == NULL) {
         return;
     }
@@ -101,8 +102,9 @@ void kafka_counts_destroy(struct kafka_counts *counts)
     free(counts);
 }
 
-void kafka_counts_ask(struct kafka_counts *counts, const char *const *topics, size_t count)
+static void counter_ask(void *counter, const char *const *topics, size_t count)
 {
+    struct kafka_counts *counts = counter;
     ensure(pthread_mutex_lock(&counts->lock) == 0);
     counts->topics = memory_resize(counts->topics, count * sizeof *counts->topics);
     for (size_t i = 0; i < count; i++) {
@@ -119,9 +121,10 @@ void kafka_counts_ask(struct kafka_counts *counts, const char *const *topics, si
     ensure(pthread_mutex_unlock(&counts->lock) == 0);
 }
 
-enum status kafka_counts_take(struct kafka_counts *counts, int32_t *answer, int64_t timeout_ms,
-                              struct error *error)
+static enum status counter_take(void *counter, int32_t *answer, int64_t timeout_ms,
+                                struct error *error)
 {
+    struct kafka_counts *counts = counter;
     const struct timespec until = threads_deadline(CLOCK_MONOTONIC, timeout_ms);
     ensure(pthread_mutex_lock(&counts->lock) == 0);
     while (is_open(counts) &&
@@ -140,27 +143,6 @@ enum status kafka_counts_take(struct kafka_counts *counts, int32_t *answer, int6
     }
     ensure(pthread_mutex_unlock(&counts->lock) == 0);
     return status;
-}
-
-static void *counter_create(struct broker *broker)
-{
-    return kafka_counts_create(kafka_of(broker));
-}
-
-static void counter_ask(void *counter, const char *const *topics, size_t count)
-{
-    kafka_counts_ask(counter, topics, count);
-}
-
-static enum status counter_take(void *counter, int32_t *counts, int64_t timeout_ms,
-                                struct error *error)
-{
-    return kafka_counts_take(counter, counts, timeout_ms, error);
-}
-
-static void counter_destroy(void *counter)
-{
-    kafka_counts_destroy(counter);
 }
 
 const struct broker_counter_ops kafka_counter_ops = {counter_create, counter_ask, counter_take,

@@ -8,15 +8,7 @@
 
 #include "broker/kafka/handle.h"
 
-struct kafka_counts *kafka_counts_create(struct broker_kafka *broker);
-/** Takes NULL. Waits for a request that is under way. */
-void kafka_counts_destroy(struct kafka_counts *counts);
-/** These are producer_ask_counts and producer_counts. */
-void kafka_counts_ask(struct kafka_counts *counts, const char *const *topics, size_t count);
-enum status kafka_counts_take(struct kafka_counts *counts, int32_t *answer, int64_t timeout_ms,
-                              struct error *error);
-
-/** The same functions, for a cluster that has no producer. */
+/** A producer uses these too. `destroy` takes NULL, and waits for a request that is under way. */
 extern const struct broker_counter_ops kafka_counter_ops;
 
 #endif

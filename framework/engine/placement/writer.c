@@ -90,8 +90,9 @@ static void insert_topic(const struct config *config, struct placement_topic *to
     topics[at] = topic;
 }
 
-void placement_add_tasks(struct placement_table *table, const struct graph *graph,
-                         const int32_t *counts)
+/* Adds the tasks of a graph to a table. `counts` has the partition count of each of its topics. */
+static void placement_add_tasks(struct placement_table *table, const struct graph *graph,
+                                const int32_t *counts)
 {
     AUTO_FREE struct placement_topic *topics = memory_allocate(graph->topic_count * sizeof *topics);
     for (uint32_t s = 0; s < graph->sub_topology_count; s++) {

@@ -44,8 +44,4 @@ enum status table_writer_fence(struct table_writer *writer, struct error *error)
 enum status table_writer_commit(struct table_writer *writer, const struct placement_table *previous,
                                 struct error *error);
 
-/** Adds the tasks of a graph to a table. `counts` has the partition count of each of its topics. */
-void placement_add_tasks(struct placement_table *table, const struct graph *graph,
-                         const int32_t *counts);
-
 #endif

@@ -158,3 +158,16 @@ leat_status leat_json_object(leat_context *ctx, leat_bytes value, leat_json_fiel
     }
     return status;
 }
+
+leat_json_field leat_json_member(leat_json_field object, leat_bytes wanted, bool escaped)
+{
+    leat_json_field name;
+    leat_json_field value;
+    for (size_t at = 0;
+         object.kind == LEAT_JSON_OBJECT && leat_json_next(object.text, &at, &name, &value);) {
+        if (wanted.data != NULL && leat_json_same(name.text, name.escaped, wanted, escaped)) {
+            return value;
+        }
+    }
+    return (leat_json_field){0};
+}

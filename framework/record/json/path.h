@@ -18,4 +18,7 @@ bool leat_path_is_valid(const char *path);
 /** Gives a field that the scanner did not find the readings of its name that are left. */
 void leat_path_find_rest(leat_bytes text, leat_json_field *field);
 
+/** Returns the member of this name. It is absent if `object` is not an object, or has none. */
+leat_json_field leat_json_member(leat_json_field object, leat_bytes wanted, bool escaped);
+
 #endif

@@ -91,10 +91,8 @@ static bool are_equal(const struct row_key *check, enum column_kind kind,
 static bool is_same_part(const struct row_key *check, enum column_kind kind,
                          const leat_json_field *part, const leat_json_field *field)
 {
-    return !is_missing(part) &&
-           ((part->text.size == field->text.size && !field->escaped &&
-             memcmp(part->text.data, field->text.data, part->text.size) == 0) ||
-            are_equal(check, kind, part, field));
+    return !is_missing(part) && ((!field->escaped && leat_bytes_equal(part->text, field->text)) ||
+                                 are_equal(check, kind, part, field));
 }
 
 /* Gives the value a part of the key, unless its cast would fail the record. */

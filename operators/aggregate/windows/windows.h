@@ -120,7 +120,6 @@ leat_status closing_open(leat_context *ctx, struct windows *windows);
 void closing_close(struct closing *closing);
 /** When the first window of this timestamp closes, or a session of that record alone. */
 int64_t pane_close_time(const struct windows *windows, int64_t time);
-int64_t session_close_time(const struct windows *windows, int64_t last);
 /** Each takes the next record, and those after it that go into the same pane or session. */
 leat_status pane_process(const struct windows *windows, leat_context *ctx,
                          struct arrivals *arrivals);

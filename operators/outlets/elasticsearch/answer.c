@@ -199,8 +199,7 @@ bool answer_read(leat_bytes text, struct result *results, size_t count)
             return false;
         }
         /* Most items are spelled like the one before. */
-        if (found > 0 && item.text.size == last.size &&
-            memcmp(item.text.data, last.data, last.size) == 0) {
+        if (found > 0 && leat_bytes_equal(item.text, last)) {
             results[found] = results[found - 1];
         } else if (!read_item(&item, &results[found])) {
             return false;

@@ -60,13 +60,9 @@ void row_rules_finish(struct row_rules *rules)
 
 /* ---- Hash tables ---- */
 
-/* FNV-1a. */
 static size_t hash(leat_bytes bytes)
 {
-    uint64_t sum = UINT64_C(0xcbf29ce484222325);
-    for (size_t i = 0; i < bytes.size; i++) {
-        sum = (sum ^ ((const uint8_t *)bytes.data)[i]) * UINT64_C(0x100000001b3);
-    }
+    uint64_t sum = leat_bytes_fnv(LEAT_FNV_START, bytes);
     return (size_t)(sum ^ sum >> 32);
 }
 

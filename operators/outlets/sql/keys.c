@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlets/sql/keys.h"
 
+#include "record/bytes.h"
+
 #include <ctype.h>
 #include <string.h>
 #include <strings.h>
@@ -99,9 +101,7 @@ bool keys_lose_digits(leat_bytes value, int places)
 
 uint64_t keys_hash(uint64_t hash, leat_bytes value)
 {
-    for (size_t i = 0; i < value.size; i++) {
-        hash = (hash ^ ((const unsigned char *)value.data)[i]) * UINT64_C(0x100000001b3);
-    }
+    hash = leat_bytes_fnv(hash, value);
     return (hash + value.size + 1) * UINT64_C(0x9e3779b97f4a7c15) | 1; /* 0 is an empty slot. */
 }
 

@@ -391,16 +391,6 @@ static leat_status bind_fields(const struct query *query, leat_context *ctx, enu
     return LEAT_OK;
 }
 
-static struct query_value header_value(const leat_record *record, const char *name)
-{
-    for (uint32_t i = record->header_count; i > 0; i--) {
-        if (strcmp(record->headers[i - 1].name, name) == 0) {
-            return whole(record->headers[i - 1].value);
-        }
-    }
-    return (struct query_value){0};
-}
-
 static leat_status check_unchanged(const struct query *query, leat_context *ctx,
                                    const leat_record *record, leat_bytes note)
 {
@@ -444,7 +434,7 @@ leat_status query_bind(const struct query *query, leat_context *ctx, const leat_
             continue; /* A timer has made the record. */
         }
         if (parameter->part == QUERY_HEADER) {
-            values[i] = header_value(record, parameter->path);
+            values[i] = whole(leat_header_find(record, parameter->path));
         } else if (parameter->part == QUERY_TOPIC) {
             values[i] = (struct query_value){
                 .kind = QUERY_TEXT,

@@ -33,8 +33,7 @@ static void declare_each(struct tree *tree, struct node *table)
         (void)tree_add_column(
             tree, &table->columns,
             (struct tree_column){names[i], .table = table, .hidden = i >= count - 2,
-                                 .is_item =
-                                     leat_sql_is_one_of(names[i], strlen(names[i]), "value atom")});
+                                 .is_item = leat_sql_is_among(names[i], "value atom")});
     }
 }
 
@@ -182,7 +181,7 @@ const struct tree_column *scope_find_result(const struct tree *tree, const struc
                                             const char *name)
 {
     bool is_top = select->parent == tree->query;
-    if (is_top && !leat_sql_is_one_of(name, strlen(name), "key value timestamp") &&
+    if (is_top && !leat_sql_is_among(name, "key value timestamp") &&
         strncasecmp(name, "header.", strlen("header.")) != 0) {
         return NULL;
     }

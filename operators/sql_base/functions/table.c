@@ -140,7 +140,7 @@ void sql_function_suggest(const struct leat_user_functions *user, const char *na
                           size_t size)
 {
     for (size_t i = 0; i < sizeof foreign_functions / sizeof *foreign_functions; i++) {
-        if (leat_sql_is_one_of(name, strlen(name), foreign_functions[i].names)) {
+        if (leat_sql_is_among(name, foreign_functions[i].names)) {
             (void)snprintf(text, size, "%s", foreign_functions[i].advice);
             return;
         }

@@ -188,8 +188,7 @@ struct tree_column *tree_add_column(struct tree *tree, struct tree_columns *colu
 
 bool node_calls(const struct node *node, const char *names)
 {
-    return node != NULL && node->type == NODE_CALL &&
-           leat_sql_is_one_of(node->name, strlen(node->name), names);
+    return node != NULL && node->type == NODE_CALL && leat_sql_is_among(node->name, names);
 }
 
 bool node_has_trait(const struct node *node, unsigned traits)
