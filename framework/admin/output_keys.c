@@ -65,9 +65,9 @@ static void count_key(struct sample *sample, struct bytes key, int32_t partition
 static enum status read_keys(struct sample *sample, struct consumer *consumer, struct error *error)
 {
     TRY(consumer_assign(consumer, sample->slots, sample->slot_count, error));
-    int64_t until_ms = clock_monotonic_ms(clock_system()) + PATIENCE_MS;
+    int64_t until_ms = clock_system_ms() + PATIENCE_MS;
     uint32_t left = sample->slot_count;
-    while (left > 0 && clock_monotonic_ms(clock_system()) < until_ms) {
+    while (left > 0 && clock_system_ms() < until_ms) {
         struct consumer_event event = {.kind = CONSUMER_NOTHING};
         enum status status = consumer_poll(consumer, POLL_MS, &event, error);
         TRY(status == STATUS_RETRY ? STATUS_OK : status);

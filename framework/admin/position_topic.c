@@ -87,8 +87,8 @@ static enum status take(const struct broker_record *record, json_t *positions, s
 static enum status read_until(struct consumer *consumer, int64_t end, int64_t patience_ms,
                               json_t *positions, struct error *error)
 {
-    int64_t heard_ms = clock_monotonic_ms(clock_system());
-    while (clock_monotonic_ms(clock_system()) - heard_ms < patience_ms) {
+    int64_t heard_ms = clock_system_ms();
+    while (clock_system_ms() - heard_ms < patience_ms) {
         struct consumer_event event = {0};
         enum status status = consumer_poll(consumer, POLL_MS, &event, error);
         if (status == STATUS_RETRY) {
@@ -102,7 +102,7 @@ static enum status read_until(struct consumer *consumer, int64_t end, int64_t pa
             status = take(&event.record, positions, error);
             consumer_release(consumer, &event.record);
             TRY(status);
-            heard_ms = clock_monotonic_ms(clock_system());
+            heard_ms = clock_system_ms();
         }
     }
     return error_set(error, STATUS_RETRY, ERROR_TIMED_OUT,

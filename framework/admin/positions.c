@@ -302,8 +302,8 @@ static enum status peek_group(struct positions *positions, struct peek peek, siz
         }
     }
     TRY(consumer_assign(consumer, asked, left, error));
-    int64_t until_ms = clock_monotonic_ms(clock_system()) + PATIENCE_MS;
-    while (left > 0 && clock_monotonic_ms(clock_system()) < until_ms) {
+    int64_t until_ms = clock_system_ms() + PATIENCE_MS;
+    while (left > 0 && clock_system_ms() < until_ms) {
         struct consumer_event event = {.kind = CONSUMER_NOTHING};
         enum status status = consumer_poll(consumer, AGAIN_MS, &event, error);
         TRY(status == STATUS_RETRY ? STATUS_OK : status);
@@ -352,9 +352,9 @@ enum status positions_open(const struct program *program, struct broker *broker,
     *positions =
         (struct positions){program->config, program, broker, .group = program->config->application};
     arena_init(&positions->arena, 0);
-    int64_t until_ms = clock_monotonic_ms(clock_system()) + PATIENCE_MS;
+    int64_t until_ms = clock_system_ms() + PATIENCE_MS;
     enum status status = ask(positions, with, error);
-    while (status == STATUS_RETRY && clock_monotonic_ms(clock_system()) < until_ms) {
+    while (status == STATUS_RETRY && clock_system_ms() < until_ms) {
         clock_sleep_ms(clock_system(), AGAIN_MS); /* The group coordinator may still be loading. */
         status = ask(positions, with, error);
     }

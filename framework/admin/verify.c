@@ -431,7 +431,7 @@ static enum status check_hidden(const struct verify_task *task, struct error *er
 static enum status read_on(struct verify_task *task, uint64_t wanted, int64_t target,
                            struct error *error)
 {
-    int64_t began_ms = clock_monotonic_ms(clock_system());
+    int64_t began_ms = clock_system_ms();
     int64_t moved_ms = began_ms;
     for (uint64_t polls = 1; !task->ended || task->newest < wanted; polls++) {
         struct consumer_event event = {.kind = CONSUMER_NOTHING};
@@ -440,7 +440,7 @@ static enum status read_on(struct verify_task *task, uint64_t wanted, int64_t ta
         event.kind = status == STATUS_RETRY ? CONSUMER_NOTHING : event.kind;
         TRY(take_event(task, &event, error));
         bool idle = event.kind != CONSUMER_RECORD;
-        int64_t now_ms = clock_monotonic_ms(clock_system());
+        int64_t now_ms = clock_system_ms();
         moved_ms = idle ? moved_ms : now_ms;
         if ((idle || polls % STOP_CHECK_RECORDS == 0) && is_stopped(task->verify)) {
             return error_set(error, STATUS_FATAL, ERROR_STOPPED, "stopped before all was read");
@@ -485,7 +485,7 @@ static enum status fetch_offsets(struct verify_task *task, uint64_t wanted, stru
     struct verify *verify = task->verify;
     const char *application = verify->program->config->application;
     AUTO_FREE struct broker_offset *offsets = memory_allocate(task->input_count * sizeof *offsets);
-    int64_t until_ms = clock_monotonic_ms(clock_system()) + ANSWER_MS;
+    int64_t until_ms = clock_system_ms() + ANSWER_MS;
     enum status status;
     bool again;
     do {
@@ -505,7 +505,7 @@ static enum status fetch_offsets(struct verify_task *task, uint64_t wanted, stru
             task->reset = task->reset || metadata->reset;
             again = again || (metadata->sequence > 0 && (uint64_t)metadata->sequence < wanted);
         }
-        again = again && clock_monotonic_ms(clock_system()) < until_ms && !is_stopped(verify);
+        again = again && clock_system_ms() < until_ms && !is_stopped(verify);
         if (again) {
             clock_sleep_ms(clock_system(), WAIT_MS / 2);
         }

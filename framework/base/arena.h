@@ -7,7 +7,7 @@
 #ifndef LEAT_BASE_ARENA_H
 #define LEAT_BASE_ARENA_H
 
-#include <stddef.h>
+#include "leat/operator.h"
 
 struct arena_block;
 
@@ -24,5 +24,12 @@ void arena_reset(struct arena *arena);
 /** Uninitialised memory aligned for max_align_t; never NULL; size 0 gives a valid pointer. */
 void *arena_take(struct arena *arena, size_t size);
 void *arena_copy(struct arena *arena, const void *data, size_t size);
+
+/** Null stays null. */
+static inline leat_bytes arena_copy_bytes(struct arena *arena, leat_bytes bytes)
+{
+    return bytes.data == NULL ? (leat_bytes){0}
+                              : (leat_bytes){arena_copy(arena, bytes.data, bytes.size), bytes.size};
+}
 
 #endif

@@ -45,4 +45,10 @@ static inline void clock_sleep_ms(struct clock *clock, int64_t ms)
     clock->sleep_us(clock, ms * 1000);
 }
 
+/** The monotonic time of the system's clock, for code that the simulator does not run. */
+static inline int64_t clock_system_ms(void)
+{
+    return clock_monotonic_ms(clock_system());
+}
+
 #endif

@@ -19,16 +19,11 @@ enum {
 
 #define token_error(error, ...) error_set(error, STATUS_FATAL, ERROR_DENIED, __VA_ARGS__)
 
-static int64_t now_ms(void)
-{
-    return clock_monotonic_ms(clock_system());
-}
-
 static enum status read_all(int file, int64_t until_ms, struct buffer *text, struct error *error)
 {
     for (;;) {
         struct pollfd ready = {.fd = file, .events = POLLIN};
-        int64_t rest_ms = until_ms - now_ms();
+        int64_t rest_ms = until_ms - clock_system_ms();
         if (rest_ms <= 0 || poll(&ready, 1, (int)rest_ms) == 0) {
             return token_error(error, "no token within %d s", COMMAND_MS / 1000);
         }
@@ -53,7 +48,7 @@ enum status secret_source_read(const char *path, struct buffer *text, struct err
     if (file < 0) {
         return token_error(error, "%s", strerror(errno));
     }
-    enum status status = read_all(file, now_ms() + COMMAND_MS, text, error);
+    enum status status = read_all(file, clock_system_ms() + COMMAND_MS, text, error);
     (void)close(file);
     return status;
 }
@@ -67,13 +62,13 @@ enum status secret_source_run(char *const *command, struct buffer *text, struct 
     pid_t child = 0;
     int code = spawn_in_group(command, 0, -1, ends[1], &child);
     (void)close(ends[1]);
-    int64_t until_ms = now_ms() + COMMAND_MS;
+    int64_t until_ms = clock_system_ms() + COMMAND_MS;
     enum status status = code == 0 ? read_all(ends[0], until_ms, text, error)
                                    : token_error(error, "%s: %s", command[0], strerror(code));
     (void)close(ends[0]);
     int outcome = 0;
     while (code == 0 && waitpid(child, &outcome, WNOHANG) == 0) {
-        if (status != STATUS_OK || now_ms() >= until_ms) {
+        if (status != STATUS_OK || clock_system_ms() >= until_ms) {
             (void)kill(-child, SIGKILL);
         }
         clock_sleep_ms(clock_system(), 2);

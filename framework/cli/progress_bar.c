@@ -50,7 +50,7 @@ void progress_bar_begin(void)
 {
     const char *terminal = getenv("TERM");
     if (isatty(STDERR_FILENO) && (terminal == NULL || strcmp(terminal, "dumb") != 0)) {
-        due_ms = clock_monotonic_ms(clock_system()) + FIRST_MS;
+        due_ms = clock_system_ms() + FIRST_MS;
         log_set_sink(print_log_line, NULL);
     }
 }
@@ -64,7 +64,7 @@ static size_t terminal_columns(void)
 
 void progress_bar_show(const char *verb, const char *name, uint64_t done, uint64_t total)
 {
-    int64_t now_ms = clock_monotonic_ms(clock_system());
+    int64_t now_ms = clock_system_ms();
     if (now_ms < due_ms) {
         return;
     }

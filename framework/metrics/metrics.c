@@ -406,7 +406,7 @@ struct metrics *metrics_create(const struct graph *graph)
     metrics->graph = graph;
     metrics->worker_count = graph->sub_topology_count == 0 ? 0 : graph->config->workers;
     metrics->process.started_ms = clock_wall_ms(clock_system());
-    metrics->process.phase_ms = clock_monotonic_ms(clock_system());
+    metrics->process.phase_ms = clock_system_ms();
     add_threads(metrics, metrics->worker_count, GRAPH_NONE);
     for (uint32_t i = 0; i < graph->outlet_count; i++) {
         uint32_t sink = graph->outlets[i].node;
@@ -468,7 +468,7 @@ static void enter_phase(struct metrics *metrics, enum process_phase phase, const
     if (process->phase != phase && process->phase != PROCESS_FAILED) {
         process->phase = phase;
         process->began = process->began || phase == PROCESS_RUNNING;
-        process->phase_ms = clock_monotonic_ms(clock_system());
+        process->phase_ms = clock_system_ms();
         (void)snprintf(process->failure, sizeof process->failure, "%s", failure);
         log_clean(process->failure);
     }

@@ -119,12 +119,6 @@ void queue_clear(struct queue *queue)
 
 /* ---- Decoding ---- */
 
-static leat_bytes copy_bytes(struct arena *arena, leat_bytes bytes)
-{
-    return bytes.data == NULL ? bytes
-                              : (leat_bytes){arena_copy(arena, bytes.data, bytes.size), bytes.size};
-}
-
 /* The codec keeps only its last record, so the result is copied. */
 bool queue_decode(const struct queue *queue, size_t index, struct arena *arena, leat_record *record,
                   struct error *why)
@@ -134,12 +128,12 @@ bool queue_decode(const struct queue *queue, size_t index, struct arena *arena, 
                      why) != STATUS_OK) {
         return false;
     }
-    record->key = copy_bytes(arena, record->key);
-    record->value = copy_bytes(arena, record->value);
+    record->key = arena_copy_bytes(arena, record->key);
+    record->value = arena_copy_bytes(arena, record->value);
     leat_header *headers = arena_take(arena, record->header_count * sizeof *headers);
     for (uint32_t i = 0; i < record->header_count; i++) {
-        headers[i] =
-            (leat_header){record->headers[i].name, copy_bytes(arena, record->headers[i].value)};
+        headers[i] = (leat_header){record->headers[i].name,
+                                   arena_copy_bytes(arena, record->headers[i].value)};
     }
     record->headers = headers;
     return true;

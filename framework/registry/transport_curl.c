@@ -135,7 +135,7 @@ static void start_probe(const struct curl_transport *curl, struct transport_requ
     (void)curl_multi_remove_handle(curl->multi, request->easy);
     request->hang_up = request->result;
     request->done = false;
-    request->probe_end_ms = clock_monotonic_ms(clock_system()) + LEAT_TLS_PROBE_MS;
+    request->probe_end_ms = clock_system_ms() + LEAT_TLS_PROBE_MS;
     leat_tls_set_probe(request->easy, request->alert);
     ensure(curl_multi_add_handle(curl->multi, request->easy) == CURLM_OK);
 }
@@ -147,7 +147,7 @@ static bool end_probe(struct transport_request *request)
     size_t size = 0;
     if (request->result == CURLE_OK &&
         curl_easy_recv(request->easy, &byte, 1, &size) == CURLE_AGAIN &&
-        clock_monotonic_ms(clock_system()) < request->probe_end_ms) {
+        clock_system_ms() < request->probe_end_ms) {
         return false;
     }
     request->result = request->hang_up;

@@ -60,7 +60,7 @@ void notify_tell(struct notify *notify, const struct view *view)
     if (notify->fd < 0) {
         return;
     }
-    int64_t now_ms = clock_monotonic_ms(clock_system());
+    int64_t now_ms = clock_system_ms();
     bool stopping = view->state == VIEW_STOPPING || view->state == VIEW_FAILED;
     if (!notify->ready && view->process.began) { /* a short run may be over already */
         notify->ready = true;

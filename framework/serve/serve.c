@@ -54,7 +54,7 @@ static void *follow(void *argument)
     int64_t shown_ms = 0;
     int64_t stepped_ms = 0;
     while (wait_for(serve, serve->http != NULL ? SAMPLE_MS : SHOW_MS)) {
-        int64_t now_ms = clock_monotonic_ms(clock_system());
+        int64_t now_ms = clock_system_ms();
         if (serve->http != NULL) {
             watch_sample(&serve->watch);
         }

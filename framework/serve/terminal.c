@@ -162,7 +162,7 @@ void terminal_init(struct terminal *terminal, bool block, bool until_end)
         .block = block && isatty(STDERR_FILENO) && (kind == NULL || strcmp(kind, "dumb") != 0),
         .colour = no_colour == NULL || *no_colour == 0,
         .until_end = until_end,
-        .said_ms = clock_monotonic_ms(clock_system()),
+        .said_ms = clock_system_ms(),
     };
     ensure(pthread_mutex_init(&terminal->lock, NULL) == 0);
     if (terminal->block) {
@@ -184,7 +184,7 @@ void terminal_finish(struct terminal *terminal)
 
 void terminal_show(struct terminal *terminal, const struct view *view)
 {
-    int64_t now_ms = clock_monotonic_ms(clock_system());
+    int64_t now_ms = clock_system_ms();
     if (view->state != VIEW_RESTORING) {
         terminal->restoring_ms = 0;
     } else if (terminal->restoring_ms == 0) {

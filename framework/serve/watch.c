@@ -177,10 +177,9 @@ static void ask_ends(struct watch *watch, struct broker *broker, bool due)
     list_inputs(watch, &asked);
     size_t count = asked.count;
     due = due || (asked.fresh && watch->away_since_us == 0);
-    int64_t until_ms = clock_monotonic_ms(clock_system()) + (due ? ASK_MS : 0);
+    int64_t until_ms = clock_system_ms() + (due ? ASK_MS : 0);
     size_t at = watch->ask_next < count ? watch->ask_next : 0;
-    for (size_t done = 0, some; done < count && clock_monotonic_ms(clock_system()) < until_ms;
-         done += some) {
+    for (size_t done = 0, some; done < count && clock_system_ms() < until_ms; done += some) {
         some = count - at < count - done ? count - at : count - done;
         some = some < ASK_MOST ? some : ASK_MOST;
         note_answer(watch, ask_some(broker, &asked, at, some) != STATUS_RETRY);

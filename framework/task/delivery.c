@@ -126,14 +126,6 @@ static inline int32_t output_partition(struct task *task, uint32_t topic, int32_
     return leat_key_partition(task->program->graph->topics[topic].partitioner, key, count);
 }
 
-static leat_bytes copy_bytes(struct arena *arena, leat_bytes bytes)
-{
-    if (bytes.data == NULL) {
-        return (leat_bytes){0};
-    }
-    return (leat_bytes){arena_copy(arena, bytes.data, bytes.size), bytes.size};
-}
-
 /* Makes a deep copy of the record in the arena. It fills `*copy` in place, because a returned
    struct is written in words and then read in larger pieces, which stalls the processor. */
 static inline void copy_record(struct arena *arena, const leat_record *record, leat_record *copy)
@@ -141,14 +133,14 @@ static inline void copy_record(struct arena *arena, const leat_record *record, l
     ensure(record->header_count == 0 || record->headers != NULL);
     *copy =
         (leat_record){.header_count = record->header_count, .timestamp_ms = record->timestamp_ms};
-    copy->key = copy_bytes(arena, record->key);
-    copy->value = copy_bytes(arena, record->value);
+    copy->key = arena_copy_bytes(arena, record->key);
+    copy->value = arena_copy_bytes(arena, record->value);
     if (record->header_count > 0) {
         leat_header *headers = arena_take(arena, record->header_count * sizeof *headers);
         for (uint32_t i = 0; i < record->header_count; i++) {
             const char *name = record->headers[i].name;
             headers[i].name = arena_copy(arena, name, strlen(name) + 1);
-            headers[i].value = copy_bytes(arena, record->headers[i].value);
+            headers[i].value = arena_copy_bytes(arena, record->headers[i].value);
         }
         copy->headers = headers;
     }

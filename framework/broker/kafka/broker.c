@@ -267,10 +267,10 @@ static enum status not_connected(const struct broker_kafka *broker, const char *
 static enum status wait_connected(struct broker_kafka *broker, struct error *error)
 {
     ensure(broker->probe.rk != NULL && kafka_bootstrap_servers(broker) != NULL);
-    int64_t begun = clock_monotonic_ms(clock_system());
+    int64_t begun = clock_system_ms();
     bool told = false;
     for (;;) {
-        int64_t waited = clock_monotonic_ms(clock_system()) - begun;
+        int64_t waited = clock_system_ms() - begun;
         int64_t rest = broker->connect_timeout_ms - waited;
         if (waited >= SILENT_MS && rest > 0 && !told) {
             told = true;

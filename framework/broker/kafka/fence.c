@@ -27,7 +27,7 @@ enum status kafka_fence(struct kafka_handle *handle, struct broker_kafka *broker
 {
     ensure(use.transactional_id != NULL && handle->rk == NULL);
     AUTO_FREE char *what = memory_format("fencing transactional.id %s", use.transactional_id);
-    int64_t begin = clock_monotonic_ms(clock_system());
+    int64_t begin = clock_system_ms();
     int64_t warn_ms = FIRST_WARNING_MS;
     TRY(kafka_handle_open(handle, broker, use, error));
     for (int slice_ms = FIRST_SLICE_MS;; slice_ms *= slice_ms < LAST_SLICE_MS ? 2 : 1) {
@@ -42,7 +42,7 @@ enum status kafka_fence(struct kafka_handle *handle, struct broker_kafka *broker
                        ? status
                        : error_set(error, STATUS_RETRY, ERROR_STOPPED, "fencing was given up");
         }
-        int64_t waited_ms = clock_monotonic_ms(clock_system()) - begin;
+        int64_t waited_ms = clock_system_ms() - begin;
         if (waited_ms >= warn_ms) {
             warn_ms = waited_ms + WARN_AGAIN_MS;
             log_warn("broker",
@@ -60,15 +60,14 @@ enum status kafka_take_over(struct broker *base, const char *id, struct error *e
     AUTO(kafka_handle_close) struct kafka_handle handle = {0};
     TRY(kafka_handle_open(&handle, broker,
                           (struct kafka_use){KAFKA_PRODUCER, .transactional_id = id}, error));
-    int64_t end = clock_monotonic_ms(clock_system()) +
-                  kafka_patience(broker, TAKE_OVER_MS, KAFKA_CONNECT_TRIPS);
+    int64_t end = clock_system_ms() + kafka_patience(broker, TAKE_OVER_MS, KAFKA_CONNECT_TRIPS);
     for (;;) {
         rd_kafka_error_t *answer = rd_kafka_init_transactions(handle.rk, FIRST_SLICE_MS);
         /* With this code, the coordinator has fenced the owner and is ending its transaction. */
         bool ending = answer != NULL &&
                       rd_kafka_error_code(answer) == RD_KAFKA_RESP_ERR_CONCURRENT_TRANSACTIONS;
         enum status status = kafka_error_take(error, answer, id);
-        if (ending || status != STATUS_RETRY || clock_monotonic_ms(clock_system()) >= end) {
+        if (ending || status != STATUS_RETRY || clock_system_ms() >= end) {
             return ending ? STATUS_OK : status;
         }
     }

@@ -43,7 +43,7 @@ static rd_kafka_resp_err_t ask_offsets(rd_kafka_t *rk, const struct broker_parti
 static void retire_if_lost(struct kafka_shared *shared, rd_kafka_resp_err_t code)
 {
     if (shared != NULL && kafka_damages_its_cache() && code == RD_KAFKA_RESP_ERR__TIMED_OUT &&
-        clock_monotonic_ms(clock_system()) - shared->opened_ms >= KAFKA_REQUEST_MS) {
+        clock_system_ms() - shared->opened_ms >= KAFKA_REQUEST_MS) {
         kafka_shared_retire(shared);
     }
 }
@@ -142,14 +142,14 @@ static bool renew_leaders(struct broker_kafka *broker)
     }
     enum { ANSWER_MS = 1000 };
     int timeout_ms = kafka_patience(broker, ANSWER_MS, 2);
-    int64_t begun = clock_monotonic_ms(clock_system());
+    int64_t begun = clock_system_ms();
     const struct rd_kafka_metadata *metadata = NULL;
     if (rd_kafka_metadata(broker->probe.rk, 0, NULL, &metadata, timeout_ms) !=
         RD_KAFKA_RESP_ERR_NO_ERROR) {
         return false;
     }
     rd_kafka_metadata_destroy(metadata);
-    return clock_monotonic_ms(clock_system()) - begun <= timeout_ms;
+    return clock_system_ms() - begun <= timeout_ms;
 }
 
 /* A leader answers DeleteRecords when all followers have reported the new start of the log. They do

@@ -54,9 +54,9 @@ static enum status read_header(rd_kafka_queue_t *queue, int64_t offset, int time
                                struct error *error)
 {
     ensure(queue != NULL && header != NULL);
-    int64_t end = clock_monotonic_ms(clock_system()) + timeout_ms;
+    int64_t end = clock_system_ms() + timeout_ms;
     for (;;) {
-        int64_t rest = end - clock_monotonic_ms(clock_system());
+        int64_t rest = end - clock_system_ms();
         if (rest <= 0) {
             return error_set(error, STATUS_RETRY, ERROR_TIMED_OUT,
                              "the record that blocks the log at %lld was not read in time",

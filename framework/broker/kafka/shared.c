@@ -47,7 +47,7 @@ static enum status get(struct broker_kafka *broker, const char *group, enum kafk
     }
     fresh->group = memory_text(group);
     fresh->kind = kind;
-    fresh->opened_ms = clock_monotonic_ms(clock_system());
+    fresh->opened_ms = clock_system_ms();
     fresh->users = 2;
     ensure(pthread_mutex_lock(&broker->lock) == 0);
     fresh->next = broker->shared; /* if another thread was quicker, there are two: no harm */

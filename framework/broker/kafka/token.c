@@ -32,11 +32,6 @@ struct kafka_token {
 
 #define token_error(error, ...) error_set(error, STATUS_FATAL, ERROR_DENIED, __VA_ARGS__)
 
-static int64_t now_ms(void)
-{
-    return clock_monotonic_ms(clock_system());
-}
-
 /* ---- Understanding it ---- */
 
 /* The claims of a JWT are base64url between its first two dots (RFC 7519). Else NULL. */
@@ -91,7 +86,8 @@ static enum status take_token(struct kafka_token *token, const char *text, const
     }
     free(token->value);
     token->value = memory_format("%.*s", (int)size, text);
-    token->renew_ms = now_ms() + (token->file != NULL || half_ms < SOON_MS ? SOON_MS : half_ms);
+    token->renew_ms =
+        clock_system_ms() + (token->file != NULL || half_ms < SOON_MS ? SOON_MS : half_ms);
     return STATUS_OK;
 }
 
@@ -113,7 +109,7 @@ static enum status renew(struct kafka_token *token, struct error *error)
     if (status == STATUS_OK) {
         return STATUS_OK;
     }
-    token->renew_ms = now_ms() + SOON_MS;
+    token->renew_ms = clock_system_ms() + SOON_MS;
     return token->file != NULL ? error_prefix(error, "broker.token_file %s", token->file)
                                : error_prefix(error, "broker.token_command");
 }
@@ -123,13 +119,13 @@ static enum status renew(struct kafka_token *token, struct error *error)
 enum status kafka_token_supply(struct kafka_token *token, rd_kafka_t *rk, struct error *error)
 {
     ensure(pthread_mutex_lock(&token->lock) == 0);
-    if (now_ms() >= token->renew_ms && renew(token, error) != STATUS_OK &&
-        now_ms() - token->warned_ms >= WARN_AGAIN_MS) {
-        token->warned_ms = now_ms();
+    if (clock_system_ms() >= token->renew_ms && renew(token, error) != STATUS_OK &&
+        clock_system_ms() - token->warned_ms >= WARN_AGAIN_MS) {
+        token->warned_ms = clock_system_ms();
         log_warn("broker", "the token is not renewed, so the last one is used: %s", error->text);
     }
     /* librdkafka uses the lifetime only to ask again, when 80 % of it have passed. */
-    int64_t rest_ms = token->renew_ms - now_ms();
+    int64_t rest_ms = token->renew_ms - clock_system_ms();
     int64_t until_ms = clock_wall_ms(clock_system()) + (rest_ms < SOON_MS ? SOON_MS : rest_ms);
     char words[256];
     rd_kafka_resp_err_t code =
@@ -163,7 +159,7 @@ enum status kafka_token_open(const struct broker_settings *settings, const char 
     ensure((settings->token_file == NULL) != (settings->token_command == NULL));
     struct kafka_token *token = memory_allocate(sizeof *token);
     ensure(pthread_mutex_init(&token->lock, NULL) == 0);
-    token->warned_ms = now_ms() - WARN_AGAIN_MS;
+    token->warned_ms = clock_system_ms() - WARN_AGAIN_MS;
     token->file = memory_text(settings->token_file);
     size_t count = 0;
     while (settings->token_command != NULL && settings->token_command[count] != NULL) {

@@ -384,7 +384,7 @@ enum status kafka_check_cluster(struct broker *base, struct error *error)
     struct broker_kafka *broker = kafka_of(base);
     int64_t wait_ms = broker->connect_timeout_ms < CLUSTER_START_MS ? broker->connect_timeout_ms
                                                                     : CLUSTER_START_MS;
-    int64_t until_ms = clock_monotonic_ms(clock_system()) + wait_ms;
+    int64_t until_ms = clock_system_ms() + wait_ms;
     for (bool first = true;; first = false) {
         if (check_coordinator(broker, "__transaction_state",
                               "transaction.state.log.replication.factor", error) == STATUS_OK &&
@@ -392,7 +392,7 @@ enum status kafka_check_cluster(struct broker *base, struct error *error)
                               error) == STATUS_OK) {
             return STATUS_OK;
         }
-        if (clock_monotonic_ms(clock_system()) >= until_ms) {
+        if (clock_system_ms() >= until_ms) {
             return error->status;
         }
         if (first) {
@@ -476,7 +476,7 @@ static bool has_leaders(const struct rd_kafka_metadata *metadata, int32_t partit
 static enum status wait_leaders(struct broker_kafka *broker, const char *name, int32_t partitions,
                                 struct error *error)
 {
-    int64_t end = clock_monotonic_ms(clock_system()) + KAFKA_REQUEST_MS;
+    int64_t end = clock_system_ms() + KAFKA_REQUEST_MS;
     for (;;) {
         const struct rd_kafka_metadata *metadata = NULL;
         enum status status = ask_metadata(broker, name, KAFKA_REQUEST_MS, &metadata, error);
@@ -490,7 +490,7 @@ static enum status wait_leaders(struct broker_kafka *broker, const char *name, i
         } else if (status != STATUS_RETRY) {
             return status;
         }
-        if (clock_monotonic_ms(clock_system()) >= end) {
+        if (clock_system_ms() >= end) {
             return error_set(error, STATUS_RETRY, ERROR_TIMED_OUT,
                              "topic %s was created, but not all of its %d partitions have a "
                              "leader after %d s",

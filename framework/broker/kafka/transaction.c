@@ -73,9 +73,9 @@ enum status kafka_ready(struct producer *base, int64_t timeout_ms, struct error 
         return STATUS_OK;
     }
     TRY(check_login(producer, error));
-    int64_t until_ms = clock_monotonic_ms(clock_system()) + timeout_ms;
+    int64_t until_ms = clock_system_ms() + timeout_ms;
     while (!atomic_load(&producer->fenced)) {
-        if (clock_monotonic_ms(clock_system()) >= until_ms) {
+        if (clock_system_ms() >= until_ms) {
             return error_set(error, STATUS_RETRY, ERROR_TIMED_OUT,
                              "fencing transactional.id %s is not answered yet", producer->id);
         }

@@ -318,7 +318,7 @@ static enum status poll_until(struct local_consumer *local, struct slot *restore
         if (status != STATUS_NOT_FOUND) {
             return status;
         }
-        int64_t now = timeout_ms > 0 ? clock_monotonic_ms(clock_system()) : 0;
+        int64_t now = timeout_ms > 0 ? clock_system_ms() : 0;
         until = until == 0 ? now + timeout_ms : until;
         if (now >= until || atomic_exchange(&local->woken, false)) {
             return STATUS_OK;

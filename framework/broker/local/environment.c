@@ -146,7 +146,7 @@ static enum status write_once(struct local_environment *environment, int64_t wai
     enum status status = STATUS_OK;
     if (waited_ms > SLOW_LOCK_MS && environment->facts != 0) {
         /* Everybody's renewals may have queued behind the same holder. */
-        uint64_t until = (uint64_t)clock_monotonic_ms(clock_system()) + 2 * 1000;
+        uint64_t until = (uint64_t)clock_system_ms() + 2 * 1000;
         status = local_fact_put(environment, txn, "grace", until, error);
     }
     if (status == STATUS_OK) {

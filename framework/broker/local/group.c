@@ -10,11 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-static int64_t now_ms(void)
-{
-    return clock_monotonic_ms(clock_system());
-}
-
 struct local_group_member *local_group_find(struct local_group *group, const char *id)
 {
     ensure(*id != 0);
@@ -92,7 +87,7 @@ static void prepare(struct local_group *group)
         return;
     }
     group->preparing = true;
-    group->since_ms = now_ms();
+    group->since_ms = clock_system_ms();
     for (size_t i = 0; i < group->count; i++) {
         group->members[i].answered = false;
     }
@@ -116,7 +111,7 @@ static void member_set(struct local_group_member *member, const struct local_joi
     memcpy(member->id, joining->id, LOCAL_MEMBER_SIZE);
     member->session_ms = joining->session_ms;
     member->rebalance_ms = joining->rebalance_ms;
-    member->renewed_ms = now_ms();
+    member->renewed_ms = clock_system_ms();
 }
 
 enum status local_group_join(struct local_environment *environment, MDB_txn *txn,
@@ -180,7 +175,7 @@ bool local_group_answer(struct local_group *group, const char *id)
     }
     if (group->preparing && !member->answered) {
         member->answered = true;
-        member->renewed_ms = now_ms();
+        member->renewed_ms = clock_system_ms();
         group->version += 1;
     }
     return true;
@@ -215,7 +210,7 @@ enum status local_group_give_up(struct local_environment *environment, MDB_txn *
     ensure(group->count == 0 || group->members != NULL);
     uint64_t grace = 0;
     TRY(local_fact(environment, txn, "grace", 0, &grace, error));
-    int64_t now = now_ms();
+    int64_t now = clock_system_ms();
     bool rebooted = group->boot != local_boot();
     for (size_t i = group->count; i-- > 0;) {
         bool gone = rebooted || (now >= (int64_t)grace && silent(group, &group->members[i], now));

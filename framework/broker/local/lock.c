@@ -141,11 +141,11 @@ enum status local_lock_take(struct local_lock *lock, int64_t timeout_ms, int64_t
 {
     ensure(timeout_ms >= 0);
     struct local_page *page = lock->page;
-    int64_t begun = clock_monotonic_ms(clock_system());
+    int64_t begun = clock_system_ms();
     bool told = false;
     int result = pthread_mutex_trylock(&page->mutex);
     while (result == EBUSY || result == ETIMEDOUT) {
-        int64_t waited = clock_monotonic_ms(clock_system()) - begun;
+        int64_t waited = clock_system_ms() - begun;
         int32_t holder = atomic_load(&page->holder);
         if (waited >= SLOW_MS && !told) {
             log_warn("broker", "waiting to write: process holds the log pid=%d waited_ms=%lld",
@@ -170,7 +170,7 @@ enum status local_lock_take(struct local_lock *lock, int64_t timeout_ms, int64_t
     }
     ensure(result == 0);
     atomic_store(&page->holder, (int32_t)getpid());
-    *waited_ms = clock_monotonic_ms(clock_system()) - begun;
+    *waited_ms = clock_system_ms() - begun;
     return STATUS_OK;
 }
 

@@ -98,7 +98,7 @@ static enum status overdue(struct local_producer *local, struct error *error)
     if (local->id == NULL || local->begun_ms == 0) {
         return STATUS_OK;
     }
-    int64_t age = clock_monotonic_ms(clock_system()) - local->begun_ms;
+    int64_t age = clock_system_ms() - local->begun_ms;
     if (age <= local->timeout_ms) {
         return STATUS_OK;
     }
@@ -275,7 +275,7 @@ static enum status local_send(struct producer *producer, const struct broker_out
     };
     TRY(send_check(local, output, &record, error));
     if (local->begun_ms == 0) {
-        local->begun_ms = clock_monotonic_ms(clock_system());
+        local->begun_ms = clock_system_ms();
     }
     struct stage *stage = &local->targets[output->topic].stages[output->partition];
     if (!stage->touched) {
@@ -480,7 +480,7 @@ static enum status local_send_offsets(struct producer *producer, struct consumer
     if (status != STATUS_OK) {
         return status;
     }
-    local->begun_ms = local->begun_ms == 0 ? clock_monotonic_ms(clock_system()) : local->begun_ms;
+    local->begun_ms = local->begun_ms == 0 ? clock_system_ms() : local->begun_ms;
     local->credential = *credential;
     for (size_t i = 0; i < count; i++) {
         offset_stage(local, &offsets[i]);

@@ -399,8 +399,8 @@ enum status local_topic_delete(struct local_environment *environment, const char
         return status;
     }
     /* What takes longer than this is left to upkeep. */
-    int64_t until = clock_monotonic_ms(clock_system()) + BURY_BUDGET_MS;
-    while (status == STATUS_OK && clock_monotonic_ms(clock_system()) < until) {
+    int64_t until = clock_system_ms() + BURY_BUDGET_MS;
+    while (status == STATUS_OK && clock_system_ms() < until) {
         status = local_topic_bury(environment, error);
     }
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;

@@ -65,7 +65,7 @@ static enum status beat_work(struct local_environment *environment, MDB_txn *txn
     for (size_t i = 0; status == STATUS_OK && i < beat->count; i++) {
         struct local_group_member *member = local_group_find(&group, beat->leases[i].member);
         if (member != NULL) {
-            member->renewed_ms = clock_monotonic_ms(clock_system());
+            member->renewed_ms = clock_system_ms();
         }
     }
     bool changed = true;
@@ -267,13 +267,13 @@ static void wait_until(struct local_upkeep *upkeep, int64_t until_ms)
 static void *upkeep_run(void *argument)
 {
     struct local_upkeep *upkeep = argument;
-    int64_t now = clock_monotonic_ms(clock_system());
+    int64_t now = clock_system_ms();
     int64_t last_beat = now;
     int64_t last_duties = now;
     bool busy = false;
     ensure(pthread_mutex_lock(&upkeep->mutex) == 0);
     while (!upkeep->stop) {
-        now = clock_monotonic_ms(clock_system());
+        now = clock_system_ms();
         int64_t next = last_beat + beat_interval_ms(upkeep);
         if (now < next && !busy) {
             wait_until(upkeep, next);

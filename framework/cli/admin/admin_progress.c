@@ -14,7 +14,7 @@ static enum status show(void *self, const char *verb, const char *name, uint64_t
 {
     (void)error;
     struct admin_progress *progress = self;
-    int64_t now_ms = clock_monotonic_ms(clock_system());
+    int64_t now_ms = clock_system_ms();
     total = total > 0 ? total : 1;
     progress_bar_show(verb, name, done, total);
     if (now_ms - progress->logged_ms >= LOG_MS && !isatty(STDERR_FILENO)) {
@@ -27,7 +27,7 @@ static enum status show(void *self, const char *verb, const char *name, uint64_t
 struct admin admin_progress_begin(struct admin_progress *progress, const char *command,
                                   const struct command_job *job)
 {
-    *progress = (struct admin_progress){command, clock_monotonic_ms(clock_system())};
+    *progress = (struct admin_progress){command, clock_system_ms()};
     progress_bar_begin();
     return (struct admin){job->program, job->broker, clock_system(), show, progress};
 }

@@ -23,7 +23,7 @@ struct report {
     const struct program *program;
     int64_t partition; /* -1: all */
     /* Tasks: */
-    size_t proved, different, unreadable, fresh, elsewhere, stateless, others;
+    size_t proved, different, unreadable, elsewhere, stateless, others;
     int64_t since_ms; /* from then on it holds for each that is proved */
 };
 
@@ -175,9 +175,7 @@ static void count_task(struct report *report, const struct verify_task *task,
         report->different += 1;
     } else if (error != NULL) {
         report->unreadable += 1;
-    } else if (task->fresh) {
-        report->fresh += 1;
-    } else {
+    } else if (!task->fresh) {
         report->proved += 1;
         report->elsewhere += task->store.state != VERIFY_STORE_COMPARED;
         report->since_ms = task->since_ms > report->since_ms ? task->since_ms : report->since_ms;

@@ -81,9 +81,9 @@ enum status child_open(const char *command, const char *position, struct child *
  * is dropped. Returns whether all have ended. */
 static bool drain(struct child *child, int timeout_ms)
 {
-    int64_t until_ms = clock_monotonic_ms(clock_system()) + timeout_ms;
+    int64_t until_ms = clock_system_ms() + timeout_ms;
     ensure(fcntl(child->command.output, F_SETFL, O_NONBLOCK) == 0);
-    while (clock_monotonic_ms(clock_system()) < until_ms) {
+    while (clock_system_ms() < until_ms) {
         char dropped[16 << 10];
         if (read(child->command.output, dropped, sizeof dropped) == 0 &&
             child_has_ended(child, 0)) {

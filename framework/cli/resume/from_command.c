@@ -118,7 +118,7 @@ static enum status take_lines(struct command_input *input, struct error *error)
             return status;
         }
         TRY(paused || loader_is_due(input->loader) ? commit(input, error) : STATUS_OK);
-        int64_t now_ms = clock_monotonic_ms(clock_system());
+        int64_t now_ms = clock_system_ms();
         if (now_ms - looked_ms >= IDLE_MS) {
             looked_ms = now_ms;
             TRY(loader_check_successor(input->loader, error));

@@ -42,11 +42,6 @@ struct loader {
     bool in_doubt;
 };
 
-static int64_t now_ms(void)
-{
-    return clock_monotonic_ms(clock_system());
-}
-
 struct loader *loader_create(struct produce_target *target, const char *name)
 {
     const char *application = target->config->application;
@@ -131,7 +126,7 @@ bool loader_is_due(const struct loader *loader)
     const struct config *config = loader->target->config;
     return loader->held_count >= (uint64_t)config->commit.records ||
            loader->held.size >= (uint64_t)config->commit.size ||
-           now_ms() - loader->committed_ms >= config->commit.interval_ms;
+           clock_system_ms() - loader->committed_ms >= config->commit.interval_ms;
 }
 
 /* ---- The commit ---- */
@@ -237,7 +232,7 @@ enum status loader_commit(struct loader *loader, struct error *error)
     TRY(classify(write_transaction(loader, error), error));
     ensure(json_object_update(loader->positions, loader->marks) == 0);
     loader->written += loader->covered_count;
-    loader->committed_ms = now_ms();
+    loader->committed_ms = clock_system_ms();
     drop_covered(loader);
     return STATUS_OK;
 }

@@ -264,7 +264,7 @@ static enum status scan_some(struct view *view, const struct state_task *task,
     struct store_cursor *cursor;
     struct bytes key = {0};
     struct bytes value;
-    int64_t begin = clock_monotonic_ms(clock_system());
+    int64_t begin = clock_system_ms();
     enum status status = store_scan(table, from, to, view->flags & STORE_REVERSE, &cursor, error);
     if (status != STATUS_OK) {
         return status;
@@ -281,7 +281,7 @@ static enum status scan_some(struct view *view, const struct state_task *task,
         append_row(view, task, key, value);
         last->size = 0;
         buffer_append(last, key.data, key.size);
-        if (rows % 64 == 63 && clock_monotonic_ms(clock_system()) - begin >= SNAPSHOT_MS) {
+        if (rows % 64 == 63 && clock_system_ms() - begin >= SNAPSHOT_MS) {
             break;
         }
     }

@@ -219,12 +219,12 @@ static enum status consume_open(struct consume *consume, struct error *error)
 static enum status open_with_retries(struct consume *consume, int64_t timeout_ms,
                                      struct error *error)
 {
-    int64_t until_ms = clock_monotonic_ms(clock_system()) + timeout_ms;
+    int64_t until_ms = clock_system_ms() + timeout_ms;
     enum status status = consume_open(consume, error);
     if (status == STATUS_RETRY) {
         log_info("consume", "trying again: %s", error->text);
     }
-    while (status == STATUS_RETRY && clock_monotonic_ms(clock_system()) < until_ms) {
+    while (status == STATUS_RETRY && clock_system_ms() < until_ms) {
         clock_sleep_ms(clock_system(), WAIT_MS);
         consume->stopped = stop_asked();
         status = consume->stopped ? STATUS_OK : consume_open(consume, error);
@@ -314,7 +314,7 @@ static void note_idle(struct consume *consume, bool idle)
         consume->moved = true;
         return;
     }
-    int64_t now_ms = clock_monotonic_ms(clock_system());
+    int64_t now_ms = clock_system_ms();
     if (consume->moved) {
         consume->moved = false;
         consume->moved_ms = now_ms;

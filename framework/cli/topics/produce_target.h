@@ -26,10 +26,10 @@ struct produce_target {
  * all the patience at once: it tells after a second whom it waits for. */
 #define PATIENTLY(target, status, call)                                                            \
     do {                                                                                           \
-        int64_t until = clock_monotonic_ms(clock_system()) + (target)->patience_ms;                \
+        int64_t until = clock_system_ms() + (target)->patience_ms;                                 \
         do {                                                                                       \
             (status) = (call);                                                                     \
-        } while ((status) == STATUS_RETRY && clock_monotonic_ms(clock_system()) < until);          \
+        } while ((status) == STATUS_RETRY && clock_system_ms() < until);                           \
     } while (0)
 
 /** Asks the broker about the topic. It comes before all other calls. */

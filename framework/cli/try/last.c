@@ -132,11 +132,11 @@ static enum status read_spans(const struct reading *reading, struct error *error
     const struct last_request *request = reading->request;
     size_t open = 0;
     TRY(assign(reading, &open, error));
-    for (int64_t moved_ms = clock_monotonic_ms(clock_system()); open > 0;) {
+    for (int64_t moved_ms = clock_system_ms(); open > 0;) {
         struct consumer_event event = {.kind = CONSUMER_NOTHING};
         enum status status = consumer_poll(request->consumer, POLL_MS, &event, error);
         TRY(status == STATUS_RETRY ? STATUS_OK : status);
-        int64_t now_ms = clock_monotonic_ms(clock_system());
+        int64_t now_ms = clock_system_ms();
         if (status == STATUS_OK && event.kind != CONSUMER_NOTHING) {
             const struct partition *partition = &reading->partitions[event.slot];
             bool was_done = is_done(partition);

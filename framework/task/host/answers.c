@@ -133,12 +133,6 @@ static const leat_answer *find_answer(const struct instance *instance, const lea
 
 /* ---- Calling the operator ---- */
 
-static leat_bytes copy_answer(struct arena *arena, leat_bytes bytes)
-{
-    return bytes.data == NULL ? (leat_bytes){0}
-                              : (leat_bytes){arena_copy(arena, bytes.data, bytes.size), bytes.size};
-}
-
 /* Calls the function that the operator gave to leat_prepare. Call task_enter first. */
 static leat_status call_prepare(struct instance *instance, const leat_record *records,
                                 leat_answer *answers, size_t count)
@@ -188,7 +182,7 @@ static leat_status process_prepared(void *self, leat_context *context, const lea
     if (returned != LEAT_OK || task->work->failed || task->abort_reason != STATUS_OK) {
         return returned;
     }
-    alone.bytes = copy_answer(&task->arena, alone.bytes);
+    alone.bytes = arena_copy_bytes(&task->arena, alone.bytes);
     return process_answered(instance, record, &alone);
 }
 
@@ -384,7 +378,7 @@ enum status answers_fetch(struct instance *instance, uint32_t lane, size_t most,
         replace_answers(instance, batch, count, returned);
     }
     for (size_t i = 0; i < count; i++) {
-        answers[i].bytes = copy_answer(&batch->arena, answers[i].bytes);
+        answers[i].bytes = arena_copy_bytes(&batch->arena, answers[i].bytes);
     }
     (void)task_leave(instance, LEAT_OK); /* This may free the originals of the answers. */
     bool goes_on = returned == LEAT_OK || returned == LEAT_ERR_RECORD;

@@ -3,6 +3,7 @@
 #include "task/stores/transfer.h"
 
 #include "base/try.h"
+#include "record/bytes.h"
 #include "task/split/waiting.h"
 #include "task/time/timer.h"
 
@@ -54,11 +55,6 @@ void transfer_destroy(struct transfer *transfer)
 }
 
 /* ---- The table of formats ---- */
-
-static bool has_prefix(struct bytes key, const char *prefix)
-{
-    return key.size >= strlen(prefix) && memcmp(key.data, prefix, strlen(prefix)) == 0;
-}
 
 /* The entry has the offset up to which a table is read first. A repartition has other
    offsets after an import, so its end no longer counts. */
@@ -178,7 +174,7 @@ enum status transfer_add(struct transfer *transfer, const char *table, struct by
     }
     TRY(waiting_flush(transfer->waiting, error));
     bool is_format = strcmp(table, FORMATS_TABLE) == 0;
-    if (is_format && has_prefix(key, FIRST_PREFIX)) {
+    if (is_format && leat_bytes_begin_with((leat_bytes){key.data, key.size}, FIRST_PREFIX)) {
         return add_first_end(&transfer->heirs, entry, error);
     }
     if (is_format || transfer->heirs.count == 1) {

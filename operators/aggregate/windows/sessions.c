@@ -18,6 +18,7 @@ struct joined {
     bool due; /* one of them should be closed by now */
 };
 
+/* Returns when a session closes whose last record has this time. */
 static int64_t session_close_time(const struct windows *windows, int64_t last)
 {
     return last + 1 + windows->gap + windows->grace;

@@ -118,7 +118,7 @@ leat_status windows_late(const struct windows *windows, leat_context *ctx,
 /** In init. Sets `windows->closing`, which the caller closes also after a failure. */
 leat_status closing_open(leat_context *ctx, struct windows *windows);
 void closing_close(struct closing *closing);
-/** When the first window of this timestamp closes, or a session of that record alone. */
+/** When the first window of this timestamp closes. */
 int64_t pane_close_time(const struct windows *windows, int64_t time);
 /** Each takes the next record, and those after it that go into the same pane or session. */
 leat_status pane_process(const struct windows *windows, leat_context *ctx,
