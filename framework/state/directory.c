@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/file_system.h"
+#include "base/try.h"
 #include "state/directory_files.h"
 
 #include <errno.h>
@@ -190,14 +191,12 @@ static enum status take_lock(struct directory *directory, pid_t *holder, struct 
 static enum status make_and_lock(const char *path, struct directory **directory, pid_t *holder,
                                  struct error *error)
 {
-    enum status status = directory_make(path, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(directory_make(path, error));
     struct directory *made = memory_allocate(sizeof *made);
     made->path = memory_text(path);
     made->lock = -1;
     made->folder = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    enum status status = STATUS_OK;
     if (made->folder < 0) {
         status = directory_failed(error, errno, "opening folder", path);
     }

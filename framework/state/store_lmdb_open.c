@@ -468,11 +468,7 @@ static enum status open_snapshot(struct lmdb_store *store, int file, struct erro
 {
     ensure(store->read_only && store->env == NULL);
     struct lmdb_facts facts = {0};
-    enum status status =
-        lmdb_check_meta(&(struct lmdb_file){file, "store", store->path}, &facts, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(lmdb_check_meta(&(struct lmdb_file){file, "store", store->path}, &facts, error));
     char *lock = memory_format("%s/%s", store->path, LMDB_LOCK_FILE);
     store->no_lock = access(lock, R_OK | W_OK) != 0;
     free(lock);
@@ -487,6 +483,7 @@ static enum status open_snapshot(struct lmdb_store *store, int file, struct erro
         return lmdb_failed(store, code, "opening", error);
     }
     int tries = 0;
+    enum status status = STATUS_OK;
     do { /* A meta page may have been read while it was written, so the check is repeated. */
         status = admit_reader(store, file, &facts, error);
     } while (status != STATUS_OK && ++tries < READER_TRIES);
@@ -590,10 +587,7 @@ static int place_copy(const char *directory, const char *pending)
 enum status lmdb_copy(struct store *base, const char *directory, struct error *error)
 {
     struct lmdb_store *store = (struct lmdb_store *)base;
-    enum status status = lmdb_release_snapshot(store, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(lmdb_release_snapshot(store, error));
     if (directory_is_locked(directory)) {
         return error_set(error, STATUS_FATAL, ERROR_LOCKED,
                          "%s is in use: a store can only be copied to a place where nothing runs",
@@ -608,6 +602,7 @@ enum status lmdb_copy(struct store *base, const char *directory, struct error *e
         (void)close(file);
     }
     code = code != 0 ? code : place_copy(directory, pending);
+    enum status status = STATUS_OK;
     if (code != 0) {
         (void)unlink(pending);
         const struct lmdb_store copy = {.path = (char *)(uintptr_t)directory};

@@ -278,10 +278,8 @@ static enum status local_committed_unstable(struct broker *broker, const char *g
     ensure(group != NULL && (count == 0 || offsets != NULL));
     (void)timeout_ms;
     MDB_txn *txn = NULL;
-    enum status status = read_begin(broker, &txn, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(read_begin(broker, &txn, error));
+    enum status status = STATUS_OK;
     for (size_t i = 0; i < count && status == STATUS_OK; i++) {
         status = local_offset_get(local_of(broker)->environment, txn, group, &offsets[i], error);
     }

@@ -430,11 +430,9 @@ static enum status local_assign_slots(struct consumer *consumer,
     ensure(count == 0 || assignment != NULL);
     struct local_consumer *local = local_of(consumer);
     slots_clear(local);
-    enum status status = local_read_begin(local->environment, &local->txn, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(local_read_begin(local->environment, &local->txn, error));
     local->slots = memory_allocate(count * sizeof *local->slots);
+    enum status status = STATUS_OK;
     for (size_t i = 0; i < count && status == STATUS_OK; i++) {
         status = slot_init(local, &assignment[i], &local->slots[i], error);
         local->slot_count += status == STATUS_OK ? 1 : 0;
@@ -484,10 +482,8 @@ static enum status local_committed(struct consumer *consumer, struct broker_offs
         return error_set(error, STATUS_FATAL, ERROR_CONFIG,
                          "a reader without a group has no committed offsets");
     }
-    enum status status = local_read_begin(local->environment, &local->txn, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(local_read_begin(local->environment, &local->txn, error));
+    enum status status = STATUS_OK;
     for (size_t i = 0; i < count && status == STATUS_OK; i++) {
         status = local_offset_get(local->environment, local->txn, local->membership->group,
                                   &offsets[i], error);

@@ -305,10 +305,7 @@ enum status local_environment_open(const char *directory, bool read_only,
 {
     *environment = NULL;
     struct stat facts = {0};
-    enum status status = read_only ? STATUS_OK : directory_make(directory, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(read_only ? STATUS_OK : directory_make(directory, error));
     if (stat(directory, &facts) != 0) {
         return errno == ENOENT ? no_log(directory, error)
                                : directory_failed("open", directory, error);
@@ -321,6 +318,7 @@ enum status local_environment_open(const char *directory, bool read_only,
     while (each != NULL && (each->device != facts.st_dev || each->inode != facts.st_ino)) {
         each = each->next;
     }
+    enum status status = STATUS_OK;
     if (each != NULL) {
         ensure(read_only || !each->read_only);
         each->references += 1;

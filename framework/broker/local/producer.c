@@ -493,10 +493,8 @@ static enum status local_commit(struct producer *producer, int64_t timeout_ms, s
     struct local_producer *local = local_of(producer);
     ensure(local->id != NULL && local->open);
     seal(local);
-    enum status status = local->dead ? fenced(local, error) : overdue(local, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(local->dead ? fenced(local, error) : overdue(local, error));
+    enum status status = STATUS_OK;
     if (local->touched_count == 0 && local->offset_count == 0) {
         status = alive(local, error);
         local->open = status != STATUS_OK;

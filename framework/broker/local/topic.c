@@ -393,13 +393,11 @@ enum status local_topic_delete(struct local_environment *environment, const char
                                struct error *error)
 {
     ensure(name != NULL);
-    enum status status = local_write(environment, LOCAL_WRITE_TIMEOUT_MS, delete_work,
-                                     (void *)(uintptr_t)name, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(local_write(environment, LOCAL_WRITE_TIMEOUT_MS, delete_work, (void *)(uintptr_t)name,
+                    error));
     /* What takes longer than this is left to upkeep. */
     int64_t until = clock_system_ms() + BURY_BUDGET_MS;
+    enum status status = STATUS_OK;
     while (status == STATUS_OK && clock_system_ms() < until) {
         status = local_topic_bury(environment, error);
     }

@@ -614,11 +614,9 @@ enum status csv_next(struct csv *csv, struct window *window, struct parsed *obje
                      struct error *error)
 {
     TRY(csv->rows == NULL ? find_layout(csv, window, error) : STATUS_OK);
-    enum status status = read_head(csv, window, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(read_head(csv, window, error));
     struct csv_row row;
+    enum status status = STATUS_OK;
     do {
         status = csv_rows_next(csv->rows, window, &row, error);
         if (status == STATUS_NOT_FOUND) {

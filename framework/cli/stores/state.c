@@ -265,10 +265,8 @@ static enum status scan_some(struct view *view, const struct state_task *task,
     struct bytes key = {0};
     struct bytes value;
     int64_t begin = clock_system_ms();
-    enum status status = store_scan(table, from, to, view->flags & STORE_REVERSE, &cursor, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(store_scan(table, from, to, view->flags & STORE_REVERSE, &cursor, error));
+    enum status status = STATUS_OK;
     for (int rows = 0; rows < SNAPSHOT_ROWS && view->out.size < SNAPSHOT_SIZE; rows++) {
         if (view->rows == view->limit) {
             status = STATUS_NOT_FOUND;

@@ -27,10 +27,8 @@ enum status produce_target_find(struct produce_target *target, struct error *err
 
 enum status produce_target_open(struct produce_target *target, const char *id, struct error *error)
 {
-    enum status status = producer_open(target->broker, id, &target->producer, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(producer_open(target->broker, id, &target->producer, error));
+    enum status status = STATUS_OK;
     PATIENTLY(target, status, producer_ready(target->producer, WAIT_MS, error));
     if (status != STATUS_OK) {
         return status;

@@ -76,10 +76,8 @@ static enum status topics_list(struct broker *broker, bool json, struct error *e
 {
     char **names = NULL;
     size_t count = 0;
-    enum status status = broker_topic_list(broker, &names, &count, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(broker_topic_list(broker, &names, &count, error));
+    enum status status = STATUS_OK;
     for (size_t i = 0; i < count; i++) {
         struct broker_topic topic;
         if (!json) {

@@ -111,11 +111,9 @@ enum status config_read_secret(const struct config_reader *reader, const struct 
                                  CONFIG_SECRET_FORMS, one ? "another key" : "not exactly one key",
                                  value_hint(one ? from->key : "", names, 2).text);
     }
-    enum status status = config_expect(
-        reader, from, NODE_TEXT, *from->key == 'e' ? "the name of a variable" : "a path", error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(config_expect(reader, from, NODE_TEXT,
+                      *from->key == 'e' ? "the name of a variable" : "a path", error));
+    enum status status = STATUS_OK;
     if (*from->key == 'f') {
         status = read_secret_file(reader, from, secret, error);
     } else {

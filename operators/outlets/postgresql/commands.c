@@ -121,10 +121,7 @@ static leat_status make_upsert(struct commands *commands, leat_context *ctx,
 {
     struct encoding encoding = {.strips_nul = commands->encoding.strips_nul, .base64 = true};
     struct upsert_row row;
-    leat_status status = upsert_bind(&commands->table, ctx, record, &row);
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(upsert_bind(&commands->table, ctx, record, &row));
     if (!upsert_is_alike(&row, &commands->last_row)) {
         commands->last_row = row;
         commands->last_text =
@@ -134,6 +131,7 @@ static leat_status make_upsert(struct commands *commands, leat_context *ctx,
     command->columns = row.columns;
     command->lacking = row.lacking;
     struct arrays arrays = make_arrays(ctx, row.count, &command->values);
+    leat_status status = LEAT_OK;
     for (size_t i = 0; i < row.count && status == LEAT_OK; i++) {
         struct encoded encoded;
         status =

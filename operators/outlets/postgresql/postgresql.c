@@ -257,11 +257,7 @@ static leat_status write_batch(void *self, leat_context *ctx, leat_batch *batch)
     struct session *session = &outlet->session;
     TRY(connect_again(outlet, ctx));
     struct sent sent = {0};
-    leat_status status =
-        commands_make(outlet->commands, session, ctx, batch, &sent.commands, &sent.count);
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(commands_make(outlet->commands, session, ctx, batch, &sent.commands, &sent.count));
     send_begin(outlet);
     if (batch->from.offset != LEAT_NOT_KEPT) {
         bool first = batch->from.offset < 0;
@@ -273,6 +269,7 @@ static leat_status write_batch(void *self, leat_context *ctx, leat_batch *batch)
     (void)session_send(session, "COMMIT", NULL);
     leat_status answer = session_end(session, ctx, "");
     bool locked = session_failed_with(session, "55P03");
+    leat_status status = LEAT_OK;
     if (answer != LEAT_OK) {
         status = classify(outlet, ctx, batch, &sent, answer);
     } else if (strcmp(PQcmdStatus(session->last), "COMMIT") != 0) {
