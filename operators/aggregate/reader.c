@@ -23,22 +23,11 @@ static leat_bytes bound_of(leat_context *ctx, leat_bytes key)
 static leat_status next_key(const struct windows *windows, leat_context *ctx, leat_bytes *place,
                             leat_bytes end, leat_bytes *key)
 {
-    leat_cursor *cursor = NULL;
-    leat_bytes found, value;
-    leat_status status = leat_scan(windows->store, *place, end, 0, &cursor);
-    if (status == LEAT_OK) {
-        status = leat_next(cursor, &found, &value);
-    }
-    if (status == LEAT_OK && !stored_key_take(ctx, &found, key)) {
-        status = leat_fail(ctx, LEAT_ERR_FATAL, "a stored key ends too early");
-    }
-    leat_cursor_close(cursor);
-    if (status == LEAT_OK) {
-        struct stored_key after = stored_key_begin(ctx, *key, 0);
-        after.data[after.size - 1] = 1;
-        *place = stored_key_bytes(&after);
-    }
-    return status;
+    TRY(stored_first_key(ctx, windows->store, *place, end, key));
+    struct stored_key after = stored_key_begin(ctx, *key, 0);
+    after.data[after.size - 1] = 1;
+    *place = stored_key_bytes(&after);
+    return LEAT_OK;
 }
 
 static leat_status read_running(const struct windows *windows, const struct expiry *expiry,

@@ -202,3 +202,19 @@ bool stored_record_take(leat_context *ctx, leat_bytes stored, leat_record *recor
     record->value = stored;
     return true;
 }
+
+leat_status stored_first_key(leat_context *ctx, leat_store *store, leat_bytes from, leat_bytes to,
+                             leat_bytes *key)
+{
+    leat_cursor *cursor = NULL;
+    leat_bytes found, value;
+    leat_status status = leat_scan(store, from, to, 0, &cursor);
+    if (status == LEAT_OK) {
+        status = leat_next(cursor, &found, &value);
+    }
+    if (status == LEAT_OK && !stored_key_take(ctx, &found, key)) {
+        status = leat_fail(ctx, LEAT_ERR_FATAL, "a stored key ends too early");
+    }
+    leat_cursor_close(cursor);
+    return status;
+}

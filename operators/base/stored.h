@@ -94,6 +94,9 @@ static inline leat_bytes stored_key_bytes(const struct stored_key *key)
 /** Reads K at the begin of `stored`: the key, in scratch memory, and what stands behind it. False:
  *  it is none. */
 bool stored_key_take(leat_context *ctx, leat_bytes *stored, leat_bytes *key);
+/** Reads K of the first entry in a range. LEAT_NOT_FOUND: the range is empty. */
+leat_status stored_first_key(leat_context *ctx, leat_store *store, leat_bytes from, leat_bytes to,
+                             leat_bytes *key);
 /** Read a number from the begin of `stored` and move on. False: too short. */
 bool stored_take_time(leat_bytes *stored, int64_t *time_ms);
 bool stored_take_number(leat_bytes *stored, uint32_t *number);

@@ -191,7 +191,7 @@ Test(sql_properties, a_real_is_written_as_sqlite_writes_it)
         (void)sqlite3_bind_double(echo, 1, real);
         (void)sqlite3_step(echo);
         text.size = 0;
-        const char *wrong = sql_add_json(NULL, &text, &(struct sql_value){KIND_REAL, .real = real});
+        const char *wrong = sql_add_json(&text, &(struct sql_value){KIND_REAL, .real = real});
         json_text_add(&text, "", 1);
         char expected[32];
         (void)sqlite3_snprintf(sizeof expected, expected, "%!.15g", real);

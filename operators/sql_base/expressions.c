@@ -218,7 +218,7 @@ static bool read_result(struct database *database, struct compiled *item, leat_b
         return false;
     }
     statement->json.size = 0;
-    const char *wrong = sql_add_json(context, &statement->json, value);
+    const char *wrong = sql_add_json(&statement->json, value);
     *result = scratch_copy(database->row.ctx, statement->json.data, statement->json.size);
     if (wrong != NULL) {
         return sql_fail(context, "the result is %s, which JSON cannot hold", wrong);

@@ -114,7 +114,7 @@ static bool add_computed(struct statement *statement, int index)
     if (value->kind == KIND_DOCUMENT && !sql_open_document(context, value)) {
         return false;
     }
-    const char *wrong = sql_add_json(context, &statement->json, value);
+    const char *wrong = sql_add_json(&statement->json, value);
     if (wrong == NULL) {
         return true;
     }

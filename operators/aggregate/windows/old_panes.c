@@ -6,18 +6,9 @@ enum { SWEEP_SIZE = 32 * 1024 }; /* This is enough for about 1,000 small panes. 
 leat_status old_panes_find(const struct windows *windows, leat_context *ctx, leat_bytes from,
                            leat_bytes *key)
 {
-    leat_cursor *cursor = NULL;
-    leat_bytes found, value;
     *key = (leat_bytes){0};
     leat_status status =
-        leat_scan(windows->store, windows_key(ctx, from, 0), (leat_bytes){0}, 0, &cursor);
-    if (status == LEAT_OK) {
-        status = leat_next(cursor, &found, &value);
-    }
-    if (status == LEAT_OK && !stored_key_take(ctx, &found, key)) {
-        status = leat_fail(ctx, LEAT_ERR_FATAL, "a stored key ends too early");
-    }
-    leat_cursor_close(cursor);
+        stored_first_key(ctx, windows->store, windows_key(ctx, from, 0), (leat_bytes){0}, key);
     return status == LEAT_NOT_FOUND ? LEAT_OK : status;
 }
 

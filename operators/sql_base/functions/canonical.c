@@ -72,9 +72,8 @@ static bool add_scalar(struct sql_call *call, const leat_json_field *field,
     if (!sql_keep_all_digits(context, &value)) {
         return false;
     }
-    const char *wrong = context->builder.size > SQL_SIZE_LIMIT
-                            ? NULL
-                            : sql_add_json(context, &context->builder, &value);
+    const char *wrong =
+        context->builder.size > SQL_SIZE_LIMIT ? NULL : sql_add_json(&context->builder, &value);
     return wrong == NULL || sql_call_fail(call, "JSON cannot hold %s", wrong);
 }
 

@@ -55,7 +55,7 @@ static bool call_build_object(struct sql_call *call)
 static bool call_to_json(struct sql_call *call)
 {
     sql_build_begin(call);
-    const char *wrong = sql_add_json(call->context, &call->context->builder, call->arguments);
+    const char *wrong = sql_add_json(&call->context->builder, call->arguments);
     return wrong == NULL ? sql_return_built(call, KIND_JSON)
                          : sql_call_fail(call, "JSON cannot hold %s", wrong);
 }

@@ -60,8 +60,7 @@ static inline bool sql_build_json(struct sql_call *call, char opening, char sepa
 {
     struct json_text *builder = &call->context->builder;
     sql_build(call, builder->size == 0 ? &opening : &separator, 1);
-    const char *wrong =
-        builder->size > SQL_SIZE_LIMIT ? NULL : sql_add_json(call->context, builder, &value);
+    const char *wrong = builder->size > SQL_SIZE_LIMIT ? NULL : sql_add_json(builder, &value);
     return wrong == NULL || sql_call_fail(call, "JSON cannot hold %s", wrong);
 }
 

@@ -271,10 +271,8 @@ __attribute__((noinline)) static void add_formatted(struct json_text *json,
     }
 }
 
-const char *sql_add_json(struct sql_context *context, struct json_text *json,
-                         const struct sql_value *value)
+const char *sql_add_json(struct json_text *json, const struct sql_value *value)
 {
-    (void)context;
     switch (value->kind) {
     case KIND_NULL:
         json_text_add(json, "null", strlen("null"));

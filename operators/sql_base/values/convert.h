@@ -45,8 +45,7 @@ bool sql_value_of_json(struct sql_context *context, const leat_json_field *field
                        struct sql_value *value);
 /** Adds a value as JSON, with a boolean as true or false. Returns NULL, or what the value is if
  *  JSON cannot hold it, such as "a BLOB". */
-const char *sql_add_json(struct sql_context *context, struct json_text *json,
-                         const struct sql_value *value);
+const char *sql_add_json(struct json_text *json, const struct sql_value *value);
 
 struct sql_description {
     char text[224];
