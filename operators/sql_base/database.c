@@ -5,7 +5,6 @@
 #include "record/sql_lexer.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 enum { STEP_LIMIT = 100 * 1000 * 1000 };
 
