@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tables.h"
 
+#include "base/scratch.h"
 #include "base/stored.h"
 #include "base/try.h"
 #include "base/unchanged.h"
@@ -139,7 +140,7 @@ leat_status tables_process_row(const struct windows *windows, leat_context *ctx,
     TRY(replace_row(windows, ctx, &change, grouped, &old, &new));
     /* The note on unchanged columns describes the input row, and must not reach the results. */
     if (unchanged_note(&change).data != NULL) {
-        unchanged_set_note(ctx, &change, (leat_bytes){0});
+        scratch_set_header(ctx, &change, UNCHANGED_HEADER, (leat_bytes){0});
     }
     return send_changes(ctx, &change, &old, &new);
 }

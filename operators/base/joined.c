@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "joined.h"
 
+#include "base/scratch.h"
 #include "base/try.h"
 #include "record/extensions/wording.h"
 #include "record/schema_header.h"
@@ -157,32 +158,19 @@ static inline leat_bytes pair(leat_context *ctx, leat_bytes left, leat_bytes rig
     return (leat_bytes){made, size};
 }
 
-/* The host does this for a node's input, but a join also forwards the headers of stored records. */
-static void remove_schema_header(leat_context *ctx, leat_record *record)
-{
-    leat_header *headers = leat_scratch(ctx, record->header_count * sizeof *headers);
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < record->header_count; i++) {
-        if (strcmp(record->headers[i].name, schema_id_header(false)) != 0) {
-            headers[count++] = record->headers[i];
-        }
-    }
-    record->headers = headers;
-    record->header_count = count;
-}
-
 leat_status joined_forward(leat_context *ctx, const leat_record *record, leat_bytes left,
                            leat_bytes right)
 {
     leat_record out = *record;
     if (unchanged_is_marked(left) || unchanged_is_marked(right)) {
         leat_bytes of_left = unchanged_unmark(ctx, &left), of_right = unchanged_unmark(ctx, &right);
-        unchanged_set_note(ctx, &out, pair(ctx, of_left, of_right));
+        scratch_set_header(ctx, &out, UNCHANGED_HEADER, pair(ctx, of_left, of_right));
     } else if (unchanged_note(record).data != NULL) {
-        unchanged_set_note(ctx, &out, (leat_bytes){0});
+        scratch_set_header(ctx, &out, UNCHANGED_HEADER, (leat_bytes){0});
     }
     if (out.header_count > 0) {
-        remove_schema_header(ctx, &out);
+        /* The host does this for a node's input, but a join also forwards stored headers. */
+        scratch_set_header(ctx, &out, schema_id_header(false), (leat_bytes){0});
     }
     out.value = pair(ctx, left, right);
     return leat_forward(ctx, 0, &out);

@@ -17,4 +17,22 @@ static inline leat_bytes scratch_copy(leat_context *ctx, const void *data, size_
     return (leat_bytes){copy, size};
 }
 
+/** Replaces the headers of this name by one at the end. A null value only removes them. */
+static inline void scratch_set_header(leat_context *ctx, leat_record *record, const char *name,
+                                      leat_bytes value)
+{
+    leat_header *headers = leat_scratch(ctx, (record->header_count + 1) * sizeof *headers);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < record->header_count; i++) {
+        if (strcmp(record->headers[i].name, name) != 0) {
+            headers[count++] = record->headers[i];
+        }
+    }
+    if (value.data != NULL) {
+        headers[count++] = (leat_header){name, value};
+    }
+    record->headers = headers;
+    record->header_count = count;
+}
+
 #endif

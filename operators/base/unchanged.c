@@ -6,22 +6,6 @@
 
 #include <stdio.h>
 
-void unchanged_set_note(leat_context *ctx, leat_record *record, leat_bytes note)
-{
-    leat_header *headers = leat_scratch(ctx, (record->header_count + 1) * sizeof *headers);
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < record->header_count; i++) {
-        if (strcmp(record->headers[i].name, UNCHANGED_HEADER) != 0) {
-            headers[count++] = record->headers[i];
-        }
-    }
-    if (note.data != NULL) {
-        headers[count++] = (leat_header){UNCHANGED_HEADER, note};
-    }
-    record->headers = headers;
-    record->header_count = count;
-}
-
 /* ---- Reading ---- */
 
 /* The kind is absent unless the text is an object. */

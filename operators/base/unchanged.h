@@ -25,8 +25,6 @@ static inline leat_bytes unchanged_note(const leat_record *record)
     return leat_header_find(record, UNCHANGED_HEADER);
 }
 
-/** Replaces the note. A null one removes it. */
-void unchanged_set_note(leat_context *ctx, leat_record *record, leat_bytes note);
 /** What the note says of a field, named as for leat_json_find. It is true or false if the value
  *  lacks the field for this reason, an object if it lacks parts of it, and else absent. */
 leat_json_field unchanged_find(const leat_record *record, const char *field);

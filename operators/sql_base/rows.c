@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Makes records of the rows of a statement. A function returns false after an error. */
+#include "base/scratch.h"
 #include "base/unchanged.h"
 #include "checks.h"
 #include "functions/arguments.h"
@@ -277,7 +278,7 @@ __attribute__((noinline)) static leat_status forward_rows(struct statement *stat
             return statement_fail(statement);
         }
         if (has_gaps) {
-            unchanged_set_note(ctx, &out, gaps_note(statement));
+            scratch_set_header(ctx, &out, UNCHANGED_HEADER, gaps_note(statement));
         }
         status = leat_forward(ctx, 0, &out);
         *count += status == LEAT_OK;

@@ -75,7 +75,7 @@ static leat_status read_row(const struct ranking *ranking, leat_context *ctx, le
     row->group = row->group.data == NULL ? old->group : row->group;
     if (unchanged_note(record).data != NULL) {
         record->value = unchanged_complete(ctx, record, old->value);
-        unchanged_set_note(ctx, record, unchanged_unmark(ctx, &record->value));
+        scratch_set_header(ctx, record, UNCHANGED_HEADER, unchanged_unmark(ctx, &record->value));
     }
     row->value = record->value;
     TRY(ranking_read_row(ranking, ctx, record, &row->order));
