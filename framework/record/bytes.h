@@ -15,7 +15,7 @@ static inline bool leat_bytes_equal(leat_bytes a, leat_bytes b)
 /** Whether both are null, or neither is and they are equal. */
 static inline bool leat_bytes_same(leat_bytes a, leat_bytes b)
 {
-    return (a.data == NULL) == (b.data == NULL) && leat_bytes_equal(a, b);
+    return a.data == NULL || b.data == NULL ? a.data == b.data : leat_bytes_equal(a, b);
 }
 
 /** Gives the byte order, in which a prefix sorts before what it begins. */
