@@ -19,6 +19,7 @@ import uuid
 
 import harness
 from standby import KAFKA, OLD_BUILD, Instance
+from tombstone_order import TIMEOUT, chain, change, value_of
 
 sys.path.append(str(harness.ROOT / "tests" / "crash"))
 from partitions import add_partitions  # noqa: E402
@@ -237,6 +238,42 @@ class Rollout(harness.TestCase):
     @unittest.skipIf(OLD_BUILD == harness.BUILD, "it needs the program of a release")
     def test_dynamic_instances_of_the_last_release_are_replaced_one_at_a_time(self):
         self.roll_from_last_release("dynamic")
+
+    @unittest.skipIf(OLD_BUILD == harness.BUILD, "it needs the program of a release")
+    def test_tombstones_keep_their_place_between_the_sorters_of_the_last_release_and_of_this_one(self):
+        """The results of each round wait in both sorters until the next one, so each restart hands some over."""
+        job = self.topology(membership="dynamic")
+        job["sources"]["orders"]["timestamp"] = "at"
+        job["operators"] = chain(last=TIMEOUT, orders=("20ms", "40ms"))
+        job["operators"]["first"]["from"] = "orders"
+        job["sinks"]["out"]["from"] = "last"
+        self.job.write(job)
+        instances = {name: Instance(self.job, name, build=OLD_BUILD) for name in "ab"}
+        expected = []
+
+        def feed():
+            start_ms = 100 + 25 * len(expected) // 4
+            changes = (start_ms, 1), (start_ms + 1, None), (start_ms + 1, 2)
+            self.job.produce(f"{self.name}-orders", [change(ms, v, key, number % PARTITIONS)
+                                                     for ms, v in changes for number, key in enumerate(KEYS)], "--transactional")
+            expected.extend([1, None, 2, -(start_ms + 11)])
+
+        for name in "b", "a", None:
+            for instance in instances.values():
+                instance.wait(lambda status: [task["state"] for task in status["tasks"]] == ["running"] * (3 * PARTITIONS // 2))
+            for _ in range(4):
+                feed()
+            self.job.call("consume", f"{self.name}-out", "--count", (len(expected) - 8) * len(KEYS))
+            feed()
+            for stopped in [name] if name else "ab":
+                instances[stopped].stop()
+            if name:
+                instances[name] = Instance(self.job, name)
+        self.job.run("--close-windows")
+        found = collections.defaultdict(list)
+        for record in self.job.consume(f"{self.name}-out"):
+            found[record["key"]].append(value_of(record))
+        self.assertEqual(found, dict.fromkeys(KEYS, expected))
 
     def test_the_first_marked_state_of_sql_keyed_raises_its_format(self):
         def run(amount):
