@@ -81,6 +81,7 @@ bool sort_deletions_precede(const struct sort_deletions *deletions, const struct
 struct sort_queue *sort_deletions_queue(struct sort_deletions *deletions, const char *sorter,
                                         const struct sort_key *key)
 {
+    ensure(key->time_ms >= 0);
     const struct deletion_queue *known = find_preceding(deletions, key);
     struct sort_source source;
     if (known != NULL || !sort_key_source(key, &source)) {
@@ -94,7 +95,9 @@ struct sort_queue *sort_deletions_queue(struct sort_deletions *deletions, const 
 
 void sort_deletions_hurry(struct sort_deletions *deletions, const struct sort_key *row)
 {
-    find_preceding(deletions, row)->late_row = *row;
+    struct deletion_queue *queue = find_preceding(deletions, row);
+    ensure(queue != NULL);
+    queue->late_row = *row;
 }
 
 /* ---- A record is released ---- */
@@ -132,6 +135,7 @@ struct sort_next sort_deletions_next(const struct sort_deletions *deletions,
             continue;
         }
         const struct sort_key_view key = release_key(queue, has_row ? &row : NULL);
+        ensure(key.time_ms >= sort_queue_first_time(queue->items));
         if (sort_key_compare(key, least) <= 0) {
             least = key;
             first = queue->items;

@@ -5,8 +5,8 @@
  * A deletion (topology/source_time.h) moves no clock, so its sort key has the time of the row
  * before it. Its own time may be later, and the records before that time must still find the row.
  * But that time may also be years ahead, and the next row of its partition must neither wait for
- * the deletion nor overtake it. So the deletion's place is not known when it arrives, and it cannot
- * join the sorter's queue.
+ * the deletion nor overtake it. So unless the task that has read the deletion has given it a place
+ * (D5), it cannot join the sorter's queue.
  *
  * Instead, each source partition has a queue of its own, in the order of the partition. Its first
  * item is released at its own time, or directly before the partition's next row if that is earlier.
@@ -16,7 +16,10 @@
  * With `order_field`, other tombstones wait here too. They have no microseconds, so they all come
  * last in their millisecond, followed only by the later rows of their key.
  *
- * The items of these queues have their own time in place of the record time.
+ * Invariants
+ *  - The items of a queue are of one source partition, and have their own time in place of the
+ *    record time.
+ *  - No item is released before its sort time.
  */
 #ifndef LEAT_TASK_SORT_DELETIONS_H
 #define LEAT_TASK_SORT_DELETIONS_H

@@ -13,6 +13,7 @@
  *  - A sorter's records change only when a work item succeeds, so a failed work item has nothing
  *    to undo.
  *  - Its changes reach the store before each commit. After an abort it is loaded again.
+ *  - Its results get their sort time + D, and keep their place (sort_places.h).
  *  - It drops nothing. A record that comes too late for its place is processed at once.
  *
  * A *work item* is the processing of one record or timer, which succeeds or is undone as a whole.
