@@ -237,7 +237,7 @@ class Places(Runs):
                     job.produce("in", [change(*one) for one in changes])
                     job.run()
                 job.run("--close-windows")
-                self.assertEqual([value_of(one) for one in job.consume("out") if one["key"] == "k"], [1, None, None, 2])
+                self.assertEqual([value_of(one) for one in job.consume("out") if one["key"] == "k"], [1, None, 2, None])
                 self.assertEqual(entries_left(job), [])
 
     def test_late_changes_keep_their_order_although_they_share_one_sort_key(self):
@@ -335,8 +335,8 @@ class Deletions(Runs):
     HOLD = step(state="CASE WHEN value IS NOT NULL THEN timestamp END", until="state + 10",
                 end=f"SELECT key, {T} - timestamp AS v FROM record")
 
-    def expired(self, records, tasks):
-        with harness.Job(topology({"last": self.HOLD | {"from": "in", "partitions": tasks}}, ["in"], SOURCES[1])) as job:
+    def expired(self, records, tasks, **keys):
+        with harness.Job(topology({"last": self.HOLD | {"from": "in", "partitions": tasks} | keys}, ["in"], SOURCES[1])) as job:
             job.create_topics(partitions=1)
             job.produce("in", records)
             job.run("--close-windows")
@@ -353,6 +353,16 @@ class Deletions(Runs):
         records = [*(change(100, 1, key) for key in keys), *(change(9000, None, key) for key in keys),
                    change(105, 2, "next"), change(500, 3, "last")]
         self.assertEqual(self.expired(records, 4), ["last", "next"])
+
+    def test_a_later_row_of_its_key_that_is_out_of_order_takes_it_along(self):
+        self.expect({"last": PASS | {"from": "in", "order": "20ms"}}, [(100, 1), (9000, None), (110, 3), (105, 2)],
+                    [1, None, 2, 3], sources=SOURCES[1:])
+
+    def test_one_of_another_key_does_not_in_any_task(self):
+        records = [change(100 * key + ms, v, f"{name}{key}") for key in range(1, 13)
+                   for ms, v, name in ((0, 1, "k"), (12, None, "k"), (15, 2, "other"), (5, 3, "other"))]
+        for tasks in 1, 4:
+            self.assertEqual(self.expired(records, tasks, order="20ms")[:12], sorted(f"k{key}" for key in range(1, 13)))
 
     def test_the_end_of_a_run_waits_for_no_next_row(self):
         self.expect({"last": PASS | {"from": "in"}}, [(100, 1), (105, None)], [1, None], sources=[SOURCES[1] | {"idle": "1h"}])

@@ -5,13 +5,16 @@
  * A deletion (topology/source_time.h) moves no clock, so its sort key has the time of the row
  * before it. Its own time may be later, and the records before that time must still find the row.
  * But that time may also be years ahead, and the next row of its partition must neither wait for
- * the deletion nor overtake it. So unless the task that has read the deletion has given it a place
- * (D5), it cannot join the sorter's queue.
+ * the deletion nor overtake it. So the deletion's place is not certain when it arrives, and it
+ * cannot join the sorter's queue.
  *
  * Instead, each source partition has a queue of its own, in the order of the partition. Its first
  * item is released at its own time, or directly before the partition's next row if that is earlier.
  * For example, with a row at 1, its deletion at 9, and records of another source at 5 and 12, the
  * order is 1, 5, the deletion, 12. If a row at 3 follows the deletion, it is 1, the deletion, 3, 5.
+ *
+ * Behind a repartition, that next row may reach another task. So the task that reads the source
+ * gives the deletion a place (D5), which then is its own time.
  *
  * With `order_field`, other tombstones wait here too. They have no microseconds, so they all come
  * last in their millisecond, followed only by the later rows of their key.
