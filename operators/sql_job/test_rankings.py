@@ -31,13 +31,17 @@ class Rankings(harness.TestCase):
         self.job = self.enterContext(harness.Job(file="job.sql"))
 
     def test_each_table_follows_its_view(self):
-        database = self.enterContext(contextlib.closing(sqlite3.connect(self.job.folder / "o.db", isolation_level=None)))
+        database = self.enterContext(contextlib.closing(sqlite3.connect(":memory:", isolation_level=None)))
         self.job.write_file("job.sql", SOURCE + "".join(
             f"""CREATE VIEW {name} AS {query}; CREATE SINK to_{name} FROM {name}
-                WITH (use = 'sqlite', params.file = 'o.db', params.upsert = '{name}');""" for name, (query, _) in TABLES.items()))
+                WITH (use = 'sqlite', params.file = '{name}.db', params.upsert = '{name}');"""
+            for name, (query, _) in TABLES.items()))
         self.job.create_topics("s", partitions=2)
-        for table in ("temp.s (id PRIMARY KEY, k, x)", *(f"{name} ({columns})" for name, (_, columns) in TABLES.items())):
-            database.execute(f"CREATE TABLE {table}")
+        database.execute("CREATE TABLE s (id PRIMARY KEY, k, x)")
+        # Sinks that share a file wait for each other's lock, and warn if that takes long.
+        for name, (_, columns) in TABLES.items():
+            database.execute(f"ATTACH ? AS file_{name}", [str(self.job.folder / f"{name}.db")])
+            database.execute(f"CREATE TABLE file_{name}.{name} ({columns})")
         dice = random.Random(1)
         for _ in range(2):
             rows = [{"id": dice.randrange(14), "k": dice.choice([*"abcd", None]), "x": dice.randrange(9)} for _ in range(40)]
