@@ -12,9 +12,6 @@ leat_add_script_test(engine_tombstone_order LABEL engine
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/tombstone_order.py" Places Deletions Delays RandomChanges Refusals)
 leat_add_script_test(engine_tombstone_live LABEL engine prove timed
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/tombstone_order.py" LiveDeletions)
-leat_add_script_test(engine_tombstone_upgrade LABEL engine prove TIMEOUT 1200
-    COMMAND sh -c "scripts/build-release 9a4235d2 \"$0\" && LEAT_OLD_BUILD=$0 tests/jobs/tombstone_upgrade.py"
-    "${PROJECT_SOURCE_DIR}/build/releases/9a4235d2")
 leat_add_script_test(engine_reset_losses LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/reset_losses.py")
 leat_add_script_test(engine_backups LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/backups.py"
     UnreadRecords UnwrittenResults UnfinishedBatch)

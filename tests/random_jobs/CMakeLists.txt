@@ -35,8 +35,7 @@ leat_add_script_test(random_deletions LABEL random_jobs TIMEOUT 900 COMMAND "${t
 leat_add_script_test(random_deletions_more LABEL random_jobs prove TIMEOUT 3600 COMMAND "${tester}" --kind deletions --seeds 11..400 --parallel 8 --shrink)
 leat_add_script_test(random_chains LABEL random_jobs COMMAND "${tester}" --kind chains --seeds 1..60 --parallel 4)
 leat_add_script_test(random_chains_more LABEL random_jobs prove TIMEOUT 3600
-    COMMAND sh -c "scripts/build-release 9a4235d2 \"$0\" && LEAT_OLD_BUILD=$0 $1 --kind chains --seeds 1..1000 --parallel 8 --shrink"
-    "${PROJECT_SOURCE_DIR}/build/releases/9a4235d2" "${tester}")
+    COMMAND tests/upgrade/with-last-release "${tester}" --kind chains --seeds 1..1000 --parallel 8 --shrink)
 leat_add_script_test(random_emit LABEL random_jobs prove TIMEOUT 3600 COMMAND "${tester}" --kind emit --seeds 1..300 --parallel 8)
 leat_add_script_test(random_swarm LABEL random_jobs prove TIMEOUT 3600 COMMAND "${tester}" --kind swarm --seeds 1..300 --parallel 8 --shrink)
 leat_add_script_test(random_jobs_planted LABEL random_jobs COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/planted.py" Planted)

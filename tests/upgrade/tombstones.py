@@ -1,18 +1,19 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""What release 0.6.0 has left in a sorter has no place (rule S14). It needs LEAT_OLD_BUILD."""
+"""What release 0.6.0 has left in a sorter has no place (rule S14)."""
+import sys
 import unittest
 
 import harness
-from standby import OLD_BUILD
+from upgrade_case import OLD_BUILD, UpgradeCase
+
+sys.path.append(str(harness.ROOT / "tests" / "jobs"))
 from tombstone_order import ROWS_LATER, TIMEOUT, chain, change, step, topology, value_of
 
 
-class Upgrade(harness.TestCase):
+class Upgrade(UpgradeCase):
     def setUp(self):
         super().setUp()
-        self.assertNotEqual(OLD_BUILD, harness.BUILD, __doc__)
-        self.job.program = OLD_BUILD / "topology"
         self.job.write(topology(chain(dates=ROWS_LATER), ["in"]))
         self.job.create_topics(partitions=3)
 

@@ -1,0 +1,52 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The differences to the last release that the changelog announces. Any other difference is a fault."""
+import collections
+import pathlib
+import re
+
+# A run of this build that is unlike one of the last release. `kind` is "exit code", "rows" or "topics". `text` has what
+# differs, and the logs are those of both runs. `topology` is the job, if it is in JSON.
+Difference = collections.namedtuple("Difference", "kind text old_log new_log topology")
+# `quote` is from the changelog's entry. `explains` says whether a Difference of this kind is what that entry announces.
+Correction = collections.namedtuple("Correction", "quote kind explains")
+
+
+def says(pattern):
+    """This build has refused the job, or has stopped it, with such a message."""
+    return lambda difference: re.search(pattern, difference.text)
+
+
+def only_lines(pattern):
+    """Each row or topic that differs has this pattern."""
+    return lambda difference: all(re.search(pattern, line) for line in difference.text.splitlines())
+
+
+CORRECTIONS = [
+    Correction("Update a test case that quotes it", "exit code", says(r"cases/bad\.jsonl")),
+    Correction("says that this is not a number", "rows", only_lines(r"bad_payments.*sum needs a number")),
+]
+
+
+def check_quotes():
+    """Each correction stands among the changes of the coming release that users are told to read."""
+    changelog = (pathlib.Path(__file__).resolve().parents[2] / "CHANGELOG.md").read_text(encoding="utf-8")
+    groups = re.findall(r"^### (?:Changes that can stop a run|Corrected results)\n(.*?)^#", changelog.split("\n## ")[1],
+                        re.S | re.M)
+    missing = [correction.quote for correction in CORRECTIONS if correction.quote not in "".join(groups)]
+    assert not missing, f"the changelog lacks {missing}"
+
+
+def explanation(difference):
+    """The quote of the correction that explains the difference, or None."""
+    return next((correction.quote for correction in CORRECTIONS
+                 if correction.kind == difference.kind and correction.explains(difference)), None)
+
+
+def report(counts, faults):
+    """Prints the faults and the counts, and returns the exit code."""
+    for fault in faults:
+        print("FAILED", fault)
+    for name, count in sorted(counts.items()):
+        print(f"{count:6} {name}")
+    print(f"{len(faults)} differences have no correction in the changelog")
+    return 1 if faults else 0
