@@ -3,6 +3,7 @@
 
 #include "base/scratch.h"
 #include "base/try.h"
+#include "record/extensions/parts.h"
 #include "record/extensions/wording.h"
 #include "record/schema_header.h"
 #include "record/utf8.h"
@@ -182,14 +183,15 @@ void joined_declare_fields(leat_context *ctx)
     leat_declare_field(ctx, LEAT_FIELD_GIVEN, "right", "");
 }
 
-void joined_warn_keyless(leat_context *ctx)
+leat_status joined_drop_keyless(leat_context *ctx, leat_bytes key)
 {
-    leat_warn_once(
-        ctx, "keyless", "records without a key match nothing and are dropped%s",
-        leat_is_view(ctx)
-            ? ""
-            : leat_words_either(ctx,
-                                "; give them one with produce --key FIELD or with \"by\", or leave "
-                                "them out with \"where\"",
-                                "; give them one with produce --key FIELD or with by in the WITH"));
+    if (leat_input_has_by(ctx)) {
+        return LEAT_OK;
+    }
+    return leat_fail(ctx, LEAT_ERR_RECORD,
+                     "the key is %s, so the record can match nothing; leave such records out with "
+                     "%s. To join them by a field, give the input %s, and run topology reset",
+                     key.data == NULL ? "null" : "empty",
+                     leat_words_either(ctx, "\"where\"", "where in the WITH"),
+                     leat_words_either(ctx, "\"by\"", "by"));
 }

@@ -52,7 +52,7 @@ leat_status joined_forward(leat_context *ctx, const leat_record *record, leat_by
                            leat_bytes right);
 /** In init. Tells the plan that results have these two fields. */
 void joined_declare_fields(leat_context *ctx);
-/** Warns once that a record was dropped for lack of a key. */
-void joined_warn_keyless(leat_context *ctx);
+/** Fails a record that would be dropped for its null or empty key, unless `by` has given that. */
+leat_status joined_drop_keyless(leat_context *ctx, leat_bytes key);
 
 #endif

@@ -21,7 +21,7 @@
 #include <string.h>
 
 struct clause {
-    bool table, join, group_header, key_header, refuses_partials;
+    bool table, join, needs_key, group_header, key_header, refuses_partials;
     bool passes_tombstones;
     bool routes;                     /* Its only expression is `topic_by`. */
     struct expressions *expressions; /* The items of `by`, then the condition. NULL = neither. */
@@ -209,6 +209,7 @@ static leat_status clause_init(leat_context *ctx, void **self)
     bool selects = leat_param_given(ctx, "select");
     clause->table = leat_param_bool(ctx, "table");
     clause->join = leat_param_bool(ctx, "join");
+    clause->needs_key = leat_param_bool(ctx, "needs_key");
     clause->group_header = leat_param_bool(ctx, "group_header");
     clause->key_header = leat_param_bool(ctx, "key_header");
     clause->refuses_partials = leat_param_bool(ctx, "refuses_partials");
@@ -257,16 +258,29 @@ static void observe_item(const struct clause *clause, leat_context *ctx, size_t 
     clause->by_settled[index] = !leat_expect(ctx, id, !is_null);
 }
 
+/* The record fails here, since no edit of `where` or `by` reaches it after the repartition. */
+static leat_status refuse_null(leat_context *ctx, size_t index)
+{
+    return leat_fail(ctx, LEAT_ERR_RECORD,
+                     "by: \"%.100s\" is NULL, but the node needs a key to tell its records apart; "
+                     "leave such records out with %s on the node",
+                     leat_param_item(ctx, "by", index),
+                     leat_words_either(ctx, "\"where\"", "where in the WITH"));
+}
+
 /* Leaves `*key` alone if `by` only regroups. */
 static leat_status compute_key(struct clause *clause, leat_context *ctx, leat_bytes *key)
 {
     if (clause->by_count == 0) {
-        return LEAT_OK;
+        return clause->needs_key && key->data == NULL ? refuse_null(ctx, 0) : LEAT_OK;
     }
     leat_bytes *items = leat_scratch(ctx, clause->by_count * sizeof *items);
     bool has_null = false;
     for (size_t i = 0; i < clause->by_count; i++) {
         TRY(expressions_get(clause->expressions, i, &items[i]));
+        if (items[i].data == NULL && clause->needs_key) {
+            return refuse_null(ctx, i);
+        }
         if (!clause->by_settled[i]) {
             observe_item(clause, ctx, i, items[i].data == NULL);
         }
@@ -367,6 +381,7 @@ static const leat_param params[] = {
     {"topic_by", LEAT_PARAM_STRING, "", "the expression that sets the last header, leat.topic"},
     {"table", LEAT_PARAM_BOOL, "false", "a row that fails the condition becomes a tombstone"},
     {"join", LEAT_PARAM_BOOL, "false", "a NULL in by gives a null key"},
+    {"needs_key", LEAT_PARAM_BOOL, "false", "a NULL in by fails the record"},
     {"group_header", LEAT_PARAM_BOOL, "false", "by sets the last header, leat.group, not the key"},
     {"same_key", LEAT_PARAM_BOOL, "false", "by only writes the key of a table in another form"},
     {"key_header", LEAT_PARAM_BOOL, "false", "the old key becomes the last header, leat.key"},

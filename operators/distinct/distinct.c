@@ -135,6 +135,8 @@ static leat_status distinct_init(leat_context *ctx, void **self)
     if (field[0] != 0) {
         leat_declare_flags(ctx, NODE_STATE_BY_FIELD);
         leat_name_id_field(ctx, fields_without_root(field));
+    } else {
+        leat_declare_parts(ctx, LEAT_PARTS_NEEDS_KEY, 0);
     }
     struct distinct *distinct = calloc(1, sizeof *distinct);
     if (distinct == NULL) {

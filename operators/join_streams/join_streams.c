@@ -663,8 +663,7 @@ static leat_status take_keyless(struct join_streams *join, leat_context *ctx,
     if (join->sides[record->input].reported) {
         return forward_alone(ctx, record, is_left);
     }
-    joined_warn_keyless(ctx);
-    return LEAT_OK;
+    return joined_drop_keyless(ctx, record->key);
 }
 
 static leat_status take_keyed(struct join_streams *join, leat_context *ctx,

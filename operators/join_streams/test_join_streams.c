@@ -399,15 +399,19 @@ Test(join_streams, gives_the_same_rows_in_the_same_order_from_blocks_and_singles
     }
 }
 
-Test(join_streams, matches_nothing_with_a_null_or_empty_key)
+Test(join_streams, reports_or_fails_a_record_with_a_null_or_empty_key)
 {
     static const char *const types[] = {"inner", "left", "outer"};
     for (int type = 0; type < 3; type++) {
         leat_driver *driver = open_driver(PARAMS("type", types[type], "after", "1s"));
         for (int empty = 0; empty < 2; empty++) {
             const char *key = empty ? "" : NULL;
-            send_at(driver, "left", 5, key, "1");
-            send_at(driver, "right", 5, key, "2");
+            const leat_record left = {.key = {key, 0}, .value = {"1", 1}, .timestamp_ms = 5};
+            const leat_record right = {.key = {key, 0}, .value = {"2", 1}, .timestamp_ms = 5};
+            cr_assert_eq(leat_driver_send(driver, "left", &left),
+                         type > 0 ? LEAT_OK : LEAT_ERR_RECORD);
+            cr_assert_eq(leat_driver_send(driver, "right", &right),
+                         type > 1 ? LEAT_OK : LEAT_ERR_RECORD);
             if (type > 0) {
                 expect_at(driver, 5, key, "{\"left\":1,\"right\":null}");
             }
@@ -416,7 +420,7 @@ Test(join_streams, matches_nothing_with_a_null_or_empty_key)
             }
             expect_nothing(driver);
         }
-        cr_assert_eq(leat_driver_counted(driver, "test", "keyless"), 4);
+        cr_assert_eq(leat_driver_counted(driver, "test", "keyless"), 2 * type);
         cr_assert_eq(leat_driver_timer_count(driver), 0);
         leat_driver_destroy(driver);
     }

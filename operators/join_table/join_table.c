@@ -356,9 +356,6 @@ static leat_status join_row(struct join_table *join, leat_context *ctx, const le
     if (row.data == NULL && join->inner) {
         leat_count(ctx, "unmatched", 1);
         leat_count_filtered(ctx);
-        if (key.size == 0 && join->key[0] == 0) {
-            joined_warn_keyless(ctx);
-        }
         return LEAT_OK;
     }
     return joined_forward(ctx, record, joined_side(ctx, record), row);
@@ -385,6 +382,8 @@ static leat_status table_process(void *self, leat_context *ctx, const leat_recor
     leat_status status = joined_partner(ctx, join->key, &join->watch, record, &key);
     if (status == LEAT_OK && join->key[0] == 0 && key.size > 0) {
         status = stored_check_key(ctx, key, "a join needs one");
+    } else if (status == LEAT_OK && join->key[0] == 0 && join->inner) {
+        status = joined_drop_keyless(ctx, key);
     }
     if (status == LEAT_OK && (join->wait > 0 || join->history > 0)) {
         status = joined_check_time(ctx, record);

@@ -105,11 +105,6 @@ Test(join_table, matches_nothing_with_a_null_or_empty_key)
     expect_at(driver, 1, NULL, "{\"left\":1,\"right\":null}");
     expect_at(driver, 2, "", "{\"left\":2,\"right\":null}");
     leat_driver_destroy(driver);
-    driver = open_driver(NULL);
-    send_at(driver, "left", 1, NULL, "1");
-    expect_nothing(driver);
-    cr_assert_eq(leat_driver_counted(driver, "test", "unmatched"), 1);
-    leat_driver_destroy(driver);
 }
 
 Test(join_table, by_a_path_keeps_null_and_empty_keys_apart_while_they_wait)
@@ -146,13 +141,13 @@ Test(join_table, warns_when_a_thousand_records_found_no_row)
     leat_driver_destroy(driver);
 }
 
-Test(join_table, warns_when_it_drops_a_record_without_a_key)
+Test(join_table, fails_a_record_that_it_would_drop_for_lack_of_a_key)
 {
     leat_driver *driver = open_driver(PARAMS("type", "inner"));
     send_at(driver, "left", 2, "k", "{}");
-    expect_warning(driver, "keyless", NULL);
-    send_at(driver, "left", 2, NULL, "{}");
-    expect_warning(driver, "keyless", "produce --key");
+    const leat_record keyless = {.value = {"{}", 2}, .timestamp_ms = 2};
+    cr_assert_eq(leat_driver_send(driver, "left", &keyless), LEAT_ERR_RECORD);
+    cr_assert_not_null(strstr(leat_driver_error(driver), "the key is null"));
     leat_driver_destroy(driver);
 }
 

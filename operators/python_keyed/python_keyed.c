@@ -17,6 +17,7 @@
 
 #include "base/scratch.h"
 #include "base/stored.h"
+#include "record/extensions/parts.h"
 #include "record/extensions/timer_roles.h"
 
 /* No result waits for the second, so the end of a run does not count it. */
@@ -212,6 +213,7 @@ static leat_status keyed_init(leat_context *ctx, void **self)
         ctx, keyed->caller.script->timer != NULL ? LEAT_TIME_RELEASES : LEAT_TIME_UNUSED, 0);
     leat_declare_input(ctx, 0, LEAT_PORT_NEEDS_ORDER, -1);
     leat_declare_keys(ctx, 0);
+    leat_declare_parts(ctx, LEAT_PARTS_NEEDS_KEY, 0);
     leat_declare_reader(ctx, keyed_read);
     leat_declare_split(ctx, stored_find_plain_key);
     leat_declare_state(ctx, 1, NULL, 0); /* Only the user knows what a state means. */

@@ -89,6 +89,7 @@ static leat_status keyed_init(leat_context *ctx, void **self)
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
     }
     leat_declare_keys(ctx, 0);
+    leat_declare_parts(ctx, LEAT_PARTS_NEEDS_KEY, 0);
     leat_declare_reader(ctx, keyed_read);
     leat_declare_split(ctx, stored_find_plain_key);
     leat_declare_state(ctx, 1, NULL, 0); /* Only the user knows what a state's text means. */

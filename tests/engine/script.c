@@ -28,6 +28,7 @@
  *   kill F                     SIGKILL, once (file F)
  *   sleep MS, slow F N MS      sleep; sleep the first N times
  *   commit, count NAME N
+ *   warn                       warns once, and quotes the record's key
  *   older, raise S             "newer" only: in init, reads lower formats; raises the format
  *   on T                       skip the next statement unless the record's value, or the
  *                              timer's key, is T
@@ -315,6 +316,9 @@ static leat_status side(struct call *call, const char *word)
         if (mark(arg(call, 1)) < number_at(call, 2)) {
             rest(number_at(call, 3));
         }
+    } else if (strcmp(word, "warn") == 0) {
+        leat_warn_once(call->ctx, "script", "key \"%.*s\"", (int)call->record->key.size,
+                       (const char *)call->record->key.data);
     } else if (strcmp(word, "commit") == 0) {
         leat_request_commit(call->ctx);
     } else if (strcmp(word, "count") == 0) {

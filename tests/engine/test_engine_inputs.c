@@ -292,7 +292,7 @@ Test(engine_inputs, that_are_read_first_are_so_after_a_reset_too)
 
 /* ---- A forgotten repartition ---- */
 
-Test(engine_inputs, with_new_keys_before_a_store_are_warned_of_once)
+Test(engine_inputs, with_new_keys_before_a_store_stop_the_run)
 {
     run_topic(&run, "in", 2);
     run_topology(&run,
@@ -304,8 +304,7 @@ Test(engine_inputs, with_new_keys_before_a_store_are_warned_of_once)
     for (int i = 0; i < 6; i++) {
         run_send(&run, "in", i % 2, 100, i % 2 == 0 ? "k0" : "k1", "x");
     }
-    run_all(&run, "--set workers=2");
-    cr_expect_eq(run_count_log(&run, "level=warn"), 1, "%s", run.log);
+    cr_assert_eq(run_to_end(&run, "--set workers=2"), 1);
     run_expect_log(&run, "node \"n\": key \"new\" is in partition 0 and in partition 1");
 }
 

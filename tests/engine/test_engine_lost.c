@@ -152,7 +152,7 @@ Test(engine_lost, replaces_the_states_of_many_tasks_in_more_than_one_transaction
         buffer_format(&script, "put a %d 1;", k);
     }
     for (int p = 0; p < PARTITIONS; p++) {
-        run_send(&run, "in", p, 100, "k", buffer_text(&script));
+        run_send(&run, "in", p, 100, NULL, buffer_text(&script));
     }
     buffer_finish(&script);
     run_all(&run, NULL);

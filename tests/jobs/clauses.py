@@ -53,6 +53,40 @@ class Timers(Job):
         self.assertRegex(self.job.run(), r'node "n".*--close-windows')
 
 
+class MissingKeys(Job):
+    def send(self, *values):
+        self.job.create_topics()
+        self.job.produce("a", [{"value": value, "timestamp_ms": 1} for value in values])
+
+    def test_a_null_identity_fails_before_the_repartition(self):
+        for node in ({"use": "distinct", "by": "id"}, {"use": "distinct", "by": ["n", "id"]},
+                     {"use": "over", "by": "id", "params": {"columns": ["lag(n) AS before"]}},
+                     {"use": "sql_keyed", "by": "id", "params": {"state": "1", "select": "SELECT n FROM record"}}):
+            with self.subTest(node=node):
+                self.setUp()
+                self.write(node | {"from": "a"})
+                self.send({"id": 1, "n": 1}, {"n": 2}, {"id": 3, "n": 3})
+                self.assertRegex(self.job.run(code=1), r'topic a .*offset 1.*by: "id" is NULL')
+                self.write(node | {"from": "a", "where": "id IS NOT NULL"})
+                self.job.run()
+                self.assertEqual([json.loads(record["value"])["n"] for record in self.job.consume("out")], [1, 3])
+
+    def test_null_stays_a_key_where_it_is_no_identity(self):
+        for node in (COUNT, {"use": "distinct", "from": "a", "params": {"field": "n"}}):
+            self.setUp()
+            self.write(node | {"by": "id"})
+            self.send({"n": 1}, {"n": 2})
+            self.job.run()
+            self.assertEqual([record["key"] for record in self.job.consume("out")], ["null", "null"])
+
+    def test_a_join_fails_a_record_without_a_key_unless_by_gives_that(self):
+        for by, code in (({"right": "key"}, 1), ({"left": "id"}, 0)):
+            self.setUp()
+            self.write(JOIN | {"by": by})
+            self.send({"n": 1})
+            self.assertEqual("the key is null" in self.job.run(code=code), code == 1)
+
+
 class Results(Job):
     def case(self, node, *steps, others=None, **more):
         self.write(node, others, **more)

@@ -11,6 +11,7 @@ import harness
 PARTITIONS = 3
 COUNT = {"use": "aggregate", "from": "left", "params": {"function": "count"}}
 JOIN = {"use": "join_table", "from": {"left": "left", "right": "right"}}
+THREE_INPUTS = str(harness.BUILD / "tests/engine_operators/three_inputs.so")
 
 
 def crc32(key):
@@ -53,31 +54,31 @@ class Guard(harness.TestCase):
         for text in texts:
             self.assertIn(text, log)
 
-    def warns(self, text):
-        log = self.job.run()
-        self.assertEqual(log.count("a second one stops the run"), 1, log)
-        self.assertIn(text, log.replace('\\"', '"'))
-
-    def test_a_heartbeat_in_every_partition_only_warns(self):
-        self.topology(COUNT | {"params": {"window": "tumbling", "size": "1s"}})
+    def test_a_heartbeat_stops_the_run_until_where_leaves_it_out(self):
+        node = COUNT | {"params": {"window": "tumbling", "size": "1s"}}
+        self.topology(node)
         self.send("left", ("ann", 0), ("ann", 0), ("bob", 1))
+        self.send("left", *(("tick", place) for place in range(PARTITIONS)), at=1500)
+        for _ in range(2):  # Timing decides which two of the three partitions it names.
+            self.stops('key "tick" is in partition ', 'leave a heartbeat out with "where"')
+        self.topology(node | {"where": "key <> 'tick'"})
         self.send("left", *(("tick", place) for place in range(PARTITIONS)), at=5000)
-        self.warns('key "tick" is in partition ')  # Timing decides which two of the three it names.
-        self.assertEqual({one["key"]: json.loads(one["value"])["count"] for one in self.results()}, {"ann": 2, "bob": 1})
+        for _ in range(2):
+            self.passes()
+        self.assertEqual({one["key"]: json.loads(one["value"])["count"] for one in self.results() if one["key"] != "tick"},
+                         {"ann": 2, "bob": 1})
+        self.send("left", ("ann", 2), at=6000)
+        self.stops('key "ann" is in partition 0 and in partition 2')
 
     def test_samples_outlast_a_restart_and_go_with_a_reset(self):
         self.topology(COUNT)
         self.send("left", ("ann", 0), ("bob", 1))
         self.passes()
         self.send("left", ("ann", 2))
-        self.warns('key "ann" is in partition 0 and in partition 2')
-        self.send("left", ("bob", 2))
-        shared = [f'node "n": key "{key}" is in partition {first} and in partition 2; earlier results may be partial'
-                  for key, first in (("ann", 0), ("bob", 1))]
-        for _ in range(2):  # The order in which the tasks start decides which key warns, and which one stops the run.
-            self.stops(*shared, 'topology: node "n": key "', "a second one stops the run")
+        for _ in range(2):
+            self.stops('topology: node "n": key "ann" is in partition 0 and in partition 2; earlier results may be partial')
         self.job.call("reset", "--to", "end", "--execute")
-        self.send("left", ("bob", 2))
+        self.send("left", ("ann", 2), ("bob", 2))
         self.passes()
 
     def test_a_restored_state_is_guarded(self):
@@ -105,27 +106,16 @@ class Guard(harness.TestCase):
         self.send("left", *((f"user-{i}", 2) for i in range(100)))
         self.stops("and in partition 2")
 
-    def test_a_sink_by_source_partition_only_warns(self):
-        self.topology(COUNT, {"partition": "source"})
-        self.send("left", ("ann", 0), ("ann", 1), ("bob", 1), ("bob", 2))
-        self.assertEqual(self.job.run().count("earlier results may be partial"), 1)
-        self.topology(COUNT | {"per_partition": True})
-        self.send("left", ("ann", 2))
-        self.passes()
-        self.assertEqual(len(self.results()), 5)
-
-    def test_results_that_go_on_to_a_repartition_only_warn(self):
-        for per_partition, warnings in ((False, 1), (True, 0)):
-            with self.subTest(per_partition=per_partition):
+    def test_the_first_of_two_stages_needs_per_partition(self):
+        for sink, more in (({"partition": "source"}, {}), ({"from": "merged"}, {"repartitions": {"merged": {"from": "n"}}})):
+            with self.subTest(sink=sink):
                 self.setUp()
-                self.topology(COUNT | {"per_partition": per_partition}, {"from": "merged"},
-                              repartitions={"merged": {"from": "n"}})
-                self.send("left", *((key, place) for key in ("ann", "bob") for place in range(PARTITIONS)))
-                log = self.job.run()
-                self.assertEqual(log.count("earlier results may be partial"), warnings, log)
-                self.assertEqual(log.count('"per_partition": true'), warnings, log)
-                self.assertEqual(sorted((one["key"], one["value"]) for one in self.results()),
-                                 [("ann", "1")] * PARTITIONS + [("bob", "1")] * PARTITIONS)
+                self.topology(COUNT, sink, **more)
+                self.send("left", *(("ann", place) for place in range(PARTITIONS)))
+                self.stops('set "per_partition": true for the first of two stages')
+                self.topology(COUNT | {"per_partition": True}, sink, **more)
+                self.passes()
+                self.assertEqual([one["value"] for one in self.results()], ["1"] * PARTITIONS)
 
     def test_nothing_is_sampled_behind_a_broadcast(self):
         self.topology(COUNT | {"from": "all"}, repartitions={"all": {"from": "left", "partition": "all"}})
@@ -139,7 +129,7 @@ class Guard(harness.TestCase):
         self.send("left", (None, 1), value='{"id":"x7"}', at=12000)
         self.passes()
         self.send("left", (None, 2), value='{"id":"x7"}', at=20000)
-        self.warns('key "x7" is in partition 1 and in partition 2')
+        self.stops('key "x7" is in partition 1 and in partition 2')
 
     def test_only_a_miss_counts_in_a_table_join(self):
         self.topology(JOIN)
@@ -148,10 +138,7 @@ class Guard(harness.TestCase):
         self.send("left", ("copied", 0), ("copied", 1), ("gone", 1), ("gone", 2), at=2000)
         self.passes()
         self.send("left", ("copied", 2), at=3000)
-        self.warns('key "copied" found no row in partition 2, but has one in partition 0')
-        self.send("right", ("alone", 1))
-        self.send("left", ("alone", 2), at=4000)
-        self.stops("found no row in partition 2, but has one in partition", options=())
+        self.stops('key "copied" found no row in partition 2, but has one in partition 0', options=())
 
     def test_the_message_names_the_partitioner(self):
         self.topology(JOIN)
@@ -159,6 +146,17 @@ class Guard(harness.TestCase):
         self.send("right", *((key, fnv1a(key)) for key in keys))
         self.send("left", *((key, None) for key in keys), at=2000)
         self.stops('Keys of input "right" follow FNV-1a', '"per_partition": true')
+
+    def test_the_hint_names_the_third_input(self):
+        self.job.write({
+            "application": "t", "sources": {name: {"topic": name} for name in ("a", "b", "c")},
+            "operators": {"n": {"use": THREE_INPUTS, "from": {name: name for name in ("a", "b", "c")}}},
+            "sinks": {"out": {"topic": "out", "from": "n"}}})
+        self.job.create_topics("a", "b", "c", "out", partitions=PARTITIONS)
+        keys = [f"c{i}" for i in range(30)]
+        self.send("a", *((key, None) for key in keys))
+        self.send("c", *((key, crc32(key)) for key in keys))
+        self.stops('Keys of input "c" follow CRC32')
 
     def test_a_repartition_keeps_its_partitioner(self):
         join = JOIN | {"from": {"left": "keyed", "right": "right"}}

@@ -9,19 +9,19 @@ from browser import Browser  # noqa: E402
 from run import MARKUP, SCRIPT, Run, expect  # noqa: E402
 
 
-class SharedKey(Run):
-    """A plugin with a store, which gets one key in both partitions."""
+class Warns(Run):
+    """A plugin that quotes a key in a warning."""
     topology = {
         "application": "shop", "instance": "a", "workers": 2,
         "sources": {"orders": {"topic": "orders"}},
-        "operators": {"remember": {"use": SCRIPT, "from": "orders", "params": {"do": "pass"}}},
+        "operators": {"remember": {"use": SCRIPT, "from": "orders"}},
         "sinks": {"totals": {"topic": "totals", "from": "remember"}}}
 
     def fill(self):
-        self.order(0)
+        self.order("pass")
 
-    def order(self, partition):
-        record = {"key": MARKUP, "value": "x", "partition": partition}
+    def order(self, command):
+        record = {"key": MARKUP, "value": command}
         self.call("produce", "t.json", "orders", "--format", "json", given=json.dumps(record) + "\n")
 
     def expect_counted(self, count):
@@ -42,14 +42,14 @@ def check_page(run):
 
 
 def main():
-    with SharedKey() as run:
+    with Warns() as run:
         run.wait(lambda: run.status()["nodes"][-1]["records_in"] == 1, "the first result")
         expect(run.status()["warnings"] == [], "a warning without a cause")
         run.expect_counted(0)
-        run.order(1)
+        run.order("warn")
         run.wait(lambda: run.status()["warnings"], "the warning")
         (warning,) = run.status()["warnings"]
-        expect((warning["node"], warning["id"]) == ("remember", "shared_key") and MARKUP in warning["text"], str(warning))
+        expect((warning["node"], warning["id"]) == ("remember", "script") and MARKUP in warning["text"], str(warning))
         run.expect_counted(1)
         if "--browser" in sys.argv:
             check_page(run)

@@ -6,9 +6,8 @@
  *
  * A process has one guard. It owns the samples of all tasks (task/warnings/key_sample.h) and
  * compares them. A key is *shared* if two tasks have used its state, or if one task has missed a
- * row of a lookup table that only another task has. A node's first shared key gives a warning. The
- * second stops the run, unless it may be on purpose. key_watch.h connects the guard with a task.
- * Any thread.
+ * row of a lookup table that only another task has. A shared key stops the run. key_watch.h
+ * connects the guard with a task. Any thread.
  */
 #ifndef LEAT_ENGINE_KEY_GUARD_H
 #define LEAT_ENGINE_KEY_GUARD_H
@@ -22,9 +21,7 @@ enum { KEY_GUARD_INTERVAL_US = 1000000 }; /* the least time between two comparis
 struct key_guard_task {
     uint32_t node;
     int32_t partition, partition_count;
-    bool declared;  /* the operator has called leat_declare_keys */
-    int64_t ttl_ms; /* as given there */
-    bool old_state; /* the state was there before keys were sampled */
+    int64_t ttl_ms; /* as given to leat_declare_keys */
 };
 
 struct key_guard;

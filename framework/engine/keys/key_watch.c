@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 enum {
-    MARK_SIZE = 9, /* the generation, and 1 for an old state */
+    MARK_SIZE = 9, /* the generation, and a byte that is no longer read */
     FILE_FORMAT = 1,
     SAVE_US_PER_BYTE = 8,
     LONGEST_SAVE_PAUSE_US = 60000000
@@ -22,7 +22,8 @@ enum {
 /* A file has this header and then the sample, both in the byte order of the machine. */
 struct file_header {
     uint32_t checksum; /* CRC-32C of all that follows */
-    uint32_t format;
+    uint16_t format;
+    uint16_t filter; /* as filter_of gives it */
     uint64_t generation;
     uint64_t sequence; /* of the task's state when the file was written */
 };
@@ -32,8 +33,7 @@ enum { FILE_LIMIT = sizeof(struct file_header) + KEY_SAMPLE_CAPACITY * sizeof(st
 struct watched_node {
     struct instance *instance;
     char *mark_key;
-    uint64_t generation; /* 0: the operator does not declare its keys, so it has no mark */
-    bool old_state;
+    uint64_t generation;
     bool unmarked;             /* the mark is still to be written */
     struct key_sample *sample; /* NULL: not started, or not sampled */
     char *path;                /* of the sample's file */
@@ -98,6 +98,20 @@ static uint32_t checksum_of(const uint8_t *file, size_t size)
     return hash_crc32c(0, file + sizeof(uint32_t), size - sizeof(uint32_t));
 }
 
+/* Returns a hash of the node's `where`, or 0 if it has none. */
+static uint16_t filter_of(const struct watched_node *node)
+{
+    const struct config_operator *given = node->instance->config;
+    const struct config_clauses *where =
+        given->owner != NULL ? &given->owner->where : &given->where;
+    uint32_t hash = 0;
+    for (size_t i = 0; i < where->count; i++) {
+        const char *text = where->items[i].given.value.text;
+        hash = hash_crc32c(hash, text, strlen(text));
+    }
+    return where->count == 0 ? 0 : (uint16_t)(1 + hash % UINT16_MAX);
+}
+
 /* A missed row may have come after the file was written, here before a kill or on another machine.
    So misses are kept only if the state has not moved since. */
 static void load(struct watched_node *node, uint64_t sequence)
@@ -114,7 +128,11 @@ static void load(struct watched_node *node, uint64_t sequence)
     if (size >= (ssize_t)sizeof header && header.checksum == checksum_of(content, (size_t)size) &&
         header.format == FILE_FORMAT && header.generation == node->generation) {
         struct bytes encoded = {content + sizeof header, (size_t)size - sizeof header};
-        (void)key_sample_decode(node->sample, encoded, header.sequence == sequence);
+        bool same_filter = header.filter == filter_of(node);
+        (void)key_sample_decode(node->sample, encoded, same_filter && header.sequence == sequence);
+        if (!same_filter) {
+            key_sample_make_old(node->sample);
+        }
     }
 }
 
@@ -140,7 +158,7 @@ static int replace_file(const char *path, const struct buffer *content)
 
 static void save(struct watched_node *node, uint64_t sequence)
 {
-    struct file_header header = {0, FILE_FORMAT, node->generation, sequence};
+    struct file_header header = {0, FILE_FORMAT, filter_of(node), node->generation, sequence};
     AUTO(buffer_finish) struct buffer content = {0};
     buffer_append(&content, &header, sizeof header);
     buffer_append(&content, node->confirmed.data, node->confirmed.size);
@@ -225,23 +243,12 @@ static enum status put_mark(const struct watched_node *node, struct bytes mark, 
 /* Reads the node's mark, or makes the one that its first commit will write. */
 static enum status find_mark(struct watched_node *node, struct error *error)
 {
-    const struct instance *instance = node->instance;
     struct bytes mark;
     enum status status = get_mark(node, &mark, error);
     TRY(status == STATUS_NOT_FOUND ? STATUS_OK : status);
     node->unmarked = status == STATUS_NOT_FOUND || mark.size != MARK_SIZE;
-    if (!node->unmarked) {
-        node->generation = get_u64(mark.data);
-        node->old_state = ((const uint8_t *)mark.data)[8] != 0;
-        return STATUS_OK;
-    }
-    node->generation = (uint64_t)instance->task->wall_ms;
-    node->old_state = false;
-    for (uint32_t s = 0; s < instance->plugin->store_count; s++) {
-        uint64_t count = 0;
-        TRY(store_count(instance->task->tables[instance->stores[s].table].table, &count, error));
-        node->old_state = node->old_state || count > 0;
-    }
+    node->generation =
+        node->unmarked ? (uint64_t)node->instance->task->wall_ms : get_u64(mark.data);
     return STATUS_OK;
 }
 
@@ -252,9 +259,8 @@ enum status key_watch_mark(struct key_watch *watch, struct error *error)
         if (!node->unmarked) {
             continue;
         }
-        uint8_t mark[MARK_SIZE];
+        uint8_t mark[MARK_SIZE] = {0};
         put_u64(mark, node->generation);
-        mark[8] = node->old_state;
         TRY(put_mark(node, (struct bytes){mark, sizeof mark}, error));
         node->unmarked = false; /* After an abort the task starts again, and finds no mark. */
     }
@@ -268,7 +274,7 @@ static enum status start_node(struct key_watch *watch, struct watched_node *node
 {
     struct instance *instance = node->instance;
     uint64_t generation = node->generation;
-    if (instance->keys.declared && find_mark(node, error) != STATUS_OK) {
+    if (find_mark(node, error) != STATUS_OK) {
         return task_store_failed(watch->task, error);
     }
     /* After an abort the sample in memory knows more than its file. */
@@ -276,9 +282,7 @@ static enum status start_node(struct key_watch *watch, struct watched_node *node
     const struct key_guard_task task = {.node = instance->node,
                                         .partition = watch->task->partition,
                                         .partition_count = watch->partition_count,
-                                        .declared = instance->keys.declared,
-                                        .ttl_ms = instance->keys.ttl_ms,
-                                        .old_state = node->old_state};
+                                        .ttl_ms = instance->keys.ttl_ms};
     node->sample = key_guard_sample(watch->guard, &task);
     if (node->sample != NULL && !continues) {
         key_sample_reset(node->sample, task.ttl_ms > 0);

@@ -3,11 +3,13 @@
  * Key watch: one task's part in the key guard (key_guard.h). It gives the task's instances their
  * samples, and keeps each sample in the file keys-NODE of the task's directory.
  *
- * The state of a node that declares its keys has a *mark* in the table of formats, "=keys/NODE",
- * which comes back with the changelog. The mark says whether the state was there before its keys
- * were sampled. It also has a generation, which changes when the state is emptied. A file of
- * another generation belongs to a state that is gone, perhaps by a reset that another instance
- * carried out, and is ignored. So is a damaged file: the guard then just knows less.
+ * The state of a node has a *mark* in the table of formats, "=keys/NODE", which comes back with the
+ * changelog. The mark has a generation, which changes when the state is emptied. A file of another
+ * generation belongs to a state that is gone, perhaps by a reset that another instance carried out,
+ * and is ignored. So is a damaged file: the guard then just knows less.
+ *
+ * A new `where` may leave out a shared key, so the keys of a file from before that edit are old
+ * (key_sample.h).
  *
  * Every function but key_watch_create takes NULL for the watch, and does nothing then.
  */

@@ -52,7 +52,10 @@ enum {
     /* It is not known to pass the tombstones of its input on to its first output. */
     LEAT_PARTS_ENDS_TOMBSTONES = 1 << 14,
     /* Its SQL asks for tombstones on its first output. */
-    LEAT_PARTS_MAKES_TOMBSTONES = 1 << 15
+    LEAT_PARTS_MAKES_TOMBSTONES = 1 << 15,
+    /* Its key is an identity, so a record fails if `by` gives NULL. That holds for each keyed
+     * operator. */
+    LEAT_PARTS_NEEDS_KEY = 1 << 24
 };
 
 struct leat_parts {
@@ -62,6 +65,7 @@ struct leat_parts {
     void (*count_filtered)(leat_context *);
     void (*name_state_parameters)(leat_context *, const char *names);
     void (*name_id_field)(leat_context *, const char *path);
+    bool (*has_by)(leat_context *);
 };
 
 /** In init, and by the parameters alone. `order_ms` is for LEAT_PARTS_SORTER, and else 0. */
@@ -87,6 +91,13 @@ static inline bool leat_input_is_mixed(leat_context *ctx)
 {
     const struct leat_parts *parts = leat_extension(ctx, LEAT_PARTS);
     return parts != NULL && parts->is_mixed(ctx);
+}
+
+/** In process. Whether the key of the record comes from a `by` of its input. */
+static inline bool leat_input_has_by(leat_context *ctx)
+{
+    const struct leat_parts *parts = leat_extension(ctx, LEAT_PARTS);
+    return parts != NULL && parts->has_by(ctx);
 }
 
 /** In a callback of an operator with state. Counts a record or result that it drops by design, such

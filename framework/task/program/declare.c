@@ -275,6 +275,18 @@ static bool is_mixed(leat_context *context)
            !graph_has_one_path(task->program->graph, instance->node, task->partitions);
 }
 
+static bool has_by(leat_context *context)
+{
+    const struct instance *instance = context->instance;
+    const struct config_clauses *by = &instance->config->by;
+    const char *input = instance->plugin->inputs[instance->input].name;
+    bool found = false;
+    for (size_t i = 0; i < by->count; i++) {
+        found |= by->items[i].port == NULL || strcmp(by->items[i].port, input) == 0;
+    }
+    return found;
+}
+
 /* Counts a record as filtered in the node's metrics. */
 static void count_filtered(leat_context *context)
 {
@@ -304,7 +316,8 @@ static void keep_id_field(leat_context *context, const char *path)
 }
 
 const struct leat_parts declare_parts = {ask_for_parts,  keep_advice,           is_mixed,
-                                         count_filtered, keep_state_parameters, keep_id_field};
+                                         count_filtered, keep_state_parameters, keep_id_field,
+                                         has_by};
 
 /* Records which of the operator's timer ids Leat treats specially, such as those that expire
    state. */

@@ -13,7 +13,7 @@
 #define FIRST_PREFIX "=first/"
 #define FORMATS_TABLE ".formats"
 
-enum { OFFSET_SIZE = 8, GUARD_MARK_SIZE = 9 };
+enum { OFFSET_SIZE = 8 };
 
 struct transfer {
     struct heirs heirs;
@@ -78,28 +78,6 @@ static enum status add_first_end(const struct heirs *heirs, struct heirs_entry e
     AUTO_FREE char *key = memory_format(FIRST_PREFIX "%s", topic);
     entry.key = bytes_of(key);
     return heirs_put(heirs, ALL_HEIRS, entry, error);
-}
-
-/* A single task has no mark of the key guard (engine/keys/key_watch.h). The heirs would take their
-   state for one from before the guard, and only warn of a key in two tasks. Parts share the mark of
-   their node. */
-static enum status add_guard_marks(const struct heirs *heirs, struct error *error)
-{
-    static const uint8_t mark[GUARD_MARK_SIZE] = {[GUARD_MARK_SIZE - 2] = 1}; /* generation 1 */
-    const struct graph_node *nodes = heirs->graph->nodes;
-    const struct graph_sub_topology *sub =
-        &heirs->graph->sub_topologies[heirs->options.sub_topology];
-    for (uint32_t i = 0; i < sub->node_count; i++) {
-        const struct graph_node *node = &nodes[sub->nodes[i]];
-        bool is_shared = graph_is_part(heirs->graph, sub->nodes[i]) &&
-                         nodes[node->owner].sub_topology == node->sub_topology;
-        if (node->has_store && !is_shared) {
-            AUTO_FREE char *key = memory_format("=keys/%s", node->name);
-            const struct heirs_entry entry = {FORMATS_TABLE, bytes_of(key), {mark, sizeof mark}};
-            TRY(heirs_put(heirs, ALL_HEIRS, entry, error));
-        }
-    }
-    return STATUS_OK;
 }
 
 /* ---- What operators have stored ---- */
@@ -186,8 +164,5 @@ enum status transfer_add(struct transfer *transfer, const char *table, struct by
 
 enum status transfer_flush(struct transfer *transfer, struct error *error)
 {
-    const struct heirs *heirs = &transfer->heirs;
-    TRY(waiting_flush(transfer->waiting, error));
-    return heirs->options.exported_count == 1 && heirs->count > 1 ? add_guard_marks(heirs, error)
-                                                                  : STATUS_OK;
+    return waiting_flush(transfer->waiting, error);
 }

@@ -180,11 +180,14 @@ static void add_key(struct key_sample *sample, uint16_t *slot, leat_bytes key,
     insert(sample, slot, added);
 }
 
-/* Returns the bit of a use in `sides`. A missed lookup always counts for the first input, since a
-   timer, which has no input, may report it. */
+/* Returns the bit of a use in `sides`. A timer has no input, so a missed lookup always counts for
+   the first input, and a row never does. */
 static inline uint8_t side_of(leat_key_use use, uint32_t input)
 {
-    return (use == LEAT_KEY_STATE ? input == 0 : use == LEAT_KEY_MISSED) ? 1 : 2;
+    if (use != LEAT_KEY_STATE) {
+        input = use == LEAT_KEY_MISSED ? 0 : input == 0 ? 1 : input;
+    }
+    return (uint8_t)(1U << (input < KEY_SAMPLE_SIDES ? input : KEY_SAMPLE_SIDES - 1));
 }
 
 /* Adds a sampled key, or updates its last use. It is not inlined, so that the common path saves no
@@ -262,6 +265,15 @@ bool key_sample_decode(struct key_sample *sample, struct bytes encoded, bool wit
     }
     end_change(sample);
     return true;
+}
+
+void key_sample_make_old(struct key_sample *sample)
+{
+    begin_change(sample);
+    for (size_t i = 0; i < sample->count; i++) {
+        sample->keys[i].sides = 0;
+    }
+    end_change(sample);
 }
 
 /* ---- Other threads ---- */

@@ -20,7 +20,7 @@
 #include "leat/operator.h"
 #include "record/partitioner.h"
 
-enum { KEY_SAMPLE_CAPACITY = 1536, KEY_SAMPLE_PREFIX = 40 };
+enum { KEY_SAMPLE_CAPACITY = 1536, KEY_SAMPLE_PREFIX = 40, KEY_SAMPLE_SIDES = 8 };
 
 /** Samples are saved in this layout, which has no padding. */
 struct sampled_key {
@@ -28,11 +28,18 @@ struct sampled_key {
     int64_t first_ms, last_ms; /* The times of the first and last use; see key_sample_reset. */
     uint32_t size;             /* This is the size of the whole key, which may exceed `prefix`. */
     uint8_t use;               /* This is the leat_key_use of the latest use. */
-    uint8_t sides;    /* Bit 0 is set if the first input used the key, bit 1 if another did. */
+    uint8_t sides;    /* Bit I is set if input I used the key. Later inputs share the last bit. */
     uint16_t follows; /* If the key is longer than `prefix`, bit P is set if partitioner P maps
                          the whole key to the sample's partition. */
     uint8_t prefix[KEY_SAMPLE_PREFIX];
 };
+
+/** Returns whether the key has not been used since key_sample_make_old. Two old uses do not make a
+ *  key shared. */
+static inline bool sampled_key_is_old(const struct sampled_key *key)
+{
+    return key->sides == 0;
+}
 
 struct key_sample;
 
@@ -56,6 +63,8 @@ void key_sample_encode(const struct key_sample *sample, struct buffer *out);
  *  are kept only if `with_misses` is set. Returns false, and leaves the sample empty, if `encoded`
  *  is malformed. */
 bool key_sample_decode(struct key_sample *sample, struct bytes encoded, bool with_misses);
+/** Marks each key as old, until its next use. */
+void key_sample_make_old(struct key_sample *sample);
 
 /* ---- Any thread ---- */
 

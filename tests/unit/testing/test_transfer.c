@@ -32,7 +32,7 @@ static struct {
     leat_driver *driver;
     struct transfer_options options;
     struct error error;
-    int counts[HEIRS], guard_marks;
+    int counts[HEIRS];
     struct buffer keys[HEIRS], values[HEIRS]; /* of the last entry of each heir */
 } test;
 
@@ -40,10 +40,6 @@ static enum status take(void *self, int32_t partition, const char *table, struct
                         struct bytes value, struct error *error)
 {
     (void)self, (void)table, (void)error;
-    if (bytes_equal(key, B("=keys/n"))) {
-        test.guard_marks += 1;
-        return STATUS_OK;
-    }
     test.counts[partition] += 1;
     test.keys[partition].size = test.values[partition].size = 0;
     buffer_append(&test.keys[partition], key.data, key.size);
@@ -345,13 +341,6 @@ Test(transfer, copies_ticks_and_formats)
     expect_heirs(add(".order", B("\1gone\0\0"), B("tick")), all_heirs, __LINE__);
     expect_heirs(add(".order", B("\0n"), B("last key")), all_heirs, __LINE__);
     expect_heirs(add(".formats", B("n/windows"), B("\0\0\0\1")), all_heirs, __LINE__);
-}
-
-Test(transfer, gives_each_heir_of_a_single_task_one_mark_of_the_key_guard)
-{
-    load("'use':'aggregate','from':'keyed','table':true");
-    ENTRY("rows", B("k"), B("k"));
-    cr_assert_eq(test.guard_marks, HEIRS);
 }
 
 /* ---- Refusals ---- */
