@@ -9,6 +9,7 @@
 #include "task/warnings/input_end.h"
 #include "testing/driver.h"
 #include "topology/field_filter.h"
+#include "topology/graph_holds.h"
 #include "topology/patterns.h"
 #include "topology/source_time.h"
 
@@ -434,7 +435,8 @@ static enum status catch_up(leat_driver *driver, struct task *task, enum status 
     do {
         task_update_time(task);
         first = may_go_on(first) ? first_failure(first, run_timers(driver, task)) : first;
-    } while (driver->open && may_go_on(first) && task_pass_idle_tables(task));
+    } while (driver->open && may_go_on(first) &&
+             (task_pass_idle_tables(task) || task_note_inner_holds(task)));
     return deliver_repartitions(driver, first);
 }
 
@@ -453,6 +455,18 @@ static int64_t hold_above(const leat_driver *driver, uint32_t node)
     return hold_ms;
 }
 
+/* Returns the hold before which the task stops that reads a repartition. */
+static int64_t stop_above(const leat_driver *driver, const struct task *reader, uint32_t node)
+{
+    const struct graph *graph = driver->program->graph;
+    int64_t stop_ms = INT64_MAX;
+    for (uint32_t i = 0; !reader->closing && i < graph->sub_topology_count; i++) {
+        stop_ms = smaller(stop_ms, task_first_hold(driver->tasks[i], &graph->nodes[node].holds,
+                                                   task_passed_time(reader, node)));
+    }
+    return stop_ms;
+}
+
 /* The input has been read to its end. A timed repartition has come as far as its writer. */
 static enum status end_input(leat_driver *driver, const struct graph_topic *topic,
                              enum status first)
@@ -462,6 +476,7 @@ static enum status end_input(leat_driver *driver, const struct graph_topic *topi
         struct task *writer =
             driver->tasks[driver->program->graph->nodes[topic->node].sub_topology];
         task_note_fired(writer);
+        node_times_set_stop(task->times, topic->position, stop_above(driver, task, topic->node));
         node_times_raise_input(task->times, topic->position,
                                node_times_fired(writer->times, topic->node));
         node_times_lower_earliest(task->times, topic->position,
@@ -579,12 +594,59 @@ leat_status leat_driver_send_text(leat_driver *driver, const char *to, const cha
     return leat_driver_send(driver, to, &record);
 }
 
+static struct node_times *times_of_source(const leat_driver *driver,
+                                          const struct graph_source_clock *source)
+{
+    return driver->tasks[driver->program->graph->topics[source->topic].sub_topology]->times;
+}
+
+/* Returns the latest time of the sources of the nodes that wait for a hold of this one. */
+static int64_t jump_target(const leat_driver *driver, struct instance *holder)
+{
+    const struct graph *graph = driver->program->graph;
+    int64_t hold_ms = instance_whole_hold(holder);
+    int64_t target_ms = NO_TIME;
+    for (uint32_t n = 0; n < graph->node_count; n++) {
+        const struct graph_node *node = &graph->nodes[n];
+        bool waits = graph_hold_stops(graph, holder->node, n) &&
+                     node_times_watermark(driver->tasks[node->sub_topology]->times, n) < hold_ms;
+        for (uint32_t i = 0; waits && i < node->holds.source_count; i++) {
+            const struct graph_source_clock *source = &node->holds.sources[i];
+            target_ms =
+                larger(target_ms, node_times_clock(times_of_source(driver, source), source->clock));
+        }
+    }
+    return target_ms >= hold_ms ? target_ms : NO_TIME;
+}
+
+/* Lets the sources of the task's holders jump that have been idle for `idle_advance`. */
+static void jump_idle_sources(const leat_driver *driver, struct task *task)
+{
+    for (size_t i = 0; i < task->instance_count; i++) {
+        struct instance *holder = &task->instances[i];
+        const struct graph_holds *holds = &holder->graph_node->holds;
+        int64_t idle_ms = driver->wall_ms - node_times_idle_since(task->times, holder->node);
+        bool may_jump = holds->is_published && idle_ms >= driver->config->idle_advance_ms;
+        int64_t target_ms = may_jump ? jump_target(driver, holder) : NO_TIME;
+        for (uint32_t k = 0; k < holds->source_count; k++) {
+            node_times_jump(times_of_source(driver, &holds->sources[k]), holds->sources[k].clock,
+                            target_ms);
+        }
+    }
+}
+
 /* `idle_advance`. Upstream goes first, so that its results are not late. */
 static enum status advance_quiet(leat_driver *driver)
 {
     const struct graph *graph = driver->program->graph;
     int64_t wait_ms = driver->config->idle_advance_ms;
     enum status first = STATUS_OK;
+    for (uint32_t i = 0; wait_ms > 0 && i < graph->sub_topology_count; i++) {
+        jump_idle_sources(driver, driver->tasks[i]);
+    }
+    for (uint32_t i = 0; wait_ms > 0 && i < graph->sub_topology_count; i++) {
+        first = end_repartitions(driver, catch_up(driver, driver->tasks[i], first));
+    }
     for (uint32_t i = 0; wait_ms > 0 && i < graph->node_count; i++) {
         const struct graph_node *node = &graph->nodes[graph->order[i]];
         if (node->kind == GRAPH_OPERATOR) {

@@ -31,7 +31,8 @@ void driver_warn_of_open_timers(leat_driver *driver)
         for (uint32_t node = 0; node < graph->node_count; node++) {
             if (late_warns_of_timers(&graph->nodes[node]) &&
                 !graph->nodes[node].time_use.releases) {
-                late_warn_open(&graph->nodes[node], counts[node].event_time, 0);
+                late_warn_open(driver->program->late, &graph->nodes[node], counts[node].event_time,
+                               0);
             }
         }
     }

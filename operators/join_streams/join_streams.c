@@ -155,7 +155,8 @@ static leat_status open_side(struct join_streams *join, leat_context *ctx,
 static void declare_time(leat_context *ctx, bool inner)
 {
     leat_declare_time(ctx, inner ? LEAT_TIME_EXPIRES : LEAT_TIME_RELEASES, 0);
-    leat_declare_timer_roles(ctx, (struct leat_timer_roles){.may_lag = inner});
+    leat_declare_timer_roles(
+        ctx, (struct leat_timer_roles){.may_lag = inner, .first_late_output = LATE});
 }
 
 /* ---- More partitions ---- */

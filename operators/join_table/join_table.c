@@ -125,8 +125,9 @@ static leat_status declare_timer_roles(const struct join_table *join, leat_conte
     bool expires = join->expiry.ttl_ms > 0 || join->history > 0;
     uint32_t expiry_id = join->history > 0 ? VERSIONS_TIMER : EXPIRY_TIMER_CHECK;
     bool only_removes = expires && join->wait == 0 && status == LEAT_NOT_FOUND;
-    leat_declare_timer_roles(
-        ctx, (struct leat_timer_roles){.first_expiry_id = expiry_id, .may_lag = only_removes});
+    leat_declare_timer_roles(ctx, (struct leat_timer_roles){.first_expiry_id = expiry_id,
+                                                            .may_lag = only_removes,
+                                                            .first_late_output = LATE});
     return status == LEAT_NOT_FOUND ? LEAT_OK : status;
 }
 

@@ -223,7 +223,8 @@ static void declare_ports(const struct ranking *ranking, leat_context *ctx)
     uint32_t no_rows = ranking->has_windows || ranking->ttl_ms > 0 ? LEAT_PARTS_NO_ROWS : 0;
     leat_declare_parts(ctx, LEAT_PARTS_RANKS | (ranking->is_table ? LEAT_PARTS_ROWS : no_rows), 0);
     leat_declare_parts(ctx, ranking->emits_at_commit ? LEAT_PARTS_AT_COMMIT : 0, 0);
-    leat_declare_timer_roles(ctx, (struct leat_timer_roles){.first_expiry_id = TIMER_REMOVE});
+    leat_declare_timer_roles(
+        ctx, (struct leat_timer_roles){.first_expiry_id = TIMER_REMOVE, .first_late_output = LATE});
     if (ranking->has_windows) {
         leat_declare_time(ctx, LEAT_TIME_RELEASES, 0);
         leat_declare_input(ctx, 0, input, ranking->grace_ms);

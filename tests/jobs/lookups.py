@@ -76,19 +76,17 @@ class Lookups(harness.TestCase):
         self.run_with([60], [])
         self.expect({50: 5})
 
-    def test_wait_warns_if_it_passes_the_rows_that_another_task_holds(self):
-        warning = 'takes "joined" past them, which then joins older rows or none; remove "wait" from "joined"'
-        cases = [({"wait": "1s"}, ["left", "right"], True, None), ({}, ["left", "right"], False, 5)]
-        for table, (params, by, warns, found) in itertools.product((PEAK, LATEST | {"order": "5s"}), cases):
-            with self.subTest(table=table, params=params), harness.Job() as self.job:
-                self.define({"history": "1h"} | params, by, table)
-                self.assertEqual(warning in self.run_with([5], [50, 90]), warns)
+    def test_wait_does_not_pass_the_rows_that_another_task_holds(self):
+        for table in PEAK, LATEST | {"order": "5s"}:
+            with self.subTest(table=table), harness.Job() as self.job:
+                self.define({"history": "1h", "wait": "1s"}, ["left", "right"], table)
+                self.run_with([5], [50, 90])
                 self.run_with([], [], "--close-windows")
-                self.expect({50: found, 90: 5})
+                self.expect({50: 5, 90: 5})
 
     def test_wait_takes_a_table_of_its_own_task_along(self):
         self.define({"history": "1h", "wait": "1s"}, ["left"], PEAK)
-        self.assertNotIn("past them", self.run_with([5], [50, 90]))
+        self.run_with([5], [50, 90])
         self.expect({50: 5})
 
     def test_a_quiet_table_holds_records_only_from_its_first_open_window_on(self):
@@ -185,18 +183,12 @@ class Lookups(harness.TestCase):
         passed = [json.loads(record["value"])["at"] for record in self.job.consume("once")]
         self.assertCountEqual(passed, [*range(200)] * len(KEYS))
 
-    def test_the_advised_order_covers_a_table_of_another_source(self):
-        for order, is_complete in ("1s", False), ("80s", True):
-            with self.subTest(order=order), harness.Job() as self.job:
-                self.define_way_around({"last": lookup("events", "table"), "joined": SECONDS | {"from": "last", "by": "key"}},
-                                       ["joined", "events"], "rows")
-                self.assertRegex(self.job.check(), 'level=warn.*give "joined" and "total" an "order" as long as the table')
-                setting = [f"--set=operators.{name}.order={order}" for name in ("joined", "total")]
-                log = self.run_with(range(50), range(100), *setting)
-                log += self.run_with(range(50, 200), range(100, 200), "--close-windows", *setting)
-                counts = [json.loads(record["value"])["n"] for record in self.job.consume("total")]
-                self.assertEqual((counts == [20 * len(KEYS)] * 20, "late records" not in log), (is_complete, is_complete))
-                self.assertNotIn("came too late", log)
+    def test_records_around_a_join_wait_for_those_that_a_table_of_another_source_holds(self):
+        self.define_way_around({"last": lookup("events", "table"), "joined": SECONDS | {"from": "last", "by": "key"}},
+                               ["joined", "events"], "rows")
+        log = self.run_with(range(50), range(100)) + self.run_with(range(50, 200), range(100, 200), "--close-windows")
+        self.assertEqual([json.loads(record["value"])["n"] for record in self.job.consume("total")], [20 * len(KEYS)] * 20)
+        self.assertNotRegex(log, "late records|came too late")
 
     def define_two_joins(self, by, second, table=None, **more):
         """`first` looks `events` up in the hourly peaks of `rows`, or in what `table` makes of them."""

@@ -513,7 +513,7 @@ class Limits(Case):
 
 
 class IdleInput(Case):
-    def test_the_clock_does_not_wait_for_a_timer_of_a_partition_that_ended_long_ago(self):
+    def test_a_partition_that_ended_long_ago_jumps_past_its_timer(self):
         self.job.write({
             "application": "t", "idle_advance": "100ms", "sinks": {"out": {"topic": "out", "from": "w"}},
             "sources": {"in": {"topic": "in", "timestamp": "at", "timestamp_unit": "ms"}},
@@ -523,8 +523,8 @@ class IdleInput(Case):
         self.job.create_topics(partitions=2)
         self.send([("a", START), ("old", START - 24 * HOUR)], 2)
         self.job.start("run", stderr=subprocess.DEVNULL)
-        harness.wait_until(lambda: len(self.results()) == 2, self.results)
-        self.assertEqual([result[:2] for result in self.results()], [("a", 1), ("old", 1)])
+        harness.wait_until(lambda: len(self.results()) == 3, self.results)
+        self.assertEqual([result[:2] for result in self.results()], [("a", 1), ("old", 1), ("old", 1)])
 
     def test_timers_fire_between_the_windows_that_one_step_of_the_clock_closes(self):
         windows = {"use": "aggregate", "from": "in",

@@ -64,11 +64,11 @@ class BackupTrial(GrowingTrial):
 class BackupJudge(Judge):
     trial_class = BackupTrial
 
-    def choose_ways(self, job, seed, _report, _is_passed, in_one_run):
+    def choose_ways(self, job, seed, _report):
         chance = random.Random(f"backup {seed}")
         arrivals = sorted(record["arrival"] for records in job["records"].values() for record in records)
         after = max(arrivals[int(len(arrivals) * chance.uniform(0.5, 0.9))], START_MS)
-        backup = {"live": chance.random() < 0.6, "after": None if in_one_run else after,
+        backup = {"live": chance.random() < 0.6, "after": after,
                   "commits": chance.randint(1, 30), "records": max(len(arrivals) // chance.choice((30, 100)), 2),
                   "growth": {"factor": chance.randint(1, 3), "renames": chance.random() < 0.25, "early": True}}
         return [ways.backlog(chance.randint(1, 3)) | {"name": "a backup", "backup": backup,

@@ -166,15 +166,15 @@ class DeletionJudge(Judge):
         """With fewer records, the changes of an outage might not be late."""
         return failure if "incident" in failure.job else super().shrink(failure)
 
-    def choose_ways(self, job, seed, report, is_passed, in_one_run):
+    def choose_ways(self, job, seed, report):
         if "incident" in job:
             rounds = [ways.plain_round(job["incident"]["begin"]), ways.plain_round() | {"live": [0]}]
             return [ways.backlog(1 + seed // 10 % 3) | {"name": f"a live {job['incident']['kind']}", "rounds": rounds}]
         # One node has one result here, even if `check` cannot promise that for all data.
-        if len(job["topology"]["operators"]) == 1 and not is_passed:
-            report, in_one_run = report | {"repeatable": True}, False
-        chosen = super().choose_ways(job, seed, report, is_passed, in_one_run)
-        if seed % 4 == 0 and not in_one_run:
+        if len(job["topology"]["operators"]) == 1:
+            report = report | {"repeatable": True}
+        chosen = super().choose_ways(job, seed, report)
+        if seed % 4 == 0:
             with Trial(job) as trial:
                 if any(part["stateful"] for part in splittable_parts(trial)):
                     chosen[0] = growing(chosen[0], job, seed)

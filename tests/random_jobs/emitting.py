@@ -102,6 +102,6 @@ class EmitJudge(Judge):
         """The number of a table's updates now depends on the commits."""
         return {topic: Table(rows) if isinstance(rows, Table) else rows for topic, rows in super().expected(job).items()}
 
-    def choose_ways(self, job, seed, report, is_passed, in_one_run):
-        chosen = super().choose_ways(job, seed, report, is_passed, in_one_run)
-        return chosen + [growing(ways.draw_way(job, -seed, in_one_run), job, seed)] * (not in_one_run)
+    def choose_ways(self, job, seed, report):
+        chosen = super().choose_ways(job, seed, report)
+        return [*chosen, growing(ways.draw_way(job, -seed), job, seed)]

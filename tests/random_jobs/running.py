@@ -76,10 +76,6 @@ class Trial:
         return {"application": self.prefix + "job", "instance": "a", "broker": broker, "state": {"directory": "state"},
                 **self.topology, **topics, "operators": operators}
 
-    def has_sorter(self):
-        parts = json.loads(self.program.call("describe", "--json").stdout)["sub_topologies"]
-        return any(node.get("sorter") for part in parts for node in part["nodes"])
-
     def check(self):
         return json.loads(self.program.call("check", "--json").stdout)
 

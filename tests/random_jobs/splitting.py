@@ -123,11 +123,8 @@ def growing(way, job, seed):
 class SplitJudge(Judge):
     trial_class = GrowingTrial
 
-    def choose_ways(self, job, seed, _report, _is_passed, in_one_run):
-        if in_one_run:
-            self.events["jobs that need all records at once"] += 1
-            return []
-        return [growing(ways.draw_way(job, seed, in_one_run=False), job, seed)]
+    def choose_ways(self, job, seed, _report):
+        return [growing(ways.draw_way(job, seed), job, seed)]
 
 
 class SplitAgreement(Agreement):

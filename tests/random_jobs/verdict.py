@@ -104,30 +104,22 @@ class Judge:
         with Trial(user_plugins.with_declared_inputs(job)) as trial:
             try:
                 report = trial.check()
-                # What a quiet partition keeps back reaches a sorter too late for its place.
-                is_quiet = any("an idle partition" in note for note in report["notes"]) and trial.has_sorter()
             except AssertionError as error:
                 return Failure("a command fails", str(error), job, ways.backlog(1))
-        # Apart from local days, only a quiet partition is drawn of all that `check` warns of.
-        warnings = [warning for warning in report["warnings"] if not is_about_local_days(job, warning)]
-        if wrong := [warning for warning in warnings if "then drops them" not in warning]:
+        if wrong := [warning for warning in report["warnings"] if not is_about_local_days(job, warning)]:
             return Failure("check warns", "\n".join(wrong), job, ways.backlog(1))
         self.events["jobs"] += 1
         self.events["records"] += sum(map(len, job["records"].values()))
         self.events["deletions"] += sum(sum(map(connector.is_deletion, records)) for records in job["records"].values())
-        has_plugin = user_plugins.has_plugin(job["topology"])
-        # A second source passes the results that an idle input keeps back. `topology test` gives its lines one by one, too.
-        is_passed = has_plugin and any("while its input is idle" in text for text in warnings + report["notes"])
-        chosen = self.choose_ways(job, seed, report, is_passed, in_one_run=is_quiet or is_passed or bool(warnings))
-        return next(filter(None, (self.try_way(job, way) for way in chosen)), None)
+        return next(filter(None, (self.try_way(job, way) for way in self.choose_ways(job, seed, report))), None)
 
-    def choose_ways(self, job, seed, report, is_passed, in_one_run):
-        chosen = [ways.draw_way(job, seed, in_one_run)]
+    def choose_ways(self, job, seed, report):
+        chosen = [ways.draw_way(job, seed)]
         one, other = (1, 4) if seed % 2 else (4, 1)
         if report["repeatable"]:
             self.events["repeatable jobs"] += 1
             chosen += [ways.TEST, ways.TRY, ways.backlog(one), ways.live(other, seed)]
             chosen += [ways.later_backlog(1 + seed % 3)] * connector.has_deletions(job)
         elif user_plugins.has_plugin(job["topology"]):
-            chosen += [ways.TEST] * (not is_passed) + [ways.TRY, ways.backlog(one)]
+            chosen += [ways.TEST, ways.TRY, ways.backlog(one)]
         return [way for way in chosen if way != ways.TRY or not needs_first_run(job["topology"])]

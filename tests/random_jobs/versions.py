@@ -84,7 +84,7 @@ class VersionTrial(GrowingTrial):
 
 def draw_way(job, seed):
     chance, versions = random.Random(f"rounds {seed}"), job["versions"]
-    way = ways.draw_way(job, seed, in_one_run=False)
+    way = ways.draw_way(job, seed)
     rounds = [chance.choice([*way["rounds"], ways.plain_round()]) | {"version": number, "until": version["until"]}
               for number, version in enumerate(versions)]
     rounds[-1]["until"] = None

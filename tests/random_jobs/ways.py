@@ -53,11 +53,10 @@ def may_join_in_steps(topology):
     return any(node["use"] == "join_streams" for node in nodes) and not any("on_error" in part for part in (topology, *nodes))
 
 
-def draw_way(job, seed, in_one_run):
-    """`in_one_run`: all records must be there from the start, because a quiet partition would change the results."""
+def draw_way(job, seed):
     chance = random.Random(f"way {seed}")
     arrivals = [record["arrival"] for records in job["records"].values() for record in records if record["arrival"] >= START_MS]
-    cuts = [] if in_one_run else sorted(chance.choices(arrivals, k=chance.choice((0, 1, 1, 2, 3))))
+    cuts = sorted(chance.choices(arrivals, k=chance.choice((0, 1, 1, 2, 3))))
     settings = {name: value for name, values in SETTINGS.items() if (value := chance.choice(values)) is not None}
     if random.Random(f"standby {seed}").random() < 0.3:
         settings["state.standby"] = "all"
@@ -74,6 +73,6 @@ def draw_way(job, seed, in_one_run):
         # A transaction logs six steps.
         disturbances = [{"kind": kind, "after_steps": chance.randint(1, 8 * commits)}
                         for kind in chance.choices(list(DISTURBANCES), DISTURBANCES.values(), k=count)]
-        pauses = draw_pauses(chance) if not in_one_run and chance.random() < 0.12 else []
+        pauses = draw_pauses(chance) if chance.random() < 0.12 else []
         way["rounds"].append({"until": until, "workers": workers, "live": pauses, "disturbances": disturbances})
     return way

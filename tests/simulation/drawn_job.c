@@ -143,14 +143,13 @@ static void restart_one(struct world *world)
     }
 }
 
-/* The next burst may come while windows are open, unless an idle task could keep them open. */
+/* The next burst may come while windows are open. */
 static void pause_input(struct drawn_job *job)
 {
     struct sim *sim = job->base.world->sim;
     sim_wait_us(sim, sim_between(sim, SECOND_US, INT64_C(12) * SECOND_US));
     restart_one(job->base.world);
-    if (job->fed_bursts < job->plan.burst_count && job->plan.stages[0].modulus > 0 &&
-        sim_chance(sim, 5000)) {
+    if (job->fed_bursts < job->plan.burst_count && sim_chance(sim, 5000)) {
         sim_wait_us(sim, sim_between(sim, 0, INT64_C(8) * SECOND_US));
         return;
     }

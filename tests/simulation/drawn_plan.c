@@ -53,11 +53,9 @@ static void draw_stages(struct drawn_plan *plan, struct random *random, bool onl
     }
 }
 
-/* Time that comes from records does not wait for an idle task. So if the first stage has no `by`, a
-   burst stays within one unit. It could otherwise pass a window that is open in another task. */
-static void draw_burst(struct drawn_burst *burst, struct random *random, bool is_narrow)
+static void draw_burst(struct drawn_burst *burst, struct random *random)
 {
-    uint64_t span_ms = DRAWN_UNIT_MS * (is_narrow ? 1 : 1 + random_below(random, 6));
+    uint64_t span_ms = DRAWN_UNIT_MS * (1 + random_below(random, 6));
     int64_t time_ms = burst->start_ms;
     burst->record_count = 1 + random_below(random, DRAWN_RECORD_LIMIT);
     for (size_t i = 0; i < burst->record_count; i++) {
@@ -78,7 +76,7 @@ void drawn_plan_init(struct drawn_plan *plan, struct random *random, bool only_a
     plan->burst_count = 1 + random_below(random, DRAWN_BURST_LIMIT);
     for (size_t i = 0; i < plan->burst_count; i++) {
         plan->bursts[i].start_ms = START_MS + (int64_t)i * DRAWN_BURST_STEP_MS;
-        draw_burst(&plan->bursts[i], random, plan->stages[0].modulus == 0);
+        draw_burst(&plan->bursts[i], random);
     }
 }
 

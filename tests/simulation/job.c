@@ -34,7 +34,8 @@ static void feed_unmatched(void *subject, uint64_t run)
     if (job->run != run) {
         return;
     }
-    job_case_feed(&job->test, job->base.world->cluster, job->unmatched, true, job->repeats++);
+    job_case_feed(&job->test, job->base.world->cluster, job->unmatched, JOB_UNMATCHED_KEYS,
+                  job->repeats++);
     if (!job->base.until_end) {
         sim_at(sim, sim_now_us(sim) + job->every_ms * INT64_C(1000), feed_unmatched, job, run);
     }
@@ -52,6 +53,7 @@ static void start_run(struct job *job)
 {
     struct world *world = job->base.world;
     json_t *input = NULL;
+    json_t *elsewhere = NULL;
     json_t *results = NULL;
     int live = 0;
     int continues = 0;
@@ -63,11 +65,11 @@ static void start_run(struct job *job)
     job->late = job->suspected = NULL;
     job->has_warned = false;
     ensure(json_unpack(json_array_get(job->test.runs, job->run),
-                       "{s?o, s?o, s?b, s?b, s?b, s?i, s?i, s?s, s?s, s:o !}", "input", &input,
-                       "unmatched", &job->unmatched, "live", &live, "continues", &continues,
-                       "close_windows", &close_windows, "seconds", &job->least_seconds, "every_ms",
-                       &job->every_ms, "late", &job->late, "suspected", &job->suspected, "results",
-                       &results) == 0);
+                       "{s?o, s?o, s?o, s?b, s?b, s?b, s?i, s?i, s?s, s?s, s:o !}", "input", &input,
+                       "elsewhere", &elsewhere, "unmatched", &job->unmatched, "live", &live,
+                       "continues", &continues, "close_windows", &close_windows, "seconds",
+                       &job->least_seconds, "every_ms", &job->every_ms, "late", &job->late,
+                       "suspected", &job->suspected, "results", &results) == 0);
     job->base.until_end = !live;
     job->continues = continues;
     job->repeats = 0;
@@ -78,7 +80,8 @@ static void start_run(struct job *job)
     job->base.close_windows = close_windows && job->base.later_quarters == 0;
     job->base.stopping = false;
     sim_note(world->sim, "==== %s, run %zu", job->test.name, job->run + 1);
-    job_case_feed(&job->test, world->cluster, input, false, 0);
+    job_case_feed(&job->test, world->cluster, input, JOB_OWN_KEYS, 0);
+    job_case_feed(&job->test, world->cluster, elsewhere, JOB_KEYS_ELSEWHERE, 0);
     feed_unmatched(job, job->run);
     if (job->run == 0) {
         world_start(world);

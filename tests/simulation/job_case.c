@@ -128,8 +128,9 @@ static struct change make_deletion(json_t *entry)
 }
 
 static void feed_entry(const struct job_case *job, struct sim_cluster *cluster, const char *topic,
-                       json_t *entry, bool unmatched, int later_ms)
+                       json_t *entry, enum job_keys keys, int later_ms)
 {
+    bool unmatched = keys != JOB_OWN_KEYS;
     int32_t partition_count = sim_partition_count(cluster, topic);
     ensure(partition_count > 0);
     struct change change = json_is_integer(entry) ? make_row(job, topic, json_integer_value(entry))
@@ -142,6 +143,9 @@ static void feed_entry(const struct job_case *job, struct sim_cluster *cluster, 
             format_key(key, i);
         }
         int32_t partition = hash_partition(key, strlen(key), partition_count);
+        if (keys == JOB_KEYS_ELSEWHERE && partition == hash_partition("k0", 2, partition_count)) {
+            continue;
+        }
         if (change.value != NULL) {
             (void)sim_append(cluster, topic, partition, bytes_of(key), bytes_of(change.value),
                              change.value_ms + later_ms);
@@ -155,14 +159,14 @@ static void feed_entry(const struct job_case *job, struct sim_cluster *cluster, 
 }
 
 void job_case_feed(const struct job_case *job, struct sim_cluster *cluster, json_t *times_by_topic,
-                   bool unmatched, int later_ms)
+                   enum job_keys keys, int later_ms)
 {
     const char *topic;
     json_t *times;
     json_object_foreach(times_by_topic, topic, times)
     {
         for (size_t i = 0; i < json_array_size(times); i++) {
-            feed_entry(job, cluster, topic, json_array_get(times, i), unmatched, later_ms);
+            feed_entry(job, cluster, topic, json_array_get(times, i), keys, later_ms);
         }
     }
 }

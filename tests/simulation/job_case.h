@@ -26,10 +26,12 @@ void job_case_init(struct job_case *job, const char *folder, uint64_t number);
 void job_case_finish(struct job_case *job);
 void job_case_create_topics(const struct job_case *job, struct sim_cluster *cluster,
                             int32_t partition_count);
-/** Appends the records of a run's "input" or "unmatched", and adds `later_ms` to their timestamps.
+/** The keys that get the records of a run's "input", "unmatched" and "elsewhere". */
+enum job_keys { JOB_OWN_KEYS, JOB_UNMATCHED_KEYS, JOB_KEYS_ELSEWHERE };
+/** Appends those records, and adds `later_ms` to their timestamps.
  *  NULL stands for no records. */
 void job_case_feed(const struct job_case *job, struct sim_cluster *cluster, json_t *times_by_topic,
-                   bool unmatched, int later_ms);
+                   enum job_keys keys, int later_ms);
 /** Compares the committed results with those of all runs up to `last_run`. Returns NULL if they are
  *  equal, and otherwise a message that the caller frees. */
 char *job_case_compare(const struct job_case *job, struct sim_cluster *cluster, size_t last_run);

@@ -69,18 +69,13 @@ def produce(job, program, chance, partitions, span):
                                           for line in lines], "--transactional")
 
 
-def minds_pause(program):
-    """The plan warns of a join whose input comes late if its source pauses. Such a job gets no pause, not even at the end."""
-    return "keeps its results back while its input is idle" in program.check(code=None)
-
-
 def after_first_run(job, program, chance, is_live):
     """The first run gets only the early tables. All else is a backlog for the next run, or comes in parts while that runs."""
     partitions = chance.randint(1, 4)
     program.create_topics("--set", "retention.ms=-1", partitions=partitions)
     produce(job, program, chance, partitions, (0, START_MS - 1))
     log = program.run()
-    if is_live and not minds_pause(program):
+    if is_live:
         # One topic is written after the other. However long that takes, the second must not count as idle.
         options = [word for source in job.sources for word in ("--set", f"sources.{source.name}.idle=1h")]
         file = program.folder / "live.log"
@@ -102,8 +97,6 @@ def after_first_run(job, program, chance, is_live):
 
 def on_broker(job, program, chance, cuts, kills):
     """Each round produces the records that arrive up to a time, and runs the job to their end."""
-    minds_pauses = cuts + kills > 0 and minds_pause(program)
-    cuts *= not minds_pauses
     partitions, log = chance.randint(1 if cuts else 2, 4), ""
     program.create_topics("--set", "retention.ms=-1", partitions=partitions)
     arrivals = [record["arrival"] for source in job.sources for record in source.records]
@@ -115,7 +108,7 @@ def on_broker(job, program, chance, cuts, kills):
                     "broker.session_timeout=300ms")
         options = [word for setting in settings for word in ("--set", setting)]
         for _ in range(kills):
-            log += kill(program, [*options, *["--close-windows"] * minds_pauses], chance.randint(1, 80))
+            log += kill(program, options, chance.randint(1, 80))
             if chance.random() < 0.3:
                 shutil.rmtree(program.folder / "state", ignore_errors=True)
         log += program.run(*options, *["--close-windows"] * (end == ends[-1]))

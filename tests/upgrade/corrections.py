@@ -21,7 +21,13 @@ def only_lines(pattern):
     return lambda difference: all(re.search(pattern, line) for line in difference.text.splitlines())
 
 
+def was_passed(difference):
+    """The last release went on without the results of an idle partition, and said so."""
+    return re.search("late record|out of order|an earlier timestamp than|came too late for|had fired", difference.old_log)
+
+
 CORRECTIONS = [
+    Correction("A node waits for the open windows of", "rows", was_passed),
     Correction("Update a test case that quotes it", "exit code", says(r"cases/bad\.jsonl")),
     Correction("says that this is not a number", "rows", only_lines(r"bad_payments.*sum needs a number")),
 ]

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/time/fetch.h"
 
+#include "topology/graph_holds.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -130,7 +132,9 @@ int64_t fetch_clock(const struct graph *graph, const struct offset_metadata *par
 /* What a fetch has found of the holds upstream of a node. Each task asks for that, and a search
    for each would be quadratic in the number of partitions. */
 struct known_holds {
-    int64_t passed_ms, next_ms; /* No hold lies between these two. They are equal at first. */
+    struct hold_gap {
+        int64_t passed_ms, next_ms; /* No hold lies between these two. They are equal at first. */
+    } of_tasks, of_nodes;           /* These are for the entries 'd' and 'D'. */
     bool checked, all_published;
 };
 
@@ -188,6 +192,15 @@ void fetch_add_above(struct fetch *fetch, uint32_t node)
         const struct graph_topic *topic = &fetch->graph->topics[t];
         if (graph_is_input(topic) &&
             graph_reaches(fetch->graph, topic->node, node, GRAPH_ANYWHERE)) {
+            fetch_add_topic(fetch, t);
+        }
+    }
+}
+
+void fetch_add_inputs(struct fetch *fetch)
+{
+    for (uint32_t t = 0; t < fetch->graph->topic_count; t++) {
+        if (graph_is_input(&fetch->graph->topics[t])) {
             fetch_add_topic(fetch, t);
         }
     }
@@ -318,6 +331,7 @@ void fetch_evaluate(struct fetch *fetch)
             fetch->partitions[at].end = fetch->ends[at];
             fetch->partitions[at].silent =
                 is_silent(fetch, t, p) && !fetch_is_unfinished(fetch, at);
+            fetch->partitions[at].silent_us = fetch->all->topics[t].silences[p].since_us;
             fetch->partitions[at].backlog =
                 has_backlog(fetch, t, p) || fetch_is_unfinished(fetch, at);
         }
@@ -343,28 +357,78 @@ static bool is_input_upstream(const struct graph *graph, uint32_t topic, uint32_
            graph_reaches(graph, graph->topics[topic].node, node, GRAPH_ANYWHERE);
 }
 
+/* Returns whether the gap around `after_ms` is known. If not, it is opened for narrow_gap. */
+static bool knows_gap(struct hold_gap *gap, int64_t after_ms)
+{
+    bool knows = gap->passed_ms <= after_ms && after_ms < gap->next_ms;
+    *gap = knows ? *gap : (struct hold_gap){INT64_MIN, INT64_MAX};
+    return knows;
+}
+
+static void narrow_gap(struct hold_gap *gap, int64_t after_ms, int64_t own_ms)
+{
+    if (own_ms > after_ms) {
+        gap->next_ms = smaller(gap->next_ms, own_ms);
+    } else {
+        gap->passed_ms = larger(gap->passed_ms, own_ms);
+    }
+}
+
 int64_t fetch_hold(const struct fetch *fetch, uint32_t node, int64_t after_ms)
 {
     const struct graph *graph = fetch->graph;
-    bool needed = graph_needs_holds(graph, &graph->nodes[node]);
-    struct known_holds *known = &fetch->holds[node];
-    if (known->passed_ms <= after_ms && after_ms < known->next_ms) {
-        return known->next_ms;
-    }
-    known->passed_ms = INT64_MIN;
-    known->next_ms = INT64_MAX;
-    for (uint32_t t = 0; needed && t < graph->topic_count; t++) {
+    struct hold_gap *gap = &fetch->holds[node].of_tasks;
+    bool searches = !knows_gap(gap, after_ms) && graph_needs_holds(graph, &graph->nodes[node]);
+    for (uint32_t t = 0; searches && t < graph->topic_count; t++) {
         for (int32_t p = 0; is_input_upstream(graph, t, node) && p < fetch_partitions(fetch, t);
              p++) {
-            int64_t own_ms = hold_in(fetch, t, p, node);
-            if (own_ms > after_ms) {
-                known->next_ms = smaller(known->next_ms, own_ms);
-            } else {
-                known->passed_ms = larger(known->passed_ms, own_ms);
-            }
+            narrow_gap(gap, after_ms, hold_in(fetch, t, p, node));
         }
     }
-    return known->next_ms;
+    return gap->next_ms;
+}
+
+int32_t fetch_task_count(const struct fetch *fetch, const struct graph_node *node)
+{
+    int32_t count = 0;
+    for (uint32_t i = 0; i < node->follow_count; i++) {
+        int32_t partitions = fetch_partitions(fetch, graph_followed_topic(fetch->graph, node, i));
+        count = partitions > count ? partitions : count;
+    }
+    return count;
+}
+
+int64_t fetch_hold_of(const struct fetch *fetch, const struct graph_node *holder, int32_t task)
+{
+    int64_t hold_ms = INT64_MAX;
+    for (uint32_t i = 0; i < holder->follow_count; i++) {
+        uint32_t topic = graph_followed_topic(fetch->graph, holder, i);
+        if (task < fetch_partitions(fetch, topic)) {
+            const char *metadata = fetch->offsets[fetch_place(fetch, topic, task)].metadata;
+            hold_ms = smaller(
+                hold_ms, metadata_find(metadata, METADATA_NODE_HOLD, holder->name_hash, INT64_MAX));
+        }
+    }
+    return hold_ms;
+}
+
+/* Closing leaves the timers that lie beyond the end of the input, so its writers' holds end. */
+int64_t fetch_stop(struct fetch *fetch, uint32_t node, int64_t after_ms)
+{
+    const struct graph_holds *holds = &fetch->graph->nodes[node].holds;
+    if (holds->holder_count == 0 ||
+        (fetch->all->options->close_windows && fetch_time(fetch, node)->idle)) {
+        return INT64_MAX;
+    }
+    struct hold_gap *gap = &fetch->holds[node].of_nodes;
+    bool searches = !knows_gap(gap, after_ms);
+    for (uint32_t i = 0; searches && i < holds->holder_count; i++) {
+        const struct graph_node *holder = &fetch->graph->nodes[holds->holders[i]];
+        for (int32_t task = fetch_task_count(fetch, holder) - 1; task >= 0; task--) {
+            narrow_gap(gap, after_ms, fetch_hold_of(fetch, holder, task));
+        }
+    }
+    return gap->next_ms;
 }
 
 bool fetch_knows_holds(const struct fetch *fetch, uint32_t node)
@@ -401,12 +465,6 @@ struct task_time {
     int64_t sorted_ms; /* METADATA_SORTED, or NO_TIME */
 };
 
-static uint32_t followed_topic(const struct graph *graph, const struct graph_node *node, uint32_t i)
-{
-    const struct graph_sub_topology *sub = &graph->sub_topologies[node->sub_topology];
-    return sub->inputs[sub->clocks[node->follows[i].clock].input];
-}
-
 int64_t fetch_earliest(const struct fetch *fetch, uint32_t node)
 {
     const struct graph *graph = fetch->graph;
@@ -414,7 +472,7 @@ int64_t fetch_earliest(const struct fetch *fetch, uint32_t node)
     int64_t earliest = INT64_MAX;
     for (uint32_t i = 0; i < own->follow_count; i++) {
         const struct graph_follow *follow = &own->follows[i];
-        uint32_t topic = followed_topic(graph, own, i);
+        uint32_t topic = graph_followed_topic(graph, own, i);
         if (follow->holds) {
             continue;
         }
@@ -431,6 +489,13 @@ int64_t fetch_earliest(const struct fetch *fetch, uint32_t node)
         }
     }
     return earliest;
+}
+
+int64_t fetch_source_time(const struct fetch *fetch, size_t at, const struct graph_clock *clock)
+{
+    const struct offset_metadata *parsed = &fetch->partitions[at].parsed;
+    return smaller(fetch_clock(fetch->graph, parsed, fetch->offsets[at].metadata, clock),
+                   parsed->record_time);
 }
 
 /* One task of a node, for graph_table_limit. */
@@ -455,10 +520,7 @@ static int64_t clock_time(const void *opaque, const struct graph_follow *follow)
     if (fetch->graph->topics[topic].timed) {
         return fetch_time(fetch, fetch->graph->topics[topic].node)->time;
     }
-    size_t at = fetch_place(fetch, topic, task->partition);
-    const struct offset_metadata *parsed = &fetch->partitions[at].parsed;
-    return smaller(fetch_clock(fetch->graph, parsed, fetch->offsets[at].metadata, clock),
-                   parsed->record_time);
+    return fetch_source_time(fetch, fetch_place(fetch, topic, task->partition), clock);
 }
 
 /* Returns the earliest hold upstream of a table's clock, in the task or upstream of it. */
@@ -492,7 +554,7 @@ static bool is_drained(const struct fetch *fetch, const struct graph_node *node,
 {
     bool drained = !fetch->all->options->until_end;
     for (uint32_t i = 0; i < node->follow_count && drained; i++) {
-        uint32_t topic = followed_topic(fetch->graph, node, i);
+        uint32_t topic = graph_followed_topic(fetch->graph, node, i);
         drained = partition >= fetch_partitions(fetch, topic) ||
                   metadata_find(fetch->offsets[fetch_place(fetch, topic, partition)].metadata,
                                 METADATA_DRAINED, node->name_hash, 0) == 1;
@@ -511,7 +573,7 @@ static struct activity find_activity(struct fetch *fetch, const struct graph_nod
 {
     struct activity found = {.silent = true};
     for (uint32_t i = 0; i < node->follow_count; i++) {
-        uint32_t topic = followed_topic(fetch->graph, node, i);
+        uint32_t topic = graph_followed_topic(fetch->graph, node, i);
         if (partition >= fetch_partitions(fetch, topic) ||
             (!with_tables && graph_may_ignore_table(fetch->graph, &node->follows[i]))) {
             continue;
@@ -548,6 +610,25 @@ static void note_activity(struct fetch *fetch, const struct graph_node *node, in
     fetched->waiting = false;
 }
 
+/* Returns the hold before which a task of the node stops, if it has published this time. */
+static int64_t find_stop(struct fetch *fetch, const struct graph_node *node, int32_t partition,
+                         int64_t published)
+{
+    const struct graph *graph = fetch->graph;
+    int64_t stop_ms = INT64_MAX;
+    for (uint32_t i = 0; i < node->follow_count; i++) {
+        uint32_t topic = graph_followed_topic(graph, node, i);
+        if (!node->follows[i].awaited && partition < fetch_partitions(fetch, topic)) {
+            stop_ms = smaller(stop_ms, fetch_stop(fetch, graph->topics[topic].node, published));
+        }
+    }
+    for (uint32_t i = 0; node->kind == GRAPH_OPERATOR && i < node->holds.holder_count; i++) {
+        int64_t hold_ms = fetch_hold_of(fetch, &graph->nodes[node->holds.holders[i]], partition);
+        stop_ms = hold_ms > published ? smaller(stop_ms, hold_ms) : stop_ms;
+    }
+    return stop_ms;
+}
+
 static struct task_time find_task_time(struct fetch *fetch, const struct graph_node *node,
                                        int32_t partition)
 {
@@ -555,7 +636,7 @@ static struct task_time find_task_time(struct fetch *fetch, const struct graph_n
     const struct fetched_task task = {fetch, node, partition};
     struct task_time fetched = {.published = NO_TIME, .reachable = NO_TIME, .sorted_ms = NO_TIME};
     for (uint32_t i = 0; i < node->follow_count; i++) {
-        uint32_t topic = followed_topic(graph, node, i);
+        uint32_t topic = graph_followed_topic(graph, node, i);
         if (partition >= fetch_partitions(fetch, topic)) {
             continue;
         }
@@ -581,6 +662,10 @@ static struct task_time find_task_time(struct fetch *fetch, const struct graph_n
     }
     if (node->limited && !fetch->all->options->close_windows) {
         fetched.reachable = smaller(fetched.reachable, graph_table_limit(node, table_time, &task));
+    }
+    if (node->holds.is_stopped && !fetch->all->options->close_windows) {
+        fetched.reachable =
+            smaller(fetched.reachable, find_stop(fetch, node, partition, fetched.published) - 1);
     }
     note_activity(fetch, node, partition, &fetched);
     return fetched;
@@ -709,7 +794,7 @@ static int64_t busy_time(struct fetch *fetch, const struct graph_node *node, int
     const struct fetched_task task = {fetch, node, partition};
     int64_t least = INT64_MAX;
     for (uint32_t i = 0; i < node->follow_count; i++) {
-        uint32_t topic = followed_topic(fetch->graph, node, i);
+        uint32_t topic = graph_followed_topic(fetch->graph, node, i);
         const struct graph_topic *read = &fetch->graph->topics[topic];
         if (partition >= fetch_partitions(fetch, topic)) {
             continue;
@@ -760,7 +845,7 @@ size_t fetch_awaited_partition(struct fetch *fetch, uint32_t node)
     size_t most = SIZE_MAX;
     uint32_t waited = GRAPH_NONE;
     for (uint32_t i = 0; i < graph->nodes[node].follow_count; i++) {
-        uint32_t topic = followed_topic(graph, &graph->nodes[node], i);
+        uint32_t topic = graph_followed_topic(graph, &graph->nodes[node], i);
         if (partition >= fetch_partitions(fetch, topic)) {
             continue;
         }

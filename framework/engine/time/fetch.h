@@ -29,8 +29,9 @@ struct seen_topic {
 
 struct seen_partition {
     int64_t end;
-    bool silent;  /* all of it is committed, and has been for a while */
-    bool backlog; /* it is not committed up to where it ended 2 s ago */
+    bool silent;       /* all of it is committed, and has been for a while */
+    int64_t silent_us; /* since when it has had no record */
+    bool backlog;      /* it is not committed up to where it ended 2 s ago */
     struct offset_metadata parsed;
 };
 
@@ -89,6 +90,7 @@ size_t fetch_place(const struct fetch *fetch, uint32_t topic, int32_t partition)
 void fetch_add_topic(struct fetch *fetch, uint32_t topic);
 /** Adds every topic whose records can get to the node. */
 void fetch_add_above(struct fetch *fetch, uint32_t node);
+void fetch_add_inputs(struct fetch *fetch);
 /** With until_end a source ends where it did at the start. */
 int64_t fetch_log_end(const struct fetch *fetch, uint32_t topic, int32_t partition);
 /** Whether the task of the partition at this place owes results of what it has read (T9). */
@@ -103,7 +105,15 @@ const struct fetched_node *fetch_time(struct fetch *fetch, uint32_t node);
 /** Returns the earliest hold (task/time/holds.h) in the tasks upstream of a repartition, or
  *  INT64_MAX. A task whose hold is not after `after_ms` is left out. */
 int64_t fetch_hold(const struct fetch *fetch, uint32_t node, int64_t after_ms);
-/** Returns whether all those tasks publish their holds for `idle_advance`. */
+/** Returns the hold before which the readers of a repartition stop, or INT64_MAX. A hold that is
+ *  not after `after_ms` is left out. */
+int64_t fetch_stop(struct fetch *fetch, uint32_t node, int64_t after_ms);
+/** Returns the published hold of a node in one of its tasks, or INT64_MAX. */
+int64_t fetch_hold_of(const struct fetch *fetch, const struct graph_node *holder, int32_t task);
+int32_t fetch_task_count(const struct fetch *fetch, const struct graph_node *node);
+/** Returns the committed time of a clock, for the source partition at this place. */
+int64_t fetch_source_time(const struct fetch *fetch, size_t at, const struct graph_clock *clock);
+/** Returns whether all tasks upstream of a repartition publish their holds for `idle_advance`. */
 bool fetch_knows_holds(const struct fetch *fetch, uint32_t node);
 /** Returns the earliest timestamp that the sources upstream of a repartition have had, or
  *  INT64_MAX. Tasks publish it only for a periodic timer downstream. */

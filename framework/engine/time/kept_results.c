@@ -47,7 +47,8 @@ static void look_at_idle_input(struct instance *instance, int64_t now_ms)
     int64_t watermark = node_times_watermark(task->times, instance->node);
     int64_t idle_ms = now_ms - node_times_idle_since(task->times, instance->node);
     int64_t hold_ms = idle_ms < OVERDUE_MS ? INT64_MAX : instance_awaited_hold(instance);
-    if (hold_ms == INT64_MAX || watermark == NO_TIME || hold_ms <= watermark) {
+    if (hold_ms == INT64_MAX || watermark == NO_TIME || hold_ms <= watermark ||
+        node_times_is_stopped(task->times, instance->node)) {
         return;
     }
     AUTO(buffer_finish) struct buffer text = {0};
@@ -69,12 +70,13 @@ static void look_at_idle_input(struct instance *instance, int64_t now_ms)
 
 /* Returns whether the node has a result that other tasks are past. A task that reads a source sees
    only its own partitions. While these are idle its windows stay open, which no default can change
-   without a loss. */
+   without a loss. If a node downstream waits for them, idle_holds.h says so. */
 static bool is_kept_by_partition(struct instance *instance, int64_t now_ms)
 {
     const struct task *task = instance->task;
     const struct program *program = task->program;
     if (!graph_releases(instance->graph_node) || instance->config->per_partition ||
+        instance->graph_node->holds.is_published ||
         graph_follows_repartition(program->graph, instance->node)) {
         return false;
     }

@@ -5,8 +5,11 @@
 #include "engine/inputs.h"
 #include "engine/offset_metadata.h"
 #include "engine/time/fetch.h"
+#include "engine/time/idle_holds.h"
 #include "engine/time/open_timers.h"
 #include "task/time/scheduler.h"
+
+#include <stdlib.h>
 
 /* Checks that the group has committed a topic to its end. An unfinished task (C3) may yet write
    results that this worker has to read. `held` is NULL unless a source holds event time. */
@@ -117,11 +120,23 @@ static void add_inputs(struct fetch *fetch, bool is_needed)
     for (uint32_t n = 0; n < fetch->graph->node_count; n++) {
         is_needed |= fetch->graph->nodes[n].timed;
     }
-    for (uint32_t t = 0; is_needed && t < fetch->graph->topic_count; t++) {
-        if (graph_is_input(&fetch->graph->topics[t])) {
-            fetch_add_topic(fetch, t);
-        }
+    if (is_needed) {
+        fetch_add_inputs(fetch);
     }
+}
+
+/* Returns whether an idle partition has yet to jump. Without `idle_advance` none does, and the run
+   ends with a warning of what waits. */
+static bool awaits_jump(const struct environment *env, struct fetch *fetch)
+{
+    const struct idle_holds holds = idle_holds_find(fetch);
+    bool jumps = env->config->idle_advance_ms > 0;
+    for (size_t i = 0; !jumps && i < holds.count; i++) {
+        idle_hold_warn(env->options.program, &holds.items[i]);
+        late_note_wait(env->options.program->late);
+    }
+    free(holds.items);
+    return jumps && holds.count > 0;
 }
 
 /* Checks the watermarks, and then the committed offsets of each input. The graph lists sources
@@ -153,6 +168,7 @@ enum status until_end_check(const struct environment *env, const struct assignme
             TRY(check_topic(env, assignment_consumer(assignment), t, held, &reached, error));
         }
     }
+    reached = reached && (env->options.close_windows || !awaits_jump(env, &fetch));
     if (has_stopped && reached) {
         log_info("task",
                  "records that came after the start of this run are left for the next one%s",

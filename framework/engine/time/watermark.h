@@ -43,6 +43,9 @@
  *      that.
  * T14. With --until-end, a source is read up to the end that was noted at the start. If it has more
  *      records, it is not idle, unless --close-windows says that the input is complete.
+ * T15. Time from records stops before the holds upstream too, whether the writers are busy or idle.
+ *      The offsets have each node's hold in an entry 'D', which a reader takes with the watermark
+ *      (T1). Only with `idle_advance` does an idle partition give way (idle_holds.h).
  */
 #ifndef LEAT_ENGINE_WATERMARK_H
 #define LEAT_ENGINE_WATERMARK_H

@@ -12,7 +12,7 @@
 
 #include "leat/operator.h"
 
-#define LEAT_TIMER_ROLES "leat.timer_roles/2"
+#define LEAT_TIMER_ROLES "leat.timer_roles/3"
 
 /** An id of 0 means that no timer has the role. */
 struct leat_timer_roles {
@@ -32,6 +32,8 @@ struct leat_timer_roles {
        meets it, and forward nothing. So the host may run them later, among the records
        (task/time/scheduler.h). */
     bool may_lag;
+    /* This output and those after it get only late records, so no timer writes to them. */
+    uint32_t first_late_output;
 };
 
 struct leat_timer_roles_extension {

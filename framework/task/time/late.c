@@ -39,7 +39,8 @@ struct late_node {
 
 struct late {
     const struct graph *graph;
-    uint32_t node_count; /* The graph may be freed first. */
+    uint32_t node_count;  /* The graph may be freed first. */
+    atomic_bool has_wait; /* The run has ended while a node waits for an idle partition. */
     struct late_node nodes[];
 };
 
@@ -459,7 +460,13 @@ static void warn_of_timers(const struct graph_node *node, int64_t count, const c
              wording_node(node->name).text, count == 1 ? "has" : "have", advice);
 }
 
-void late_warn_open(const struct graph_node *node, int64_t timers, int64_t wall_timers)
+void late_note_wait(struct late *late)
+{
+    atomic_store(&late->has_wait, true);
+}
+
+void late_warn_open(const struct late *late, const struct graph_node *node, int64_t timers,
+                    int64_t wall_timers)
 {
     if (timers > 0 && node->time_use.keyed && node->time_use.releases) {
         warn_of_timers(node, timers,
@@ -473,14 +480,17 @@ void late_warn_open(const struct graph_node *node, int64_t timers, int64_t wall_
                  timers, timers == 1 ? "" : "s", wording_node(node->name).text,
                  timers == 1 ? "is" : "are");
     } else if (timers > 0 && node->time_use.releases) {
-        log_warn(
-            "task",
-            "%" PRId64
-            " window%s of %s %s still open. If more input will come, nothing needs to be done: a "
-            "window gives its result once newer records pass its end. If the input is complete, "
-            "run again with --until-end --close-windows, which closes all windows for good",
-            timers, timers == 1 ? "" : "s", wording_node(node->name).text,
-            timers == 1 ? "is" : "are");
+        bool may_wait =
+            atomic_load(&late->has_wait) && (node->holds.is_published || node->holds.is_stopped);
+        log_warn("task",
+                 "%" PRId64 " window%s of %s %s still open. %s. If the input is complete, "
+                 "run again with --until-end --close-windows, which closes all windows for good",
+                 timers, timers == 1 ? "" : "s", wording_node(node->name).text,
+                 timers == 1 ? "is" : "are",
+                 may_wait
+                     ? "Newer records in other partitions close none that waits for an idle one"
+                     : "If more input will come, nothing needs to be done: a window gives its "
+                       "result once newer records pass its end");
     } else if (timers > 0) {
         warn_of_timers(node, timers,
                        "--close-windows fires timers if their operator declares "

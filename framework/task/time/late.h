@@ -61,8 +61,11 @@ void late_warn(struct late *late, struct warnings *warnings, uint32_t node,
                struct late_counts counts, int64_t now_ms, bool end);
 /** Returns whether to warn of the timers that a node has left at the end of a run. */
 bool late_warns_of_timers(const struct graph_node *node);
+/** Records that the run ends while a node waits for an idle partition. */
+void late_note_wait(struct late *late);
 /** Warns of windows and timers that are left at the end of a run. `timers` are of event time. */
-void late_warn_open(const struct graph_node *node, int64_t timers, int64_t wall_timers);
+void late_warn_open(const struct late *late, const struct graph_node *node, int64_t timers,
+                    int64_t wall_timers);
 
 /** A change of a lookup table that has come after a record of a later time (late_rows.h). */
 struct late_row {

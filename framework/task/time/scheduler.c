@@ -126,7 +126,7 @@ static inline void consider(struct due *first, leat_time_kind kind, int64_t now_
 
 /* Makes the release of the sorter's first record the first due work, if it is due and earlier than
    `first`. The sorter must expect more records even though the inputs are idle, while
-   --close-windows is closing windows upstream or the clock has yet to reach a hold there. */
+   --close-windows is closing windows upstream or a hold there has yet to be reached. */
 static void consider_release(struct due *first, struct instance *instance)
 {
     struct task *task = instance->task;
@@ -298,6 +298,9 @@ bool task_is_closed(struct task *task, uint32_t node, int64_t wall_ms)
 
 void task_update_time(struct task *task)
 {
+    if (task->sub->has_inner_holds) {
+        (void)task_note_inner_holds(task);
+    }
     node_times_update(task->times);
     task_reschedule(task);
 }
