@@ -9,7 +9,9 @@ set_target_properties(broker_tool PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_B
 leat_add_script_test(engine_assignment LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/assignment.py" Topic Instances)
 leat_add_script_test(engine_assignment_changes LABEL engine prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/assignment.py" Changes)
 leat_add_script_test(engine_tombstone_order LABEL engine
-    COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/tombstone_order.py" Places Deletions Delays RandomChanges Refusals)
+    COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/tombstone_order.py" Places Deletions Delays Refusals)
+leat_add_script_test(engine_tombstone_volume LABEL engine prove
+    COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/tombstone_order.py" ManyDeletions RandomChanges)
 leat_add_script_test(engine_tombstone_live LABEL engine prove timed
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/tombstone_order.py" LiveDeletions)
 leat_add_script_test(engine_idle_partitions LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/idle_partitions.py" Runs TestCases)

@@ -329,7 +329,7 @@ class Places(Runs):
             self.expect({"last": PASS | {"from": "in", "order": order}}, [(100, 1, "other"), (90, None), (92, 2)], [None, 2])
 
 
-class Deletions(Runs):
+class DeletionRuns(Runs):
     """The task that reads the source gives a deletion its place (rule D5)."""
 
     HOLD = step(state="CASE WHEN value IS NOT NULL THEN timestamp END", until="state + 10",
@@ -342,17 +342,13 @@ class Deletions(Runs):
             job.run("--close-windows")
             return sorted(one["key"] for one in job.consume("out") if one["value"] and value_of(one) < 0)
 
+
+class Deletions(DeletionRuns):
     def test_it_comes_before_the_next_row_whichever_task_gets_that(self):
         records = [change(100 * key + ms, v, f"{name}{key}") for key in range(1, 13)
                    for ms, v, name in ((0, 1, "k"), (9000, None, "k"), (5, 2, "other"))]
         for tasks in 1, 4:
             self.assertEqual(self.expired(records, tasks), sorted(f"other{key}" for key in range(1, 13)))
-
-    def test_that_row_may_follow_more_deletions_than_a_buffer_holds(self):
-        keys = [f"k{key}" for key in range(25000)]
-        records = [*(change(100, 1, key) for key in keys), *(change(9000, None, key) for key in keys),
-                   change(105, 2, "next"), change(500, 3, "last")]
-        self.assertEqual(self.expired(records, 4), ["last", "next"])
 
     def test_a_later_row_of_its_key_that_is_out_of_order_takes_it_along(self):
         self.expect({"last": PASS | {"from": "in", "order": "20ms"}}, [(100, 1), (9000, None), (110, 3), (105, 2)],
@@ -370,6 +366,14 @@ class Deletions(Runs):
     def test_it_stays_before_the_next_row_at_the_time_0(self):
         rows = [change(100, 1, at=0), change(100, None), change(100, 2, at=0)]
         self.expect({"last": PASS | {"from": "in"}}, rows, [1, None, 2], sources=[SOURCES[1] | {"timestamp_unit": "ms"}])
+
+
+class ManyDeletions(DeletionRuns):
+    def test_the_next_row_may_follow_more_deletions_than_a_buffer_holds(self):
+        keys = [f"k{key}" for key in range(25000)]
+        records = [*(change(100, 1, key) for key in keys), *(change(9000, None, key) for key in keys),
+                   change(105, 2, "next"), change(500, 3, "last")]
+        self.assertEqual(self.expired(records, 4), ["last", "next"])
 
     def test_as_many_may_end_the_input(self):
         keys = [f"k{key}" for key in range(25000)]
