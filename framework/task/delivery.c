@@ -282,25 +282,29 @@ static leat_status process_row(struct instance *instance, const leat_record *row
     return returned;
 }
 
-/* Calls `process` for a tombstone, and warns if the node drops it. A node upstream of a
+/* Calls `process` for a tombstone, which fails if the node drops it. A node upstream of a
    table must forward tombstones, or deleted rows stay. */
 static leat_status process_tombstone(struct instance *instance, const leat_record *record)
 {
     const struct graph_node *node = instance->graph_node;
     instance->forwarded_tombstone = false;
     leat_status returned = instance->process(instance->self, &instance->context, record);
-    if (returned == LEAT_OK && node->passes_rows_to != NULL && record->key.data != NULL &&
-        !instance->forwarded_tombstone && !instance->lost_tombstone) {
-        instance->lost_tombstone = true;
-        warnings_once(instance->task->program->warnings, node->name, "lost_tombstone",
-                      "it took the tombstone of key \"%s\" and forwarded none, so that row stays "
-                      "in the table of %s; let null values pass: in SQL, begin the condition with "
-                      "\"value IS NULL OR\". On sql, %s passes them too",
-                      leat_utf8_excerpt(record->key.data, record->key.size).text,
-                      wording_name(node->passes_rows_to).text,
-                      wording_setting("table", "true").text);
+    if (returned != LEAT_OK || node->passes_rows_to == NULL || record->key.data == NULL ||
+        instance->forwarded_tombstone) {
+        return returned;
     }
-    return returned;
+    return leat_fail(
+        &instance->context, LEAT_ERR_RECORD,
+        "it took the tombstone of key \"%s\" and forwarded none, so that row would "
+        "stay in the table of %s; %s. If rows are meant to stay, write %s",
+        leat_utf8_excerpt(record->key.data, record->key.size).text,
+        wording_name(node->passes_rows_to).text,
+        plugin_is_shipped(instance->plugin)
+            ? "let null values pass: begin the condition with \"value IS NULL OR\", and "
+              "select the value as it is"
+            : "forward it, or declare the output with LEAT_PORT_TABLE if the operator "
+              "sends the tombstones of its rows itself",
+        wording_setting_on(node->name, "on_error", "skip").text);
 }
 
 /* Calls the operator's `process`. If it fails on the result of a timer, a copy of that record is

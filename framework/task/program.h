@@ -52,10 +52,8 @@ enum status program_check(const struct program *program, struct error *error);
 /** Makes the plan of a program that a test has put together from a graph, plugins and parameters.
  *  The caller destroys the plan. */
 void program_plan_time(struct program *program);
-/** Raises the warnings of the plan that hold for any number of partitions. */
+/** Raises the warnings of the plan, of the SQL and of the plugins. */
 void program_warn(const struct program *program);
-/** Raises the warnings of the plan that hold only if the sub-topology has several tasks. */
-void program_warn_of_tasks(const struct program *program, uint32_t sub_topology);
 /** These return the plugin of a sink and its parameters, or NULL if the sink writes a topic. */
 static inline const struct plugin *program_outlet(const struct program *program, size_t sink)
 {

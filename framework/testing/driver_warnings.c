@@ -10,7 +10,7 @@ void leat_driver_end(leat_driver *driver)
         struct late_counts counts = {
             meters_read(&driver->meters, meter_slot(i, METER_LATE_DROPPED)),
             meters_read(&driver->meters, meter_slot(i, METER_LATE_PARTIAL))};
-        late_warn(driver->program->late, driver->program->warnings, i, counts, 0, true);
+        late_warn(driver->program->late, i, counts, 0, true);
     }
     if (driver->program != NULL) {
         warnings_end(driver->program->warnings, true);

@@ -51,6 +51,30 @@ static uint32_t find_port(const leat_port *ports, uint32_t count, const char *na
     return port;
 }
 
+static bool is_looked_up(unsigned feeds, uint32_t port_count)
+{
+    return feeds == (PARTITIONED | ANY_KEY) && port_count > 1;
+}
+
+static bool takes_by(const struct config_input *input, unsigned feeds, uint32_t port_count)
+{
+    return !is_looked_up(feeds, port_count) && (feeds & BROADCAST) == 0 &&
+           input->repartition == NULL;
+}
+
+uint64_t by_advice_inputs(const struct graph *graph, uint32_t node, const leat_port *ports,
+                          uint32_t port_count)
+{
+    const struct config_operator *given =
+        &graph->config->operators[graph->nodes[node].config_index];
+    uint64_t inputs = 0;
+    for (size_t i = 0; i < given->input_count && i < GRAPH_TIME_PORTS; i++) {
+        unsigned feeds = feeds_of(graph, node, find_port(ports, port_count, given->inputs[i].port));
+        inputs |= takes_by(&given->inputs[i], feeds, port_count) ? UINT64_C(1) << i : 0;
+    }
+    return inputs;
+}
+
 void by_advice_append(const struct graph *graph, uint32_t node, const leat_port *ports,
                       uint32_t port_count, struct buffer *text)
 {
@@ -61,10 +85,10 @@ void by_advice_append(const struct graph *graph, uint32_t node, const leat_port 
     for (size_t i = 0; i < given->input_count; i++) {
         uint32_t port = find_port(ports, port_count, given->inputs[i].port);
         unsigned feeds = feeds_of(graph, node, port);
-        if (feeds == (PARTITIONED | ANY_KEY) && port_count > 1) {
+        if (is_looked_up(feeds, port_count)) {
             buffer_format(&tables, ", and send \"%s\" through a repartition with %s",
                           ports[port].name, wording_setting("partition", "all").text);
-        } else if ((feeds & BROADCAST) == 0 && given->inputs[i].repartition == NULL) {
+        } else if (takes_by(&given->inputs[i], feeds, port_count)) {
             buffer_format(&items, wording_either("%s\"%s\": \"key\"", "%sby.\"%s\" = 'key'"),
                           items.size > 0 ? ", " : "", ports[port].name);
         }

@@ -8,6 +8,9 @@
 
 /** Whether every task gets all records of this input of the node. */
 bool by_advice_is_broadcast(const struct graph *graph, uint32_t node, uint32_t input);
+/** Returns a bit for each entry of the node's `from` that by_advice_append would give `by`. */
+uint64_t by_advice_inputs(const struct graph *graph, uint32_t node, const leat_port *ports,
+                          uint32_t port_count);
 /** Appends `"by": "key" on "NODE"`, or its form for several inputs. It leaves out an input that has
  *  `by`, that is broadcast, or whose rows other keys look up. `ports` are the node's inputs. */
 void by_advice_append(const struct graph *graph, uint32_t node, const leat_port *ports,

@@ -43,7 +43,7 @@ struct declared {
     struct declared_field *fields;
     size_t field_count;
     char *note;   /* The first text of leat_declare_note, or NULL. */
-    char *advice; /* The first text of leat_advise, or NULL. */
+    char *demand; /* The first text of leat_demand, or NULL. */
 };
 
 #endif

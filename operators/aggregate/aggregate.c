@@ -27,7 +27,8 @@ enum { SIGNATURE_COUNT = 1, SIGNATURE_SUM = 2 };
 
 struct aggregate {
     bool sum;
-    bool regrouped;         /* The node has `by`. */
+    bool regrouped; /* The node has `by`. */
+    bool refuses_tombstones;
     struct numbers numbers; /* of the running sum */
     /* The store of a running count or sum, or NULL if the node has columns. */
     leat_store *state;
@@ -145,6 +146,7 @@ static leat_status aggregate_init(leat_context *ctx, void **self)
     leat_status status =
         running ? running_open(ctx, aggregate) : windows_open(ctx, &aggregate->windows);
     declarations_make(ctx, &aggregate->windows.columns);
+    aggregate->refuses_tombstones = declarations_add_up(ctx, &aggregate->windows.columns);
     if (status == LEAT_OK && (running || table)) {
         status = tables_check_state(ctx, table);
     }
@@ -245,6 +247,9 @@ static leat_status running_process(struct aggregate *aggregate, leat_context *ct
 static leat_status aggregate_process(void *self, leat_context *ctx, const leat_record *record)
 {
     struct aggregate *aggregate = self;
+    if (record->value.data == NULL && aggregate->refuses_tombstones) {
+        return totals_refuse_null(ctx);
+    }
     struct arrivals arrivals;
     uint32_t hash = aggregate->sum ? RUNNING_SUM_HASH : aggregate->windows.hash;
     leat_status status = arrivals_open(&arrivals, ctx, record, aggregate->regrouped, hash,

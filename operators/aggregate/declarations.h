@@ -7,5 +7,7 @@
 
 /** In init, also after a failure. A running count or sum has no columns. */
 void declarations_make(leat_context *ctx, const struct columns *columns);
+/** Whether an update would count again, and the file does not say with `table` what is meant. */
+bool declarations_add_up(leat_context *ctx, const struct columns *columns);
 
 #endif

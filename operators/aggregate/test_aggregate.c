@@ -5,7 +5,7 @@
 
 Test(aggregate, counts_per_key_whatever_the_value)
 {
-    leat_driver *driver = open_driver(NULL);
+    leat_driver *driver = open_driver(PARAMS("table", "false"));
     send_text(driver, "a", "x");
     send_text(driver, "b", NULL);
     send_text(driver, "a", "");
@@ -120,7 +120,7 @@ Test(aggregate, refuses_keys_that_no_store_takes)
 
 Test(aggregate, keeps_headers_and_timestamp)
 {
-    leat_driver *driver = open_driver(NULL);
+    leat_driver *driver = open_driver(PARAMS("table", "false"));
     leat_header header = {"trace", {"1", 1}};
     leat_record record = {
         .key = {"a", 1}, .headers = &header, .header_count = 1, .timestamp_ms = 77};

@@ -38,8 +38,8 @@ Test(fields, are_paths_or_the_names_of_members)
 
 Test(fields, are_not_read_by_the_columns_that_count_records)
 {
-    leat_driver *driver =
-        open_driver(PARAMS("columns", "count(*) AS a,COUNT( 1 ) AS b,sum(1) AS c", "places", "2"));
+    leat_driver *driver = open_driver(PARAMS(
+        "table", "false", "columns", "count(*) AS a,COUNT( 1 ) AS b,sum(1) AS c", "places", "2"));
     expect_result(driver, "no JSON", "{\"a\":1,\"b\":1,\"c\":1}");
     expect_result(driver, NULL, "{\"a\":2,\"b\":2,\"c\":2}");
     expect_result(driver, "{\"1\":7,\"*\":null}", "{\"a\":3,\"b\":3,\"c\":3}");
@@ -50,8 +50,9 @@ Test(fields, are_not_read_by_the_columns_that_count_records)
 
 Test(fields, that_a_thousand_records_lack_give_a_warning)
 {
-    leat_driver *driver = open_driver(
-        PARAMS("columns", "sum(amout) AS a,sum(rare) AS b,sum(empty) AS c,count() AS n"));
+    leat_driver *driver =
+        open_driver(PARAMS("table", "false", "columns",
+                           "sum(amout) AS a,sum(rare) AS b,sum(empty) AS c,count() AS n"));
     for (int i = 0; i < 999; i++) {
         send_text(driver, "a", i == 500 ? "{\"amount\":1}" : "{\"id\":1,\"empty\":null}");
     }

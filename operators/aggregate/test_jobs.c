@@ -157,7 +157,7 @@ Test(arguments, that_named_a_member_in_a_release_stop_nothing)
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         char text[128], result[128];
         (void)snprintf(text, sizeof text, "'columns':['sum(%s) AS x','count() AS n']", cases[i][0]);
-        leat_driver *driver = open_node("", text);
+        leat_driver *driver = open_node("'table':false,", text);
         (void)snprintf(result, sizeof result, "%s {'x':null,'n':1};", cases[i][1]);
         step(driver, cases[i][1], "{'src':'A','dst':'B'}", 1, result);
         (void)snprintf(result, sizeof result, "%s {'x':null,'n':2};", cases[i][1]);
@@ -280,7 +280,8 @@ Test(columns, with_a_mistake_are_refused)
         {"", "'columns':['count(DISTINCT a) AS x'],'emit':'update'" HOPPING, "use emit 'close'"},
         {"", "'window_key':true", "without a window"},
         {"'having':'count >',", "", "having"},
-        {"'having':'count > 1',", "'emit':'update'" SESSION, "needs 'window_key'"},
+        {"'having':'count > 1',", "'emit':'update','window_key':false" SESSION,
+         "needs 'window_key'"},
         {"'table':true,", "'emit':'close'" SESSION, "a window does not work"},
         {"'table':true,", "'columns':['first(a) AS x']", "cannot be taken out"},
         {"'table':true,", "'columns':['top(a, 2) AS x']", "cannot be taken out"},
@@ -299,7 +300,8 @@ Test(parameters, of_percentiles_ranks_fill_months_and_sliding_windows_have_their
         {"'table':true,", "'columns':['median(a) AS x']", "cannot be taken out"},
         {"'table':true,", "'columns':['row_number(a, 1, b) AS x']", "cannot be taken out"},
         {"", "'columns':['median(a) AS x']", "needs a"},
-        {"", "'columns':['median(a) AS x'],'emit':'update'" SESSION, "emit 'close'"},
+        {"", "'columns':['median(a) AS x'],'emit':'update','window_key':false" SESSION,
+         "emit 'close'"},
         {"", "'columns':['median(a) AS x']" SLIDING, "window 'sliding'"},
         {"", "'columns':['median(a, 0.5) AS x']" SESSION, "more than one argument"},
         {"", "'columns':['percentile(a) AS x']" SESSION, "from 0 to 1"},
@@ -515,7 +517,7 @@ Test(updates, of_sessions_withdraw_the_starts_that_end)
     step(driver, "a", "{}", 17, "a@25;a@10 {'window_start':10,'window_end':26,'count':3};");
     step(driver, "a", "{}", 5, "a@10;a@5 {'window_start':5,'window_end':26,'count':4};");
     finish(driver);
-    driver = open_node("", CLICKS);
+    driver = open_node("", CLICKS ",'window_key':false");
     expect_warning(driver, "window_key", NULL); /* Only `topology check` gives it. */
     leat_driver_destroy(driver);
 }

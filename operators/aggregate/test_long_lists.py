@@ -69,7 +69,8 @@ class OrderedLists(harness.TestCase):
         rows = [(10**12 + time, {"x": f"{chance.randrange(150):060}", "n": chance.randrange(100)})
                 for time in [0, 1500] * 400 + [700]]
         for params, limit, emit, count in [
-            ({"window": "session", "gap": "1s"}, 1000, "close", 1), ({"window": "session", "gap": "1s"}, LIMIT, "update", 1),
+            ({"window": "session", "gap": "1s"}, 1000, "close", 1),
+            ({"window": "session", "gap": "1s", "window_key": False}, LIMIT, "update", 1),
             ({"window": "tumbling", "size": "1s"}, LIMIT, "close", 2), ({"window": "tumbling", "size": "1s"}, 1000, "update", 1),
             ({"window": "hopping", "size": "2s", "advance": "1s"}, 100, "close", 3),
         ]:

@@ -137,7 +137,8 @@ Test(columns, refuse_what_they_cannot_take)
 
 Test(columns, count_alone_takes_any_value_and_any_time)
 {
-    leat_driver *driver = open_driver(PARAMS("columns", " COUNT( ) as  number of them "));
+    leat_driver *driver =
+        open_driver(PARAMS("table", "false", "columns", " COUNT( ) as  number of them "));
     send_at(driver, "a", NULL, -1);
     send_at(driver, "a", "no JSON", 5);
     expect_at(driver, "a", "{\"number of them\":1}", -1);
@@ -147,7 +148,7 @@ Test(columns, count_alone_takes_any_value_and_any_time)
 
 Test(columns, count_takes_a_null_value_that_has_no_fields)
 {
-    leat_driver *driver = open_driver(PARAMS("columns", COLUMNS));
+    leat_driver *driver = open_driver(PARAMS("table", "false", "columns", COLUMNS));
     send_at(driver, "a", NULL, 5);
     expect_at(driver, "a", "{\"n\":1,\"sum\":null}", 5);
     leat_driver_destroy(driver);
@@ -219,7 +220,7 @@ Test(windows, tumbling_ones_close_after_grace)
 
 Test(windows, have_a_column_count_unless_told_otherwise)
 {
-    leat_driver *driver = open_driver(PARAMS("window", "tumbling", "size", "1h"));
+    leat_driver *driver = open_driver(PARAMS("table", "false", "window", "tumbling", "size", "1h"));
     send_at(driver, "a", NULL, 3600000);
     send_at(driver, "a", NULL, 7199999);
     send_at(driver, "a", NULL, 7200000);
@@ -316,7 +317,8 @@ Test(windows, sessions_grow_together)
 
 Test(windows, sessions_update_with_their_bounds_so_far)
 {
-    leat_driver *driver = open_driver(PARAMS("window", "session", "gap", "10ms", "emit", "update"));
+    leat_driver *driver = open_driver(PARAMS("table", "false", "window_key", "false", "window",
+                                             "session", "gap", "10ms", "emit", "update"));
     send_at(driver, "a", NULL, 100);
     send_at(driver, "a", NULL, 95);
     send_at(driver, "b", NULL, 200);
@@ -330,7 +332,8 @@ Test(windows, sessions_update_with_their_bounds_so_far)
 
 Test(windows, take_any_key_that_a_store_takes)
 {
-    leat_driver *driver = open_driver(PARAMS("window", "tumbling", "size", "10ms"));
+    leat_driver *driver =
+        open_driver(PARAMS("table", "false", "window", "tumbling", "size", "10ms"));
     static char zeros[65536];
     leat_record record = {.key = {"", 0}}, out;
     cr_assert_eq(leat_driver_send(driver, NULL, &record), LEAT_OK);
@@ -357,8 +360,8 @@ static leat_bytes key_of_number(unsigned char room[16], int number)
 Test(windows, close_in_the_order_of_the_keys_beyond_what_is_read_ahead)
 {
     enum { KEYS = 400 };
-    leat_driver *driver =
-        open_driver(PARAMS("window", "hopping", "size", "20ms", "advance", "10ms"));
+    leat_driver *driver = open_driver(
+        PARAMS("table", "false", "window", "hopping", "size", "20ms", "advance", "10ms"));
     unsigned char room[16];
     for (int pane = 0; pane < 2; pane++) {
         for (int i = KEYS - 1; i >= 0; i--) {
@@ -631,7 +634,7 @@ Test(windows, a_pane_whose_result_was_bad_goes_all_the_same)
 
 /* ---- The panes and timers of release 0.2.0 ---- */
 
-#define OLD_HOPPING PARAMS("window", "hopping", "size", "20ms", "advance", "10ms")
+#define OLD_HOPPING PARAMS("table", "false", "window", "hopping", "size", "20ms", "advance", "10ms")
 enum { OLD_REPORT, OLD_NEXT };
 
 /* Gives a key of one letter a pane with one record. */

@@ -183,10 +183,11 @@ static leat_status open_select(struct clause *clause, leat_context *ctx)
                                   clause->columns));
     statement_declare_fields(&clause->select, ctx);
     if (clause->table && clause->select.names_key) {
-        return leat_fail(ctx, LEAT_ERR_FATAL,
-                         "select: the column key is not possible here, since this output is a "
-                         "table, and its tombstones would keep their old key; write key AS NAME "
-                         "for a field, or set the key in a node after this one");
+        return leat_fail(
+            ctx, LEAT_ERR_FATAL,
+            "select: the column key is not possible here, since this output is a "
+            "table, and its tombstones would keep their old key; write key AS NAME "
+            "for a field, or set the key in a node of sql after this one, with `table` false");
     }
     if (clause->table && !clause->has_condition && statement_maps_rows(&clause->select)) {
         leat_declare_parts(ctx, LEAT_PARTS_MAPS_ROWS, 0);

@@ -2,6 +2,7 @@
 /* extract: makes fields of a JSON value the key, the value, or both. See README.md. */
 #include "base/fields.h"
 #include "base/try.h"
+#include "record/extensions/notes.h"
 
 #include <stdlib.h>
 
@@ -28,6 +29,7 @@ static leat_status extract_init(leat_context *ctx, void **self)
     }
     extract->key = key[0] != 0;
     extract->value = value[0] != 0;
+    leat_declare_flags(ctx, extract->key ? NODE_COMPUTES_KEY : 0);
     if (extract->key) {
         add_field(extract, key);
     }

@@ -197,7 +197,7 @@ Test(filter, an_addition_of_perl_warns_with_the_spelling_of_posix)
         {"\\p{1}", "plain letter"},  {"\\w+\\s\\\\d[*?]", NULL},   {"[/\\]a\\.b", NULL}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         leat_driver *driver = open_driver(PARAMS("match", "regex", "pattern", cases[i][0]));
-        expect_warning(driver, "advice:perl_pattern", cases[i][1]);
+        expect_warning(driver, "perl_pattern", cases[i][1]);
         leat_driver_destroy(driver);
     }
     expect_refused(PARAMS("match", "regex", "pattern", "(?i)error"), "[Aa] for (?i)a");

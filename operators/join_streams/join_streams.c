@@ -19,10 +19,12 @@
 #include "blocks.h"
 #include "record/extensions/continuations.h"
 #include "record/extensions/notes.h"
+#include "record/extensions/parts.h"
 #include "record/extensions/record_limits.h"
 #include "record/extensions/split.h"
 #include "record/extensions/store_format.h"
 #include "record/extensions/timer_roles.h"
+#include "record/extensions/wording.h"
 #include "record/extensions/write_buffer.h"
 #include "sql_base/expressions.h"
 
@@ -202,7 +204,7 @@ static void warn_if_endless(leat_context *ctx, int64_t before_ms, int64_t after_
 {
     const int64_t century_ms = INT64_C(36525) * 86400000;
     if (before_ms >= century_ms || after_ms >= century_ms) {
-        leat_warn_once(ctx, WARNING_PASSES_STRICT "endless",
+        leat_warn_once(ctx, "endless",
                        "the join keeps every record, so its state grows without end; bound the "
                        "times on both sides, as in b.t BETWEEN a.t AND a.t + INTERVAL '1' DAY");
     }
@@ -228,6 +230,18 @@ static leat_status streams_init(leat_context *ctx, void **self)
     const char *type = leat_param_string(ctx, "type");
     declare_time(ctx, strcmp(type, "inner") == 0);
     int64_t before = joined_duration(ctx, "before"), after = joined_duration(ctx, "after");
+    if (!leat_param_given(ctx, "before") && !leat_param_given(ctx, "after")) {
+        leat_demand(
+            ctx,
+            leat_words_either(
+                ctx,
+                "the join needs \"before\" or \"after\", which say how much earlier or later than "
+                "the left record the right one may be; write \"after\": \"1h\" in \"params\", for "
+                "example, or \"after\": \"0ms\" to pair only records of the same millisecond",
+                "the join needs params.before or params.after, which say how much earlier or later "
+                "than the left record the right one may be; write params.after = '1h', for "
+                "example, or '0ms' to pair only records of the same millisecond"));
+    }
     warn_if_endless(ctx, before, after);
     const struct leat_write_buffers *buffers = leat_extension(ctx, LEAT_WRITE_BUFFER);
     const struct leat_continuations *continuations = leat_extension(ctx, LEAT_CONTINUATIONS);

@@ -195,12 +195,12 @@ Test(join_streams, holds_what_is_never_reported_in_blocks)
 
 Test(join_streams, refuses_what_it_cannot_join)
 {
-    leat_driver *driver = open_driver(NULL);
+    leat_driver *driver = open_driver(PARAMS("after", "0ms"));
     expect_bad(driver, "left", 1000, NULL, "x", "is not JSON");
     expect_bad(driver, "left", -1, "a", "1", "no timestamp");
     expect_bad(driver, "left", INT64_MAX, "a", "1", "too far in the future");
     leat_driver_destroy(driver);
-    driver = open_driver(NULL);
+    driver = open_driver(PARAMS("after", "0ms"));
     expect_bad(driver, "left", 1000, "a", NULL, "the value is null");
     expect_bad(driver, "right", 1000, "a", "{\"x\":}",
                "\"{\"x\":}\" is not JSON: expected a value");
@@ -454,7 +454,7 @@ Test(join_streams, warns_of_no_match_at_the_end)
 
 Test(join_streams, gives_late_records_by_their_side_too)
 {
-    leat_driver *driver = open_driver(NULL);
+    leat_driver *driver = open_driver(PARAMS("after", "0ms"));
     leat_record more;
     send_at(driver, "left", 100, "a", "0");
     send_at(driver, "right", 100, "b", "0");

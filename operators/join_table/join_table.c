@@ -101,6 +101,9 @@ static void declare_ports(const struct join_table *join, leat_context *ctx)
     leat_declare_input(ctx, JOINED_RIGHT, LEAT_PORT_TABLE | any_key, INT64_MAX);
     leat_declare_output(ctx, OUT, LEAT_PORT_KEEPS_KEY, join->wait);
     leat_declare_output(ctx, LATE, LEAT_PORT_KEEPS_KEY, 0);
+    if (!leat_param_given(ctx, "history") && leat_param_int(ctx, "ttl") == 0) {
+        leat_declare_parts(ctx, LEAT_PARTS_ASKS_HISTORY, 0);
+    }
     declare_note(join, ctx);
 }
 
@@ -433,7 +436,8 @@ static const leat_param params[] = {
     {"wait", LEAT_PARAM_DURATION, "0ms",
      "how long a left record is held for rows that come late, in event time"},
     {"history", LEAT_PARAM_DURATION, "0ms",
-     "above 0, a left record joins the row of its time, and may be this far out of order"},
+     "a left record joins the row of its time, and may be this far out of order; 0ms = the newest "
+     "row"},
     {"ttl", LEAT_PARAM_DURATION, "0ms",
      "how long a row is kept after its last change, in event time; 0ms = for ever"},
     {0},

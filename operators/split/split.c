@@ -5,6 +5,7 @@
  */
 #include "leat/operator.h"
 
+#include "record/extensions/notes.h"
 #include "record/extensions/wording.h"
 
 #include <stdlib.h>
@@ -29,7 +30,8 @@ static void choose_bytes(struct split *split, bool words)
 
 static leat_status split_init(leat_context *ctx, void **self)
 {
-    leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE | LEAT_NODE_PURE);
+    leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE | LEAT_NODE_PURE |
+                                NODE_COMPUTES_KEY);
     const char *by = leat_param_string(ctx, "by");
     const char *separator = leat_param_string(ctx, "separator");
     bool by_separator = strcmp(by, "separator") == 0;

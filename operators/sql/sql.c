@@ -33,7 +33,7 @@ static leat_status prepare(struct sql *sql, leat_context *ctx)
     if (status != LEAT_OK || !sql->table) {
         return status;
     }
-    if (sql->select.names_key) {
+    if (sql->select.computes_key) {
         return leat_fail(ctx, LEAT_ERR_FATAL,
                          "select: the key of a table names its row, and a tombstone has nothing "
                          "else to make a new key of; leave out the column key");
@@ -47,7 +47,7 @@ static void declare_ports(const struct sql *sql, leat_context *ctx)
     uint32_t table = sql->table ? LEAT_PORT_TABLE : 0;
     leat_declare_input(ctx, 0, table, INT64_MAX);
     leat_declare_flags(ctx, sql->select.computes_key ? NODE_COMPUTES_KEY : 0);
-    leat_declare_output(ctx, OUT, table | (sql->select.names_key ? 0 : LEAT_PORT_KEEPS_KEY), 0);
+    leat_declare_output(ctx, OUT, table | (sql->select.computes_key ? 0 : LEAT_PORT_KEEPS_KEY), 0);
     leat_declare_output(ctx, REST, LEAT_PORT_KEEPS_KEY, 0);
     statement_declare_fields(&sql->select, ctx);
     leat_declare_passes_fields(ctx, REST);
@@ -61,7 +61,8 @@ static void declare_ports(const struct sql *sql, leat_context *ctx)
         leat_declare_parts(ctx, tombstones_parts(&sql->select), 0);
     }
     if (!leat_param_given(ctx, "table")) {
-        leat_declare_parts(ctx, LEAT_PARTS_DROPS_ROWS, 0);
+        uint32_t no_rows = tombstones_are_tested(&sql->select) ? LEAT_PARTS_NO_ROWS : 0;
+        leat_declare_parts(ctx, LEAT_PARTS_ASKS_TABLE | no_rows, 0);
     }
 }
 

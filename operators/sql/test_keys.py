@@ -66,7 +66,7 @@ class Keys(harness.TestCase):
         self.expect_warning(None, ["a"], use="sql_keyed", params=params)
         self.expect_warning('no state had the field "ts"', ["a"], use="sql_keyed", params=params | {"until": "state.ts + 1"})
         self.expect_warning("x is always NULL", ["a"], use="sql_keyed", params=params | {"end": "SELECT x FROM record"})
-        self.job.check("--strict")
+        self.job.check()
 
 
 if __name__ == "__main__":

@@ -74,11 +74,11 @@ class Warnings(harness.TestCase):
             self.run_on_two_partitions(nodes, "NA", "NA"), nodes, "is not a number", "in a * 2", '"NA"', "TRY_CAST"
         )
 
-    def test_check_strict_passes_the_warnings_of_spellings(self):
+    def test_check_gives_the_warnings_of_spellings(self):
         nodes = {"in_sql": places("a || b + 1")["in_sql"]}
         nodes["in_pattern"] = {"use": "filter", "params": {"match": "regex", "pattern": r"BUG-\d+"}}
         self.job.write(job_of(**nodes))
-        log = self.job.check("--strict")
+        log = self.job.check()
         self.expect_once_each(log, ["in_sql"], "add brackets")
         self.expect_once_each(log, ["in_pattern"], "write [0-9]")
 

@@ -270,9 +270,16 @@ __attribute__((noinline)) static leat_status forward_rows(struct statement *stat
     do {
         leat_record out = kept;
         if (statement->one_row && *count > 0) {
-            return leat_fail(ctx, LEAT_ERR_RECORD,
-                             "%sthe record gives a second row, but a table has one for a key",
-                             sql_label(ctx, statement->tree->label).text);
+            return leat_fail(
+                ctx, LEAT_ERR_RECORD,
+                "%sthe record gives a second row, but a table has one for a key%s",
+                sql_label(ctx, statement->tree->label).text,
+                leat_is_view(ctx)
+                    ? ""
+                    : leat_words_either(
+                          ctx,
+                          "; to take each update as an event, write \"table\": false on the node",
+                          "; to take each update as an event, write table = false in its WITH"));
         }
         if (!read_row(statement, has_gaps, headers, &out)) {
             return statement_fail(statement);

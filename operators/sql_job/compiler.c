@@ -232,6 +232,7 @@ static void print_file(struct tree *tree, void *argument)
     row_fields_trim(&compiler->job);
     dependencies_report(&compiler->job);
     updates_apply_emit(&compiler->job);
+    updates_mark_streams(&compiler->job);
     document_print(tree, &compiler->job.root, compiler->host);
 }
 

@@ -145,12 +145,15 @@ void statements_set(struct job *job, const struct option *option)
                           : count == 4 && strcmp(path[2], "params") == 0 &&
                                 (leat_sql_is_among(path[3], "ttl places list_limit") ||
                                  (strcmp(path[3], "emit") == 0 && updates_can_merge(node)));
+    is_tunable |= count == 3 && strcmp(path[2], "table") == 0 && updates_can_count(node) &&
+                  option->value.text != NULL && strcmp(option->value.text, "false") == 0;
     if (!is_tunable &&
         (names_have(job->generated, path[1]) || strcmp(path[0], "repartitions") == 0)) {
         refuse(job->tree, option->at,
                "the query decides this key of \"%s\"; on a generated node, SET accepts only order, "
                "partitions, on_error, retries, backoff, and params.ttl, params.places and "
-               "params.list_limit, and for a table params.emit",
+               "params.list_limit, for a table params.emit, and table = false for the groups of a "
+               "stream",
                path[1]);
     }
     if (count == 3 && leat_sql_is_among(path[2], "topic topics")) {

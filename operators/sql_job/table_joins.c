@@ -104,9 +104,8 @@ static void set_times(struct join *join, struct entry *node, bool has_history)
 {
     const struct relation *left = &join->left, *right = &join->right;
     struct entry *params = entry_member(join->job->tree, node, "params");
-    if (has_history) {
-        entry_set_duration(join->job->tree, params, "history", history_ms(left, right));
-    }
+    entry_set_duration(join->job->tree, params, "history",
+                       has_history ? history_ms(left, right) : 0);
     /* The plan lets records wait for a table that is sorted upstream, also while its source is
      * idle. `wait` would end once another source has moved the stream on. */
     bool is_sorted = has_history && right->updater != NULL;

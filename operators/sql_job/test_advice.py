@@ -136,9 +136,10 @@ class Advice(unittest.TestCase):
                  WITH (use = 'aggregate', from = 's', by = 'k', params.columns = ARRAY['count(*) AS n']);
                  CREATE VIEW v AS SELECT sum(n) AS n FROM o;"""
         values = [{"k": "a"}] * 3
-        key = self.advice('declare the (PRIMARY KEY) of operator "o"', sql.format(""), values)
-        self.assertNotRegex("".join(json.loads(self.job.call("check", "--json").stdout)["warnings"]), GENERATED)
+        key = self.advice('declare the (PRIMARY KEY) of operator "o"', sql.format(""), values, 2)
+        setting = re.search("To count each update, write (SET .*)", self.log)[1]
         self.expect(sql.format(key), values, [[3]])
+        self.assertEqual(self.tried(f"{sql.format('')} {setting};", values), [[6]])
 
     def test_a_setting_gets_its_path(self):
         sql, values = TIMED.format("", "", "list(n) AS l FROM s"), [{"n": n, "t": f"2024-05-0{n}"} for n in (1, 2)]
@@ -146,9 +147,6 @@ class Advice(unittest.TestCase):
                            f"{sql} SET operators.v_groups.params.list_limit = 1;", values)
         self.expect(f"{sql} {path} = 2;", values, [[[1, 2]]])
         sql = TIMED.format("", "", "sum(n) AS n FROM s")
-        order = self.advice(r"write (SET \S+order = .*)", sql, values)
-        self.expect(f"{sql} {order};", values, [[3]])
-        self.assertNotIn("order =", self.log)
         sql += " SET on_error = 'dead_letter';"
         self.expect(f"{sql} {self.advice('write (SET .*)', sql, values, 2)};", values, [[3]])
 
@@ -248,7 +246,7 @@ class Advice(unittest.TestCase):
         values = [{"n": 1, "t": "2024-01-01 00:10:00"}, {"n": 2, "t": "2024-01-01 05:50:00"}]
         sql = TIMED.format("", " WITH (timestamp_zone = 'Asia/Kolkata')", "sum(n) AS n FROM TUMBLE(s, t, {}) GROUP BY window_end")
         for size in "INTERVAL '1' DAY", "INTERVAL '6' HOUR":
-            argument = self.advice(r"(time_zone => '\S+'|INTERVAL '\S+')", sql.format(size), values)
+            argument = self.advice(r"(time_zone => '\S+'|INTERVAL '\S+')", sql.format(size), values, 2)
             self.expect(sql.format(f"{size}, {argument}"), values, [[3]])
 
     def test_a_value_of_each_type_gets_a_cast_or_a_wider_type(self):
@@ -312,7 +310,7 @@ class Advice(unittest.TestCase):
                  CREATE OPERATOR o (x INT) WITH (use = 'sql_keyed', from = 'a', params.state = '1');
                  CREATE VIEW v AS SELECT x FROM o;"""
         values = [{"n": 1}, {"n": 2}]
-        setting = self.advice("takes every update as an event.*write (SET .*?), or let", sql.format(""), values)
+        setting = self.advice("takes every update as an event.*write (SET .*?), or let", sql.format(""), values, 2)
         self.expect(sql.format(f"{setting};"), values, [[1], [3]])
 
     def test_a_distance_between_local_days_gets_hours_that_hold_when_the_clocks_change(self):
@@ -321,7 +319,7 @@ class Advice(unittest.TestCase):
                            sum(n) AS x FROM TUMBLE(s, t, INTERVAL '1' DAY, time_zone => 'Europe/Berlin') GROUP BY window_time;
                            CREATE VIEW v""")
         values = [{"n": 1, "t": "2024-10-26 12:00:00"}, {"n": 2, "t": "2024-10-27 12:00:00"}]
-        interval = self.advice(r"write (INTERVAL '\d+' HOUR) to include", sql.format("INTERVAL '1' DAY"), values)
+        interval = self.advice(r"write (INTERVAL '\d+' HOUR) to include", sql.format("INTERVAL '1' DAY"), values, 2)
         self.expect(sql.format(interval), values, [[1, 2]])
 
     def test_an_operator_that_dates_rows_gets_a_filter_for_its_tombstones(self):

@@ -63,7 +63,7 @@ class Dialect(harness.TestCase):
         return list(json.loads(done.stdout)["value"].values())
 
     def warnings(self):
-        report = json.loads(self.job.call("check", "--strict", "--json").stdout)
+        report = json.loads(self.job.call("check", "--json").stdout)
         self.assertTrue(report["repeatable"])
         return report["warnings"]
 

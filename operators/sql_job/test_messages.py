@@ -12,11 +12,10 @@ CREATE SOURCE z (k TEXT, t TIMESTAMP, WATERMARK FOR t AS t) WITH (timestamp_zone
 CREATE SOURCE u (k TEXT, t TIMESTAMP, PRIMARY KEY (k), WATERMARK FOR t AS t - INTERVAL '1' SECOND); CREATE SINK of_u FROM u;
 """
 WINDOWS = "SELECT window_time AS t, k FROM TUMBLE({}, t, INTERVAL '1' {}) GROUP BY window_time, k"
-# Each query has a warning or a note with this fix.
+# Each query has an error, a warning or a note with this fix.
 FIXES = {
     "SELECT s.k FROM s JOIN u FOR SYSTEM_TIME AS OF PROCTIME() USING (k)": "write FOR SYSTEM_TIME AS OF the stream's time column",
     "SELECT s.k FROM s JOIN u FOR SYSTEM_TIME AS OF s.t USING (k)": "the interval in the table's WATERMARK",
-    "SELECT k, count(*) AS n FROM s GROUP BY k": "write SET operators.v_groups.order = 'time'",
     WINDOWS.format("z", "DAY"): "the last argument time_zone => 'Europe/Berlin'",
     f"SELECT z.k FROM ({WINDOWS.format('s', 'HOUR')}) w JOIN z ON z.k = w.k AND z.t = w.t": "put one window on a UNION ALL",
 }
@@ -31,7 +30,7 @@ class Messages(harness.TestCase):
         for query, fix in FIXES.items():
             with self.subTest(query):
                 self.job.write_file("job.sql", f"{SOURCES}CREATE VIEW v AS {query}; CREATE SINK out FROM v;")
-                said = self.job.call("check").stderr
+                said = self.job.call("check", code=2 if "time_zone" in fix else 0).stderr
                 self.assertIn(fix, said)
                 self.assertNotRegex(said, r'; .*"(grace|history|wait|time_zone|order)"')
 

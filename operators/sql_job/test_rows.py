@@ -112,7 +112,7 @@ class Keys(Case):
         events = [(None, {"op": op, side: {"id": id_}})
                   for op, side, id_ in (("c", "after", 1), ("c", "after", 2), ("d", "before", 1))]
         self.assertEqual(self.tried(sql.format(""), events), [[1], [2]])
-        self.assertIn("add PRIMARY KEY", self.job.check("--strict"))
+        self.assertIn("add PRIMARY KEY", self.job.check())
         self.assertEqual((self.tried(sql.format("PRIMARY KEY"), events), self.warnings), ([[2]], ""))
 
     def test_the_advice_reads_change_events_with_schemas(self):

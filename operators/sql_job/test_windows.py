@@ -82,7 +82,7 @@ class Windows(harness.TestCase):
                                   ("INTERVAL '6' HOUR", "Asia/Tokyo", "15:00")):
             with self.subTest(size=size, zone=name):
                 self.write(zone.format(name), v=query.format(size))
-                advice = re.search(r"give the window .*?((time_zone =>|INTERVAL) '.*?')", self.job.check())[1]
+                advice = re.search(r"give the window .*?((time_zone =>|INTERVAL) '.*?')", self.job.check(code=2))[1]
                 self.write(zone.format(name), v=query.format(f"{size}, {advice}"))
                 self.assertEqual(self.tried(), {"v": [(f"10-26T{start}",)]})
 

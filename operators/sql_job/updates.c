@@ -2,6 +2,7 @@
 #include "updates.h"
 
 #include "messages.h"
+#include "record/sql_lexer.h"
 
 #include <string.h>
 #include <strings.h>
@@ -53,6 +54,24 @@ void updates_apply_emit(struct job *job)
             (void)entry_set_text(job->tree, params, "emit", "commit");
         }
     }
+}
+
+void updates_mark_streams(struct job *job)
+{
+    const struct entry *nodes = entry_find(&job->root, "operators");
+    for (int i = 0; nodes != NULL && i < nodes->children.count; i++) {
+        struct entry *node = nodes->children.items[i];
+        if (strcmp(text_of(node, "use", ""), "sql") == 0 && entry_find(node, "table") == NULL &&
+            names_have(job->generated, node->key)) {
+            entry_set_literal(job->tree, node, "table", "false");
+        }
+    }
+}
+
+bool updates_can_count(const struct entry *node)
+{
+    return leat_sql_is_among(text_of(node, "use", ""), "aggregate top_n") &&
+           entry_find(node, "table") == NULL;
 }
 
 static bool reads_written_table(struct job *job, const struct entry *source)

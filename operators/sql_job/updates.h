@@ -11,5 +11,9 @@ void updates_warn_of_streams(struct job *job);
 bool updates_can_merge(const struct entry *node);
 /** After all statements: gives the job's `emit` to each such node that has none of its own. */
 void updates_apply_emit(struct job *job);
+/** Writes "table": false on the queries of streams, so that the plan takes none for a table. */
+void updates_mark_streams(struct job *job);
+/** Whether the node adds up a stream, so that a SET may say that updates are meant to count. */
+bool updates_can_count(const struct entry *node);
 
 #endif

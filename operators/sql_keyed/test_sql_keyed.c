@@ -479,7 +479,7 @@ Test(sql_keyed, the_end_warns_of_a_field_that_holds_the_value)
 {
     leat_driver *driver = open_driver(PARAMS("state", "timestamp", "until", "state + 1", "end",
                                              "SELECT value AS last FROM record"));
-    expect_warning(driver, "advice:no_record:value", "always NULL");
+    expect_warning(driver, "no_record:value", "always NULL");
     leat_driver_destroy(driver);
 }
 

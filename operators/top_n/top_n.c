@@ -133,12 +133,17 @@ static leat_status top_n_process(void *self, leat_context *ctx, const leat_recor
     const struct top_n *top = self;
     struct group group = {&top->ranking, ctx, top->store, record->key};
     if (record->value.data == NULL) {
-        leat_warn_once(
-            ctx, "tombstone",
-            "a tombstone deletes no row of a stream, and is left out; if the input is a table, %s",
-            leat_is_view(ctx)
-                ? "declare its PRIMARY KEY"
-                : leat_words_advise(ctx, "table", "true", "give the node \"table\": true").text);
+        if (!leat_param_given(ctx, "table")) {
+            return leat_fail(
+                ctx, LEAT_ERR_RECORD,
+                "the value is null; if the input is a table, in which that deletes a row, %s, "
+                "which needs a reset. To leave such records out, %s",
+                leat_is_view(ctx)
+                    ? "declare its PRIMARY KEY"
+                    : leat_words_advise(ctx, "table", "true", "write \"table\": true on the node")
+                          .text,
+                leat_words_advise(ctx, "table", "false", "write \"table\": false").text);
+        }
         leat_count_filtered(ctx);
         return LEAT_OK;
     }
@@ -222,6 +227,7 @@ static void declare_ports(const struct ranking *ranking, leat_context *ctx)
                      (ranking->ttl_ms > 0 ? LEAT_PORT_NEEDS_ORDER : 0);
     uint32_t no_rows = ranking->has_windows || ranking->ttl_ms > 0 ? LEAT_PARTS_NO_ROWS : 0;
     leat_declare_parts(ctx, LEAT_PARTS_RANKS | (ranking->is_table ? LEAT_PARTS_ROWS : no_rows), 0);
+    leat_declare_parts(ctx, leat_param_given(ctx, "table") ? 0 : LEAT_PARTS_ASKS_TABLE, 0);
     leat_declare_parts(ctx, ranking->emits_at_commit ? LEAT_PARTS_AT_COMMIT : 0, 0);
     leat_declare_timer_roles(
         ctx, (struct leat_timer_roles){.first_expiry_id = TIMER_REMOVE, .first_late_output = LATE});

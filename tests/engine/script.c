@@ -30,6 +30,7 @@
  *   commit, count NAME N
  *   warn                       warns once, and quotes the record's key
  *   older, raise S             "newer" only: in init, reads lower formats; raises the format
+ *   lookup                     "newer" only: in init, declares the right input as a lookup table
  *   on T                       skip the next statement unless the record's value, or the
  *                              timer's key, is T
  *   try                        the next statement's status is ignored
@@ -379,6 +380,10 @@ static leat_status store_statement(struct call *call, const char *word)
 #ifdef FORMAT
     if (strcmp(word, "older") == 0) {
         leat_declare_older_formats(call->ctx);
+        return LEAT_OK;
+    }
+    if (strcmp(word, "lookup") == 0) {
+        leat_declare_time(call->ctx, LEAT_TIME_LOOKUP, 1);
         return LEAT_OK;
     }
     if (strcmp(word, "raise") == 0) {

@@ -196,7 +196,8 @@ Test(engine_inputs, that_are_read_first_fill_a_table_before_a_new_task_begins)
 {
     run_topology(&run, "'sources': {'s': {'topic': 'l'}, 'table': {'topic': 'r'}}, 'operators': {"
                        "'p': {'use': 'pure', 'from': 'table', 'params': {'do': 'pass'}}, "
-                       "'n': {'use': 'newer', 'from': {'left': 's', 'right': 'p'}}}, "
+                       "'n': {'use': 'newer', 'from': {'left': 's', 'right': 'p'}, 'params': "
+                       "{'init': 'lookup'}}}, "
                        "'sinks': {'k': {'topic': 'out', 'from': 'n'}}");
     run_send(&run, "l", 0, 100, "k", "get a x;get a y");
     run_send(&run, "r", 0, 5000, "k", "put a x 1;fwd x");
@@ -220,7 +221,8 @@ Test(engine_inputs, that_are_read_first_are_waited_for_behind_repartitions)
     run_topology(&run,
                  "'sources': {'s': {'topic': 'l'}, 'table': {'topic': 'r'}}, 'repartitions': {"
                  "'by': {'from': 'table'}, 'all': {'from': 'by', 'partition': 'all'}}, "
-                 "'operators': {'n': {'use': 'newer', 'from': {'left': 's', 'right': 'all'}}}, "
+                 "'operators': {'n': {'use': 'newer', 'from': {'left': 's', 'right': 'all'}, "
+                 "'params': {'init': 'lookup'}}}, "
                  "'sinks': {'k': {'topic': 'out', 'from': 'n'}}");
     run_send(&run, "l", 0, 100, "k", "get a x;get a y");
     run_send(&run, "r", 0, 5000, "k", "put a x 1");
@@ -245,7 +247,8 @@ Test(engine_inputs, that_are_read_first_may_be_made_anew)
     struct error error;
     run_topology(&run, "'sources': {'s': {'topic': 'l'}, 'table': {'topic': 'r', 'on_offset_lost': "
                        "'earliest'}}, 'operators': {'n': {'use': 'newer', 'from': {'left': 's', "
-                       "'right': 'table'}}}, 'sinks': {'k': {'topic': 'out', 'from': 'n'}}");
+                       "'right': 'table'}, 'params': {'init': 'lookup'}}}, 'sinks': {'k': "
+                       "{'topic': 'out', 'from': 'n'}}");
     run_send_many(&run, "r", 0, 100, 1, 9, "put a x 1");
     run_all(&run, NULL);
     cr_assert_eq(broker_topic_delete(run.broker, "r", &error), STATUS_OK, "%s", error.text);
@@ -279,7 +282,8 @@ static void reset(const char *const *topics, size_t count)
 Test(engine_inputs, that_are_read_first_are_so_after_a_reset_too)
 {
     run_topology(&run, "'sources': {'s': {'topic': 'l'}, 'table': {'topic': 'r'}}, 'operators': {"
-                       "'n': {'use': 'newer', 'from': {'left': 's', 'right': 'table'}}}, 'sinks': "
+                       "'n': {'use': 'newer', 'from': {'left': 's', 'right': 'table'}, 'params': "
+                       "{'init': 'lookup'}}}, 'sinks': "
                        "{'k': {'topic': 'out', 'from': 'n'}}");
     run_send(&run, "l", 0, 100, "k", "get a x");
     run_send(&run, "r", 0, 5000, "k", "put a x 1");

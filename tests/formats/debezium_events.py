@@ -93,14 +93,14 @@ class Unchanged(Case):
             "typed": sql("json_type(value, '$.notes') AS kind FROM record"),
             "exploded": sql("item.value AS line FROM record, json_each(record.value, '$.notes') AS item"),
             "default": sql("coalesce(notes, '') AS notes FROM record"),
-            "rekeyed": sql("n AS key, notes FROM record"),
-            "clause": node("filter", params={"field": "id", "equals": "1"}, where="notes IS NOT NULL"),
+            "rekeyed": sql("n AS key, notes FROM record") | {"table": False},
+            "clause": sql("id FROM record") | {"where": "notes IS NOT NULL"},
             "field": node("extract", params={"key": "notes"}),
-            "grouped": node("aggregate", by="notes"),
-            "counted": node("aggregate", params={"columns": ["count(notes) AS n"]}),
+            "grouped": node("aggregate", by="notes", table=False),
+            "counted": node("aggregate", params={"columns": ["count(notes) AS n"]}, table=False),
             "summed": node("aggregate", params={"columns": ["sum(length(notes) + n) AS n"]}, table=True),
             "filtered": node("aggregate", params={"columns": ["sum(n) FILTER (WHERE notes = 'long') AS n"]}, table=True),
-            "ambiguous": node("aggregate", params={"columns": ["max(length(notes)) AS n"]}),
+            "ambiguous": node("aggregate", params={"columns": ["max(length(notes)) AS n"]}, table=False),
         }
         self.run_job({"in": HISTORY}, readers)
         self.assert_failures(**dict.fromkeys(readers, 2))
@@ -110,13 +110,12 @@ class Unchanged(Case):
             "other": sql("n, missing FROM record WHERE n > 0"),
             "guarded": sql("CASE WHEN n = 1 THEN notes END AS notes FROM record"),
             "dropped": sql("value->>'notes' AS notes FROM record WHERE value->>'n' = 1"),
-            "clauses": node("filter", params={"field": "id", "equals": "1"}, where="value->>'n' = 1",
-                            select=["value->>'notes' AS notes"]),
+            "clauses": sql("* FROM record") | {"where": "value->>'n' = 1", "select": ["value->>'notes' AS notes"]},
             "total": node("aggregate", params={"columns": ["sum(n) AS n"]}, table=True, by="'all'")})
         self.assert_failures()
         self.assertEqual([(record["value"], header(record, "leat.unchanged")) for record in self.job.consume("other")],
                          [(f'{{"n":{n},"missing":null}}', None) for n in (1, 2, 3)])
-        self.assertEqual(self.values("dropped") + self.values("clauses"), [{"notes": "long"}] * 2)
+        self.assertEqual(self.values("dropped") + self.values("clauses"), [{"notes": "long"}, None, None] * 2)
         self.assertEqual(self.last("total"), {"all": {"n": 5}})
 
     def test_an_aggregate_keeps_what_it_has(self):

@@ -121,7 +121,8 @@ class Topic(Count):
             prefix = f"{self.name}-{assignment}"
             self.job.write({"application": prefix, "broker": {**BROKER, "assignment": assignment},
                             "sources": {name: {"topic": f"{prefix}-{name}", "timestamp": "t"} for name in names},
-                            "operators": {"count": {"use": "aggregate", "from": names, "params": {"function": "count"}}},
+                            "operators": {"count": {"use": "aggregate", "from": names, "order": "arrival",
+                                                    "params": {"function": "count"}}},
                             "sinks": {"out": {"topic": f"{prefix}-out", "from": "count"}}})
             self.job.create_topics(partitions=1)
             for name in names:

@@ -101,8 +101,8 @@ class Results(Job):
                   to("a", None, {"shop": {"id": 8}, "n": 9}), to("a", None, {"shop": {"id": 8}, "n": 1}))
 
     def test_null_is_one_group(self):
-        self.case({**COUNT, "by": "shop"}, to("a", "k", {}), out("null", "1"), to("a", "j", {"shop": None}), out("null", "2"),
-                  to("a", "k", None), out("null", "3"))
+        self.case({**COUNT, "by": "shop", "table": False}, to("a", "k", {}), out("null", "1"),
+                  to("a", "j", {"shop": None}), out("null", "2"), to("a", "k", None), out("null", "3"))
 
     def test_an_item_that_is_always_null_warns(self):
         self.write({**COUNT, "by": ["shop", "date(day)"]})
@@ -234,9 +234,9 @@ class RefusedResults(Job):
 
 class Shown(Job):
     def test_check_lists_the_warnings_of_a_node(self):
-        self.write({**COUNT, "params": {"window": "session", "gap": "1s", "emit": "update"}})
+        self.write({**COUNT, "params": {"columns": ["sum(x / y) AS z"]}})
         (warning,) = json.loads(self.call("check", "--json"))["warnings"]
-        self.assertRegex(warning, '^node "n": .*window_key')
+        self.assertRegex(warning, '^node "n": .*division')
 
     def test_describe_shows_a_node_once_with_its_parts(self):
         self.write({**JOIN, "where": {"left": "paid"}, "by": {"left": ["x", "y"]}, "select": "left.id"})
@@ -435,10 +435,9 @@ class RegroupedTable(OnBroker):
             finally:
                 run.terminate()
 
-    def test_a_table_that_cannot_be_waited_for_warns(self):
+    def test_a_table_that_cannot_be_waited_for_is_refused(self):
         self.write({**JOIN, "from": {"left": "a", "right": "a"}, "by": {"right": "key"}})
-        (warning,) = json.loads(self.call("check", "--json"))["warnings"]
-        self.assertIn("cannot wait", warning)
+        self.assertIn("cannot wait", self.job.check(code=2))
 
 
 if __name__ == "__main__":

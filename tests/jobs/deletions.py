@@ -39,7 +39,7 @@ def from_debezium(changes):
 
 def join(by=None, **params):
     return {"use": "join_table", "from": {"left": "events", "right": "rows"}, "select": "right.at AS row",
-            "params": {"type": "left", **params}, **({"by": by} if by else {})}
+            "params": {"type": "left", "history": "0ms", **params}, **({"by": by} if by else {})}
 
 
 def keyed(**keys):

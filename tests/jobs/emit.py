@@ -199,9 +199,10 @@ class Failures(Case):
 class Plan(Case):
     def test_readers_that_need_every_update(self):
         counter = aggregate(source="n", table=False)
-        self.assertIn('"reader" takes every update as an event', self.create({"n": aggregate(), "reader": counter}).check())
+        self.assertIn('"reader" takes every update as an event', self.create({"n": aggregate(), "reader": counter}).check(code=2))
         alarm = {"use": "sql", "from": "n", "params": {"select": "SELECT value FROM record WHERE value = '100'"}}
-        self.assertIn("every update as an event", self.create({"n": aggregate(), "reader": alarm}).check())
+        job = self.create({"n": aggregate(), "reader": alarm | {"table": False}})
+        self.assertIn("every update as an event", job.check(code=2))
         self.create({"n": aggregate(), "reader": alarm | {"table": True}}).check("--strict")
         job = self.create({"n": aggregate(), "reader": counter | {"params": {"window": "tumbling", "size": "2ms"}}})
         job.produce("in", records(*[("a", 1)] * 3))

@@ -42,12 +42,11 @@ class Check(Case):
         [error] = self.report(code=2)["mistakes"]
         self.assertIn('the nodes of sub-topology "in" have 764 stores, and the limit is 763; move', error)
 
-    def test_a_new_key_without_by(self):
+    def test_a_new_key_gets_by(self):
         clause = {"use": "distinct", "from": "in", "select": "c AS key, c"}
         for setter in NEW_KEY, clause:
             self.define(k=setter, total=count("k", where="c > ''"))
-            [warning] = self.report("--strict")["warnings"]
-            self.assertRegex(warning, '^node "total": "k" sets a new key .* write "by": "key" on "total"$')
+            self.assertIn("total_by", self.job.call("describe").stdout)
 
     def test_a_new_key_that_needs_no_by(self):
         same_key = NEW_KEY | {"params": {"select": "SELECT key, c FROM record"}}
@@ -55,13 +54,13 @@ class Check(Case):
                                (NEW_KEY, {"use": "distinct", "from": "k", "params": {"field": "c"}}),
                                (NEW_KEY | {"by": "c", "partitions": 1}, count("k"))):
             self.define(k=setter, total=reader)
-            self.assertEqual(self.report()["warnings"], [], (setter, reader))
+            self.assertNotIn("implied", self.job.call("describe").stdout, (setter, reader))
 
-    def test_strict_names_only_the_messages_that_fail(self):
+    def test_strict_names_the_messages_that_fail(self):
         self.define(k=NEW_KEY, total=count("k"), parts=count(per_partition=True))
         self.assertNotIn("fails_strict", self.report())
         report = self.report("--strict", code=2)
-        self.assertEqual((len(report["warnings"]), len(report["notes"]), report["fails_strict"]), (1, 1, report["notes"]))
+        self.assertEqual((len(report["warnings"]), len(report["notes"]), report["fails_strict"]), (0, 1, report["notes"]))
         lines = self.job.call("check", "--strict", code=2).stderr.splitlines()
         self.assertEqual([line for line in lines if "--strict" in line],
                          [f"topology: --strict fails, because of: {report['notes'][0][:62]}..."])

@@ -35,7 +35,8 @@ class LongKeys(harness.TestCase):
 
     def test_a_join_of_streams_keeps_the_partner_while_the_next_node_writes(self):
         self.start({"join": {"use": "join_streams", "from": SIDES, "params": {"type": "left", "after": "5ms", "grace": "1h"}},
-                    "last": {"use": "sql_keyed", "from": "join", "params": {"state": "coalesce(state, '') || 'more state'"}}})
+                    "last": {"use": "sql_keyed", "from": "join", "order": "arrival",
+                             "params": {"state": "coalesce(state, '') || 'more state'"}}})
         for ms in (10, 20):
             self.send("left", (ms, {"order": ms}))
             self.send("right", (ms + 1, 1), (ms + 2, 2))

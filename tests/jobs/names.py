@@ -91,7 +91,7 @@ class Names(harness.TestCase):
         self.job.test([step for key, value in read.items()
                        for step in (harness.to("in", None, {"id": key}), harness.out(key, {"id": value}))])
 
-    def test_check_warns_of_a_field_that_cannot_exist(self):
+    def test_check_refuses_a_field_that_cannot_exist(self):
         join = {"use": "join_streams", "from": {"left": "in", "right": "in"}, "params": {"before": "1s", "after": "1s"}}
         cases = {
             "counts": (aggregate("shop", params=DAYS), None),
@@ -108,9 +108,9 @@ class Names(harness.TestCase):
             "joins": ({**join, "select": "left.shop, price"}, ("price", "left, right")),
         }
         self.write({name: node for name, (node, _) in cases.items()})
-        lines = [line for line in self.job.check().splitlines() if "always NULL" in line]
+        lines = [line for line in self.job.check(code=2).splitlines() if "always NULL" in line]
         for name, (_, expected) in cases.items():
-            own = [line for line in lines if f'"{name}"' in line]
+            own = [line for line in lines if f"$.operators.{name}:" in line]
             self.assertEqual(len(own), expected is not None, (name, lines))
             if expected:
                 self.assertRegex(own[0], f'the field "{expected[0]}" .* are: {expected[1]}(; an aggregate also has .*)?$')

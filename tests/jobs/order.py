@@ -584,15 +584,15 @@ class Microseconds(Runs):
     def test_the_updates_of_a_table_keep_their_order(self):
         live = {"use": "aggregate", "from": "in", "by": "'all'", "order": "time",
                 "params": {"columns": ["sum(v) AS v", "min(at) AS at"]}}
-        self.check({"live": live}, "live", [self.at(0, 500, 1), self.at(0, 200, 2)], [1, 3], **self.FIELD)
+        self.check({"live": live}, "live", [self.at(0, 500, 1), self.at(0, 200, 2)], [1, 3])
         with harness.Job() as self.job:
             self.write({"live": live, "last": self.COPY | {"from": "live"}})
-            self.assertRegex(self.job.check(), r'level=warn .*"order_field" has no effect.*move it to "live"')
+            self.assertRegex(self.job.check(code=2), r'"order_field" has no effect.*move it to "live"')
 
     def test_results_of_a_sliding_window_behind_a_ttl_come_between_the_records(self):
         live = {"use": "aggregate", "from": "in", "by": "device", **self.FIELD,
                 "params": {"columns": ["sum(v) AS v", "latest(at) AS at"], "ttl": "1h"}}
-        recent = SlidingWindow.sliding("live", **self.FIELD)
+        recent = SlidingWindow.sliding("live")
         recent["params"]["columns"] = ["10 * sum(v) AS v", "at"]
         self.check({"live": live, "recent": recent}, ["in", "recent"],
                    [self.at(0, 200, 1), self.at(0, 500, 2)], [1, 10, 2, 40], **self.FIELD)

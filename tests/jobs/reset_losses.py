@@ -138,7 +138,7 @@ class Retention(Case):
     def test_a_sum_of_a_compacted_topic_may_shrink(self):
         self.write(SUM)
         self.job.create_topics(self.topic("sales"), "--set", "cleanup.policy=compact")
-        self.begin(SUM)
+        self.begin(SUM | {"table": False})
         self.reset("beginning", 'is compacted, but "last" does not take it as a table. Of up to 3 records')
 
 

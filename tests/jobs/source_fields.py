@@ -117,18 +117,18 @@ class Fields(harness.TestCase):
         self.write(["shop.id", "amount"], operators)
         self.assertNotIn("always NULL", self.job.check())
         self.write(["shop.name", "amount"], operators)
-        self.assertIn('the field "shop.id" is always NULL, since source "in" drops it', self.job.check())
+        self.assertIn('the field "shop.id" is always NULL, since source "in" drops it', self.job.check(code=2))
         join = {"pairs": {"use": "join_streams", "from": {"left": "in", "right": "in"}, "by": {"left": "id", "right": "id"},
-                          "select": "left.shop, right.amount"}}
+                          "select": "left.shop, right.amount", "params": {"after": "1m"}}}
         self.write(["id", "shop.name"], join)
-        self.assertEqual(re.findall(r'the field "(.*)" is always NULL', self.job.check()), ["right.amount"])
+        self.assertEqual(re.findall(r'the field "(.*)" is always NULL', self.job.check(code=2)), ["right.amount"])
         self.write([])
         self.assertIn("expected at least one field", self.job.check(code=2))
 
     def test_check_names_all_dropped_fields_of_a_node(self):
         self.write(["shop"], {"sums": {"use": "aggregate", "from": "in", "where": "paid", "by": "shop",
                                        "params": {"columns": ["sum(amount) AS total", "max(amount) AS top", "min(tax) AS tax"]}}})
-        self.assertRegex(self.job.check(), r'(?m)the field "amount" is always NULL.* that the node reads: "tax", "paid"$')
+        self.assertRegex(self.job.check(code=2), r'(?m)the field "amount" is always NULL.* that the node reads: "tax", "paid"$')
 
 
 if __name__ == "__main__":

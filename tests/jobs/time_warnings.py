@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Warnings about jobs that may be right, but whose times probably mean something else: zones, `fill` and tables."""
+"""Refusals and warnings of jobs whose times probably mean something else: zones, `fill` and tables."""
 import datetime
 import json
 import re
@@ -45,13 +45,12 @@ class Case(harness.TestCase):
                         "sinks": {"out": {"topic": "out", "from": list(operators)[-1]}}})
 
     def expect(self, *patterns):
-        """Each warning of `check` has a pattern. None of them counts for --strict or for `repeatable`."""
-        done = self.job.call("check", "--json", "--strict", code=None)
-        found = json.loads(done.stdout)
-        self.assertEqual(len(found["warnings"]), len(patterns), found)
-        for line, pattern in zip(found["warnings"], patterns, strict=True):
+        """Each error of `check` has a pattern, and there is no warning."""
+        found = json.loads(self.job.call("check", "--json", code=2 if patterns else 0).stdout)
+        lines = found["mistakes" if patterns else "warnings"]
+        self.assertEqual(len(lines), len(patterns), found)
+        for line, pattern in zip(lines, patterns, strict=True):
             self.assertRegex(line, pattern)
-        self.assertEqual((found["repeatable"], done.returncode == 0), (not found["notes"],) * 2, found)
 
     def values(self):
         return [json.loads(record["value"]) for record in self.job.consume("out")]
@@ -60,18 +59,18 @@ class Case(harness.TestCase):
 class UtcWindows(Case):
     def test_try_names_the_fix_that_gives_one_local_day(self):
         rides = self.job.write_file("rides.csv", "at,id\n2023-07-04 06:00:00,x\n2023-07-04 23:30:00,x\n")
-        for params, counts, warned in (({}, [1, 1], 1), ({"time_zone": "UTC"}, [1, 1], 0),
-                                       ({"time_zone": "America/Chicago"}, [2], 0)):
-            self.define(local("America/Chicago"), days=window("a", keys={"by": "id"}, **params))
+        self.define(local("America/Chicago"), days=window("a", keys={"by": "id"}))
+        self.assertIn('set "time_zone": "America/Chicago"', self.job.call("try", rides, code=2).stderr)
+        for zone, counts in ("UTC", [1, 1]), ("America/Chicago", [2]):
+            self.define(local("America/Chicago"), days=window("a", keys={"by": "id"}, time_zone=zone))
             done = self.job.call("try", rides, "--output", "json")
             self.assertEqual([result["value"]["count"] for result in harness.objects(done.stdout)], counts)
-            self.assertEqual(done.stderr.count('set "time_zone": "America/Chicago"'), warned, done.stderr)
 
     def test_all_windows_of_days_and_months(self):
         for given in (window("a", "7d"), window("a", "1mo"), window("a", DAY), window("a", "7d", "hopping", advance="1d"),
                       window("a", offset="23h"), window("a", emit="update")):
             self.define(local("Europe/Berlin"), days=given)
-            self.expect('"days".*aligned to UTC, but source "a" has the "timestamp_zone" Europe/Berlin; set "time_zone"')
+            self.expect('days: .*aligned to UTC, but source "a" has the "timestamp_zone" Europe/Berlin; set "time_zone"')
 
     def test_shorter_windows_get_an_offset(self):
         for zone, size, fix in (("Asia/Kolkata", "1h", '"30m" in its "params", or'), ("-05:00", "6h", '"5h" in its "params", or'),
@@ -91,11 +90,11 @@ class UtcWindows(Case):
     def test_the_zone_passes_other_nodes_up_to_one_that_names_its_own(self):
         copy = node("sql", ["b", "a"], {"select": "SELECT * FROM record"})
         self.define(local("Asia/Tokyo"), copy=copy, hours=window("copy", "1h"), days=window("hours"))
-        self.expect('"days".*source "a"')
+        self.expect('days: .*source "a"')
         self.define(local("Asia/Tokyo"), days=window("a", time_zone="UTC"), months=window("days", "1mo"))
         self.expect()
         self.define(days=window("a", time_zone="Asia/Tokyo"), months=window("days", "1mo"))
-        self.expect('"months".*node "days" has the "time_zone" Asia/Tokyo; set "time_zone"')
+        self.expect('months: .*node "days" has the "time_zone" Asia/Tokyo; set "time_zone"')
 
     def test_the_zone_of_a_lookup_table_does_not_count(self):
         self.define(local("Asia/Tokyo"), joined=pair("join_table", "b", "a", history="1d"), days=window("joined"))
@@ -115,25 +114,23 @@ class FixedHours(Case):
         return [result["value"]["count"] for result in harness.objects(done.stdout)], warnings_in(done.stderr)
 
     def test_the_fix_of_a_sliding_window_works(self):
-        counts, [warning] = self.counts("2023-03-09", window("days", "2d", "sliding"))
-        self.assertEqual(counts, [1, 2, 2, 3, 3])
-        size = re.search(r'"size" counts 24 hours.*"hopping" window.*or write "(\w+)"', warning)[1]
+        self.define(days=self.DAYS, last=window("days", "2d", "sliding"))
+        size = re.search(r'"size" counts 24 hours.*"hopping" window.*or write "(\w+)"', self.job.check(code=2))[1]
         self.assertEqual(self.counts("2023-03-09", window("days", size, "sliding")), ([1, 2, 2, 2, 2], []))
 
     def test_the_fix_of_a_session_works(self):
-        counts, [warning] = self.counts("2023-11-02", node("aggregate", "days", {"window": "session", "gap": "1d"}))
-        self.assertEqual(counts, [3, 2])
-        gap = re.search(r'"gap" counts 24 hours.*write "(\w+)" to include', warning)[1]
+        self.define(days=self.DAYS, last=node("aggregate", "days", {"window": "session", "gap": "1d"}))
+        gap = re.search(r'"gap" counts 24 hours.*write "(\w+)" to include', self.job.check(code=2))[1]
         self.assertEqual(self.counts("2023-11-02", node("aggregate", "days", {"window": "session", "gap": gap})), ([5], []))
 
     def test_other_durations_also_after_other_nodes(self):
         copy = node("sql", "days", {"select": "SELECT * FROM record"})
         self.define(days=self.DAYS, copy=copy, once=node("distinct", "copy", {"ttl": "168h"}))
-        self.expect('"once".*its "ttl" counts 24 hours.*local day of "days".*America/Denver.*"180h" to include.*"156h" to leave')
+        self.expect('once: .*its "ttl" counts 24 hours.*local day of "days".*America/Denver.*"180h" to include.*"156h" to leave')
         self.define(days=self.DAYS, joined=pair("join_streams", "days", "days", before="1d"))
-        self.expect('"joined".*its "before".*"36h" to include')
+        self.expect('joined: .*its "before".*"36h" to include')
         self.define(days=self.DAYS, joined=pair("join_streams", "days", "a", before="1d"))
-        self.expect('"joined".*its "before".*write "25h", and compare')
+        self.expect('joined: .*its "before".*write "25h", and compare')
 
     def test_durations_that_the_clocks_do_not_change(self):
         week = window("days", "7d", "sliding")
@@ -225,7 +222,7 @@ class TableTime(Case):
         self.expect()
 
     def replay(self, last, row_ms, **params):
-        """Loads a row, and then six events in two runs. Returns the warnings of the second, which come after the plan's."""
+        """Loads a row, and then six events in two runs. Returns the warnings of the second."""
         self.job = self.enterContext(harness.Job())
         self.define(mine=listing("listing_first", **params), last=last)
         self.job.create_topics()
@@ -234,19 +231,6 @@ class TableTime(Case):
             self.job.produce("a", [{"key": "k", "value": {"n": 1}, "timestamp_ms": MAY + 60000 * minute} for minute in minutes])
             log = self.job.run(*options)
         return [line for line in warnings_in(log) if 'node "last"' in line]
-
-    def test_late_and_unordered_records_name_the_table(self):
-        for last, symptom in ((window("mine", "1h"), "late records were dropped"),
-                              (node("sql_keyed", "mine", {"state": "n"}, order="2m"), "records are out of order")):
-            warnings = self.replay(last, MAY + 400 * DAY)
-            self.assertTrue(warnings)
-            for line in warnings:
-                self.assertRegex(line, f'{symptom}.*the cause may be node "mine": its {self.CAUSE.format("last")}')
-                self.assertNotRegex(line, '"(grace|order|idle)": ')
-
-    def test_a_small_delay_keeps_its_advice(self):
-        warnings = self.replay(window("mine", "1m"), MAY + HOUR // 2)
-        self.assertRegex(warnings[-1], '"grace": "27m" would have kept it.*the cause may be node "mine"')
 
     def test_the_fix_counts_all_events(self):
         self.assertEqual(self.replay(window("mine", "1h", grace="5m"), MAY + 400 * DAY, looks_up=True), [])

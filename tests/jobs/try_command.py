@@ -168,7 +168,8 @@ class Outputs(TryCase):
         self.assertIn("lack window_start", done.stderr)
 
     def test_updates_that_have_no_final_rows_are_announced(self):
-        self.define(totals=TOTALS, keyed={"use": "sql", "from": "totals", "params": {"select": "SELECT 'x' AS key FROM record"}})
+        self.define(totals=TOTALS, keyed={"use": "sql", "from": "totals", "table": False,
+                                          "params": {"select": "SELECT 'x' AS key FROM record"}})
         self.assertIn("each update is printed", self.call("in.csv").stderr)
 
     def test_what_try_leaves_out_is_announced(self):
@@ -186,9 +187,9 @@ class Outputs(TryCase):
         self.assertIn('note: with "idle_advance"', self.call("in.csv").stderr)
 
     def test_no_note_names_a_sink_that_only_shows_a_node(self):
-        self.define(totals=TOTALS)
-        log = self.call("in.csv", "--show", "totals").stderr
-        self.assertIn('they matter to "out"', log)
+        self.define(totals=TOTALS, other=TOTALS, both={"use": "filter", "from": ["totals", "other"], "params": {"pattern": "1"}})
+        log = self.call("in.csv", "--show", "both").stderr
+        self.assertIn('rows reach "out"', log)
         self.job.write({"application": "t", "sources": {"in": TIMED}, "operators": {"totals": TOTALS}})
         self.assertNotIn("/show", log + self.call("in.csv").stderr)
 

@@ -25,7 +25,7 @@ class Symbols(Case):
             with self.subTest(name):
                 source = plugins.keyed(SAY % use, before=definition + " int of_mine_alone = 1; int *used = &of_mine_alone;")
                 self.assertRegex(self.warnings(source), rf'uses "{name}" of \S+ in place of its own; add {SYMBOLIC}')
-                self.job.check("--strict")
+                self.job.check("--strict", code=2)
                 done = self.tried(source, SYMBOLIC)
                 self.assertEqual(values(done), [77] * 3)
                 self.assertNotIn("level=warn", done.stderr)
@@ -148,8 +148,8 @@ class Broadcasts(harness.TestCase):
         topology["sources"] = {"in": {"topic": "in", "timestamp": "at"},
                                "rows": {"topic": "rows"} | ({"timestamp": "at"} if timestamp else {})}
         self.job.write(topology | {"repartitions": {"all": {"from": "rows", "partition": "all", "idle": "2s"}}})
-        report = json.loads(self.job.call("check", "--json").stdout)
-        return "\n".join(report["warnings"] + report["notes"])
+        report = json.loads(self.job.call("check", "--json", code=None).stdout)
+        return "\n".join(report["warnings"] + report["notes"] if report["good"] else report["mistakes"])
 
     def passed(self):
         """Runs twenty events on four partitions. The row's time lies between the tenth and the eleventh."""
@@ -176,11 +176,11 @@ class Broadcasts(harness.TestCase):
         self.assertEqual(self.checked(by={"events": "key"}, **macros), "")
         self.assertEqual(self.passed(), list(range(10, 20)))
 
-    def test_a_table_that_moves_the_time_of_a_sorter_or_a_grace_warns(self):
+    def test_a_table_that_moves_the_time_of_a_sorter_or_a_grace_is_refused(self):
         for macros in {"ORDER": "LEAT_PORT_NEEDS_ORDER"}, {"GRACE": 1000}:
             with self.subTest(macros):
                 self.assertIn("LEAT_TIME_LOOKUP, 1), which neither LEAT_PORT_TABLE", self.checked(False, LOOKUP=0, **macros))
-                self.job.check("--strict")
+                self.job.check(code=2)
 
 
 if __name__ == "__main__":

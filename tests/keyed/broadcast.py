@@ -107,9 +107,9 @@ class Broadcast(harness.TestCase):
         self.job.run()
         self.assertEqual([record["value"] for record in self.job.consume("out")], ["count 1"] * len(KEYS))
 
-    def test_a_table_that_is_not_connected_gets_a_warning(self):
+    def test_a_table_that_is_not_connected_is_refused(self):
         self.write(**{"from": {"in": ["in", "rules"]}})
-        self.assertIn('gets no rows; connect the input "rules"', self.job.check())
+        self.assertIn('gets no rows; connect the input "rules"', self.job.check(code=2))
 
     def test_by_on_the_table_and_a_row_without_a_key_are_refused(self):
         self.write(by={"rules": "key"})

@@ -417,17 +417,17 @@ Test(keyed, a_timer_between_two_records_of_its_time_gets_a_warning)
     send("a", 5, "timer 0 +0");
     send("b", 5, "timer 0 +0");
     send("a", 6, "timer 0 +0");
-    cr_assert_null(leat_driver_warning(driver, "test", "advice:timer_between_records"));
+    cr_assert_null(leat_driver_warning(driver, "test", "timer_between_records"));
     send("a", 6, "");
-    cr_assert_not_null(leat_driver_warning(driver, "test", "advice:timer_between_records"));
+    cr_assert_not_null(leat_driver_warning(driver, "test", "timer_between_records"));
 }
 
 Test(keyed, a_duration_that_has_overflowed_gets_a_warning)
 {
     send("a", 1700000000000, "timer 0 0; timer 1 1699999000000");
-    cr_assert_null(leat_driver_warning(driver, "test", "advice:past_timer"));
+    cr_assert_null(leat_driver_warning(driver, "test", "past_timer"));
     send("a", 1700000000000, "expire 1698297032704");
-    cr_assert_not_null(leat_driver_warning(driver, "test", "advice:past_timer"));
+    cr_assert_not_null(leat_driver_warning(driver, "test", "past_timer"));
 }
 
 Test(keyed, the_last_header_of_a_name_is_found)

@@ -13,7 +13,7 @@ from draw import prune
 from draw_plugins import draw_plugin, timers_give_results
 from oracle import feeds_of
 from running import Trial
-from user_plugins import has_plugin, with_declared_inputs
+from user_plugins import has_plugin
 
 KEYS = ("a", "d", "m", "z")
 CHECKSUM = "(coalesce(state.n, 0) * 31 + n) % 9973"
@@ -178,8 +178,8 @@ class Graph:
         name = f"{self.random.choice('bnx')}{len(operators)}"
         draw = draw or self.random.choices(list(WEIGHTS), WEIGHTS.values())[0]
         operators[name], output = draw(self, name)
-        with Trial(with_declared_inputs(self.with_sinks())) as trial:
-            report = json.loads(trial.program.call("check", "--json", code=None).stdout)
+        with Trial(self.with_sinks()) as trial:
+            report = trial.check()
         if report["good"] and report["repeatable"]:
             self.outputs.append(dataclasses.replace(output, name=name))
         else:

@@ -55,6 +55,8 @@ def ordered(drawing, node, flow, has_timers=False):
         return replace(flow, in_time_order=not flow.delay_ms)
     wait_ms = max(flow.disorder_ms, flow.delay_ms) + drawing.data.duration_ms(0, 0, 0, 5)
     node["order"] = ms(wait_ms) if wait_ms else "time"
+    if flow.disorder_ms == 0 and wait_ms == flow.delay_ms > 0:
+        node["x-waits-for-delay"] = True
     return replace(flow, disorder_ms=0, delay_ms=wait_ms, in_time_order=wait_ms == 0)
 
 

@@ -12,6 +12,7 @@ import uuid
 
 import connector
 import harness
+import stated
 import user_plugins
 from data import START_MS
 from draw_plugins import timers_give_results
@@ -72,12 +73,23 @@ class Trial:
                   for section in ("sources", "sinks")}
         if "dead_letter" in self.topology:
             topics["dead_letter"] = self.prefix + self.topology["dead_letter"]
-        operators = {name: user_plugins.as_run(name, node, self.topology) for name, node in self.topology["operators"].items()}
+        operators = {name: user_plugins.as_run(name, node, self.topology)
+                     for name, node in stated.operators(self.topology).items()}
         return {"application": self.prefix + "job", "instance": "a", "broker": broker, "state": {"directory": "state"},
                 **self.topology, **topics, "operators": operators}
 
     def check(self):
-        return json.loads(self.program.call("check", "--json").stdout)
+        """The report of `topology check`, also of a file that it refuses."""
+        return json.loads(self.program.call("check", "--json", code=None).stdout)
+
+    def demands_history(self):
+        """Whether the file is refused without each `history` that the job leaves out."""
+        file = self.file()
+        names = [name for name, node in self.topology["operators"].items() if stated.lacks_history(self.topology, node)]
+        for name in names:
+            del file["operators"][name]["params"]["history"]
+        with harness.Job(file) as bare:
+            return not names or bare.check(code=None).count('expected "history"') == len(names)
 
     def line(self, source, record):
         # A source that takes its time from the value must not be able to lean on the broker's timestamp.

@@ -20,17 +20,6 @@ def has_plugin(topology):
     return any(node["use"] in IN_C or "x-python" in node for node in topology["operators"].values())
 
 
-def with_declared_inputs(job):
-    """The same job, in which each plugin declares its input as the host would take it anyway.
-
-    The note that a plugin declares no input takes the place of other notes, so only this job shows whether it is repeatable.
-    """
-    operators = {name: node | {"params": node["params"] | {"input": "any"}}
-                 if node["use"] in TIMED and node["params"].get("input", "absent") == "absent" else node
-                 for name, node in job["topology"]["operators"].items()}
-    return job | {"topology": job["topology"] | {"operators": operators}}
-
-
 def python_file(name, node, topology):
     """Every second sql_keyed with a timer runs in Python too, if only sinks read it. A node after it might need `by`."""
     feeds = json.dumps([other["from"] for kind in ("operators", "repartitions") for other in topology[kind].values()])

@@ -32,9 +32,9 @@ def names_late_tombstone(job, warning):
                          for records in job["records"].values() for record in records)
 
 
-def is_about_local_days(job, warning):
-    """Such a warning is right only downstream of a window in a zone that is not UTC. It leaves the results as they are."""
-    found = re.match(r'node "(\w+)": .*(counts 24 hours for each day|are aligned to UTC)', warning)
+def is_about_local_days(job, error):
+    """Such a refusal is right only downstream of a window in a zone that is not UTC."""
+    found = re.search(r"\$\.operators\.(\w+): .*(counts 24 hours for each day|are aligned to UTC)", error)
     return found and any(step.node.get("params", {}).get("time_zone", "UTC") != "UTC"
                          for path in paths_to(job, found[1]) for step in path.steps[:-1])
 
@@ -101,13 +101,17 @@ class Judge:
 
     def try_job(self, job, seed):
         """Every job meets disturbances. One that `check` calls repeatable must give the same results in the other ways too."""
-        with Trial(user_plugins.with_declared_inputs(job)) as trial:
-            try:
-                report = trial.check()
-            except AssertionError as error:
-                return Failure("a command fails", str(error), job, ways.backlog(1))
-        if wrong := [warning for warning in report["warnings"] if not is_about_local_days(job, warning)]:
-            return Failure("check warns", "\n".join(wrong), job, ways.backlog(1))
+        with Trial(job) as trial:
+            report = trial.check()
+            if not trial.demands_history():
+                return Failure("check does not demand history", "", job, ways.backlog(1))
+        if wrong := [error for error in report.get("mistakes", []) if not is_about_local_days(job, error)]:
+            return Failure("a command fails", "\n".join(wrong), job, ways.backlog(1))
+        if not report["good"]:
+            self.events["refused jobs"] += 1
+            return None
+        if report["warnings"]:
+            return Failure("check warns", "\n".join(report["warnings"]), job, ways.backlog(1))
         self.events["jobs"] += 1
         self.events["records"] += sum(map(len, job["records"].values()))
         self.events["deletions"] += sum(sum(map(connector.is_deletion, records)) for records in job["records"].values())

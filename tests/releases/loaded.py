@@ -106,7 +106,9 @@ def check_counts(job):
         counts[key] += 1
         if counts[key] > 1:
             repeated.append((key, counts[key]))
-    assert [(found["key"], int(found["value"])) for found in job.consume("repeated")] == repeated, "the counts do not go on"
+    # Since 0.7.0, a count that does not pass the query gives a tombstone.
+    found = [(record["key"], int(record["value"])) for record in job.consume("repeated") if record["value"] is not None]
+    assert found == repeated, "the counts do not go on"
     rows = objects(job.call("state", "scan", "count/state", "--json").stdout)
     assert [(row["key"], int(row["value"])) for row in rows] == sorted(counts.items()), "the store has other counts"
 

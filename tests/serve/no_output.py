@@ -64,18 +64,19 @@ class AtTheEnd(harness.TestCase):
         self.assertIn('in node "node", its "having" matched no result', log)
 
     def test_a_join_without_partners_is_named(self):
-        join = {"use": "join_table", "from": {"left": "orders", "right": "shops"}}
+        join = {"use": "join_table", "from": {"left": "orders", "right": "shops"}, "params": {"history": "0ms"}}
         log = self.log_of({"node": join}, sources=("orders", "shops"))
         self.assertIn("node=node in=50 out=0 filtered=50\n", log)
         self.assertIn('in node "node", nothing joined', log)
 
     def test_a_filter_before_a_join_is_named_in_its_place(self):
-        join = {"use": "join_table", "from": {"left": "refunds", "right": "orders"}}
+        join = {"use": "join_table", "from": {"left": "refunds", "right": "orders"}, "params": {"history": "0ms"}}
         log = self.log_of({"refunds": REFUNDS, "node": join})
         self.assertIn('No output after 50 records: in node "refunds", its "where" matched none of 50 records\n', log)
 
     def test_where_on_one_input_of_a_join_is_named(self):
-        join = {"use": "join_table", "from": {"left": "orders", "right": "shops"}, "where": {"left": "amount < 0"}}
+        join = {"use": "join_table", "from": {"left": "orders", "right": "shops"}, "where": {"left": "amount < 0"},
+                "params": {"history": "0ms"}}
         self.job.write(job_of({"node": join}, "node", ("orders", "shops")))
         self.job.create_topics()
         self.job.produce("shops", [{"key": "k", "value": ORDERS[0]}])

@@ -13,7 +13,6 @@
 #include "cli/check/strict.h"
 #include "cli/cli.h"
 #include "cli/topic_lists.h"
-#include "record/extensions/notes.h"
 #include "topology/patterns.h"
 
 #include <jansson.h>
@@ -37,12 +36,6 @@ static void add_warning(void *warnings, const char *node, const char *id, const 
     (void)id;
     (void)json_array_append_new(warnings, describe_text(line));
     free(line);
-}
-
-static void count_advice(void *count, const char *node, const char *id, const char *text)
-{
-    (void)node, (void)text;
-    *(size_t *)count += strncmp(id, WARNING_PASSES_STRICT, strlen(WARNING_PASSES_STRICT)) == 0;
 }
 
 static void print_lines(const char *prefix, const json_t *lines)
@@ -86,15 +79,6 @@ static void print_json(json_t *object, const struct compatibility *compatibility
     command_print_json(object);
 }
 
-static size_t count_repeatable(const struct plan *plan)
-{
-    size_t count = 0;
-    for (size_t i = 0; i < plan->finding_count; i++) {
-        count += plan->findings[i].repeatable;
-    }
-    return count;
-}
-
 static void print_unchecked(json_t *unchecked)
 {
     for (void *at = json_object_iter(unchecked); at != NULL;
@@ -125,7 +109,6 @@ static void print_good(const struct command_line *line, const struct program *pr
                        outlets == 1 ? "" : "s");
     }
     json_t *notes = describe_notes(program);
-    size_t online_count = json_array_size(warnings) + compatibility->lacks_queries;
     if (compatibility->lacks_queries) {
         (void)json_array_append_new(
             notes,
@@ -139,12 +122,6 @@ static void print_good(const struct command_line *line, const struct program *pr
         print_lines("note: ", notes);
     }
     warnings_each(program->warnings, add_warning, warnings); /* The log has shown them as text. */
-    json_t *sql_notes = describe_sql_notes(config);
-    size_t advice = json_array_size(sql_notes);
-    json_decref(sql_notes);
-    warnings_each(program->warnings, count_advice, &advice);
-    size_t messages = json_array_size(warnings) + json_array_size(notes) - online_count - advice;
-    bool repeatable = messages == count_repeatable(program->plan);
     if (!command_json(line)) {
         json_decref(notes);
         (void)printf("%s: good: application %s, %zu nodes, %zu sub-topolog%s%s%s\n", config->file,
@@ -162,7 +139,7 @@ static void print_good(const struct command_line *line, const struct program *pr
                          describe_text(config->file), "good", 1, "application", config->application,
                          "nodes", (json_int_t)nodes, "sub_topologies", (json_int_t)parts, "outlets",
                          (json_int_t)outlets, "online", (int)online, "warnings", warnings, "notes",
-                         notes, "repeatable", (int)repeatable, "not_checked",
+                         notes, "repeatable", (int)program->plan->is_repeatable, "not_checked",
                          json_object_size(unchecked) > 0 ? unchecked : NULL, "fails_strict",
                          json_array_size(failures) > 0 ? failures : NULL),
                compatibility);
@@ -239,23 +216,6 @@ static int print_failure(const struct command_line *line, struct error *error,
     return command_failed(error);
 }
 
-/* Check assumes that each topic has several partitions. */
-static void raise_warnings(const struct program *program)
-{
-    const struct graph *graph = program->graph;
-    program_warn(program);
-    for (uint32_t s = 0; s < graph->sub_topology_count; s++) {
-        program_warn_of_tasks(program, s);
-    }
-    for (size_t i = 0; i < program->plan->finding_count; i++) {
-        const struct plan_finding *finding = &program->plan->findings[i];
-        if (finding->level == PLAN_ADVICE) {
-            warnings_once(program->warnings, graph->nodes[finding->node].name, finding->id, "%s",
-                          finding->text);
-        }
-    }
-}
-
 static enum status list_topics(struct config **config, struct program **program,
                                struct error *error)
 {
@@ -302,7 +262,7 @@ static int run_check(const struct command_line *line)
         config->mistakes = &mistakes;
     }
     if (status == STATUS_OK && mistakes.count == 0) {
-        raise_warnings(program);
+        program_warn(program);
     }
     if (status == STATUS_OK && mistakes.count == 0 && command_flag(line, "online")) {
         status = online_check(program, &mistakes, (struct advice_texts){warnings, hints}, unchecked,

@@ -147,7 +147,7 @@ json_t *describe_text(const char *text)
     return json;
 }
 
-json_t *describe_sql_notes(const struct config *config)
+static json_t *describe_sql_notes(const struct config *config)
 {
     json_t *notes = json_array();
     for (const struct sql_message *message = sql_first_message(config->sql); message != NULL;
@@ -248,6 +248,14 @@ static json_t *describe_operator(const struct program *program, const struct gra
     json_t *parts = json_array();
     for (size_t i = 0; i < given->step_count; i++) {
         (void)json_array_append_new(parts, describe_step(program, &given->steps[i], text));
+    }
+    if (given->implies_table) {
+        buffer_append_text(text,
+                           "    implied    table, since its records are the rows of a table\n");
+    }
+    if (given->implies_by) {
+        buffer_append_text(text,
+                           "    implied    a repartition, since its records have a new key\n");
     }
     json_t *params = describe_parameters(plugin, program->parameters[node->config_index], text);
     for (uint32_t i = 0; i < plugin->store_count; i++) {

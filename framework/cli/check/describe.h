@@ -11,8 +11,6 @@
 json_t *describe_program(const struct program *program, struct buffer *text);
 /** The notes of the plan, as an array of lines. */
 json_t *describe_notes(const struct program *program);
-/** Returns those of the notes that the compiler of a job in SQL gives. */
-json_t *describe_sql_notes(const struct config *config);
 /** A JSON string, also of a text that is no UTF-8, such as the name of a file. */
 json_t *describe_text(const char *text);
 

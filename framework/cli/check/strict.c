@@ -4,18 +4,12 @@
 #include "base/try.h"
 #include "base/wording.h"
 #include "cli/check/describe.h"
-#include "record/extensions/notes.h"
 #include "record/utf8.h"
 
 #include <stdio.h>
 #include <string.h>
 
 enum { SHOWN_SIZE = 50 }; /* So many bytes follow the name of the node or topic. */
-
-struct search {
-    const struct program *program;
-    json_t *failures;
-};
 
 /* `node` is NULL for a note on the whole job. */
 static void add_failure(json_t *failures, const char *node, const char *text)
@@ -25,28 +19,18 @@ static void add_failure(json_t *failures, const char *node, const char *text)
     (void)json_array_append_new(failures, describe_text(line));
 }
 
-static void add_warning(void *opaque, const char *node, const char *id, const char *text)
+static void add_warning(void *failures, const char *node, const char *id, const char *text)
 {
-    const struct search *search = opaque;
-    const struct plan *plan = search->program->plan;
-    bool passes = strncmp(id, WARNING_PASSES_STRICT, strlen(WARNING_PASSES_STRICT)) == 0;
-    for (size_t i = 0; i < plan->finding_count && !passes; i++) {
-        const struct plan_finding *finding = &plan->findings[i];
-        passes = finding->passes_strict && finding->level != PLAN_NOTE &&
-                 strcmp(finding->id, id) == 0 &&
-                 strcmp(search->program->graph->nodes[finding->node].name, node) == 0;
-    }
-    if (!passes) {
-        add_failure(search->failures, node, text);
-    }
+    (void)id;
+    add_failure(failures, node, text);
 }
 
 void strict_add_failures(const struct program *program, json_t *failures)
 {
-    warnings_each(program->warnings, add_warning, &(struct search){program, failures});
+    warnings_each(program->warnings, add_warning, failures);
     for (size_t i = 0; i < program->plan->finding_count; i++) {
         const struct plan_finding *note = &program->plan->findings[i];
-        if (note->level == PLAN_NOTE && !note->passes_strict) {
+        if (note->level == PLAN_NOTE) {
             add_failure(failures,
                         note->node == GRAPH_NONE ? NULL : program->graph->nodes[note->node].name,
                         note->text);

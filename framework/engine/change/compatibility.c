@@ -20,6 +20,7 @@
 #include "engine/change/growth.h"
 #include "engine/change/keyed_build.h"
 #include "engine/recovery/lost_state.h"
+#include "topology/plan.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -340,10 +341,20 @@ static void check_move(const struct check *check, const struct committed_offset 
     const char *kind = stays && graph->nodes[graph_find(graph, sub->name)].kind == GRAPH_SOURCE
                            ? "source"
                            : "repartition";
+    AUTO(buffer_finish) struct buffer keys = {0};
+    plan_append_former_keys(
+        graph, change->node == NULL ? GRAPH_NONE : graph_find(graph, change->node), &keys);
     if (check->from == CONTINUE_OFFSETS || check->from == CONTINUE_EMPTY) {
         check->compatibility->uses_continue_from = true;
         raise_verdict(change, VERDICT_UNUSED, "it goes on without its state in %s-%s-changelog",
                       graph->config->application, old);
+    } else if (!stays && keys.size > 0) {
+        raise_verdict(
+            change, VERDICT_REFUSED,
+            "its state is in %s-%s-changelog, but Leat repartitions after a new key. To go "
+            "on as before, write %s. To correct the results, run topology reset FILE --to "
+            "beginning --execute",
+            graph->config->application, old, buffer_text(&keys));
     } else if (added) {
         raise_verdict(change, VERDICT_REFUSED,
                       "its state is named after \"%s\"; give %s \"%s\" a name that sorts after it",

@@ -17,6 +17,7 @@
 #include "engine/environment.h"
 #include "engine/offset_metadata.h"
 #include "engine/stores/changelog.h"
+#include "topology/plan.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -282,6 +283,18 @@ static enum status refuse_state(const struct graph *graph, const struct graph_no
     TRY(search_changelog(broker, reader, topic, node->name, &found, error));
     if (!found) {
         return STATUS_OK;
+    }
+    AUTO(buffer_finish) struct buffer keys = {0};
+    plan_append_former_keys(graph, (uint32_t)(node - graph->nodes), &keys);
+    if (keys.size > 0) {
+        return error_set(
+            error, STATUS_FATAL, ERROR_MISMATCH,
+            "%s has state of other groups in %s: Leat sets %s for the updates of a "
+            "table, and %s after a new key. Nothing was processed. To go on as before, "
+            "write %s, and undo any change of these two keys. To correct the results, "
+            "run topology reset FILE --to beginning --execute",
+            wording_node(node->name).text, topic, wording_key("table"), wording_key("by"),
+            buffer_text(&keys));
     }
     if (node->place->view != NULL) {
         return error_set(error, STATUS_FATAL, ERROR_MISMATCH,

@@ -238,6 +238,27 @@ static enum status refuse_count(const struct survey *survey, const struct graph_
             : "");
 }
 
+/* A sum of a compacted topic's records would depend on when the broker compacts. */
+static enum status check_compacted(const struct survey *survey, const struct graph_topic *topic,
+                                   const struct broker_topic *found, struct error *error)
+{
+    const struct graph_node *adder =
+        topic->role == TOPIC_SOURCE ? survey->graph->nodes[topic->node].added_up_by : NULL;
+    if (adder == NULL || !found->compacted) {
+        return STATUS_OK;
+    }
+    const struct leat_words as_table =
+        wording_is_view(adder->name)
+            ? wording_format("declare the PRIMARY KEY of %s", wording_origins(adder->name).text)
+            : wording_format("write %s", wording_setting_on(adder->name, "table", "true").text);
+    return place_error(adder->place, error,
+                       "expected %s, since it adds up the compacted topic %s. To count only the "
+                       "newest row of each key, %s; that needs a reset if the job has state, and "
+                       "does not work with a window or ttl. To count each record, write %s",
+                       wording_key("table"), topic->name, as_table.text,
+                       wording_setting_on(adder->name, "table", "false").text);
+}
+
 /* Checks the partition count and the settings of a topic. `partitions` 0 allows any count. */
 static enum status compare(const struct survey *survey, const struct graph_topic *topic,
                            int32_t partitions, const struct broker_topic *found,
@@ -260,6 +281,7 @@ static enum status compare(const struct survey *survey, const struct graph_topic
         note_refused_topic(survey, topic);
         return refuse_count(survey, topic, found->partition_count, partitions, error);
     }
+    TRY(check_compacted(survey, topic, found, error));
     return prepare_check_settings(survey->program->config, topic, found, error);
 }
 

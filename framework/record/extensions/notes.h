@@ -15,7 +15,7 @@ enum {
     NODE_SENDS_REQUESTS = 1 << 28,
     /* The node needs its records in order, but not those of one timestamp. */
     NODE_IGNORES_TIES = 1 << 27,
-    /* The node's SQL computes a new key, as `c AS key` does. */
+    /* The node gives its records a new key, as `c AS key` does. */
     NODE_COMPUTES_KEY = 1 << 26,
     /* The plugin is meant for the parts that the plan adds, and not for topology files. */
     NODE_IS_INTERNAL = 1 << 25,
@@ -31,10 +31,6 @@ enum {
     /* The node finds its state by a field of the value, and not by the key. */
     NODE_STATE_BY_FIELD = 1 << 20
 };
-
-/** The id of a warning begins with this if the job may be right, and `check --strict` of a release
- *  passed it. */
-#define WARNING_PASSES_STRICT "advice:"
 
 /** In init: declares that the node's SQL reads the partition or offset of its records. */
 static inline void leat_declare_reads_position(leat_context *ctx)

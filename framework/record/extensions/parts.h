@@ -13,7 +13,7 @@
 
 #include "leat/operator.h"
 
-#define LEAT_PARTS "leat.parts/1"
+#define LEAT_PARTS "leat.parts/2"
 #define LEAT_KEY_HEADER "leat.key"
 
 enum {
@@ -28,12 +28,12 @@ enum {
     /* The node gets a sorter whatever its input is. The sorter repairs disorder of up to `order_ms`
      * or the delay of the input, whichever is larger. The key `order` is then an error. */
     LEAT_PARTS_SORTER = 8,
-    /* It forwards no tombstone for a row of a table that it drops. */
+    /* It filters by the value, and forwards no tombstone for a row of a table that it drops. */
     LEAT_PARTS_DROPS_ROWS = 16,
-    /* With its other parameters it would refuse "table": true, so no warning may advise that. */
+    /* With its other parameters, "table": true is refused or changes what they mean. */
     LEAT_PARTS_NO_ROWS = 32,
-    /* In spite of LEAT_PORT_ADDS_UP, a value that comes again changes no result. */
-    LEAT_PARTS_IDEMPOTENT = 64,
+    /* The file leaves `table` open, so the plan sets it if the input is known to be a table. */
+    LEAT_PARTS_ASKS_TABLE = 64,
     /* The key from before `by` comes in the last header, LEAT_KEY_HEADER. */
     LEAT_PARTS_KEY_HEADER = 128,
     /* It has "emit": "commit", so the host may hold the results of its first output (emit.h). */
@@ -53,6 +53,8 @@ enum {
     LEAT_PARTS_ENDS_TOMBSTONES = 1 << 14,
     /* Its SQL asks for tombstones on its first output. */
     LEAT_PARTS_MAKES_TOMBSTONES = 1 << 15,
+    /* The file leaves `history` open, which it must not if the rows of the table have a time. */
+    LEAT_PARTS_ASKS_HISTORY = 1 << 16,
     /* Its key is an identity, so a record fails if `by` gives NULL. That holds for each keyed
      * operator. */
     LEAT_PARTS_NEEDS_KEY = 1 << 24
@@ -60,7 +62,7 @@ enum {
 
 struct leat_parts {
     void (*declare)(leat_context *, uint32_t flags, int64_t order_ms);
-    void (*advise)(leat_context *, const char *text);
+    void (*demand)(leat_context *, const char *text);
     bool (*is_mixed)(leat_context *);
     void (*count_filtered)(leat_context *);
     void (*name_state_parameters)(leat_context *, const char *names);
@@ -77,12 +79,13 @@ static inline void leat_declare_parts(leat_context *ctx, uint32_t flags, int64_t
     }
 }
 
-/** In init. Gives a warning that `topology check` prints, and a run does not. */
-static inline void leat_advise(leat_context *ctx, const char *text)
+/** In init. Refuses the file, since it leaves out a parameter that only the user can choose. Unlike
+ *  a failure of init, that comes before any check of the stored state. */
+static inline void leat_demand(leat_context *ctx, const char *text)
 {
     const struct leat_parts *parts = leat_extension(ctx, LEAT_PARTS);
     if (parts != NULL) {
-        parts->advise(ctx, text);
+        parts->demand(ctx, text);
     }
 }
 

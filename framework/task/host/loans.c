@@ -342,8 +342,7 @@ __attribute__((noinline)) static leat_bytes lend_shared(struct instance *instanc
     }
     if (loans->copied_size > COPIES_LIMIT && !loans->warned) {
         loans->warned = true;
-        warnings_once(instance->task->program->warnings, instance->graph_node->name,
-                      WARNING_PASSES_STRICT "views",
+        warnings_once(instance->task->program->warnings, instance->graph_node->name, "views",
                       "one callback has read more than 64 MiB of different entries and items, "
                       "whose copies stay in memory until it returns; read values with "
                       "leat_map_get, which keeps no copy, or read less in one callback");

@@ -113,7 +113,7 @@ static void check_own_time(const struct fired_timers *fired, const leat_record *
     uint64_t hash = hash_with_time(record->key, record->timestamp_ms);
     if (fired->own_time_hashes[hash % SLOTS] == (uint32_t)(hash >> 32)) {
         warnings_once(fired->instance->task->program->warnings, fired->instance->graph_node->name,
-                      WARNING_PASSES_STRICT "timer_between_records",
+                      "timer_between_records",
                       "a record of key \"%s\" has set a timer for its own time, which fired at "
                       "once, before another record of that key and time; to wait for all records "
                       "of a time, as a timer of Flink does, set it for that time + 1",

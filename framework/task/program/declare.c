@@ -255,12 +255,12 @@ static void ask_for_parts(leat_context *context, uint32_t flags, int64_t order_m
     }
 }
 
-/* Records a warning that only `topology check` prints. */
-static void keep_advice(leat_context *context, const char *text)
+/* Records why the plan must refuse the file. */
+static void keep_demand(leat_context *context, const char *text)
 {
-    struct declared *declared = declared_of(context, "leat_advise");
+    struct declared *declared = declared_of(context, "leat_demand");
     if (declared != NULL) {
-        keep_text(&declared->advice, text);
+        keep_text(&declared->demand, text);
     }
 }
 
@@ -315,7 +315,7 @@ static void keep_id_field(leat_context *context, const char *path)
     context->instance->id_field = is_key ? NULL : path;
 }
 
-const struct leat_parts declare_parts = {ask_for_parts,  keep_advice,           is_mixed,
+const struct leat_parts declare_parts = {ask_for_parts,  keep_demand,           is_mixed,
                                          count_filtered, keep_state_parameters, keep_id_field,
                                          has_by};
 

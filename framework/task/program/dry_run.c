@@ -115,7 +115,7 @@ void dry_run_forget(struct declared *declared)
     free(declared->outputs);
     free(declared->signature.older);
     free(declared->note);
-    free(declared->advice);
+    free(declared->demand);
     for (size_t i = 0; i < declared->field_count; i++) {
         free(declared->fields[i].name);
         free(declared->fields[i].text);

@@ -15,7 +15,6 @@
 #include "base/try.h"
 #include "base/wording.h"
 #include "plugin/collisions.h"
-#include "record/extensions/notes.h"
 #include "state/store_limits.h"
 #include "task/host/shared.h"
 #include "task/keyed/keyed.h"
@@ -324,6 +323,44 @@ static enum status make_plan(const struct loading *loading, struct error *error)
                : plan_make(program->graph, loading->declared, &program->plan, error);
 }
 
+/* A plugin that several nodes share is unloaded with the first of them. */
+static void unload_node(struct program *program, size_t index)
+{
+    bool is_shared = false;
+    for (size_t i = 0; i < index; i++) {
+        is_shared |= program->plugins[i] == program->plugins[index];
+    }
+    parameters_destroy(program->parameters[index]);
+    program->parameters[index] = NULL;
+    if (!is_shared) {
+        plugin_unload(program->plugins[index]);
+    }
+    program->plugins[index] = NULL;
+}
+
+/* Adds the keys that the plan has found missing, and plans the job again with new parts. */
+static enum status add_implied(const struct loading *loading, struct error *error)
+{
+    struct program *program = loading->program;
+    struct config *config = loading->config;
+    size_t count = config->operator_count;
+    enum status status =
+        plan_add_implied(config, program->graph, program->plan, loading->declared, error);
+    while (count > config->operator_count) {
+        unload_node(program, --count);
+        dry_run_forget(&loading->declared[count]);
+    }
+    TRY(status);
+    for (size_t i = 0; i < count; i++) {
+        if (config->operators[i].param_count > config->operators[i].own_param_count) {
+            TRY(check_parameters(program, i, error));
+            TRY(collect_declarations(loading, i, error));
+        }
+    }
+    TRY(add_parts(loading, error));
+    return make_plan(loading, error);
+}
+
 /* Loads the plugins of the job. The sinks come last, since their indexes follow those of the
    parts. */
 static enum status load_all(const struct loading *loading, struct error *error)
@@ -334,6 +371,9 @@ static enum status load_all(const struct loading *loading, struct error *error)
     TRY(load_nodes(loading, 0, config->operator_count, error));
     TRY(add_parts(loading, error));
     TRY(make_plan(loading, error));
+    while (program->plan != NULL && program->plan->is_incomplete) {
+        TRY(add_implied(loading, error));
+    }
     size_t count = config->operator_count;
     if (error_count(config->mistakes) == 0 &&
         plan_add_partials(config, program->graph, loading->declared)) {
@@ -442,18 +482,13 @@ void program_plan_time(struct program *program)
     forget_all(declared, count);
 }
 
-/* Logs the warnings of the plan that apply when `sub_topology` has several partitions. With
-   GRAPH_NONE, logs those that apply to any number of partitions. */
-static void warn(const struct program *program, uint32_t sub_topology)
+static void warn_of_plan(const struct program *program)
 {
     for (size_t i = 0; program->plan != NULL && i < program->plan->finding_count; i++) {
         const struct plan_finding *finding = &program->plan->findings[i];
-        if (finding->level != PLAN_WARNING) {
-            continue;
-        }
-        const struct graph_node *node = &program->graph->nodes[finding->node];
-        if (sub_topology == (finding->needs_partitions ? node->sub_topology : GRAPH_NONE)) {
-            warnings_once(program->warnings, node->name, finding->id, "%s", finding->text);
+        if (finding->level == PLAN_WARNING) {
+            warnings_once(program->warnings, program->graph->nodes[finding->node].name, finding->id,
+                          "%s", finding->text);
         }
     }
 }
@@ -463,8 +498,8 @@ void program_warn(const struct program *program)
     for (const struct sql_message *message = sql_first_message(program->config->sql);
          message != NULL; message = message->next) {
         if (message->is_warning) {
-            AUTO_FREE char *id = memory_format(WARNING_PASSES_STRICT "%s", message->text);
-            warnings_once(program->warnings, message->statement, id, "%s", message->text);
+            warnings_once(program->warnings, message->statement, message->text, "%s",
+                          message->text);
         }
     }
     const struct config *config = program->config;
@@ -475,15 +510,10 @@ void program_warn(const struct program *program)
             const char *name = i < config->operator_count
                                    ? config->operators[i].name
                                    : config->sinks[i - config->operator_count].name;
-            warnings_once(program->warnings, name, WARNING_PASSES_STRICT "collisions", "%s", text);
+            warnings_once(program->warnings, name, "collisions", "%s", text);
         }
     }
-    warn(program, GRAPH_NONE);
-}
-
-void program_warn_of_tasks(const struct program *program, uint32_t sub_topology)
-{
-    warn(program, sub_topology);
+    warn_of_plan(program);
 }
 
 void program_destroy(struct program *program)
@@ -495,18 +525,8 @@ void program_destroy(struct program *program)
     shared_destroy(program->shared);
     plan_destroy(program->plan);
     graph_destroy(program->graph);
-    for (size_t i = 0; i < count; i++) {
-        parameters_destroy(program->parameters[i]);
-    }
-    for (size_t i = 0; i < count; i++) {
-        /* A shared plugin is unloaded with the last node that uses it. */
-        bool shared = false;
-        for (size_t j = i + 1; j < count; j++) {
-            shared = shared || program->plugins[j] == program->plugins[i];
-        }
-        if (!shared) {
-            plugin_unload(program->plugins[i]);
-        }
+    while (count > 0) {
+        unload_node(program, --count);
     }
     free(program->parameters);
     free(program->functions.rows);

@@ -17,7 +17,6 @@
 #include "base/wording.h"
 #include "metrics/node_report.h"
 #include "record/utf8.h"
-#include "task/warnings/table_cause.h"
 
 #include <inttypes.h>
 #include <stdatomic.h>
@@ -173,18 +172,12 @@ void late_warn_backlog(struct late *late, struct warnings *warnings, uint32_t no
     const struct graph *graph = late->graph;
     if (is_first(&late->nodes[node].keeps_late) && graph_follows_repartition(graph, node) &&
         !graph->nodes[node].waiting.sorter) {
-        AUTO(buffer_finish) struct buffer fix = {0};
-        if (!table_cause_is_likely(graph, warnings, node, grace_ms)) {
-            buffer_format(&fix, "; it needed %s",
-                          print_wait(&graph->nodes[node], "params.grace", grace_ms).text);
-        }
-        table_cause_append(graph, warnings, node, &fix);
         warnings_once(warnings, graph->nodes[node].name, "backlog",
                       "a record that is %s still counts, so the results of a backlog and of live "
-                      "input can differ%s",
+                      "input can differ; it needed %s",
                       wording_either("more than \"grace\" out of order",
                                      "further out of order than the node allows"),
-                      buffer_text(&fix));
+                      print_wait(&graph->nodes[node], "params.grace", grace_ms).text);
     }
 }
 
@@ -243,13 +236,12 @@ void late_note_disorder(struct late *late, uint32_t node, int64_t order_ms, bool
 
 /* Logs a warning with the duration that would have sorted all records of the run. The earlier
    warning of disorder.c covers only the first record that was out of order. */
-static void warn_of_disorder(struct late *late, struct warnings *warnings, uint32_t node)
+static void warn_of_disorder(struct late *late, uint32_t node)
 {
     const struct graph_node *own = &late->graph->nodes[node];
     int64_t order_ms = atomic_load(&late->nodes[node].order_ms);
     if (atomic_load(&late->nodes[node].disordered) && order_ms > own->waiting.order_ms &&
-        own->disorder.setting != NULL &&
-        !table_cause_is_likely(late->graph, warnings, node, order_ms)) {
+        own->disorder.setting != NULL) {
         log_warn("task",
                  "%s: %s would have put all records of this run in order within their partitions",
                  wording_node(own->name).text,
@@ -257,8 +249,8 @@ static void warn_of_disorder(struct late *late, struct warnings *warnings, uint3
     }
 }
 
-void late_warn(struct late *late, struct warnings *warnings, uint32_t node,
-               struct late_counts counts, int64_t now_ms, bool end)
+void late_warn(struct late *late, uint32_t node, struct late_counts counts, int64_t now_ms,
+               bool end)
 {
     ensure(node < late->node_count);
     const struct graph *graph = late->graph;
@@ -267,7 +259,7 @@ void late_warn(struct late *late, struct warnings *warnings, uint32_t node,
     int64_t since_ms = own->warned_count == 0 ? INT64_MAX : now_ms - own->warned_ms;
     bool due = end || (count > own->warned_count && since_ms >= WARN_EVERY_MS);
     if (end) {
-        warn_of_disorder(late, warnings, node);
+        warn_of_disorder(late, node);
     }
     if (count == 0 || !due) {
         return;
@@ -279,9 +271,7 @@ void late_warn(struct late *late, struct warnings *warnings, uint32_t node,
     buffer_append_text(&text, end ? "; the latest came " : " so far; the latest came ");
     append_duration(&text, atomic_load(&own->lateness_ms));
     buffer_append_text(&text, " late");
-    if (!table_cause_is_likely(graph, warnings, node, atomic_load(&own->grace_ms))) {
-        append_needed_grace(&text, &graph->nodes[node], atomic_load(&own->grace_ms), end);
-    }
+    append_needed_grace(&text, &graph->nodes[node], atomic_load(&own->grace_ms), end);
     if (end) {
         buffer_append_text(&text, "; topology reset reads dropped records again");
     }
@@ -296,7 +286,6 @@ void late_warn(struct late *late, struct warnings *warnings, uint32_t node,
                                          "WATERMARK of a source, or of an operator"));
         }
     }
-    table_cause_append(graph, warnings, node, &text);
     log_warn("task", "%s: %s", wording_node(graph->nodes[node].name).text, buffer_text(&text));
     buffer_finish(&text);
 }

@@ -57,8 +57,8 @@ struct late_counts {
 };
 
 /** Warns of new late records at once, then once a minute, and at the `end`. */
-void late_warn(struct late *late, struct warnings *warnings, uint32_t node,
-               struct late_counts counts, int64_t now_ms, bool end);
+void late_warn(struct late *late, uint32_t node, struct late_counts counts, int64_t now_ms,
+               bool end);
 /** Returns whether to warn of the timers that a node has left at the end of a run. */
 bool late_warns_of_timers(const struct graph_node *node);
 /** Records that the run ends while a node waits for an idle partition. */

@@ -234,8 +234,7 @@ void timer_warn_if_early(const struct instance *instance, leat_time_kind kind, i
     } else if (now_ms >= march_1973_ms && time_ms < now_ms - HALF_DAY_MS && time_ms >= INT32_MIN &&
                (time_ms < 0 || time_ms >= now_ms + INT32_MIN) && !instance->time_use.shipped &&
                !plugin_is_shipped(instance->plugin)) {
-        warnings_once(instance->task->program->warnings, instance->graph_node->name,
-                      WARNING_PASSES_STRICT "past_timer",
+        warnings_once(instance->task->program->warnings, instance->graph_node->name, "past_timer",
                       "%s is set for %" PRId64 ", which is %" PRId64
                       " hours before the present time %" PRId64 ", so it fires at once; "
                       "if that is not meant, compute times in int64_t, since 25 days of "

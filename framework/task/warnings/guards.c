@@ -32,8 +32,7 @@ void instance_warn_of_ignored_failure(struct instance *instance)
                       "has failed; write \"return leat_fail(...)\", or call leat_reject",
                       instance->fail_text);
     } else if (strcmp(call, "leat_json_read") == 0) {
-        warnings_once(program->warnings, instance->graph_node->name,
-                      WARNING_PASSES_STRICT "ignored_json",
+        warnings_once(program->warnings, instance->graph_node->name, "ignored_json",
                       "leat_json_read or leat_json_object has failed (%s), but the callback has "
                       "ignored that and returned LEAT_OK; return its status, or call "
                       "leat_json_find if such values are expected",

@@ -505,7 +505,8 @@ static const struct config_key operator_keys[] = {
     {.name = "table",
      .type = KEY_BOOLEAN,
      MEMBER(struct config_operator, table),
-     .summary = "the same as the parameter `table` of `sql` and `aggregate`: the input is a table"},
+     .summary = "the same as the parameter `table` of `sql`, `aggregate` and `top_n`: the input is "
+                "a table; true when absent if Leat knows that"},
     {.name = "order",
      .type = KEY_ORDER,
      .maximum = 3650 * DAY_MS,
@@ -527,8 +528,8 @@ static const struct config_key operator_keys[] = {
      .type = KEY_BOOLEAN,
      .default_text = "false",
      MEMBER(struct config_operator, same_key),
-     .summary = "`true` says that `by` only writes the key of a table in another form, so the plan "
-                "does not warn of a new key"},
+     .summary = "`true` says that `by` only writes the key of a table in another form, so the rows "
+                "keep their order without a sorter"},
     {0}};
 
 static const struct config_key repartition_keys[] = {

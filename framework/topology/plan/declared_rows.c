@@ -22,11 +22,11 @@ static void warn_of_changes(struct planning *planning, uint32_t index)
     const struct config_source *source =
         &planning->graph->config->sources[planning->graph->nodes[index].config_index];
     if (source->formats.value.options.unwrap && source->row.key.count == 0) {
-        findings_doubt(findings_add(
+        findings_add(
             planning, PLAN_WARNING, index, "changes_without_key",
             "it has the changes of a table but no PRIMARY KEY, so each update counts as another "
             "row, and deleted rows stay; unless rows are only inserted, add PRIMARY KEY (...) with "
-            "the columns of the table's key"));
+            "the columns of the table's key");
     }
 }
 

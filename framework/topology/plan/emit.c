@@ -14,12 +14,6 @@ static struct leat_words print_emit_update(const struct planning *planning, uint
                             : wording_format("emit to \"update\" on \"%s\"", name);
 }
 
-static bool has_part_flag(const struct planning *planning, uint32_t node, uint32_t flag)
-{
-    const struct declared *declared = planning_declared(planning, node);
-    return declared != NULL && (declared->parts & flag) != 0;
-}
-
 /* ---- Readers that need every update ---- */
 
 typedef bool edge_test(const struct planning *planning, const struct graph_edge *edge);
@@ -102,28 +96,27 @@ static bool check_readers(struct planning *planning, uint32_t index)
     if (reader != GRAPH_NONE) {
         /* In SQL the setting is that of the whole job, and may serve other nodes. */
         bool is_sql = planning->graph->config->sql != NULL;
-        struct plan_finding *finding = findings_add(
-            planning, PLAN_WARNING, index, "needs_every_update",
-            "%s has no effect here, since %s needs every update at its time; %s", EMIT_COMMIT,
-            findings_words(planning, reader).text,
-            is_sql ? "to merge the updates for other readers, give them a view of their own"
-                   : "remove \"emit\", or give that reader a node of its own");
-        finding->repeatable = true;
-        finding->passes_strict = is_sql;
+        findings_add(planning, PLAN_WARNING, index, "needs_every_update",
+                     "%s has no effect here, since %s needs every update at its time; %s",
+                     EMIT_COMMIT, findings_words(planning, reader).text,
+                     is_sql
+                         ? "to merge the updates for other readers, give them a view of their own"
+                         : "remove \"emit\", or give that reader a node of its own");
         return false;
     }
     return true;
 }
 
-static void warn_of_event_reader(struct planning *planning, uint32_t index)
+static void refuse_event_reader(struct planning *planning, uint32_t index)
 {
     uint32_t reader = find_reader(planning, index, takes_events);
     if (reader != GRAPH_NONE) {
-        findings_add(planning, PLAN_WARNING, index, "needs_every_update",
-                     "%s takes every update as an event, so with %s its results depend on where "
-                     "transactions end; %s %s, or let that reader take a table",
-                     findings_words(planning, reader).text, EMIT_COMMIT,
-                     wording_either("set", "write"), print_emit_update(planning, index).text);
+        findings_add(
+            planning, PLAN_ERROR, index, "event_reader",
+            "%s takes every update as an event, so with %s its results would depend on where "
+            "transactions end; %s %s, or let that reader take a table",
+            findings_words(planning, reader).text, EMIT_COMMIT, wording_either("set", "write"),
+            print_emit_update(planning, index).text);
     }
 }
 
@@ -135,7 +128,8 @@ static bool allows_dry_run(const struct planning *planning, uint32_t index)
 {
     const struct graph_node *node = &planning->graph->nodes[index];
     return node->kind != GRAPH_OPERATOR || graph_is_pure(node) ||
-           planning_is_rows(planning, index) || has_part_flag(planning, index, LEAT_PARTS_ROWS);
+           planning_is_rows(planning, index) ||
+           planning_has_part_flag(planning, index, LEAT_PARTS_ROWS);
 }
 
 static bool goes_on_after_failure(const struct planning *planning, uint32_t index)
@@ -169,15 +163,12 @@ static bool check_failures(struct planning *planning, uint32_t index)
             !(goes_on_after_failure(planning, to) || may_lose_record(planning, to))) {
             continue;
         }
-        struct plan_finding *finding =
-            findings_add(planning, PLAN_WARNING, index, "needs_every_update",
-                         "%s has no effect here, since a record that fails in %s can be left out "
-                         "only if that node gets every update; set %s from there on, or %s",
-                         EMIT_COMMIT, findings_words(planning, to).text,
-                         wording_either("on_error to \"fail\"", "on_error = 'fail'"),
-                         print_emit_update(planning, index).text);
-        finding->repeatable = true;
-        finding->passes_strict = graph->config->sql != NULL;
+        findings_add(planning, PLAN_WARNING, index, "needs_every_update",
+                     "%s has no effect here, since a record that fails in %s can be left out "
+                     "only if that node gets every update; set %s from there on, or %s",
+                     EMIT_COMMIT, findings_words(planning, to).text,
+                     wording_either("on_error to \"fail\"", "on_error = 'fail'"),
+                     print_emit_update(planning, index).text);
         return false;
     }
     return true;
@@ -185,7 +176,7 @@ static bool check_failures(struct planning *planning, uint32_t index)
 
 static bool may_lose_own_result(const struct planning *planning, uint32_t index)
 {
-    return has_part_flag(planning, index, LEAT_PARTS_RESULT_MAY_FAIL) &&
+    return planning_has_part_flag(planning, index, LEAT_PARTS_RESULT_MAY_FAIL) &&
            (goes_on_after_failure(planning, index) ||
             planning->graph->config->on_error != CONFIG_ON_ERROR_FAIL);
 }
@@ -194,7 +185,7 @@ static bool may_lose_own_result(const struct planning *planning, uint32_t index)
 static bool may_merge(const struct planning *planning, uint32_t index)
 {
     const struct graph_node *node = &planning->graph->nodes[index];
-    return has_part_flag(planning, index, LEAT_PARTS_MERGE) && !node->waiting.sorter &&
+    return planning_has_part_flag(planning, index, LEAT_PARTS_MERGE) && !node->waiting.sorter &&
            !node->emit.checks && !may_lose_own_result(planning, index);
 }
 
@@ -207,7 +198,7 @@ static void mark_mirrors(struct planning *planning, const struct graph_node *hol
         if (planning->nodes[index].sorted.feed_count != 1) {
             continue;
         }
-        if (has_part_flag(planning, index, LEAT_PARTS_MAPS_ROWS)) {
+        if (planning_has_part_flag(planning, index, LEAT_PARTS_MAPS_ROWS)) {
             node->emit.mirrors = holder;
             mark_mirrors(planning, holder, node->outputs);
         } else if (node->kind == GRAPH_SINK && output != holder->outputs) {
@@ -221,14 +212,15 @@ void findings_on_emit(struct planning *planning)
     for (uint32_t i = 0; i < planning->graph->node_count; i++) {
         struct graph_node *node = &planning->graph->nodes[i];
         node->emit.in_dry_run = allows_dry_run(planning, i);
-        if (has_part_flag(planning, i, LEAT_PARTS_AT_COMMIT) && check_readers(planning, i) &&
-            check_failures(planning, i)) {
-            warn_of_event_reader(planning, i);
+        if (planning_has_part_flag(planning, i, LEAT_PARTS_AT_COMMIT) &&
+            check_readers(planning, i) && check_failures(planning, i)) {
+            refuse_event_reader(planning, i);
             node->emit.holds = true;
             node->emit.checks = may_lose_record(planning, i);
             node->emit.merges = may_merge(planning, i);
             /* A table keeps a change whose `having` fails, so the sinks may lack its old row. */
-            if (!has_part_flag(planning, i, LEAT_PARTS_ROWS) || !may_lose_own_result(planning, i)) {
+            if (!planning_has_part_flag(planning, i, LEAT_PARTS_ROWS) ||
+                !may_lose_own_result(planning, i)) {
                 mark_mirrors(planning, node, node->outputs);
             }
         }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Plan fields: follows the names of fields through the job, and warns of one that cannot exist. */
+/* Plan fields: follows the names of fields through the job, and refuses one that cannot exist. */
 #include "base/bytes.h"
 #include "base/text_list.h"
 #include "topology/plan/findings.h"
@@ -49,16 +49,24 @@ static void add_output(const struct planning *planning, uint32_t node, uint32_t 
     names->unknown |= passes ? input->unknown : !gives;
 }
 
-static void warn(struct planning *planning, uint32_t node, const char *name,
-                 const struct names *names, bool of_results)
+/* A checked row gets the columns of its primary key from the record's key. */
+static void add_key_columns(const struct config_row *row, struct names *names)
 {
-    char list[600] = "";
+    for (size_t i = 0; i < row->key.count; i++) {
+        add_name(names, row->key.items[i].name);
+    }
+}
+
+static void refuse(struct planning *planning, uint32_t node, const char *name,
+                   const struct names *names, bool of_results)
+{
+    char list[200] = "";
     for (size_t i = 0, size = 0; i < names->count && size < sizeof list; i++) {
         size += (size_t)snprintf(list + size, sizeof list - size, "%s%s", i == 0 ? "" : ", ",
                                  names->items[i]);
     }
     findings_add(
-        planning, PLAN_WARNING, node, of_results ? "unknown_result_field" : "unknown_field",
+        planning, PLAN_ERROR, node, of_results ? "unknown_result_field" : "unknown_field",
         "the field \"%.200s\" is always NULL in the node's %s; the fields there are: %s%s", name,
         of_results ? "results, which \"having\" and \"select\" read" : "input", list,
         of_results ? "; an aggregate also has the items of \"by\", spelled as they are there" : "");
@@ -86,14 +94,14 @@ static void check_reads(struct planning *planning, uint32_t node, const struct n
         const struct names *names = after ? &output : input;
         if ((after || field->use == LEAT_FIELD_READ) && !names->unknown && names->count > 0 &&
             !has_name(names, field->name) && !has_name(names, field->text)) {
-            warn(planning, node, field->name, names,
-                 after || planning_given(planning, node)->part == CONFIG_PART_AFTER);
+            refuse(planning, node, field->name, names,
+                   after || planning_given(planning, node)->part == CONFIG_PART_AFTER);
         }
         if (field->use == LEAT_FIELD_TIME && !feeds_state(planning->graph, node)) {
-            findings_doubt(findings_add(planning, PLAN_NOTE, node, "timestamp_column",
-                                        "its column timestamp sets the time of the record, and is "
-                                        "not written as a field; write AS \"value.timestamp\" for "
-                                        "a field of that name"));
+            findings_add(planning, PLAN_WARNING, node, "timestamp_column",
+                         "its column timestamp sets the time of the record, and is "
+                         "not written as a field; write AS \"value.timestamp\" for "
+                         "a field of that name");
         }
     }
     free(output.items);
@@ -121,11 +129,10 @@ static void check_divisions(struct planning *planning, uint32_t node)
             if (from != node &&
                 declares(planning_declared(planning, from), LEAT_FIELD_MEAN, name) &&
                 graph_reaches(graph, from, node, GRAPH_ANYWHERE)) {
-                findings_doubt(
-                    findings_add(planning, PLAN_WARNING, node, "divided_mean",
-                                 "it divides \"%.100s\", a mean of %s, which loses the fraction "
-                                 "whenever that mean is whole; write 1.0 * %.100s",
-                                 name, findings_words(planning, from).text, name));
+                findings_add(planning, PLAN_WARNING, node, "divided_mean",
+                             "it divides \"%.100s\", a mean of %s, which loses the fraction "
+                             "whenever that mean is whole; write 1.0 * %.100s",
+                             name, findings_words(planning, from).text, name);
                 return;
             }
         }
@@ -143,8 +150,12 @@ void findings_on_fields(struct planning *planning)
         check_divisions(planning, index);
         for (uint32_t o = 0; o < node->output_count; o++) {
             for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
-                add_output(planning, index, o, &inputs[index],
-                           &inputs[node->outputs[o].edges[e].node]);
+                const struct graph_edge *edge = &node->outputs[o].edges[e];
+                add_output(planning, index, o, &inputs[index], &inputs[edge->node]);
+                if (edge->takes_rows && node->outputs[o].rows_of->kind == GRAPH_OPERATOR) {
+                    add_key_columns(&planning_given(planning, node->owner)->row,
+                                    &inputs[edge->node]);
+                }
             }
         }
     }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Warns of a path that a node reads, and that `fields` of its source drops. It follows the path
+ * Refuses a path that a node reads, and that `fields` of its source drops. It follows the path
  * upstream, through nodes that pass their fields on, and into the sides of a join.
  */
 #include "topology/plan/findings.h"
@@ -27,6 +27,9 @@ static bool may_keep(const struct config_source *source, const char *path)
     for (size_t i = 0; i < source->field_count && !keeps; i++) {
         const char *kept = source->fields[i];
         keeps = strpbrk(kept, "\"[$") != NULL || lies_in(path, kept) || lies_in(kept, path);
+    }
+    for (size_t i = 0; i < source->row.key.count; i++) { /* These may come from the key. */
+        keeps |= lies_in(path, source->row.key.items[i].name);
     }
     return keeps;
 }
@@ -111,7 +114,7 @@ static bool has_fields(const struct graph *graph)
     return false;
 }
 
-/* The dropped paths that the parts of one node read. A node has only one warning of a kind. */
+/* The dropped paths that the parts of one node read. A node has only one finding of a kind. */
 struct dropped_paths {
     const char *first;
     uint32_t source;      /* It drops the first. */
@@ -161,7 +164,7 @@ void findings_on_kept_fields(struct planning *planning)
         }
         if (dropped.first != NULL) {
             bool has_others = dropped.others.size > 0;
-            findings_add(planning, PLAN_WARNING, owner, "dropped_field",
+            findings_add(planning, PLAN_ERROR, owner, "dropped_field",
                          "the field \"%.200s\" is always NULL, since source \"%s\" drops it; add "
                          "it to %s of that source%s%s",
                          dropped.first, findings_name(planning, dropped.source),

@@ -57,8 +57,7 @@ static void note_own_partition(struct planning *planning, uint32_t index)
         findings_add(planning, PLAN_NOTE, index, "schedule",
                      "its schedule counts from the first record of each partition, so its results "
                      "depend on how the records are spread over partitions; set %s",
-                     buffer_text(&fix))
-            ->passes_strict = true;
+                     buffer_text(&fix));
     }
 }
 

@@ -53,7 +53,7 @@ static void report_repartition(struct planning *planning, uint32_t node, uint32_
         fix = "remove it and give both inputs \"by\", which waits for the table";
     }
     /* A table that is not read first can come after all records of a backlog. */
-    findings_add(planning, is_broadcast && !port->first ? PLAN_WARNING : PLAN_NOTE, node,
+    findings_add(planning, is_broadcast && !port->first ? PLAN_ERROR : PLAN_NOTE, node,
                  "lookup_repartition",
                  "its input \"%s\" comes through the repartition \"%s\", so a record may come "
                  "before its row; %s%s",
@@ -72,17 +72,16 @@ static void check_input(struct planning *planning, uint32_t node, uint32_t input
     /* The shipped joins report their keys, so the key guard finds their misplaced rows. */
     if ((flow_input_flags(planning, node, input) & LEAT_PORT_ANY_KEY) != 0 &&
         flow->feed_count > 0 && !own->time_use.shipped &&
-        !planning_given(planning, node)->per_partition &&
+        !planning_given(planning, node)->per_partition && !planning_has_one_task(planning, node) &&
         !by_advice_is_broadcast(planning->graph, node, input)) {
-        struct plan_finding *finding =
-            findings_add(planning, PLAN_WARNING, node, "partial_table",
-                         "records of any key read its input \"%s\" (LEAT_PORT_ANY_KEY), but each "
-                         "task gets only some of the rows; broadcast them through a repartition "
-                         "with %s, and give that input no %s",
-                         port_of(planning, node, input)->name,
-                         wording_setting("partition", "all").text, wording_key("by"));
-        finding->needs_partitions = true;
-        findings_doubt(finding);
+        findings_add(planning, PLAN_ERROR, node, "partial_table",
+                     "records of any key read its input \"%s\" (LEAT_PORT_ANY_KEY), but each "
+                     "task gets only some of the rows; broadcast them through a repartition "
+                     "with %s, and give that input no %s. If each task has all the rows that it "
+                     "needs, write %s",
+                     port_of(planning, node, input)->name, wording_setting("partition", "all").text,
+                     wording_key("by"),
+                     wording_setting_on(own->name, "per_partition", "true").text);
     }
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Plan table time: warns of a table that moves the event time of a stream.
+ * Plan table time: refuses a table that moves the event time of a stream.
  *
  * Every input moves event time unless its operator declares LEAT_TIME_LOOKUP. Rows usually have the
  * time at which they were written, so one new row makes all records of a replay late.
@@ -80,13 +80,13 @@ static uint32_t find_timed(const struct planning *planning, uint32_t from)
 static void report(struct planning *planning, uint32_t node, uint32_t input, uint32_t source,
                    uint32_t timed)
 {
-    findings_doubt(findings_add(
-        planning, PLAN_WARNING, node, PLAN_TABLE_TIME,
+    findings_add(
+        planning, PLAN_ERROR, node, "table_time",
         "its input \"%s\" is a table, but the rows of source \"%s\" move the event time of %s, so "
         "a new row can make older records late; let the operator call leat_declare_time(ctx, "
         "LEAT_TIME_LOOKUP, %u), which neither LEAT_PORT_TABLE nor \"first\" implies",
         planning_declared(planning, node)->descriptor->inputs[input].name,
-        findings_name(planning, source), findings_words(planning, timed).text, input));
+        findings_name(planning, source), findings_words(planning, timed).text, input);
 }
 
 static void check_node(struct planning *planning, uint32_t node)

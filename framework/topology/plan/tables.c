@@ -1,62 +1,213 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Plan tables: finds where updates of rows are taken for events, or lost. The plan never sets
- * `table` by itself: to count changes can be meant, and the state would differ.
+ * Plan tables: finds where updates of rows would be taken for events, or lost. Such a node lacks
+ * "table": true if its input is known to be a table, and is refused if only the user can know.
  */
 #include "base/bytes.h"
+#include "base/try.h"
+#include "topology/plan/descriptors.h"
 #include "topology/plan/findings.h"
 
 #include <stdlib.h>
 
-/* Names only those fixes that the node accepts. After a lookup that has changed the key, the key
-   names no row any more. The job may be right if its rows never change before a lookup, or if it
-   asks for a peak. */
-static void warn_of_adding_up(struct planning *planning, uint32_t index, const struct flow *flow)
+/* Returns the flow of the node's first input as it is before `where` and `by`. */
+static const struct flow *entry_of(const struct planning *planning, uint32_t index)
 {
-    bool joined = flow->table_by == GRAPH_NONE;
-    uint32_t origin = joined ? flow->joined_by : flow->table_by;
-    const char *from = findings_name(planning, origin), *name = findings_name(planning, index);
-    struct buffer fix = {0};
-    bool takes_rows = (planning_declared(planning, index)->parts & LEAT_PARTS_NO_ROWS) == 0;
-    if (wording_is_view(name) && takes_rows) {
-        buffer_format(&fix, "unless that is meant, declare the PRIMARY KEY of %s",
-                      wording_origins(name).text);
-    } else if (wording_is_view(name)) {
-        buffer_append_text(
-            &fix, "this query cannot take a row out again, even with a PRIMARY KEY, so unless that "
-                  "is meant, let it read the stream from which the rows are computed");
-    } else if (!takes_rows) {
-        buffer_format(&fix,
-                      "no row can be taken out of its columns, window or ttl again, so write %s if "
-                      "that is meant",
-                      wording_setting_on(name, "table", "false").text);
-    } else {
-        if (joined && planning->nodes[origin].sorted.rekeyed) {
-            buffer_append_text(&fix, "give the results the key of their row again, and ");
-        }
-        buffer_format(&fix, "write %s, or %s if that is meant",
-                      wording_setting_on(name, "table", "true").text,
-                      wording_setting("table", "false").text);
-    }
-    if (!joined && flow->windowed && graph_has_event_timers(&planning->graph->nodes[origin]) &&
-        !planning->graph->nodes[origin].expires_rows) {
-        buffer_format(&fix, ", or %s", wording_setting_on(from, "params.emit", "close").text);
-    }
-    findings_add(planning, PLAN_WARNING, index, "adds_up_updates",
-                 "it reads the updates of rows from %s, and every update counts again; %s",
-                 wording_name(from).text, buffer_text(&fix))
-        ->passes_strict =
-        joined || (planning_declared(planning, index)->parts & LEAT_PARTS_IDEMPOTENT) != 0;
-    buffer_finish(&fix);
+    const struct config *config = planning->graph->config;
+    const struct config_operator *before = planning_given(planning, index)->inputs->before;
+    size_t entry =
+        before == NULL ? index : config->source_count + (size_t)(before - config->operators);
+    return planning->nodes[entry].inputs;
 }
 
-static void note_unstable(struct planning *planning, uint32_t reader, const struct flow *flow)
+static void ask_for_table(struct planning *planning, uint32_t index)
 {
-    const char *maker = findings_name(planning, flow->unstable_table_by);
-    findings_add(
-        planning, PLAN_NOTE, flow->unstable_table_by, "unstable_updates",
-        "its updates depend on which partition is read first, and they matter to %s; write %s",
-        findings_words(planning, reader).text, wording_setting_on(maker, "order", "time").text);
+    planning->plan->nodes[index].lacks_table = planning->plan->is_incomplete = true;
+}
+
+/* ---- Nodes that add up ---- */
+
+/* Names only those fixes that the node accepts, and that give each row a key of its own. */
+static void advise_on_adding_up(const struct planning *planning, uint32_t index, uint32_t origin,
+                                struct buffer *fix)
+{
+    const char *name = findings_name(planning, index), *from = findings_name(planning, origin);
+    const struct flow *flow = entry_of(planning, index);
+    bool takes_rows = !planning_has_part_flag(planning, index, LEAT_PARTS_NO_ROWS);
+    bool of_windows = planning_has_part_flag(planning, origin, LEAT_PARTS_CLAUSES) &&
+                      flow_updates_windows(planning, origin);
+    if (!takes_rows) {
+        buffer_append_text(fix, "this node cannot take a row out again, so ");
+    }
+    if (wording_is_view(name)) {
+        buffer_format(fix,
+                      takes_rows ? "declare the PRIMARY KEY of %s"
+                                 : "let it read the stream from which %s gets its rows",
+                      wording_origins(name).text);
+    } else if (of_windows) {
+        buffer_format(fix, "write %s", wording_setting_on(from, "params.emit", "close").text);
+        if (takes_rows) {
+            buffer_format(fix, " or %s there", wording_setting("params.window_key", "true").text);
+        }
+    } else if (takes_rows) {
+        buffer_format(fix, "%s write %s",
+                      flow->rekeyed ? "give each record the key of its row again, and"
+                                    : "if each key names one row,",
+                      wording_setting_on(name, "table", "true").text);
+    } else {
+        buffer_append_text(fix, "let it read the events from which the rows are made");
+    }
+    buffer_format(fix, ". To count each update, write %s",
+                  wording_setting_on(name, "table", "false").text);
+}
+
+static void check_adding_up(struct planning *planning, uint32_t index, const struct flow *flow)
+{
+    uint32_t origin = flow->table_by != GRAPH_NONE ? flow->table_by : flow->joined_by;
+    const struct config_operator *given = planning_given(planning, index);
+    AUTO(buffer_finish) struct buffer fix = {0};
+    if (planning_has_part_flag(planning, index, LEAT_PARTS_ASKS_TABLE)) {
+        if (entry_of(planning, index)->rows == FLOW_ROWS && given->place->view == NULL &&
+            !planning_has_part_flag(planning, index, LEAT_PARTS_NO_ROWS)) {
+            ask_for_table(planning, index);
+            return;
+        }
+        advise_on_adding_up(planning, index, origin, &fix);
+    } else if (flow->rows == FLOW_AS_EVENTS || config_find_param(given, "table") != NULL) {
+        return;
+    } else if (descriptor_param(given, planning_declared(planning, index), "table",
+                                LEAT_PARAM_BOOL) != NULL) {
+        buffer_format(&fix, "write %s, or false to count each update",
+                      wording_setting_on(given->name, "table", "true").text);
+    } else {
+        buffer_format(&fix,
+                      "let it read the events from which the rows are made. To count each update, "
+                      "put a node of sql with %s before it",
+                      wording_setting("table", "false").text);
+    }
+    findings_add(planning, PLAN_ERROR, index, "adds_up_updates",
+                 "it reads the updates of rows from %s, and every update would count again; %s",
+                 findings_words(planning, origin).text, buffer_text(&fix));
+}
+
+/* Returns a node without `table` that adds up the records of this output, or NULL. `adders` has the
+   answer for all nodes downstream. */
+static const struct graph_node *find_adder(const struct planning *planning,
+                                           const struct graph_output *output,
+                                           const struct graph_node *const *adders)
+{
+    for (uint32_t e = 0; e < output->edge_count; e++) {
+        const struct graph_edge *edge = &output->edges[e];
+        const struct graph_node *reader = &planning->graph->nodes[edge->node];
+        uint32_t flags = flow_input_flags(planning, edge->node, edge->input);
+        if ((flags & LEAT_PORT_ADDS_UP) != 0 &&
+            planning_has_part_flag(planning, edge->node, LEAT_PARTS_ASKS_TABLE)) {
+            return reader;
+        }
+        bool passes = (!reader->has_store || reader->time_use.lookups != 0) &&
+                      flow_is_sorted(planning, edge->node, edge->input);
+        if (passes && adders[edge->node] != NULL) {
+            return adders[edge->node];
+        }
+    }
+    return NULL;
+}
+
+/* Only a run knows whether the topic of a source is compacted (engine/setup/prepare.c). */
+static void mark_added_sources(struct planning *planning)
+{
+    struct graph *graph = planning->graph;
+    AUTO_FREE const struct graph_node **adders = (const struct graph_node **)memory_allocate(
+        graph->node_count * sizeof(struct graph_node *));
+    for (uint32_t i = graph->node_count; i > 0; i--) {
+        uint32_t index = graph->order[i - 1];
+        struct graph_node *node = &graph->nodes[index];
+        for (uint32_t o = 0; o < node->output_count && adders[index] == NULL; o++) {
+            adders[index] = find_adder(planning, &node->outputs[o], adders);
+        }
+        node->added_up_by = node->kind == GRAPH_SOURCE ? adders[index] : NULL;
+    }
+}
+
+/* ---- Nodes that pass rows on ---- */
+
+/* Returns why "table": true may not be meant for a node of sql, or NULL. */
+static const char *doubt_about_sql(const struct planning *planning, uint32_t index)
+{
+    const struct graph_node *node = &planning->graph->nodes[index];
+    if (planning_has_part_flag(planning, index, LEAT_PARTS_NO_ROWS)) {
+        return "tests for tombstones itself";
+    }
+    if (node->output_count > 1 && node->outputs[1].to_table) {
+        return "sends no tombstones to its output \"rest\", which a second node with the opposite "
+               "condition would";
+    }
+    return NULL;
+}
+
+/* `subject` says how the node is concerned with a table. */
+static void settle_sql(struct planning *planning, uint32_t index, const char *subject,
+                       const char *doubt)
+{
+    const struct config_operator *given = planning_given(planning, index);
+    const struct leat_words as_events = wording_setting_on(given->name, "table", "false");
+    if ((flow_output_flags(planning, index, 0) & LEAT_PORT_KEEPS_KEY) == 0) {
+        findings_add(planning, PLAN_ERROR, index, "drops_rows",
+                     "it %s and sets a new key, so old rows would stay under their keys; group the "
+                     "rows by an aggregate with %s, or write %s to take each update as an event",
+                     subject, wording_key("by"), as_events.text);
+    } else if (doubt != NULL) {
+        findings_add(planning, PLAN_ERROR, index, "drops_rows",
+                     "it %s, but %s; write %s to take each update as an event, or true to pass "
+                     "tombstones, and to delete the rows that no longer pass",
+                     subject, doubt, as_events.text);
+    } else {
+        ask_for_table(planning, index);
+    }
+}
+
+static void refuse_filter(struct planning *planning, uint32_t index, const char *subject)
+{
+    findings_add(planning, PLAN_ERROR, index, "drops_rows",
+                 "it %s, but drops tombstones, so deleted rows would stay, and so would rows that "
+                 "no longer pass; replace it by %s on the node that reads it, or by a node of sql "
+                 "with WHERE. With %s, that takes each update as an event",
+                 subject, wording_key("where"), wording_setting("table", "false").text);
+}
+
+static bool is_open_sql(const struct planning *planning, uint32_t index)
+{
+    return planning_has_part_flag(planning, index, LEAT_PARTS_ASKS_TABLE) &&
+           !planning->graph->nodes[index].has_store;
+}
+
+/* A `filter` of the updates that the job computes is one of events, such as an alarm. */
+static void check_passing(struct planning *planning, uint32_t index)
+{
+    const struct flow *flow = entry_of(planning, index);
+    if (flow->rows < FLOW_MERGED_ROWS) {
+        return;
+    }
+    const struct leat_words subject =
+        wording_format("reads the rows of %s", findings_words(planning, flow->table_by).text);
+    if (planning_has_part_flag(planning, index, LEAT_PARTS_DROPS_ROWS) &&
+        planning->graph->nodes[flow->table_by].kind == GRAPH_SOURCE) {
+        refuse_filter(planning, index, subject.text);
+    }
+    if (!is_open_sql(planning, index)) {
+        return;
+    }
+    const char *doubt = doubt_about_sql(planning, index);
+    if (planning->nodes[index].inputs->rows == FLOW_NO_ROWS) {
+        doubt = "gives them a new key with \"by\"";
+    } else if (flow->rows == FLOW_MERGED_ROWS) {
+        doubt = "also those of other topics or nodes, which may share their keys";
+    }
+    bool changes_nothing = !planning_has_part_flag(planning, index, LEAT_PARTS_ENDS_TOMBSTONES) &&
+                           (flow_output_flags(planning, index, 0) & LEAT_PORT_KEEPS_KEY) != 0;
+    if (flow->rows == FLOW_ROWS || !changes_nothing) {
+        settle_sql(planning, index, subject.text, doubt);
+    }
 }
 
 static void check_operator(struct planning *planning, uint32_t index)
@@ -64,32 +215,17 @@ static void check_operator(struct planning *planning, uint32_t index)
     const struct flow_node *node = &planning->nodes[index];
     for (uint32_t i = 0; i < node->input_count; i++) {
         const struct flow *flow = &node->inputs[i];
-        uint32_t flags = flow_input_flags(planning, index, i);
-        if ((flags & LEAT_PORT_ADDS_UP) != 0 &&
+        if ((flow_input_flags(planning, index, i) & LEAT_PORT_ADDS_UP) != 0 &&
             (flow->table_by != GRAPH_NONE || flow->joined_by != GRAPH_NONE)) {
-            warn_of_adding_up(planning, index, flow);
+            check_adding_up(planning, index, flow);
         }
-        /* A lookup sees each update of a table, and not only the final rows. */
-        bool sees_updates = (flags & LEAT_PORT_TABLE) == 0 || !flow_is_sorted(planning, index, i);
-        if (sees_updates && flow->unstable_table_by != GRAPH_NONE) {
-            note_unstable(planning, index, flow);
-        }
+    }
+    if (planning_has_part_flag(planning, index, LEAT_PARTS_DROPS_ROWS | LEAT_PARTS_ASKS_TABLE)) {
+        check_passing(planning, index);
     }
 }
 
-/* With "emit": "commit" on the node or upstream, the job asks only for the final rows. A sorter
-   would not make the updates repeatable, and would prevent their merging. */
-static bool has_merged_updates(const struct planning *planning, uint32_t index)
-{
-    for (uint32_t i = 0; i < planning->graph->node_count; i++) {
-        const struct declared *declared = planning_declared(planning, i);
-        if (declared != NULL && (declared->parts & LEAT_PARTS_AT_COMMIT) != 0 &&
-            (i == index || graph_reaches(planning->graph, i, index, GRAPH_ANYWHERE))) {
-            return true;
-        }
-    }
-    return false;
-}
+/* ---- Sinks ---- */
 
 #define KEEP_KEY "let the sink read a view that keeps the key of its table"
 
@@ -102,10 +238,6 @@ static void check_inputs(struct planning *planning, uint32_t index)
     }
     if (planning_is_operator(planning, index)) {
         check_operator(planning, index);
-    } else if (node->kind == GRAPH_SINK && flow->unstable_table_by != GRAPH_NONE &&
-               (flow->windowed ||
-                (flow->timestamped && !has_merged_updates(planning, flow->unstable_table_by)))) {
-        note_unstable(planning, index, flow);
     } else if (node->kind == GRAPH_SINK && flow->table_by != GRAPH_NONE &&
                flow_scatters_rows(flow)) {
         findings_add(
@@ -130,7 +262,7 @@ static void keep_table_of_sink(struct planning *planning, const struct graph_out
     planning->plan->nodes[sink->node].table_by = flow->table_by;
 }
 
-/* A history of the rows may be what is wanted, so this passes --strict. */
+/* A history of the rows may be what is wanted, so this is no error. */
 void plan_note_appending_sink(struct plan *plan, struct graph *graph, uint32_t sink)
 {
     struct planning planning = {.graph = graph, .plan = plan};
@@ -140,8 +272,7 @@ void plan_note_appending_sink(struct plan *plan, struct graph *graph, uint32_t s
                      "it writes each update of a row from %s as a new row and skips tombstones, so "
                      "its rows list the updates and are not the table; let readers take the newest "
                      "row of each key, or write the table into a database",
-                     findings_words(&planning, table).text)
-            ->passes_strict = true;
+                     findings_words(&planning, table).text);
     }
 }
 
@@ -222,13 +353,12 @@ static void follow_rows(struct planning *planning)
         }
         const char *reader = findings_name(planning, readers[index]);
         graph->nodes[index].passes_rows_to = reader;
-        if ((planning_declared(planning, index)->parts & LEAT_PARTS_DROPS_ROWS) != 0) {
-            findings_add(planning, PLAN_WARNING, index, "drops_rows",
-                         "it passes rows to the table of %s without their tombstones, so deleted "
-                         "rows stay there, and so do rows that no longer pass; on sql write %s, or "
-                         "false if that is meant; or put the condition into %s %s",
-                         wording_name(reader).text, wording_setting("table", "true").text,
-                         wording_either("\"where\" on", "the WHERE of"), wording_name(reader).text);
+        const struct leat_words subject =
+            wording_format("passes rows to the table of %s", wording_name(reader).text);
+        if (planning_has_part_flag(planning, index, LEAT_PARTS_DROPS_ROWS)) {
+            refuse_filter(planning, index, subject.text);
+        } else if (is_open_sql(planning, index)) {
+            settle_sql(planning, index, subject.text, doubt_about_sql(planning, index));
         }
     }
     free(readers);
@@ -237,11 +367,12 @@ static void follow_rows(struct planning *planning)
 
 void findings_on_tables(struct planning *planning)
 {
+    follow_rows(planning);
+    mark_added_sources(planning);
     for (uint32_t i = 0; i < planning->graph->node_count; i++) {
         check_inputs(planning, i);
     }
     for (uint32_t i = 0; i < planning->graph->outlet_count; i++) {
         keep_table_of_sink(planning, &planning->graph->outlets[i]);
     }
-    follow_rows(planning);
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Plan zones: warns where local time meets windows that are aligned to UTC, or durations that take
+ * Plan zones: refuses a job in which local time meets windows that are aligned to UTC, or durations that take
  * each day for 24 hours.
  *
  * A source with `timestamp_zone` and a window with `time_zone` say that the job is about local
@@ -154,13 +154,13 @@ static void check_alignment(struct planning *planning, uint32_t node, int64_t st
         buffer_append_text(&fix,
                            all_year ? "" : " to align them while the clocks show winter time");
     }
-    findings_doubt(findings_add(
-        planning, PLAN_WARNING, node, "utc_windows",
+    findings_add(
+        planning, PLAN_ERROR, node, "utc_windows",
         "its windows are aligned to UTC, but %s has the %s %s; %s, or %s if UTC is meant",
         (of_source ? wording_format("source \"%s\"", named_by) : wording_node(named_by)).text,
         of_source ? wording_key("timestamp_zone") : wording_key("time_zone"), local->zone,
         buffer_text(&fix),
-        is_view ? "time_zone => 'UTC'" : wording_setting("params.time_zone", "UTC").text));
+        is_view ? "time_zone => 'UTC'" : wording_setting("params.time_zone", "UTC").text);
 }
 
 /* ---- Durations after local days ---- */
@@ -199,13 +199,14 @@ static void report_fixed_hours(struct planning *planning, uint32_t node, const c
                       "%s to leave it out",
                       before, days * 24 + 12, after, before, days * 24 - 12, after);
     }
-    findings_doubt(findings_add(
-        planning, PLAN_WARNING, node, "fixed_hours",
+    findings_add(
+        planning, PLAN_ERROR, node, "fixed_hours",
         "its %s counts 24 hours for each day, but a local day of %s has 23 or 25 hours when the "
-        "clocks change in its %s %s, so results can be off by a day; %s",
+        "clocks change in its %s %s, so results can be off by a day; %s. Stored windows and a ttl "
+        "then need a reset",
         is_view ? "interval" : wording_format(wording_either("\"%s\"", "params.%s"), name).text,
         findings_words(planning, local->named_by).text, wording_key("time_zone"), local->zone,
-        buffer_text(&fix)));
+        buffer_text(&fix));
 }
 
 static void check_durations(struct planning *planning, uint32_t node,

@@ -90,7 +90,7 @@ class Directory(Case):
             self.write(["n long"], {"operators": {"count": node}}, "count")
             self.assertEqual("skips tombstones" in self.job.check(), warns)
         self.write(["n long"], {"sources": {"in": {"topic": "in", "format": {"type": "connect_json", "unwrap": "debezium"}}}})
-        self.assertIn("skips tombstones", self.job.check("--strict"))
+        self.assertIn("skips tombstones", self.job.check())
 
     def test_errors_in_the_columns(self):
         for columns, params, message in (

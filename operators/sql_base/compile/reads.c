@@ -175,8 +175,7 @@ static void warn_without_record(const struct statement *statement, const struct 
     struct tree *tree = statement->tree;
     struct sql_quotation name = sql_quote(node->text);
     if (statement->database->without_record) {
-        leat_warn_once(statement->database->row.ctx,
-                       tree_format(tree, WARNING_PASSES_STRICT "no_record:%s", name.text),
+        leat_warn_once(statement->database->row.ctx, tree_format(tree, "no_record:%s", name.text),
                        "%s: %s is always NULL, since no record is at hand when a state ends; read "
                        "key, or keep the value in the state and read state.NAME",
                        tree->label, name.text);

@@ -86,6 +86,43 @@ bool tombstones_are_dropped(const struct statement *statement)
            (where != NULL && where->count > 0 && fails(where->children[0]));
 }
 
+/* Returns whether the node asks if the record's value is NULL. */
+static bool tests_value(const struct node *node)
+{
+    if (node->type != NODE_IS_NULL && node->type != NODE_COALESCE) {
+        return false;
+    }
+    const struct node *operand = node_origin(node->children[0]);
+    return operand != NULL && operand->type == NODE_PART && operand->operation == PART_VALUE;
+}
+
+/* The test in "value IS NULL OR ..." only lets tombstones pass. */
+static bool tests_value_in_condition(const struct node *condition)
+{
+    if (condition->type != NODE_OR && !is_wrapper(condition)) {
+        return node_contains(condition, tests_value);
+    }
+    bool tests = false;
+    for (int i = 0; i < condition->count; i++) {
+        struct node *child = condition->children[i];
+        tests |= !(condition->type == NODE_OR && holds(child)) && tests_value_in_condition(child);
+    }
+    return tests;
+}
+
+bool tombstones_are_tested(const struct statement *statement)
+{
+    const struct node *select = statement->tree->select;
+    const struct node *where = node_clause(select, CLAUSE_WHERE);
+    bool tests = statement->filter != NULL && tests_value_in_condition(statement->filter);
+    for (int i = 0; i < select->count; i++) {
+        const struct node *child = select->children[i];
+        tests |= child == where && where->count > 0 ? tests_value_in_condition(where->children[0])
+                                                    : node_contains(child, tests_value);
+    }
+    return tests;
+}
+
 uint32_t tombstones_parts(const struct statement *statement)
 {
     bool passes = statement->member_count == 0 && !tombstones_are_dropped(statement);

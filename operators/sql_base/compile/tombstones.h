@@ -10,6 +10,8 @@
 
 /** Returns whether the WHERE of a prepared statement is never true for a tombstone. */
 bool tombstones_are_dropped(const struct statement *statement);
+/** Returns whether the statement looks for tombstones, other than to let them pass. */
+bool tombstones_are_tested(const struct statement *statement);
 /** Returns the flags of record/extensions/parts.h that tell the plan what a prepared SELECT does to
  *  tombstones. */
 uint32_t tombstones_parts(const struct statement *statement);

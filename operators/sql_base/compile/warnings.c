@@ -110,9 +110,9 @@ static void warn_of_spelling(struct tree *tree, leat_context *ctx, const struct 
                              const char *problem)
 {
     struct sql_quotation sql = sql_quote(node->text);
-    leat_warn_once(ctx, tree_format(tree, WARNING_PASSES_STRICT "%.300s:%s", tree->label, sql.text),
-                   "%sin %s, %s", sql_label(ctx, tree->label).text,
-                   sql_quote_written(ctx, node->text).text, problem);
+    leat_warn_once(ctx, tree_format(tree, "%.300s:%s", tree->label, sql.text), "%sin %s, %s",
+                   sql_label(ctx, tree->label).text, sql_quote_written(ctx, node->text).text,
+                   problem);
 }
 
 static void check_joining(struct tree *tree, leat_context *ctx, const struct node *arithmetic)

@@ -250,7 +250,7 @@ Test(transfer, join_tables)
 
 Test(transfer, join_streams)
 {
-    load("'use':'join_streams'," PAIR "'params':{}");
+    load("'use':'join_streams'," PAIR "'params':{'after':0}");
     ENTRY("left", B("k\0\0" TIME "\0\0\0\0"), B("k"));
     TIMER(0, B("\1k\0\0" TIME "\0\0\0\0"), B("k"));
     TIMER(0, B("\2k\0\0" TIME "\0\0\4\0"), B("k"));
@@ -357,10 +357,9 @@ Test(transfer, refuses_by_the_declarations)
 {
     static const char *const cases[][2] = {
         {"'use':'aggregate'," BY_KEY "'per_partition':true", "It has \"per_partition\""},
-        {"'use':'aggregate','from':'m'},'m':{'use':'sql','from':'keyed','params':{'select':'SELECT "
-         "v AS key FROM record'}",
+        {"'use':'aggregate','from':'m'},'m':{'use':'extract','from':'keyed','params':{'value':'v'}",
          "Node \"m\" may change the key"},
-        {"'use':'join_streams','from':{'left':'keyed','right':'other'}",
+        {"'use':'join_streams','from':{'left':'keyed','right':'other'},'params':{'after':0}",
          "Its repartitions have different"},
         {"'use':'aggregate','from':['keyed','all']", "Only some records of one input"},
         {"'use':'join_table'," PAIR "'params':{'key':'id'}", "It looks rows up by another key"},
@@ -378,7 +377,7 @@ Test(transfer, refuses_by_the_declarations)
 
 Test(transfer, refuses_entries)
 {
-    load("'use':'join_streams'," PAIR "'params':{'type':'left'}");
+    load("'use':'join_streams'," PAIR "'params':{'type':'left','after':0}");
     expect_refusal(add("n/left", BLOCK_KEY, B(BLOCK_ITEM("\0", "a"))), "n",
                    "Its operator says: `type` has changed");
     expect_refusal(add("n/right", B("k"), B("")), "n",
