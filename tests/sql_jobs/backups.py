@@ -4,7 +4,7 @@ import math
 
 import busy_export
 from sources import SPAN_SECONDS, START_MS
-from ways import final_rows, minds_pause, produce, rows_of
+from ways import final_rows, produce, rows_of
 
 
 def with_backup(job, program, chance):
@@ -14,7 +14,7 @@ def with_backup(job, program, chance):
     for view in on_topics:
         program.create_topics(f"out_{view.name}", "--set", "retention.ms=-1")
     program.create_topics("--set", "retention.ms=-1", partitions=partitions)
-    cut = math.inf if minds_pause(program) else START_MS + SPAN_SECONDS * chance.randint(500, 900)
+    cut = START_MS + SPAN_SECONDS * chance.randint(500, 900)
     produce(job, program, chance, partitions, (0, cut))
     group = ["--set", f"workers={chance.randint(1, 3)}", "--set", "broker.session_timeout=300ms"]
     # One topic is written after the other. However long that takes, the second must not count as idle.

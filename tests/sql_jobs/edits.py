@@ -73,7 +73,7 @@ def with_edit(job, program, chance):
     """
     text = (program.folder / "job.sql").read_text()
     arrivals = [record["arrival"] for source in job.sources for record in source.records]
-    cut = 0 if ways.minds_pause(program) else chance.choice(arrivals)
+    cut = chance.choice(arrivals)
     is_harmless = write_old_file(job, program, text, chance)
     has_run = run_until(job, program, chance, cut).returncode == 0  # A mutation may make records fail.
     (program.folder / "job.sql").rename(program.folder / "old.sql")

@@ -35,7 +35,7 @@ def import_grown(program, count):
 
 def with_split(job, program, chance):
     arrivals = [record["arrival"] for source in job.sources for record in source.records]
-    partitions, cut = chance.randint(1, 2), 0 if ways.minds_pause(program) else chance.choice(arrivals)
+    partitions, cut = chance.randint(1, 2), chance.choice(arrivals)
     program.create_topics("--set", "retention.ms=-1", partitions=partitions)
     ways.produce(job, program, chance, partitions, (0, cut))
     log = program.run()
