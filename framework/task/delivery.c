@@ -12,6 +12,7 @@
  */
 #include "base/try.h"
 #include "base/wording.h"
+#include "record/extensions/notes.h"
 #include "record/extensions/replaced_rows.h"
 #include "record/utf8.h"
 #include "task/continuation.h"
@@ -19,6 +20,7 @@
 #include "task/rows/row_check.h"
 #include "task/rows/source_fields.h"
 #include "task/task.h"
+#include "task/time/late_records.h"
 #include "task/time/late_rows.h"
 #include "task/time/order.h"
 #include "task/time/scheduler.h"
@@ -346,7 +348,11 @@ static enum status call_with_key(struct instance *instance, const leat_record *r
 {
     struct order *order = instance->task->order;
     const struct sort_key *outer = order_enter(order, instance->node, in_turn);
-    enum status status = call_process(instance, record, lookup);
+    enum status status =
+        instance->is_out_of_order && (instance->graph_node->flags & NODE_FINDS_LATE_ROWS) == 0
+            ? late_records_leave_out(instance, record)
+            : call_process(instance, record, lookup);
+    instance->is_out_of_order = false;
     order_leave(order, outer);
     return status;
 }

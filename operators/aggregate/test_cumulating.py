@@ -43,7 +43,7 @@ class Cumulating(harness.TestCase):
             self.assertEqual(self.job.call("state", "scan", f"so_far/{store}", "--json").stdout, "")
 
     def test_counted_values_and_long_lists_merge_into_one_total(self):
-        self.start()
+        self.start(grace="0ms")
         first, second = list(range(40)), list(range(30, 70))
         log = self.send([(111, x) for x in first] + [(125, x) for x in second] + [(131, 5)])
         self.assertIn('2 windows of node "so_far" are still open', log)

@@ -488,7 +488,7 @@ Test(updates, of_hopping_windows_go_to_each_open_window_earliest_first)
 {
     leat_driver *driver =
         open_node("", "'columns':['list(v) AS l'],'window':'hopping','size':'30ms',"
-                      "'advance':'10ms','emit':'update','window_key':true");
+                      "'advance':'10ms','grace':'0ms','emit':'update','window_key':true");
     step(driver, "a", "{'v':1}", 5,
          "a@-20 {'window_start':-20,'window_end':10,'l':[1]};"
          "a@-10 {'window_start':-10,'window_end':20,'l':[1]};"

@@ -247,8 +247,8 @@ Test(windows, update_gives_the_result_so_far)
 
 Test(windows, hopping_ones_overlap)
 {
-    leat_driver *driver = open_driver(
-        PARAMS("columns", "list(v) AS l", "window", "hopping", "size", "30ms", "advance", "10ms"));
+    leat_driver *driver = open_driver(PARAMS("columns", "list(v) AS l", "window", "hopping", "size",
+                                             "30ms", "advance", "10ms", "grace", "0ms"));
     send_at(driver, "a", "{\"v\":1}", 105);
     send_at(driver, "a", "{\"v\":2}", 112);
     send_at(driver, "a", "{\"v\":3}", 101); /* too late for [80, 110), not for the others */
@@ -280,8 +280,8 @@ Test(windows, a_bad_result_takes_only_itself_down)
 
 Test(windows, sessions_take_what_is_within_the_gap)
 {
-    leat_driver *driver =
-        open_driver(PARAMS("columns", "list(v) AS l", "window", "session", "gap", "10ms"));
+    leat_driver *driver = open_driver(
+        PARAMS("columns", "list(v) AS l", "window", "session", "gap", "10ms", "grace", "0ms"));
     send_at(driver, "a", "{\"v\":1}", 100);
     send_at(driver, "a", "{\"v\":2}", 110);
     send_at(driver, "a", "{\"v\":3}", 90);

@@ -24,7 +24,8 @@ struct distinct {
     int64_t ttl;           /* 0 = for ever */
     struct field_watch watch;
     leat_store *seen, *recent, *settings;
-    bool note_ttl; /* The store `settings` does not have this ttl yet. */
+    bool is_strict; /* The value of an id ends with the timestamp of the record that passed. */
+    bool note_ttl;  /* The store `settings` does not have this ttl yet. */
     /* No id lies in a bucket outside this range. It never shrinks, so an undo leaves it right. */
     uint64_t first_bucket, last_bucket;
 };
@@ -124,7 +125,7 @@ static leat_status distinct_find_key(void *self, leat_context *ctx, leat_stored 
 
 static leat_status distinct_init(leat_context *ctx, void **self)
 {
-    leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE);
+    leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE | NODE_FINDS_LATE_ROWS);
     leat_declare_time(ctx, leat_param_int(ctx, "ttl") > 0 ? LEAT_TIME_EXPIRES : LEAT_TIME_UNUSED,
                       0);
     leat_declare_timer_roles(ctx, (struct leat_timer_roles){.may_lag = true});
@@ -144,6 +145,7 @@ static leat_status distinct_init(leat_context *ctx, void **self)
     }
     distinct->field = (leat_json_field){.name = field};
     distinct->ttl = leat_param_int(ctx, "ttl");
+    distinct->is_strict = leat_is_strict(ctx);
     leat_declare_keys(ctx, distinct->ttl);
     leat_declare_split(ctx, distinct_find_key);
     leat_declare_state(ctx, 1, NULL, 0); /* Another `field` may well hold the same ids. */
@@ -183,6 +185,21 @@ static leat_status identity_of(struct distinct *distinct, leat_context *ctx,
     return LEAT_OK;
 }
 
+/* Drops a repeat. It is late if it is older than the record that has passed, whose timestamp may be
+   in `rest`. */
+static leat_status drop(leat_context *ctx, const leat_record *record, leat_bytes rest)
+{
+    enum { NO_OUTPUT = 1 };
+    int64_t passed_ms = 0;
+    if (stored_take_time(&rest, &passed_ms) && record->timestamp_ms >= 0 &&
+        record->timestamp_ms < passed_ms && leat_is_strict(ctx)) {
+        leat_report_late(ctx, NO_OUTPUT, passed_ms - record->timestamp_ms);
+    } else {
+        leat_count_filtered(ctx);
+    }
+    return LEAT_OK;
+}
+
 /* ---- For a time ---- */
 
 static leat_status set_timer(const struct distinct *distinct, leat_context *ctx, uint64_t bucket)
@@ -200,7 +217,7 @@ static leat_status set_timer(const struct distinct *distinct, leat_context *ctx,
    next bucket counts too. The record's bucket comes last, which saves the put that follows a
    search. `key` has room for the bucket in front. */
 static leat_status find_recent(const struct distinct *distinct, uint64_t bucket, uint64_t now,
-                               unsigned char *key, size_t size, bool *found)
+                               unsigned char *key, size_t size, bool *found, leat_bytes *rest)
 {
     const uint64_t ttl = (uint64_t)distinct->ttl, buckets[] = {bucket - ttl, bucket + ttl, bucket};
     *found = false;
@@ -214,6 +231,7 @@ static leat_status find_recent(const struct distinct *distinct, uint64_t bucket,
         leat_status status = leat_get(distinct->recent, (leat_bytes){key, size}, &value);
         if (status == LEAT_OK && stored_take(&value, &passed, TIME_SIZE)) {
             *found = (now > passed ? now - passed : passed - now) < ttl;
+            *rest = value;
         } else if (status != LEAT_NOT_FOUND) {
             return status;
         }
@@ -238,18 +256,20 @@ static leat_status pass_recent(struct distinct *distinct, leat_context *ctx,
     const uint64_t ttl = (uint64_t)distinct->ttl, now = (uint64_t)event_time(ctx, record);
     const uint64_t bucket = (now + ttl - 1) / ttl * ttl;
     size_t size = TIME_SIZE + identity.size;
-    unsigned char *key = leat_scratch(ctx, size), value[TIME_SIZE];
+    unsigned char *key = leat_scratch(ctx, size), value[2 * TIME_SIZE];
+    leat_bytes rest = {0};
     bool found = false;
     memcpy(key + TIME_SIZE, identity.data, identity.size);
-    TRY(find_recent(distinct, bucket, now, key, size, &found));
+    TRY(find_recent(distinct, bucket, now, key, size, &found, &rest));
     if (found) {
-        leat_count_filtered(ctx);
-        return LEAT_OK;
+        return drop(ctx, record, rest);
     }
     stored_put(key, bucket, TIME_SIZE);
     stored_put(value, now, TIME_SIZE);
+    stored_put(value + TIME_SIZE, (uint64_t)record->timestamp_ms, TIME_SIZE);
     include_bucket(distinct, bucket);
-    TRY(leat_put(distinct->recent, (leat_bytes){key, size}, (leat_bytes){value, sizeof value}));
+    TRY(leat_put(distinct->recent, (leat_bytes){key, size},
+                 (leat_bytes){value, distinct->is_strict ? sizeof value : TIME_SIZE}));
     TRY(set_timer(distinct, ctx, bucket));
     return pass(distinct, ctx, record);
 }
@@ -290,13 +310,13 @@ static leat_status distinct_process(void *self, leat_context *ctx, const leat_re
     }
     identity = stored_key_of(identity);
     leat_status status = leat_get(distinct->seen, identity, &before);
-    if (status == LEAT_OK) {
-        leat_count_filtered(ctx);
-    }
     if (status != LEAT_NOT_FOUND) {
-        return status;
+        return status == LEAT_OK ? drop(ctx, record, before) : status;
     }
-    TRY(leat_put(distinct->seen, identity, (leat_bytes){"", 0}));
+    unsigned char time[TIME_SIZE];
+    stored_put(time, (uint64_t)record->timestamp_ms, TIME_SIZE);
+    bool keeps_time = distinct->is_strict && record->timestamp_ms >= 0;
+    TRY(leat_put(distinct->seen, identity, (leat_bytes){time, keeps_time ? sizeof time : 0}));
     return pass(distinct, ctx, record);
 }
 

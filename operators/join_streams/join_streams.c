@@ -15,6 +15,7 @@
  *  - A record is reported without a partner only when it leaves, so never before or beside a match.
  */
 #include "base/joined.h"
+#include "base/key_times.h"
 #include "base/try.h"
 #include "blocks.h"
 #include "record/extensions/continuations.h"
@@ -48,6 +49,7 @@ struct side {
     bool reported;       /* also without a partner */
     bool has_singles;    /* False saves the search for them. */
     struct blocks blocks;
+    struct key_times *times; /* Those of its records. It is NULL with a stated `grace`. */
 };
 
 struct join_streams {
@@ -125,8 +127,21 @@ static void streams_close(void *self)
     struct join_streams *join = self;
     blocks_free(&join->sides[JOINED_LEFT].blocks);
     blocks_free(&join->sides[JOINED_RIGHT].blocks);
+    free(join->sides[JOINED_LEFT].times);
+    free(join->sides[JOINED_RIGHT].times);
     expressions_free(join->on);
     free(join);
+}
+
+static leat_status open_times(struct join_streams *join, leat_context *ctx)
+{
+    for (uint32_t input = 0; input < 2; input++) {
+        join->sides[input].times = key_times_create(leat_stream_time(ctx));
+        if (join->sides[input].times == NULL) {
+            return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
+        }
+    }
+    return LEAT_OK;
 }
 
 static leat_status look_for_singles(struct side *side)
@@ -269,6 +284,9 @@ static leat_status streams_init(leat_context *ctx, void **self)
     leat_status status = open_side(join, ctx, buffers, JOINED_LEFT);
     if (status == LEAT_OK) {
         status = open_side(join, ctx, buffers, JOINED_RIGHT);
+    }
+    if (status == LEAT_OK && leat_late_records_fail(ctx)) {
+        status = open_times(join, ctx);
     }
     if (status == LEAT_OK) {
         status = open_condition(join, ctx);
@@ -698,6 +716,19 @@ static leat_status take_keyed(struct join_streams *join, leat_context *ctx,
     return wait_for_partners(join, ctx, record, joined);
 }
 
+/* A record that is further out of order than `grace` may have partners that no longer wait. */
+static void report_disorder(const struct join_streams *join, leat_context *ctx,
+                            const leat_record *record, int64_t now)
+{
+    const struct side *side = &join->sides[record->input], *other = &join->sides[1 - record->input];
+    if (other->times == NULL) {
+        leat_report_late(ctx, LEAT_LATE_BUT_KEPT, now - record->timestamp_ms);
+    } else if (key_times_may_have(other->times, record->key, record->timestamp_ms - side->back,
+                                  now - other->ahead - join->grace - 1)) {
+        leat_report_late(ctx, LEAT_LATE_IN_PART, now - record->timestamp_ms);
+    }
+}
+
 static leat_status streams_process(void *self, leat_context *ctx, const leat_record *record)
 {
     struct join_streams *join = self;
@@ -715,7 +746,10 @@ static leat_status streams_process(void *self, leat_context *ctx, const leat_rec
         return leat_forward(ctx, LATE_LEFT + record->input, record);
     }
     if (record->timestamp_ms + join->grace < now) {
-        leat_report_late(ctx, LEAT_LATE_BUT_KEPT, now - record->timestamp_ms);
+        report_disorder(join, ctx, record, now);
+    }
+    if (join->sides[record->input].times != NULL) {
+        key_times_add(join->sides[record->input].times, record->key, record->timestamp_ms);
     }
     return take_keyed(join, ctx, record);
 }

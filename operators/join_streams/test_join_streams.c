@@ -493,7 +493,7 @@ Test(join_streams, shares_a_timer_in_a_slice_and_keeps_each_deadline)
 
 Test(join_streams, does_not_join_with_what_only_waits_for_its_slice)
 {
-    leat_driver *driver = open_driver(PARAMS("before", "80s", "after", "80s"));
+    leat_driver *driver = open_driver(PARAMS("before", "80s", "after", "80s", "grace", "0ms"));
     send_at(driver, "left", 8000, "a", "1");
     send_at(driver, "left", 8001, "a", "2");
     send_at(driver, "left", 88001, "z", "0");

@@ -8,12 +8,10 @@
 #include "record/extensions/fields.h"
 #include "record/extensions/notes.h"
 #include "record/extensions/parts.h"
-#include "record/extensions/wording.h"
 #include "sql_base/expressions.h"
 #include "sql_base/json_text.h"
 #include "sql_base/values/times.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 
 enum { LATE = 1 };
@@ -23,7 +21,7 @@ struct over {
     size_t count;
     struct expressions *expressions;
     int64_t ttl_ms; /* 0 = for ever */
-    bool has_range, warned_of_disorder;
+    bool has_range;
     int64_t reach_ms;  /* No frame has a row that is so old. It is INT64_MAX if one may have. */
     size_t time_index; /* This is the expression of the parameter `time`, or 0. */
     struct json_text result;
@@ -32,8 +30,9 @@ struct over {
 /* This is the struct of a key. It is stored, and the signature does not cover its layout. */
 struct history {
     int64_t rows;
-    int64_t newest_ms; /* This is the largest timestamp that came with a `ttl`. */
-    int64_t timer_ms;  /* This is 0 unless the timer is set, and then `newest_ms` is valid. */
+    int64_t
+        newest_ms; /* This is the largest timestamp. Before 0.7.0 it was kept only with a `ttl`. */
+    int64_t timer_ms; /* This is 0 unless the timer is set. */
 };
 
 /* ---- Opening and closing ---- */
@@ -124,9 +123,8 @@ static void declare(const struct over *over, leat_context *ctx)
         signatures[i] = hash = over_column_hash(hash, &over->columns[i]);
         leat_declare_field(ctx, LEAT_FIELD_GIVEN, over->columns[i].name, "");
     }
-    if (has_only_ranges) {
-        leat_declare_flags(ctx, NODE_IGNORES_TIES);
-    }
+    leat_declare_flags(ctx, NODE_IS_STRICT | NODE_FINDS_LATE_ROWS |
+                                (has_only_ranges ? NODE_IGNORES_TIES : 0));
     leat_declare_state(ctx, hash, signatures, (uint32_t)over->count - 1);
     if (!over->has_range) {
         leat_declare_time(ctx, over->ttl_ms > 0 ? LEAT_TIME_EXPIRES : LEAT_TIME_UNUSED, 0);
@@ -192,6 +190,11 @@ static leat_status over_timer(leat_context *ctx, void *state, const leat_timer *
     return LEAT_OK;
 }
 
+static void note_time(struct history *history, int64_t time_ms)
+{
+    history->newest_ms = time_ms > history->newest_ms ? time_ms : history->newest_ms;
+}
+
 static leat_status apply_ttl(const struct over *over, leat_context *ctx, struct history *history,
                              int64_t time_ms)
 {
@@ -208,7 +211,7 @@ static leat_status apply_ttl(const struct over *over, leat_context *ctx, struct 
     if (history->timer_ms != 0 && expiry_of(over, history) <= time_ms) {
         leat_key_clear(ctx); /* The timer was set for a longer `ttl`. */
     }
-    history->newest_ms = time_ms > history->newest_ms ? time_ms : history->newest_ms;
+    note_time(history, time_ms);
     if (history->timer_ms == 0) {
         set_timer(over, ctx, history);
     }
@@ -313,19 +316,9 @@ static leat_status read_time(struct over *over, leat_context *ctx, int64_t time_
 }
 
 /* Frames cannot move back, and at a newer time the row would count in frames that lack it. */
-static leat_status send_late(struct over *over, leat_context *ctx, const leat_record *row)
+static leat_status send_late(leat_context *ctx, const leat_record *row, int64_t newest_ms)
 {
-    if (!over->warned_of_disorder) {
-        int64_t now_ms = leat_partition_time(ctx), newest_ms = peers_newest_us(ctx) / 1000;
-        over->warned_of_disorder = true;
-        char order[24], json[64];
-        (void)snprintf(order, sizeof order, "%" PRId64 "s",
-                       ((now_ms > newest_ms ? now_ms : newest_ms) - row->timestamp_ms) / 1000 + 1);
-        (void)snprintf(json, sizeof json, "set \"order\": \"%s\" on this node", order);
-        leat_warn_once(ctx, "range_disorder",
-                       "a late row came after a newer one of its key, so a RANGE leaves it out; %s",
-                       leat_words_advise(ctx, "order", order, json).text);
-    }
+    leat_report_late(ctx, LATE, newest_ms > row->timestamp_ms ? newest_ms - row->timestamp_ms : 1);
     leat_count(ctx, "late", 1);
     return leat_forward(ctx, LATE, row);
 }
@@ -360,9 +353,14 @@ static leat_status over_process(leat_context *ctx, void *state, const leat_recor
     int64_t time_us = 0;
     TRY(over->has_range ? read_time(over, ctx, record->timestamp_ms, &time_us) : LEAT_OK);
     if (over->has_range && time_us < peers_newest_us(ctx)) {
-        return send_late(over, ctx, record);
+        return send_late(ctx, record, peers_newest_us(ctx) / 1000);
+    }
+    if (record->timestamp_ms >= 0 && record->timestamp_ms < history->newest_ms &&
+        leat_is_strict(ctx)) {
+        return send_late(ctx, record, history->newest_ms);
     }
     TRY(apply_ttl(over, ctx, history, record->timestamp_ms));
+    note_time(history, record->timestamp_ms);
     bool needs_comma = begin_result(over, record->value);
     TRY(add_columns(over, ctx, false, history->rows++, &needs_comma));
     if (over->has_range) {
@@ -398,7 +396,7 @@ static const leat_param params[] = {
 
 static const leat_port outputs[] = {
     {"out", "the records with their further fields"},
-    {"late", "with a RANGE, records that came after a newer one of their key, unchanged"},
+    {"late", "records that came after a newer one of their key, unchanged"},
     {0},
 };
 

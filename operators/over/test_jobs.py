@@ -71,9 +71,9 @@ class Jobs(harness.TestCase):
         self.assertEqual(rows, [(1, 1, 1), (2, 7, 1), (4, 7, 1), (None, 6, 2), (8, 8, 8)])
         self.assertNotIn("level=warn", log)
         self.assertEqual(self.job.call("state", "scan", "o").stdout, 'b\t{"rows":1}\n')
-        log, rows = self.run_rows([("b", 3900, {"x": 16})], "--close-windows")
+        log, rows = self.run_rows([("b", 3900, {"x": 16})], "--close-windows", "--set=operators.o.order=0ms")
         self.assertEqual(rows[5:], [])
-        self.assertIn("a RANGE leaves it out", log)
+        self.assertIn("1 late record was dropped", log)
 
     def test_peers_in_different_partitions_give_no_warning(self):
         self.write([RANGE.format("sum(x)", "s")], {"by": "key"})

@@ -266,7 +266,8 @@ static bool is_unread_position(struct tree *tree, const struct declared_column *
 struct relation declared_columns_compile(struct job *job, const struct job_statement *statement)
 {
     struct relation relation = {statement->name, .is_table = statement->key.count > 0,
-                                .disorder_ms = statement->disorder_ms, .has_other_fields = true};
+                                .disorder_ms = statement->disorder_ms,
+                                .states_limit = statement->states_limit, .has_other_fields = true};
     for (int i = 0; i < statement->columns.count; i++) {
         const struct declared_column *declared = &statement->columns.items[i];
         for (int j = 0; j < i; j++) {

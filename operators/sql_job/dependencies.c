@@ -281,7 +281,8 @@ static void add_call(struct selection *selection, struct dependent *dependent,
 /* Rows wait in the node's sorter, or for the other rows of their time. */
 static bool holds_rows(const struct selection *selection, const struct entry *node)
 {
-    bool holds = entry_find(node, "order") != NULL;
+    const struct entry *order = entry_find(node, "order");
+    bool holds = order != NULL && strcmp(order->text, "0ms") != 0;
     for (int i = 0; !holds && i < selection->relation.columns.count; i++) {
         const struct column *column = &selection->relation.columns.items[i];
         holds = is_over_call(column) && job_parse_over(selection->job->tree, column->node).is_range;

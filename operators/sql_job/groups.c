@@ -230,9 +230,11 @@ static void add_node(struct grouping *grouping)
     }
     precision_aggregate_by(job, node, grouping->time);
     if (grouping->bound != NULL) {
-        *list_add(job->tree, job->timed_nodes) = (struct timed_node){node, relation->disorder_ms};
+        *list_add(job->tree, job->timed_nodes) = (struct timed_node){
+            node, relation->disorder_ms, .states_limit = relation->states_limit};
         add_bounds(grouping);
         *relation = (struct relation){node->key, .disorder_ms = relation->disorder_ms,
+                                      .states_limit = relation->states_limit,
                                       .delay_ms = relation->delay_ms};
         windows_set(job, relation, node, grouping->bound, grouping->key);
     } else {

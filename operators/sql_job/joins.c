@@ -584,7 +584,8 @@ void join_streams(struct join *join)
     int64_t grace_ms = larger(join->left.disorder_ms, join->right.disorder_ms);
     entry_set_duration(tree, params, "before", -join->least_ms);
     entry_set_duration(tree, params, "after", join->most_ms);
-    entry_set_duration(tree, params, "grace", grace_ms);
+    join->result.states_limit = join->left.states_limit || join->right.states_limit;
+    relation_set_limit(join->job, node, "grace", grace_ms, join->result.states_limit);
     set_condition(join, params);
     set_lateness(join, grace_ms);
     join->result.late_node = node->key;

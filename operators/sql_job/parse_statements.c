@@ -166,6 +166,7 @@ static void parse_watermark(struct parser *parser, struct job_statement *stateme
     if (watermark->type == NODE_ARITHMETIC && watermark->operation == '-' &&
         job_read_interval(parser->tree, watermark->children[1], &statement->disorder_ms)) {
         column = watermark->children[0];
+        statement->states_limit = true;
     }
     if (statement->disorder_ms < 0 || !is_same_name(parser->tree, statement->time, column)) {
         refuse(

@@ -143,9 +143,23 @@ struct entry *relation_select(struct job *job, struct relation *relation, const 
 void relation_sort(struct job *job, struct relation *relation, struct entry *node)
 {
     relation->delay_ms = larger(relation->disorder_ms, relation->delay_ms);
-    if (relation->delay_ms > 0) {
-        entry_set_duration(job->tree, node, "order", relation->delay_ms);
-        relation->is_held = true;
+    relation_set_limit(job, node, "order", relation->delay_ms, relation->states_limit);
+    relation->is_held |= relation->delay_ms > 0;
+}
+
+void relation_set_limit(struct job *job, struct entry *node, const char *key, int64_t ms,
+                        bool is_stated)
+{
+    if (ms == 0 && !is_stated) {
+        return;
+    }
+    bool is_parameter = strcmp(key, "order") != 0;
+    entry_set_duration(job->tree, is_parameter ? entry_member(job->tree, node, "params") : node,
+                       key, ms);
+    if (is_stated) {
+        entry_remove(node, "fails_late");
+    } else {
+        entry_set_literal(job->tree, node, "fails_late", "true");
     }
 }
 

@@ -113,6 +113,7 @@ struct relation {
     struct row_lineage rows;
     bool is_table;
     int64_t disorder_ms;
+    bool states_limit;         /* A WATERMARK upstream has an interval, which may be 0. */
     int64_t delay_ms;          /* Nodes upstream give a record up to so long after its timestamp. */
     bool is_held;              /* Nodes upstream hold records back until later input comes. */
     LIST(struct key_part) key; /* It is empty if no columns name the rows of a table. */
@@ -141,6 +142,7 @@ struct definition {
 struct timed_node {
     struct entry *node;
     int64_t disorder_ms; /* For a window, the disorder of its input. */
+    bool states_limit;   /* This is that of its input too. */
     bool is_join;
     bool is_visited; /* window_joins.c has come to it from a join downstream. */
 };
@@ -192,6 +194,10 @@ struct entry *relation_select(struct job *job, struct relation *relation, const 
                               const char *columns, const char *more_tables, const char *at);
 /** Lets the node that reads the relation wait until it has the records in order of time. */
 void relation_sort(struct job *job, struct relation *relation, struct entry *node);
+/** Sets `order`, or the parameter `grace` or `history`. Unless a WATERMARK states a limit, a record
+ *  that is later than this duration fails. */
+void relation_set_limit(struct job *job, struct entry *node, const char *key, int64_t ms,
+                        bool is_stated);
 void relation_add_filter(struct job *job, struct relation *relation, const char *condition);
 /** Returns a copy of the columns, for a value in which the row is the field of that name. */
 struct columns columns_nested(struct job *job, struct columns columns, const char *field);

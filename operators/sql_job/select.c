@@ -328,6 +328,7 @@ static void add_branch(struct job *job, struct relation *all, const struct relat
     lineage_unite(job, all, branch);
     all->disorder_ms = larger(all->disorder_ms, branch->disorder_ms);
     all->delay_ms = larger(all->delay_ms, branch->delay_ms);
+    all->states_limit |= branch->states_limit;
     all->is_held |= branch->is_held;
 }
 

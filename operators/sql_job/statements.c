@@ -156,6 +156,9 @@ void statements_set(struct job *job, const struct option *option)
                "stream",
                path[1]);
     }
+    if (count == 3 && strcmp(path[2], "order") == 0 && entry_find(node, "order") != NULL) {
+        entry_remove(node, "fails_late"); /* The user now states the limit. */
+    }
     if (count == 3 && leat_sql_is_among(path[2], "topic topics")) {
         entry_remove(node, strcmp(path[2], "topic") == 0 ? "topics" : "topic");
         entry_remove(node, "pattern");

@@ -151,6 +151,7 @@ struct job_statement {
     LIST(struct declared_column) columns;
     struct node *time;
     int64_t disorder_ms;
+    bool states_limit; /* Its WATERMARK has an interval, which may be 0. */
     struct nodes key;
     struct names column_names; /* A view may have these. */
     struct query *query;

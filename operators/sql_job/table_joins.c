@@ -104,8 +104,12 @@ static void set_times(struct join *join, struct entry *node, bool has_history)
 {
     const struct relation *left = &join->left, *right = &join->right;
     struct entry *params = entry_member(join->job->tree, node, "params");
-    entry_set_duration(join->job->tree, params, "history",
-                       has_history ? history_ms(left, right) : 0);
+    join->result.states_limit = left->states_limit;
+    if (has_history) {
+        relation_set_limit(join->job, node, "history", history_ms(left, right), left->states_limit);
+    } else {
+        entry_set_duration(join->job->tree, params, "history", 0);
+    }
     /* The plan lets records wait for a table that is sorted upstream, also while its source is
      * idle. `wait` would end once another source has moved the stream on. */
     bool is_sorted = has_history && right->updater != NULL;

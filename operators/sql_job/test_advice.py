@@ -94,7 +94,7 @@ class Advice(unittest.TestCase):
         for query, rows in [("sum(n) AS x FROM TUMBLE(s, t, INTERVAL '1' HOUR) GROUP BY window_end", [[1], [2]]),
                             ("n, LAG(n) OVER (ORDER BY t) AS x FROM s", [[1, None], [2, 1]])]:
             interval = self.advice(r"""(INTERVAL '\d+' \w+) in the WATERMARK of source "s\"""",
-                                   TIMED.format("", "", query), values)
+                                   TIMED.format("", "", query), values, 1)
             self.expect(TIMED.format(f" - {interval}", "", query), values, rows)
 
     def test_seconds_get_the_unit(self):
@@ -265,7 +265,7 @@ class Advice(unittest.TestCase):
                  CREATE VIEW v AS SELECT n FROM o;"""
         values = [{"n": 2, "t": "2024-05-01 10:00:01"}, {"n": 1, "t": "2024-05-01 09:58:00"}]
         by = self.advice(r"or (by = \S+) for one total", sql.format(""), values, 1)
-        grace = self.advice(r'and (\S+ = \S+) in the WITH of operator "o"', sql.format(f", {by}"), values)
+        grace = self.advice(r'write (\S+ = \S+) in the WITH of operator "o"', sql.format(f", {by}"), values, 1)
         self.expect(sql.format(f", {by}, {grace}"), values, [[1], [2]])
 
     def test_a_view_that_overrides_the_policy_gets_its_own_setting(self):

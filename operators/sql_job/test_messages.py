@@ -39,7 +39,7 @@ class Messages(harness.TestCase):
                                        "CREATE SINK out FROM v;")
         self.job.create_topics()
         self.job.produce("s", [{"key": None, "value": {"t": f"2024-05-01T{time}:00"}} for time in ("10:00", "08:59")])
-        self.assertRegex(self.job.run(), r"INTERVAL '\d+' \w+ in the WATERMARK of source \"s\" would have kept it")
+        self.assertRegex(self.job.run(code=1), r"write INTERVAL '\d+' \w+ in the WATERMARK of source \"s\"")
 
     def test_each_command_gives_an_error_of_init_its_place(self):
         for statement, said in [

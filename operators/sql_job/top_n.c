@@ -81,9 +81,7 @@ static void set_windows(struct job *job, struct relation *relation, struct entry
 {
     struct entry *params = entry_find(node, "params");
     (void)entry_set_text(job->tree, params, "window_end", window_end);
-    if (relation->disorder_ms > 0) {
-        entry_set_duration(job->tree, params, "grace", relation->disorder_ms);
-    }
+    relation_set_limit(job, node, "grace", relation->disorder_ms, relation->states_limit);
     relation->delay_ms = larger(relation->delay_ms, relation->disorder_ms);
     relation->is_held = true;
     relation->late_node = node->key;

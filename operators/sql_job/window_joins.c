@@ -93,9 +93,10 @@ static void share_time(const struct group *group)
 {
     struct job *job = group->job;
     int64_t grace_ms = 0;
-    bool has_two_sources = false;
+    bool has_two_sources = false, is_stated = false;
     for (int i = 0; i < group->windows.count; i++) {
         grace_ms = larger(grace_ms, group->windows.items[i]->disorder_ms);
+        is_stated |= group->windows.items[i]->states_limit;
         has_two_sources |= find_source(job, input_of_window(group->windows.items[i])) !=
                            find_source(job, input_of_window(group->windows.items[0]));
     }
@@ -118,9 +119,7 @@ static void share_time(const struct group *group)
         struct entry *from = entry_list(job->tree, window, "from");
         (void)entry_set_text(job->tree, from, NULL, input);
         (void)entry_set_text(job->tree, from, NULL, node->key);
-        if (grace_ms > 0) {
-            entry_set_duration(job->tree, entry_find(window, "params"), "grace", grace_ms);
-        }
+        relation_set_limit(job, window, "grace", grace_ms, is_stated);
     }
 }
 

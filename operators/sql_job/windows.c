@@ -190,9 +190,7 @@ void windows_set(struct job *job, struct relation *relation, struct entry *node,
         window.size_ms = window.step_ms;
     }
     set_parameters(job->tree, params, window);
-    if (relation->disorder_ms > 0) {
-        entry_set_duration(job->tree, params, "grace", relation->disorder_ms);
-    }
+    relation_set_limit(job, node, "grace", relation->disorder_ms, relation->states_limit);
     if (bound->meaning.stage == STAGE_ASSIGNED && windows_overlap(&window)) {
         keep_own_window(job, relation, node, bound, key);
     }

@@ -91,10 +91,10 @@ Test(engine_timers, of_one_task_hold_up_its_records_but_no_other_task)
     while (run_marks(&run, "fired") == 0) {
         run_pause(5);
     }
-    run_send(&run, "two", 1, 100, "k", "fwd other");
+    run_send(&run, "two", 1, 100, "j", "fwd other");
     run_await(&run, "out", 1);
     cr_assert_eq(run_signal(&run, SIGTERM), 0, "%s", run.log);
-    run_expect(&run, "out", "k=other\n");
+    run_expect(&run, "out", "j=other\n");
 }
 
 Test(engine_timers, that_outlast_a_slice_keep_their_order_and_all_fire_before_the_end)

@@ -60,7 +60,7 @@ class Joins(ApplicationCase):
         self.assertEqual(self.pairs(), [(1, 1)])
 
     def test_taking_one_side_counts_as_taking_late_for_that_side(self):
-        self.join("join_streams", "join.late_left", after="0ms")
+        self.join("join_streams", "join.late_left", after="0ms", grace="0ms")
         self.send(record(5000, 1), record(0, 2))
         self.assertNotIn("late record", self.drain())
         self.send_rows(record(6000, 3), record(0, 4))

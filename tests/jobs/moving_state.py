@@ -138,7 +138,7 @@ class GoingBack(Case):
         self.restore()
         self.send(50, second=3)
         self.send(10, second=26)
-        self.job.run("--close-windows")
+        self.job.run("--close-windows", "--set=operators.totals.params.grace=0ms")
         self.assert_results(1, 12)
 
     def test_the_changelog_gives_the_same_export_as_the_local_store(self):

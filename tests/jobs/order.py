@@ -554,7 +554,8 @@ class Microseconds(Runs):
                 self.check({"ranges": ranges}, "ranges", [self.at(0, 0, 1), self.at(0, 325, 2)], [1, 2], **self.FIELD)
 
     def test_they_do_so_behind_a_sorter_with_a_duration(self):
-        step = {"use": "sql_keyed", "from": ["in", "alone"], "by": "device", "order": "6s", "params": self.COPY["params"]}
+        step = {"use": "sql_keyed", "from": ["in", "alone"], "by": "coalesce(device, 'none')", "order": "6s",
+                "params": self.COPY["params"]}
         self.check({"alarm": SlidingWindow.alarm(30000), "alone": self.ALONE, "step": step}, ["step", "alarm"],
                    [self.at(0, 200, 2), self.at(0, 500, 3)], [2, 20, 3, 30, 100], **self.FIELD)
 
@@ -748,8 +749,9 @@ class Delay(Runs):
         self.write_orders("2h")
         self.job.produce("in", [event("c", 50)])
         self.job.produce("payments", [event("c", 51)])
-        self.assertIn("1 late record was dropped", self.job.run())
-        self.job.run("--close-windows")
+        stated = [f"--set=operators.{name}.params.grace=0ms" for name in ("paid", "hours")]
+        self.assertIn("1 late record was dropped", self.job.run(*stated))
+        self.job.run("--close-windows", *stated)
         self.assertEqual([hour for hour, _ in self.counts()], [0, 1])
 
     def test_a_timer_that_exceeds_its_delay_names_the_grace(self):
@@ -781,7 +783,7 @@ class Delay(Runs):
         session, hopping = {"window": "session", "gap": "10m"}, {"window": "hopping", "size": "20m", "advance": "10m"}
         for params, needed in ((session, "7m"), (hopping, "301s")):
             with self.subTest(params["window"]), harness.Job() as self.job:
-                self.write({"count": {"use": "aggregate", "from": "in", "by": "key", "params": params}})
+                self.write({"count": {"use": "aggregate", "from": "in", "by": "key", "params": params | {"grace": "0ms"}}})
                 self.job.create_topics()
                 self.job.produce("in", [event("a", minutes) for minutes in (0, 15, 8)])
                 self.assertRegex(self.job.run("--close-windows"), rf'backlog and of live input can differ.*"{needed}"')

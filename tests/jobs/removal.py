@@ -65,7 +65,8 @@ class Removal(harness.TestCase):
 
     def test_sessions_with_updates(self):
         """The last record lies within the gap of a session that has expired, and begins a new one."""
-        self.create("aggregate", ["in"], window="session", gap="4h", emit="update", window_key=False, columns=["count(*) AS n"])
+        self.create("aggregate", ["in"], window="session", gap="4h", emit="update", window_key=False, grace="0ms",
+                    columns=["count(*) AS n"])
         self.job.produce("in", records(range(KEYS), START))
         self.assertGreater(self.keys_left_at_a_bad_record("in", "windows"), KEYS / 2)
         self.job.produce("in", records([KEYS - 1], START + 3 * HOUR))

@@ -80,7 +80,8 @@ class Files(TryCase):
         self.assertRegex(log, r'level=info .*in\.csv: .* 3 of 4 records .*"grace": "22ms"')
         self.assertEqual([line.split()[:3] for line in nodes.splitlines()],
                          [["node", "in", "out"], ["in", "4", "4"], ["windows", "4", "3"], ["out", "3", "3"]])
-        self.assertEqual(self.field("window_start", "in.csv", "--keep-order"), [20])
+        stated = "--set=operators.windows.params.grace=0ms"
+        self.assertEqual(self.field("window_start", "in.csv", "--keep-order", stated), [20])
 
     def test_a_window_over_records_without_times_names_the_missing_key(self):
         self.define({"topic": "in"}, windows=WINDOWS)

@@ -18,7 +18,7 @@ class Hourly(Run):
         "application": "shop", "instance": "a",
         "sources": {"orders": {"topic": "orders", "timestamp": "at"}},
         "operators": {"hourly": {"use": "aggregate", "from": "orders",
-                                 "params": {"window": "tumbling", "size": "1h", "emit": "update"}}},
+                                 "params": {"window": "tumbling", "size": "1h", "grace": "0ms", "emit": "update"}}},
         "sinks": {"totals": {"topic": "totals", "from": "hourly"}}}
     sent = 0
 

@@ -29,7 +29,11 @@ enum {
     /* The node's timers run a user's query, whose results have the time of the timer. */
     NODE_QUERIES_AT_TIMERS = 1 << 21,
     /* The node finds its state by a field of the value, and not by the key. */
-    NODE_STATE_BY_FIELD = 1 << 20
+    NODE_STATE_BY_FIELD = 1 << 20,
+    /* The node is strict (task/time/late_records.h) even without `order_field`. */
+    NODE_IS_STRICT = 1 << 12,
+    /* If the node is strict, its operator finds the late rows by the times in its own state. */
+    NODE_FINDS_LATE_ROWS = 1 << 11
 };
 
 /** In init: declares that the node's SQL reads the partition or offset of its records. */

@@ -68,6 +68,8 @@ struct leat_parts {
     void (*name_state_parameters)(leat_context *, const char *names);
     void (*name_id_field)(leat_context *, const char *path);
     bool (*has_by)(leat_context *);
+    bool (*fails_late)(leat_context *);
+    bool (*is_strict)(leat_context *);
 };
 
 /** In init, and by the parameters alone. `order_ms` is for LEAT_PARTS_SORTER, and else 0. */
@@ -101,6 +103,22 @@ static inline bool leat_input_has_by(leat_context *ctx)
 {
     const struct leat_parts *parts = leat_extension(ctx, LEAT_PARTS);
     return parts != NULL && parts->has_by(ctx);
+}
+
+/** In init. Whether a late record fails, since the file states no limit for it. */
+static inline bool leat_late_records_fail(leat_context *ctx)
+{
+    const struct leat_parts *parts = leat_extension(ctx, LEAT_PARTS);
+    return parts != NULL && parts->fails_late(ctx);
+}
+
+/** For an operator with NODE_FINDS_LATE_ROWS. In init: whether the node is strict. In process:
+ *  whether the record is late, given that it is older than its key's newest. It is not if its
+ *  source has no `timestamp`, and its partition has that order. */
+static inline bool leat_is_strict(leat_context *ctx)
+{
+    const struct leat_parts *parts = leat_extension(ctx, LEAT_PARTS);
+    return parts != NULL && parts->is_strict(ctx);
 }
 
 /** In a callback of an operator with state. Counts a record or result that it drops by design, such

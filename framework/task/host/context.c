@@ -29,6 +29,7 @@
 #include "task/split/key_finder.h"
 #include "task/stores/store_format.h"
 #include "task/stores/write_buffer.h"
+#include "task/time/late_records.h"
 #include "task/time/order.h"
 #include "task/time/sorting.h"
 #include "task/time/ticks.h"
@@ -798,51 +799,10 @@ static void host_report_key(leat_context *context, leat_bytes key, leat_key_use 
 
 /* ---- Event time ---- */
 
-/* Returns whether some node reads the late records of this output. An output such as `late_left`
-   takes the records of `late` that came through the input `left`. */
-static bool is_late_taken(const struct instance *instance, uint32_t output)
-{
-    const struct graph_node *node = instance->graph_node;
-    if (output >= node->output_count || node->outputs[output].edge_count > 0) {
-        return output < node->output_count;
-    }
-    const char *late = node->outputs[output].name;
-    size_t size = strlen(late);
-    for (uint32_t i = 0; i < node->output_count; i++) {
-        const char *name = node->outputs[i].name;
-        if (strncmp(name, late, size) == 0 && name[size] == '_' &&
-            strcmp(name + size + 1, instance->plugin->inputs[instance->input].name) == 0) {
-            return node->outputs[i].edge_count > 0;
-        }
-    }
-    return false;
-}
-
-/* Counts a late record in the metrics, and notes for the warning which grace it would have
-   needed. */
 static void host_report_late(leat_context *context, uint32_t output, int64_t grace_ms)
 {
-    struct instance *instance = instance_of(context);
-    struct task *task = instance->task;
-    if (!allowed(instance, false, true, "leat_report_late")) {
-        return;
-    }
-    grace_ms += smaller(instance->extra_grace_ms, INT64_MAX - larger(grace_ms, 0));
-    if (output == LEAT_LATE_IN_PART || output == LEAT_LATE_BUT_KEPT) {
-        late_warn_backlog(task->program->late, task->program->warnings, instance->node, grace_ms);
-    }
-    if (output == LEAT_LATE_BUT_KEPT) {
-        return;
-    }
-    bool taken = is_late_taken(instance, output);
-    enum meter meter = output == LEAT_LATE_IN_PART ? METER_LATE_PARTIAL
-                       : taken                     ? METER_LATE_FORWARDED
-                                                   : METER_LATE_DROPPED;
-    meters_add(task->meters, meter_slot(instance->node, meter), 1);
-    if (!taken) {
-        int64_t time = task_event_time(task, instance->node);
-        late_note(task->program->late, instance->node,
-                  instance->time_ms < 0 ? 0 : time - instance->time_ms, grace_ms);
+    if (allowed(instance_of(context), false, true, "leat_report_late")) {
+        late_records_report(instance_of(context), output, grace_ms);
     }
 }
 

@@ -15,6 +15,7 @@
 #include "base/log.h"
 #include "record/extensions/notes.h"
 #include "task/task.h"
+#include "task/time/late_records.h"
 #include "task/warnings/guards.h"
 #include "task/work.h"
 
@@ -26,9 +27,9 @@ enum {
     INPUT_FLAGS = LEAT_PORT_TABLE | LEAT_PORT_NEEDS_ORDER | LEAT_PORT_ADDS_UP | LEAT_PORT_ANY_KEY,
     OUTPUT_FLAGS = LEAT_PORT_TABLE | LEAT_PORT_KEEPS_KEY | LEAT_PORT_AT_CLOSE,
     NODE_FLAGS = LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE | LEAT_NODE_PURE | NODE_READS_POSITION |
-                 NODE_SENDS_REQUESTS | NODE_IGNORES_TIES | NODE_COMPUTES_KEY | NODE_IS_INTERNAL |
-                 NODE_MIRRORS_SINK | NODE_TAKES_MERGED | NODE_FILTERS | NODE_QUERIES_AT_TIMERS |
-                 NODE_STATE_BY_FIELD
+                 NODE_IS_STRICT | NODE_FINDS_LATE_ROWS | NODE_SENDS_REQUESTS | NODE_IGNORES_TIES |
+                 NODE_COMPUTES_KEY | NODE_IS_INTERNAL | NODE_MIRRORS_SINK | NODE_TAKES_MERGED |
+                 NODE_FILTERS | NODE_QUERIES_AT_TIMERS | NODE_STATE_BY_FIELD
 };
 
 /* Returns where a declaration is recorded, or NULL outside the dry run. It fails the task outside
@@ -113,7 +114,7 @@ void declare_flags(leat_context *context, uint32_t flags)
 {
     struct instance *instance = context->instance;
     struct declared *declared = declared_of(context, "leat_declare_flags");
-    if (flags != NODE_IGNORES_TIES) { /* A shipped keyed operator declares this one. */
+    if ((flags & NODE_IS_STRICT) == 0) { /* A shipped keyed operator declares this one. */
         (void)instance_may_call(instance, "leat_declare_flags", "no declaration");
     }
     if ((flags & ~(uint32_t)NODE_FLAGS) != 0) {
@@ -287,6 +288,19 @@ static bool has_by(leat_context *context)
     return found;
 }
 
+static bool fails_late(leat_context *context)
+{
+    return late_records_fail(context->instance);
+}
+
+static bool is_strict(leat_context *context)
+{
+    const struct instance *instance = context->instance;
+    return late_records_is_strict(instance) &&
+           (instance->phase != INSTANCE_CALLBACK || instance->graph_node->disorder.in_partition ||
+            instance->is_out_of_order);
+}
+
 /* Counts a record as filtered in the node's metrics. */
 static void count_filtered(leat_context *context)
 {
@@ -315,9 +329,9 @@ static void keep_id_field(leat_context *context, const char *path)
     context->instance->id_field = is_key ? NULL : path;
 }
 
-const struct leat_parts declare_parts = {ask_for_parts,  keep_demand,           is_mixed,
-                                         count_filtered, keep_state_parameters, keep_id_field,
-                                         has_by};
+const struct leat_parts declare_parts = {
+    ask_for_parts, keep_demand, is_mixed,   count_filtered, keep_state_parameters,
+    keep_id_field, has_by,      fails_late, is_strict};
 
 /* Records which of the operator's timer ids Leat treats specially, such as those that expire
    state. */

@@ -21,11 +21,13 @@
 #include <inttypes.h>
 #include <stdatomic.h>
 #include <stdlib.h>
+#include <string.h>
 
 enum { WARN_EVERY_MS = 60000 };
 
 struct late_node {
     atomic_llong lateness_ms, grace_ms, watermark; /* Each is the largest that was noted. */
+    _Atomic(const char *) limit;                   /* This key would have needed `grace_ms`. */
     atomic_llong order_ms;  /* The `order` that would have sorted all records. */
     atomic_llong wait_ms;   /* The longest `wait` that was advised for a late row. */
     atomic_bool disordered; /* A sorter has warned of disorder. */
@@ -49,6 +51,7 @@ struct late *late_create(const struct graph *graph)
     late->graph = graph;
     late->node_count = graph->node_count;
     for (uint32_t i = 0; i < late->node_count; i++) {
+        atomic_init(&late->nodes[i].limit, "params.grace");
         late->nodes[i].delays = memory_allocate(graph->nodes[i].output_count * sizeof(atomic_bool));
     }
     return late;
@@ -70,9 +73,11 @@ static void raise_to(atomic_llong *largest, int64_t value)
     }
 }
 
-void late_note(struct late *late, uint32_t node, int64_t lateness_ms, int64_t grace_ms)
+void late_note(struct late *late, uint32_t node, int64_t lateness_ms, const char *limit,
+               int64_t grace_ms)
 {
     ensure(node < late->node_count);
+    atomic_store(&late->nodes[node].limit, limit);
     raise_to(&late->nodes[node].lateness_ms, lateness_ms);
     raise_to(&late->nodes[node].grace_ms, grace_ms);
 }
@@ -215,12 +220,12 @@ static void append_counts(struct buffer *text, struct late_counts counts)
 }
 
 static void append_needed_grace(struct buffer *text, const struct graph_node *node,
-                                int64_t grace_ms, bool end)
+                                const struct late_node *own, bool end)
 {
-    bool looks_up = node->time_use.lookups != 0;
+    const char *limit = atomic_load(&own->limit);
     buffer_format(text, ", and %s would have kept it",
-                  print_wait(node, looks_up ? "params.history" : "params.grace", grace_ms).text);
-    if (end && !looks_up) {
+                  print_wait(node, limit, atomic_load(&own->grace_ms)).text);
+    if (end && strcmp(limit, "params.grace") == 0) {
         buffer_append_text(text, ", unless an earlier --close-windows had closed its window");
     }
 }
@@ -271,7 +276,7 @@ void late_warn(struct late *late, uint32_t node, struct late_counts counts, int6
     buffer_append_text(&text, end ? "; the latest came " : " so far; the latest came ");
     append_duration(&text, atomic_load(&own->lateness_ms));
     buffer_append_text(&text, " late");
-    append_needed_grace(&text, &graph->nodes[node], atomic_load(&own->grace_ms), end);
+    append_needed_grace(&text, &graph->nodes[node], own, end);
     if (end) {
         buffer_append_text(&text, "; topology reset reads dropped records again");
     }

@@ -19,8 +19,10 @@ struct late *late_create(const struct graph *graph);
 /** Frees the object. NULL is allowed. */
 void late_destroy(struct late *late);
 
-/** Records that a record came `lateness_ms` after its time, and would have needed `grace_ms`. */
-void late_note(struct late *late, uint32_t node, int64_t lateness_ms, int64_t grace_ms);
+/** Records that a record came `lateness_ms` after its time, and would have needed `grace_ms` in
+ *  the key `limit`, which is a string literal. */
+void late_note(struct late *late, uint32_t node, int64_t lateness_ms, const char *limit,
+               int64_t grace_ms);
 /** Records that the node has made a timestamp older without changing the watermark, and may
  *  warn. */
 void late_note_backdating(struct late *late, uint32_t node);

@@ -523,7 +523,13 @@ static const struct config_key operator_keys[] = {
      .type = KEY_STRING,
      MEMBER(struct config_operator, order_field),
      .summary = "the field of the timestamp; the node's sorter orders the records of one "
-                "millisecond by its microseconds"},
+                "millisecond by its microseconds, and an older row of a key is late"},
+    {.name = "fails_late",
+     .type = KEY_BOOLEAN,
+     .default_text = "false",
+     MEMBER(struct config_operator, fails_late),
+     .summary = "`true` lets a late record fail although the node has `grace`, `history` or "
+                "`order`, as a job in SQL does whose `WATERMARK` has no interval"},
     {.name = "same_key",
      .type = KEY_BOOLEAN,
      .default_text = "false",

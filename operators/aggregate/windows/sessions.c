@@ -3,6 +3,7 @@
  * Sessions: those of a key lie more than `gap` apart from each other. Their timers are lazy: a
  * session that has grown still has its first timer, which then sets itself again.
  */
+#include "base/key_times.h"
 #include "base/stored.h"
 #include "base/try.h"
 #include "record/extensions/timer_roles.h"
@@ -147,6 +148,18 @@ static leat_status add_records(const struct windows *windows, leat_context *ctx,
     return status;
 }
 
+/* A record that is further out of order than `grace` may belong to a session that has closed. */
+static void report_disorder(const struct windows *windows, leat_context *ctx,
+                            const struct arrivals *arrivals, int64_t now)
+{
+    if (windows->closed == NULL) {
+        leat_report_late(ctx, LEAT_LATE_BUT_KEPT, now - arrivals->time);
+    } else if (key_times_may_have(windows->closed, arrivals->record->key,
+                                  arrivals->time - windows->gap, INT64_MAX)) {
+        leat_report_late(ctx, LEAT_LATE_IN_PART, now - arrivals->time);
+    }
+}
+
 leat_status session_process(const struct windows *windows, leat_context *ctx,
                             struct arrivals *arrivals)
 {
@@ -164,7 +177,7 @@ leat_status session_process(const struct windows *windows, leat_context *ctx,
         return windows_late(windows, ctx, arrivals, now - joined.last - windows->gap);
     }
     if (arrivals->time + windows->grace < now) {
-        leat_report_late(ctx, LEAT_LATE_BUT_KEPT, now - arrivals->time);
+        report_disorder(windows, ctx, arrivals, now);
     }
     struct total *totals = totals_none(ctx, &windows->columns);
     leat_bytes key = windows_key(ctx, record.key, joined.start);
@@ -221,8 +234,12 @@ leat_status session_timer(const struct windows *windows, leat_context *ctx, cons
     }
     int64_t start = windows_time(timer->key);
     result.timestamp_ms = last;
-    return windows->update ? results_forget(windows->results, ctx, result.key, start)
-                           : windows_forward(windows, ctx, result, start, last + 1, totals, true);
+    TRY(windows->update ? results_forget(windows->results, ctx, result.key, start)
+                        : windows_forward(windows, ctx, result, start, last + 1, totals, true));
+    if (windows->closed != NULL) {
+        key_times_add(windows->closed, result.key, last);
+    }
+    return LEAT_OK;
 }
 
 static leat_status read_session(const struct windows *windows, leat_context *ctx, leat_record row,

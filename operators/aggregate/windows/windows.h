@@ -36,12 +36,13 @@ struct windows {
     struct total *one; /* Room for the totals of one record. */
     struct bounds *bounds;
     leat_store *store;
-    leat_store *entries;     /* NULL unless a column has counted values. */
-    leat_store *chunks;      /* The same store, or NULL unless a column may be a long list. */
-    leat_store *panes;       /* NULL unless the windows are made of panes. */
-    struct closing *closing; /* The same. */
-    struct results *results; /* The owner opens them, and windows_close closes them. */
-    struct steps *steps;     /* The owner sets this. */
+    leat_store *entries;      /* NULL unless a column has counted values. */
+    leat_store *chunks;       /* The same store, or NULL unless a column may be a long list. */
+    leat_store *panes;        /* NULL unless the windows are made of panes. */
+    struct closing *closing;  /* The same. */
+    struct key_times *closed; /* The ends of closed sessions. It is NULL with a stated `grace`. */
+    struct results *results;  /* The owner opens them, and windows_close closes them. */
+    struct steps *steps;      /* The owner sets this. */
     const struct leat_held_results *held; /* The same. It is NULL unless results are held. */
 };
 
