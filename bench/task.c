@@ -61,7 +61,6 @@ struct bench {
     struct config *config;
     struct program *program;
     struct task *task;
-    struct random random;
     struct meters meters;
     int32_t *partitions;
     leat_record records[ROUND];
@@ -102,10 +101,9 @@ static void open_task(struct bench *bench, const char *file, const char *directo
     for (uint32_t i = 0; i < graph->topic_count; i++) {
         bench->partitions[i] = 1;
     }
-    random_init(&bench->random, 1);
+    random_init(1);
     meters_init(&bench->meters, bench->program->graph->node_count);
-    bench->task =
-        task_create(bench->program, 0, 0, bench->partitions, &bench->random, &bench->meters);
+    bench->task = task_create(bench->program, 0, 0, bench->partitions, &bench->meters);
     if (bench->task->stateful) {
         const struct store_options options = {.durable = false};
         struct store *store = NULL;

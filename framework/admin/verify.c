@@ -647,7 +647,7 @@ struct verify_task *verify_task_create(struct verify *verify, uint32_t sub_topol
     const struct graph_sub_topology *sub = &graph->sub_topologies[sub_topology];
     ensure(sub->stateful);
     task->verify = verify;
-    task->task = task_create(verify->program, sub_topology, partition, NULL, NULL, NULL);
+    task->task = task_create(verify->program, sub_topology, partition, NULL, NULL);
     task->inputs = memory_allocate(sub->input_count * sizeof *task->inputs);
     for (uint32_t i = 0; i < sub->input_count; i++) {
         if (partition < verify->topics[sub->inputs[i]].partition_count) {

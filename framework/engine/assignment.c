@@ -175,8 +175,8 @@ struct assigned_task *assignment_add(struct assignment *assignment, uint32_t sub
 {
     struct environment *env = assignment->env;
     struct assigned_task *assigned = memory_allocate(sizeof *assigned);
-    assigned->task = task_create(env->options.program, sub_topology, partition, partitions,
-                                 &env->random, env->meters);
+    assigned->task =
+        task_create(env->options.program, sub_topology, partition, partitions, env->meters);
     task_set_closing(assigned->task, env->options.close_windows);
     assigned->metrics = recorder_task(env->recorder, sub_topology, partition);
     assigned->next = assignment->tasks;

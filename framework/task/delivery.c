@@ -12,11 +12,14 @@
  */
 #include "base/try.h"
 #include "base/wording.h"
+#include "record/bytes.h"
 #include "record/extensions/notes.h"
 #include "record/extensions/replaced_rows.h"
 #include "record/utf8.h"
 #include "task/continuation.h"
 #include "task/failures/record_limits.h"
+#include "task/failures/skips.h"
+#include "task/outputs/origins.h"
 #include "task/rows/row_check.h"
 #include "task/rows/source_fields.h"
 #include "task/task.h"
@@ -27,6 +30,7 @@
 #include "task/time/sorting.h"
 #include "task/time/ticks.h"
 #include "task/time/timer.h"
+#include "task/warnings/table_guard.h"
 #include "task/work.h"
 
 #include <inttypes.h>
@@ -59,8 +63,8 @@ enum status task_run_record(struct task *task, uint32_t node, const leat_record 
         order_begin_record(task->order, node_times_input(task->times),
                            time.counts ? time.ms : larger(time.ms, 0), record->offset);
     }
-    task->work->origin = record;
-    leat_record reduced;
+    leat_record revealed, reduced;
+    record = origins_enter_input(task, node, record, &revealed);
     const leat_record *entering = source_fields_enter(task, node, record, &reduced);
     if (entering != NULL) {
         (void)task_deliver(task, &task->program->graph->nodes[node].outputs[0], entering);
@@ -108,8 +112,16 @@ void task_prepare_sinks(struct task *task)
     }
 }
 
-/* Chooses the partition of an output: the task's own, a random one for a null key, or else that of
-   the topic's partitioner. */
+static bool follows_source(const struct task *task, const struct graph_topic *topic, leat_bytes key)
+{
+    const leat_record *origin = task->work->origin;
+    return topic->placing == GRAPH_BY_SOURCE ||
+           (topic->placing == GRAPH_BY_SOURCE_OR_KEY && origin != NULL &&
+            leat_bytes_same(origin->key, key));
+}
+
+/* Chooses the partition of an output. That of a record without a key follows from the task's, so
+   the records of a source partition keep their order. */
 static inline int32_t output_partition(struct task *task, uint32_t topic, int32_t count,
                                        const leat_record *record)
 {
@@ -122,8 +134,8 @@ static inline int32_t output_partition(struct task *task, uint32_t topic, int32_
     if (task->program->graph->topics[topic].partition == CONFIG_PARTITION_SOURCE) {
         return task->partition;
     }
-    if (key.data == NULL) {
-        return (int32_t)random_below(task->random, (uint64_t)count);
+    if (key.data == NULL || follows_source(task, &task->program->graph->topics[topic], key)) {
+        return task->partition % count;
     }
     return leat_key_partition(task->program->graph->topics[topic].partitioner, key, count);
 }
@@ -191,7 +203,12 @@ void task_stage(struct task *task, uint32_t topic, const leat_record *record)
     int32_t partition = all ? 0 : output_partition(task, topic, task->partitions[topic], record);
     struct task_output *output = add_output(task, topic, partition, record);
     copy_record(&task->arena, record, &output->record);
-    uint32_t node = task->program->graph->topics[topic].node;
+    const struct graph_topic *to = &task->program->graph->topics[topic];
+    if (to->role == TOPIC_REPARTITION &&
+        (to->shows_origin || to->carries_partition || record->header_count > 0)) {
+        origins_add_for_topic(task, to, &output->record);
+    }
+    uint32_t node = to->node;
     if (task->program->graph->topics[topic].timed) {
         output->time_ms = task_event_time(task, node);
         output->sort_key = task->program->graph->topics[topic].sorted ? carry_key(task, record)
@@ -398,6 +415,13 @@ static enum status sort_or_call(struct instance *instance, const struct graph_ed
                : call_with_key(instance, record, edge->lookup, outcome == SORT_IN_TURN);
 }
 
+static inline enum status give(struct instance *instance, const struct graph_edge *edge,
+                               const leat_record *record)
+{
+    return instance->task->order == NULL ? call_process(instance, record, edge->lookup)
+                                         : sort_or_call(instance, edge, record);
+}
+
 /* Gives the checked row, unless it is NULL, to the readers that take rows, and the record to the
    others. */
 __attribute__((noinline)) static enum status deliver_both(struct task *task,
@@ -460,8 +484,10 @@ enum status task_deliver(struct task *task, const struct graph_output *output,
         if (!output->inner) {
             meters_add(task->meters, meter_slot(instance->graph_node->owner, METER_IN), 1);
         }
-        TRY(task->order == NULL ? call_process(instance, &given, output->edges[i].lookup)
-                                : sort_or_call(instance, &output->edges[i], &given));
+        const struct graph_edge *edge = &output->edges[i];
+        TRY(edge->guarded_source == NULL ? STATUS_OK : table_guard_check(instance, edge, &given));
+        TRY(instance->skips_alone && !output->inner ? skips_deliver(instance, edge, &given, give)
+                                                    : give(instance, edge, &given));
     }
     return STATUS_OK;
 }

@@ -12,8 +12,10 @@
 #include "base/try.h"
 #include "base/wording.h"
 #include "task/failures/crash.h"
+#include "task/failures/skips.h"
 #include "task/host/shared.h"
 #include "task/outputs/held_results.h"
+#include "task/outputs/origins.h"
 #include "task/rows/row_check.h"
 #include "task/rows/source_fields.h"
 #include "task/task.h"
@@ -84,7 +86,7 @@ static void task_make_instances(struct task *task)
 }
 
 struct task *task_create(const struct program *program, uint32_t sub_topology, int32_t partition,
-                         const int32_t *partitions, struct random *random, struct meters *meters)
+                         const int32_t *partitions, struct meters *meters)
 {
     ensure(partition >= 0);
     ensure(sub_topology < program->graph->sub_topology_count);
@@ -95,7 +97,6 @@ struct task *task_create(const struct program *program, uint32_t sub_topology, i
     task->partition = partition;
     task->stateful = task->sub->stateful;
     task->partitions = partitions;
-    task->random = random;
     task->meters = meters;
     (void)snprintf(task->name, sizeof task->name, "%s-%" PRId32, task->sub->name, partition);
     arena_init(&task->arena, TASK_ARENA_KEEP);
@@ -128,6 +129,7 @@ void task_destroy(struct task *task)
     }
     task_close_instances(task);
     task_detach_store(task);
+    origins_finish(task);
     for (size_t i = 0; i < task->instance_count; i++) {
         free(task->instances[i].stores);
         timers_destroy(task->instances[i].timers);
@@ -269,6 +271,7 @@ enum status instance_open(struct instance *instance, struct error *error)
     instance->fail_text[0] = 0;
     instance->flags = instance->declarations = 0;
     instance->buffer = NULL;
+    instance->skips_alone = skips_are_needed(instance);
     loans_open(instance);
     if (instance->plugin->descriptor.init != NULL) {
         returned = instance->plugin->descriptor.init(&instance->context, &instance->self);

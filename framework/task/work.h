@@ -38,6 +38,8 @@ struct dry_delivery {
 struct work {
     /* The record: delivery.c, or time/sorting.c for one that a sorter releases. */
     const leat_record *origin;      /* The record that was read from a topic; NULL for a timer. */
+    const char *source_topic;       /* With `origin`, operators see this topic. It may be NULL. */
+    int32_t source_partition;       /* It is -1 if it is not known. outputs/origins.h sets both. */
     const leat_record *input;       /* The running `process` has got this record; else NULL. */
     struct record_time record_time; /* This applies to the node whose callback runs. */
     const struct record_time *row_time; /* That of a lookup table's row, which has none above. */
@@ -75,6 +77,7 @@ struct work {
     bool failed;
     struct error failure;
     uint32_t failed_node;
+    struct skip *skips, **skips_tail; /* failures/skips.c adds to this list. */
 };
 
 /** Returns the record time of the running record or row of a lookup table, or NO_TIME. */
@@ -87,8 +90,8 @@ static inline int64_t work_partition_time(const struct work *work)
 void task_create_work(struct task *task);
 void task_destroy_work(struct task *task);
 
-/** Returns whether the running work item has written to the table. */
-bool task_has_written(const struct task *task, uint32_t table);
+/** Returns whether the running work item has written to the table, after its first `kept` writes. */
+bool task_has_written(const struct task *task, uint32_t table, size_t kept);
 /** Returns whether the running work item has given a key of the instance's stores another value. */
 bool task_has_changed_stores(const struct instance *instance);
 /** Writes as task_put does, but the write remains if the running work item is undone. */

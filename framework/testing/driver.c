@@ -227,8 +227,8 @@ void driver_close(leat_driver *driver)
 
 struct task *driver_create_task(leat_driver *driver, uint32_t sub_topology)
 {
-    struct task *task = task_create(driver->program, sub_topology, 0, driver->partitions,
-                                    &driver->random, &driver->meters);
+    struct task *task =
+        task_create(driver->program, sub_topology, 0, driver->partitions, &driver->meters);
     task->routes = driver->routes;
     task->round_trip = task->exact_loans = task->takes_turns = true;
     return task;
@@ -256,7 +256,6 @@ static leat_driver *driver_allocate(void)
 {
     leat_driver *driver = memory_allocate(sizeof *driver);
     arena_init(&driver->arena, 0);
-    random_init(&driver->random, 1);
     crash_watch(NULL);
     return driver;
 }

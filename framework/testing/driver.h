@@ -57,7 +57,6 @@ struct leat_driver {
     struct last_deletion *deletions; /* the same */
     int64_t *timed_from; /* the same: the offset from which it has a time; 0 = it has none */
     struct routes *routes;
-    struct random random;
     struct meters meters;
     struct arena arena;
     char *directory;        /* NULL = not made */

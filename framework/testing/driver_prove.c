@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "base/random.h"
 #include "record/bytes.h"
 #include "task/host/look_ahead.h"
 #include "task/time/late_rows.h"

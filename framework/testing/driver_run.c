@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/try.h"
 #include "task/failures/dead_letters.h"
+#include "task/failures/skips.h"
 #include "task/outputs/held_results.h"
 #include "task/stores/write_buffer.h"
 #include "task/time/closing.h"
@@ -140,6 +141,13 @@ static enum status apply_error_policy(leat_driver *driver, struct task *task,
     return on_error == CONFIG_ON_ERROR_FAIL ? STATUS_BAD_RECORD : STATUS_OK;
 }
 
+static void note_skips(leat_driver *driver, const struct task *task)
+{
+    for (const struct skip *skip = task_skips(task); skip != NULL; skip = skip->next) {
+        (void)error_set(&driver->skipped, STATUS_BAD_RECORD, ERROR_OPERATOR, "%s", skip->why);
+    }
+}
+
 /* A call shows all of its results, so each work item counts as a transaction. */
 static enum status release_held(leat_driver *driver, struct task *task)
 {
@@ -164,6 +172,7 @@ static enum status release_held(leat_driver *driver, struct task *task)
 static enum status settle(leat_driver *driver, struct task *task, enum status status)
 {
     struct error error;
+    note_skips(driver, task);
     if (status == STATUS_OK && task->combiner != NULL) {
         /* A call shows all of its results, so only the outputs of one work item are combined. */
         (void)combiner_absorb(task->combiner, &task->outputs);
@@ -204,6 +213,7 @@ static enum status run_timers(leat_driver *driver, struct task *task)
     int attempts = 0;
     while (driver->open && may_go_on(first) && task_timer_due(task, driver->wall_ms)) {
         struct error error;
+        task->retries = attempts;
         enum status status = task_run_timer(task, driver->wall_ms, NULL, &error);
         task_allow_removal(task); /* No other record is waiting. */
         if (status == STATUS_NOT_FOUND) {
@@ -322,6 +332,7 @@ static enum status run_record(leat_driver *driver, uint32_t index, const leat_re
     enum status status = STATUS_OK;
     int attempts = 0;
     do {
+        task->retries = attempts;
         status = dated ? task_run_record(task, topic->node, &record, driver->wall_ms, &error)
                        : task_refuse_record(task, topic->node, driver->wall_ms, &why, &error);
         attempts += 1;

@@ -8,6 +8,7 @@
  * One sub-topology is split at a time. Each heir has a whole copy of the others, so that the same
  * records reach it.
  */
+#include "base/random.h"
 #include "base/text_list.h"
 #include "base/try.h"
 #include "task/split/placement.h"

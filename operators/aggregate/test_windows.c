@@ -606,7 +606,7 @@ Test(windows, stay_closed_when_grace_grows)
 
 Test(windows, a_session_whose_result_was_bad_comes_with_its_next_record)
 {
-    leat_driver *driver = open_changing(PARAMS("window", "session", "gap", "10ms"));
+    leat_driver *driver = open_changing(PARAMS("window", "session", "gap", "10ms", "grace", "0ms"));
     send_at(driver, "a", NULL, 100);
     bad = true;
     cr_assert_eq(leat_driver_send_text(driver, NULL, "b", NULL, 111), LEAT_ERR_RECORD);

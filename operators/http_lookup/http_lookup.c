@@ -50,8 +50,8 @@ static leat_status configure(struct lookup *lookup, leat_context *ctx)
 
 static leat_status lookup_init(leat_context *ctx, void **self)
 {
-    leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE | LEAT_NODE_PURE |
-                                NODE_SENDS_REQUESTS);
+    leat_declare_flags(ctx, NODE_READS_TOPIC | LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE |
+                                LEAT_NODE_PURE | NODE_SENDS_REQUESTS);
     leat_declare_output(ctx, 0, LEAT_PORT_KEEPS_KEY, 0);
     leat_declare_note(
         ctx, "it asks a service, which may give another answer in a replay; for repeatable "

@@ -283,6 +283,21 @@ void blocks_settle(struct blocks *blocks, bool keep)
     blocks->settled = blocks->open;
 }
 
+struct blocks_mark blocks_mark(const struct blocks *blocks)
+{
+    return (struct blocks_mark){blocks->open, blocks->index.added};
+}
+
+bool blocks_rewind(struct blocks *blocks, struct blocks_mark mark)
+{
+    if (blocks->index.leaving_to != 0) {
+        return false;
+    }
+    index_keep_added(&blocks->index, mark.added);
+    blocks->open = mark.open;
+    return true;
+}
+
 /* ---- Finding ---- */
 
 struct search {

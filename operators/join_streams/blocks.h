@@ -77,6 +77,14 @@ static inline bool blocks_have_changed(const struct blocks *blocks)
 /** Keeps or undoes all changes in memory since the last call. */
 void blocks_settle(struct blocks *blocks, bool keep);
 
+struct blocks_mark {
+    struct open_block open;
+    uint32_t added;
+};
+struct blocks_mark blocks_mark(const struct blocks *blocks);
+/** Undoes what was added since the mark. Returns false if blocks were removed since blocks_settle. */
+bool blocks_rewind(struct blocks *blocks, struct blocks_mark mark);
+
 /** The records of a key from `earliest` to `latest`, both included. */
 struct block_range {
     leat_bytes key;

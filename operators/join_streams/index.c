@@ -141,15 +141,20 @@ static void settle_removals(struct index *index, bool keep)
     index->leaving_to = 0;
 }
 
+void index_keep_added(struct index *index, uint32_t count)
+{
+    for (; index->added > count; index->added--) {
+        drop_last(index);
+        --*index->task_total;
+    }
+}
+
 void index_settle(struct index *index, bool keep)
 {
     if (index->leaving_to != 0) {
         settle_removals(index, keep);
     }
-    for (; !keep && index->added > 0; index->added--) {
-        drop_last(index);
-        --*index->task_total;
-    }
+    index_keep_added(index, keep ? index->added : 0);
     index->added = 0;
     for (; index->gone > 0 && index->entries[index->count - 1].state == GONE; index->gone--) {
         drop_last(index);

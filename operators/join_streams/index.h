@@ -57,5 +57,7 @@ void index_settle(struct index *index, bool keep);
 /** Gives the places with this hash, newest first. `*cursor` is 0 at first. False: no more. */
 bool index_next(const struct index *index, uint32_t hash, uint32_t *cursor,
                 struct index_place *place);
+/** Removes the entries that have come since index_settle, but for the first `count`. */
+void index_keep_added(struct index *index, uint32_t count);
 
 #endif

@@ -114,6 +114,22 @@ static void streams_settle(void *self, bool succeeded)
     }
 }
 
+static void streams_mark(void *self, void *mark)
+{
+    const struct join_streams *join = self;
+    struct blocks_mark *marks = mark;
+    marks[JOINED_LEFT] = blocks_mark(&join->sides[JOINED_LEFT].blocks);
+    marks[JOINED_RIGHT] = blocks_mark(&join->sides[JOINED_RIGHT].blocks);
+}
+
+static bool streams_rewind(void *self, const void *mark)
+{
+    struct join_streams *join = self;
+    const struct blocks_mark *marks = mark;
+    return blocks_rewind(&join->sides[JOINED_LEFT].blocks, marks[JOINED_LEFT]) &&
+           blocks_rewind(&join->sides[JOINED_RIGHT].blocks, marks[JOINED_RIGHT]);
+}
+
 static leat_status streams_flush(void *self, leat_context *ctx)
 {
     struct join_streams *join = self;
@@ -154,7 +170,9 @@ static leat_status look_for_singles(struct side *side)
 static leat_status open_side(struct join_streams *join, leat_context *ctx,
                              const struct leat_write_buffers *buffers, uint32_t input)
 {
-    static const struct leat_write_buffer buffer = {streams_settle, streams_flush};
+    static const struct leat_write_buffer buffer = {streams_settle, streams_flush,
+                                                    2 * sizeof(struct blocks_mark), streams_mark,
+                                                    streams_rewind};
     struct side *side = &join->sides[input];
     TRY(leat_store_open(ctx, input == JOINED_LEFT ? "left" : "right", &side->held));
     TRY(blocks_load(&side->blocks, ctx,

@@ -224,7 +224,7 @@ Test(engine_graph, refuses_different_partition_counts_where_state_is_kept)
     run_expect_log(&run, "three has 3, one has 1");
 }
 
-Test(engine_graph, places_keys_as_java_does_and_null_keys_anywhere)
+Test(engine_graph, places_keys_as_java_does_and_null_keys_by_their_source)
 {
     run_topic(&run, "in", 1);
     run_topic(&run, "out", 10);
@@ -252,12 +252,10 @@ Test(engine_graph, places_keys_as_java_does_and_null_keys_anywhere)
         run_send(&run, "in", 0, 1, NULL, "x");
     }
     run_all(&run, NULL);
-    int partitions = 0;
     for (int p = 0; p < 10; p++) {
         (void)snprintf(expected, sizeof expected, "%d:null=x\n", p);
-        partitions += strstr(run_output(&run, "out"), expected) != NULL;
+        cr_assert_eq(strstr(run_output(&run, "out"), expected) != NULL, p == 0);
     }
-    cr_assert_gt(partitions, 2); /* not all in one: 10^-18 */
 }
 
 Test(engine_graph, keeps_the_partition_where_the_sink_says_so)

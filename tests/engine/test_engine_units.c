@@ -103,9 +103,9 @@ Test(engine_units, that_fail_after_a_forward_take_it_back)
 
 Test(engine_units, are_bad_when_a_node_below_says_so_whatever_the_caller_returns)
 {
-    run_topology(&run, "'sources': {'s': {'topic': 'in'}}, 'operators': {"
+    run_topology(&run, "'on_error': 'skip', 'sources': {'s': {'topic': 'in'}}, 'operators': {"
                        "'n': {'use': 'script', 'from': 's', 'on_error': 'fail'},"
-                       "'m': {'use': 'script', 'from': 'n', 'on_error': 'skip', 'params': "
+                       "'m': {'use': 'script', 'from': 'n', 'params': "
                        "{'do': 'on boom;bad below;pass'}}},"
                        "'sinks': {'k': {'topic': 'out', 'from': 'm'}}");
     say("put a x 1;try;fwd boom;put a y 1;fwd fine");

@@ -145,8 +145,8 @@ class Failures(Case):
 
     def test_a_result_that_fails_only_at_the_commit(self):
         for on_error, words, letters in ("skip", "skipped", []), ("dead_letter", "dead letter for", [(2, "fickle", '{"s":2}')]):
-            job = self.create({"n": aggregate("sum(x) AS s"), "reader": {"use": FICKLE, "from": "n", "on_error": on_error}},
-                              dead_letter="bad")
+            job = self.create({"n": aggregate("sum(x) AS s"), "reader": {"use": FICKLE, "from": "n"}},
+                              on_error=on_error, dead_letter="bad")
             job.produce("in", records(("a", 1), ("fickle", 2), ("b", 3)))
             self.assertIn(f'{words} the result of node "n" for key "fickle": node "reader": not this time', job.run())
             job.produce("in", records(("fickle", 4)))
@@ -154,6 +154,14 @@ class Failures(Case):
             for topic in "n", "reader":
                 self.assertEqual(updates(job, topic), [("a", {"s": 1}), ("b", {"s": 3}), ("fickle", {"s": 6})])
             self.assertEqual(dead_letters(job), letters)
+
+    def test_a_node_that_skips_gets_every_update(self):
+        reader = {"use": "sql", "from": "n", "on_error": "skip",
+                  "params": {"select": "SELECT iif(s = 3, json('{'), s) AS s FROM record"}}
+        job = self.create({"n": aggregate("sum(x) AS s"), "reader": reader})
+        job.produce("in", records(("a", 1), ("a", 2)))
+        self.assertIn("has no effect here", job.run())
+        self.assertEqual((updates(job, "reader"), updates(job, "n")[-1]), ([("a", {"s": 1})], ("a", {"s": 3})))
 
     def test_a_result_that_fails_takes_its_record_back(self):
         job = self.compare({"n": aggregate("sum(x) AS s", by="key", select="iif(s = 3, json('{'), iif(s = 4, 'four', s)) AS s"),

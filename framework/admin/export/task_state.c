@@ -37,9 +37,9 @@ struct task_export *task_export_create(struct export *export, uint32_t sub_topol
                                        struct exported_state *state, int32_t partition)
 {
     const struct program *program = export->admin.program;
-    const struct task_export own = {
-        export, &program->graph->sub_topologies[sub_topology], state, partition,
-        task_create(program, sub_topology, partition, NULL, NULL, NULL)};
+    const struct task_export own = {export, &program->graph->sub_topologies[sub_topology], state,
+                                    partition,
+                                    task_create(program, sub_topology, partition, NULL, NULL)};
     return memory_copy(&own, sizeof own);
 }
 

@@ -19,6 +19,7 @@
 #include "engine/change/keyed_build.h"
 #include "engine/change/later_import.h"
 #include "engine/change/shape.h"
+#include "engine/setup/sink_order.h"
 #include "engine/stores/checkpoint.h"
 #include "task/keyed/layouts.h"
 
@@ -328,6 +329,7 @@ enum status task_shape_write(struct assigned_task *assigned, char metadata[BROKE
         assigned->inputs[0].source != NULL) {
         (void)metadata_add(metadata, METADATA_CLAIMED, 0, 1);
     }
+    sink_order_write(task->program->graph, task->sub_index, metadata);
     return STATUS_OK;
 }
 

@@ -39,6 +39,9 @@ struct watched_node {
     char *path;                /* of the sample's file */
     struct buffer confirmed;   /* the sample as it may be saved */
     uint64_t confirmed_version, saved_version;
+    /* An entry for an input with a `guarded_source` owns its sample. The node's own has -1. */
+    int32_t input;
+    struct key_sample **of_rows; /* The node's own entry lists those samples; or it is NULL. */
 };
 
 struct key_watch {
@@ -50,22 +53,68 @@ struct key_watch {
     int64_t next_save_us;
 };
 
+static bool is_guarded_table(const struct graph *graph, uint32_t node, uint32_t input)
+{
+    bool is_guarded = false;
+    for (uint32_t n = 0; n < graph->node_count; n++) {
+        for (uint32_t o = 0; o < graph->nodes[n].output_count; o++) {
+            const struct graph_output *output = &graph->nodes[n].outputs[o];
+            for (uint32_t e = 0; e < output->edge_count; e++) {
+                const struct graph_edge *edge = &output->edges[e];
+                is_guarded |=
+                    edge->node == node && edge->input == input && edge->guarded_source != NULL;
+            }
+        }
+    }
+    return is_guarded;
+}
+
+static struct watched_node *add_entry(struct key_watch *watch, struct instance *instance,
+                                      int32_t input)
+{
+    watch->nodes = memory_resize(watch->nodes, (watch->node_count + 1) * sizeof *watch->nodes);
+    struct watched_node *node = &watch->nodes[watch->node_count++];
+    *node = (struct watched_node){.instance = instance,
+                                  .mark_key = memory_format("=keys/%s", instance->graph_node->name),
+                                  .input = input};
+    return node;
+}
+
+static void add_instance(struct key_watch *watch, struct instance *instance)
+{
+    struct key_sample **of_rows = NULL;
+    uint32_t count = instance->plugin->input_count;
+    for (uint32_t input = 0; input < count; input++) {
+        if (is_guarded_table(watch->task->program->graph, instance->node, input)) {
+            of_rows =
+                of_rows != NULL
+                    ? of_rows
+                    : (struct key_sample **)memory_allocate(count * sizeof(struct key_sample *));
+            of_rows[input] = add_entry(watch, instance, (int32_t)input)->sample =
+                key_sample_create(0, 1);
+        }
+    }
+    if (of_rows != NULL || watch->partition_count > 1) {
+        add_entry(watch, instance, -1)->of_rows = of_rows;
+    }
+}
+
 struct key_watch *key_watch_create(struct key_guard *guard, struct task *task,
                                    int32_t partition_count)
 {
-    if (guard == NULL || !task->stateful || partition_count < 2) {
+    if (guard == NULL || !task->stateful) {
         return NULL;
     }
     struct key_watch *watch = memory_allocate(sizeof *watch);
     *watch = (struct key_watch){.guard = guard, .task = task, .partition_count = partition_count};
-    watch->nodes = memory_allocate(task->instance_count * sizeof *watch->nodes);
     for (size_t i = 0; i < task->instance_count; i++) {
-        struct instance *instance = &task->instances[i];
-        if (instance->plugin->store_count > 0) {
-            watch->nodes[watch->node_count++] = (struct watched_node){
-                .instance = instance,
-                .mark_key = memory_format("=keys/%s", instance->graph_node->name)};
+        if (task->instances[i].plugin->store_count > 0) {
+            add_instance(watch, &task->instances[i]);
         }
+    }
+    if (watch->node_count == 0) {
+        free(watch);
+        return NULL;
     }
     return watch;
 }
@@ -76,6 +125,8 @@ void key_watch_destroy(struct key_watch *watch)
         return;
     }
     for (size_t i = 0; i < watch->node_count; i++) {
+        key_sample_destroy(watch->nodes[i].input < 0 ? NULL : watch->nodes[i].sample);
+        free((void *)watch->nodes[i].of_rows);
         free(watch->nodes[i].mark_key);
         free(watch->nodes[i].path);
         buffer_finish(&watch->nodes[i].confirmed);
@@ -88,8 +139,10 @@ void key_watch_destroy(struct key_watch *watch)
 
 static void set_path(struct watched_node *node, const char *directory)
 {
+    const char *name = node->instance->graph_node->name;
     if (node->path == NULL) {
-        node->path = memory_format("%s/keys-%s", directory, node->instance->graph_node->name);
+        node->path = node->input < 0 ? memory_format("%s/keys-%s", directory, name)
+                                     : memory_format("%s/rows%d-%s", directory, node->input, name);
     }
 }
 
@@ -207,8 +260,10 @@ void key_watch_step(struct key_watch *watch, uint64_t sequence, bool caught_up, 
         if (node->sample == NULL) {
             continue;
         }
-        key_guard_caught_up(watch->guard, node->instance->node, watch->task->partition, caught_up,
-                            now_us);
+        if (node->input < 0) {
+            key_guard_caught_up(watch->guard, node->instance->node, watch->task->partition,
+                                caught_up, now_us);
+        }
         if (due && node->confirmed_version != node->saved_version) {
             save(node, sequence);
             watch->next_save_us = larger(watch->next_save_us, now_us + save_pause_us(watch, node));
@@ -220,6 +275,9 @@ void key_watch_save(struct key_watch *watch, uint64_t sequence)
 {
     for (size_t i = 0; watch != NULL && i < watch->node_count; i++) {
         struct watched_node *node = &watch->nodes[i];
+        if (node->input >= 0 && node->generation != 0) {
+            confirm(node); /* A source that has grown does not change where a row has come from. */
+        }
         if (node->sample != NULL && node->confirmed_version > 0) {
             save(node, sequence);
         }
@@ -279,18 +337,22 @@ static enum status start_node(struct key_watch *watch, struct watched_node *node
     }
     /* After an abort the sample in memory knows more than its file. */
     bool continues = node->sample != NULL && node->generation == generation;
+    bool is_compared = node->input < 0 && watch->partition_count > 1;
     const struct key_guard_task task = {.node = instance->node,
                                         .partition = watch->task->partition,
                                         .partition_count = watch->partition_count,
                                         .ttl_ms = instance->keys.ttl_ms};
-    node->sample = key_guard_sample(watch->guard, &task);
+    node->sample = is_compared ? key_guard_sample(watch->guard, &task) : node->sample;
     if (node->sample != NULL && !continues) {
         key_sample_reset(node->sample, task.ttl_ms > 0);
         load(node, sequence);
         confirm(node);
         node->saved_version = node->confirmed_version;
     }
-    task_sample_keys(instance, node->sample);
+    if (node->input < 0) {
+        task_sample_keys(instance, node->sample);
+        instance->keys.of_rows = node->of_rows;
+    }
     return STATUS_OK;
 }
 
@@ -310,8 +372,9 @@ enum status key_watch_forget(struct key_watch *watch, const char *directory, str
         struct watched_node *node = &watch->nodes[i];
         if (node->sample != NULL) {
             key_sample_reset(node->sample, false);
-            node->sample = NULL;
+            node->sample = node->input < 0 ? NULL : node->sample;
         }
+        node->generation = 0;
         set_path(node, directory);
         (void)unlink(node->path);
         struct bytes mark;

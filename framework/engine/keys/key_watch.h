@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Key watch: one task's part in the key guard (key_guard.h). It gives the task's instances their
- * samples, and keeps each sample in the file keys-NODE of the task's directory.
+ * samples, and keeps each sample in the file keys-NODE of the task's directory. The sample of a
+ * table's rows (task/warnings/table_guard.h) is in rowsINPUT-NODE.
  *
  * The state of a node has a *mark* in the table of formats, "=keys/NODE", which comes back with the
  * changelog. The mark has a generation, which changes when the state is emptied. A file of another
@@ -21,7 +22,7 @@
 
 struct key_watch;
 
-/** NULL if there is nothing to watch: no guard, no state, or a single partition. */
+/** NULL if there is nothing to watch: no guard, no state, or a single partition without a table. */
 struct key_watch *key_watch_create(struct key_guard *guard, struct task *task,
                                    int32_t partition_count);
 void key_watch_destroy(struct key_watch *watch);

@@ -32,6 +32,8 @@ enum {
     NODE_STATE_BY_FIELD = 1 << 20,
     /* The node is strict (task/time/late_records.h) even without `order_field`. */
     NODE_IS_STRICT = 1 << 12,
+    /* The node reads the topic of its records, as any plugin of a user may. */
+    NODE_READS_TOPIC = 1 << 10,
     /* If the node is strict, its operator finds the late rows by the times in its own state. */
     NODE_FINDS_LATE_ROWS = 1 << 11
 };

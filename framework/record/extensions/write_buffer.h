@@ -12,7 +12,7 @@
 
 #include "leat/operator.h"
 
-#define LEAT_WRITE_BUFFER "leat.write_buffer/1"
+#define LEAT_WRITE_BUFFER "leat.write_buffer/2"
 
 struct leat_write_buffer {
     /** After each record, timer and flush of the task. If that has not `succeeded`, the host undoes
@@ -22,6 +22,11 @@ struct leat_write_buffer {
     /** Before each commit: writes the buffer to the stores. It may set timers, and may not forward.
      *  A failure aborts the transaction. */
     leat_status (*flush)(void *self, leat_context *ctx);
+    /** These two undo a part of a record. `mark` notes how far the buffer is, in `mark_size` bytes.
+     *  `rewind` goes back there, or returns false. Without them, the host calls `settle` for that. */
+    size_t mark_size;
+    void (*mark)(void *self, void *mark);
+    bool (*rewind)(void *self, const void *mark);
 };
 
 struct leat_write_buffers {

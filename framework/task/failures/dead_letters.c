@@ -30,9 +30,7 @@ const struct config_operator *task_failed_operator(const struct task *task)
     return node->kind == GRAPH_OPERATOR ? &program->config->operators[node->config_index] : NULL;
 }
 
-/* Returns whether the records of this input come from topics that feed nothing else, and pass only
-   the parts of the node on their way. */
-static bool has_own_topics(const struct graph *graph, uint32_t node, uint32_t input)
+bool dead_letters_have_own_topics(const struct graph *graph, uint32_t node, uint32_t input)
 {
     for (uint32_t from = 0; from < graph->node_count; from++) {
         const struct graph_node *writer = &graph->nodes[from];
@@ -43,7 +41,7 @@ static bool has_own_topics(const struct graph *graph, uint32_t node, uint32_t in
                 if (feeds &&
                     (output->edge_count > 1 || (writer->kind == GRAPH_OPERATOR &&
                                                 (writer->owner != graph->nodes[node].owner ||
-                                                 !has_own_topics(graph, from, 0))))) {
+                                                 !dead_letters_have_own_topics(graph, from, 0))))) {
                     return false;
                 }
             }
@@ -72,7 +70,8 @@ void task_stage_dead_letter(struct task *task, const struct failed_work *failed)
         dead.pack_number = failed->record != NULL ? task->pack_number : task_released_number(task);
         dead.partial = failed->record == NULL &&
                        (task->work->continuation != NULL ||
-                        !has_own_topics(program->graph, task->work->releasing->node, read->input));
+                        !dead_letters_have_own_topics(program->graph, task->work->releasing->node,
+                                                      read->input));
     }
     if (failed->node != GRAPH_NONE) {
         const struct graph_node *node = &program->graph->nodes[failed->node];

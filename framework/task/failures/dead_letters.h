@@ -41,4 +41,8 @@ enum status task_keep_failed_record(struct task *task, uint32_t node, const leat
  *  more, as in task_keep_failed_record. */
 enum status task_drop_failed_timer(struct task *task, struct error *error);
 
+/** Returns whether the records of this input come from topics that feed nothing else, and pass only
+ *  the parts of the node on their way. */
+bool dead_letters_have_own_topics(const struct graph *graph, uint32_t node, uint32_t input);
+
 #endif

@@ -17,11 +17,11 @@
 enum { WARN_AFTER_US = 1000000 };
 
 /* Returns whether the failed work item wrote to a store of the instance. */
-static bool has_written(const struct instance *instance)
+static bool has_written(const struct instance *instance, size_t kept)
 {
     bool written = false;
     for (uint32_t s = 0; s < instance->plugin->store_count && !written; s++) {
-        written = task_has_written(instance->task, instance->stores[s].table);
+        written = task_has_written(instance->task, instance->stores[s].table, kept);
     }
     return written;
 }
@@ -68,12 +68,12 @@ static void note_time(const struct instance *instance, int64_t took_us)
 
 /* Initialises each operator again that wrote in the failed work item and may have a cache. If that
    fails, the transaction must abort. */
-void task_reinit_writers(struct task *task)
+void task_reinit_writers(struct task *task, size_t kept)
 {
     ensure(task->work->failed && task->abort_reason == STATUS_OK);
     for (size_t i = 0; i < task->instance_count && task->abort_reason == STATUS_OK; i++) {
         struct instance *instance = &task->instances[i];
-        if ((instance->flags & LEAT_NODE_NO_CACHE) != 0 || !has_written(instance)) {
+        if ((instance->flags & LEAT_NODE_NO_CACHE) != 0 || !has_written(instance, kept)) {
             continue;
         }
         struct error error;

@@ -365,7 +365,7 @@ static leat_status host_forward(leat_context *context, uint32_t output, const le
     passed.partition = task->partition;
     passed.offset = -1;
     if (task->work->origin != NULL) {
-        passed.topic = task->work->origin->topic;
+        passed.topic = task->work->source_topic;
         passed.offset = task->work->origin->offset;
         if (passed.timestamp_ms < instance->time_ms && passed.timestamp_ms >= 0 &&
             !instance->graph_node->time_use.declared) {

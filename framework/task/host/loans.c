@@ -17,7 +17,7 @@
 #include "base/hash.h"
 #include "record/extensions/notes.h"
 #include "task/outputs/shared_offsets.h"
-#include "task/task.h"
+#include "task/work.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -138,8 +138,9 @@ static leat_status process_exactly(void *self, leat_context *context, const leat
     const leat_bytes read = instance->task->shared.value;
     leat_record exact = *record;
     /* Only `try` has a quarantine. An operator with batches has seen the offset in `prepare`. */
-    if (loans->quarantine != NULL && instance->answers == NULL) {
-        exact.offset = shared_offsets_imitate(instance->task->program, record);
+    const leat_record *origin = instance->task->work->origin;
+    if (loans->quarantine != NULL && instance->answers == NULL && origin != NULL) {
+        exact.offset = shared_offsets_imitate(instance->task->program, origin);
     }
     exact.key = lend(loans, &loans->exact, 0, loans_copy(record->key))->bytes;
     if (!instance->task->exact_loans || record->value.data != read.data ||

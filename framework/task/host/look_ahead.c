@@ -15,6 +15,7 @@
 
 #include "base/try.h"
 #include "task/failures/record_limits.h"
+#include "task/outputs/origins.h"
 #include "task/rows/row_check.h"
 #include "task/rows/source_fields.h"
 #include "task/time/sort_queue.h"
@@ -126,7 +127,7 @@ leat_status look_ahead_forward(struct instance *instance, uint32_t output,
     leat_record passed = *record;
     passed.timestamp_ms = record->timestamp_ms == 0 ? instance->time_ms : record->timestamp_ms;
     passed.flags = 0;
-    passed.topic = task->work->origin->topic;
+    passed.topic = task->work->source_topic;
     passed.partition = task->partition;
     passed.offset = task->work->origin->offset;
     deliver(task, &instance->graph_node->outputs[output], &passed);
@@ -150,9 +151,10 @@ static void run_record(struct task *task, struct look *look, const leat_record *
     ensure(task->abort_reason == STATUS_OK);
     task_begin_work(task, task->wall_ms);
     task->work->look = look;
-    task->work->origin = record;
     const struct graph_node *input = input_node(task, look->turn.lane);
-    leat_record reduced;
+    leat_record revealed, reduced;
+    record = origins_enter_input(task, (uint32_t)(input - task->program->graph->nodes), record,
+                                 &revealed);
     source_fields_forget_scan(task);
     record = source_fields_enter(task, (uint32_t)(input - task->program->graph->nodes), record,
                                  &reduced);

@@ -300,6 +300,27 @@ static void keep_result(struct held_results *held, const struct new_result *adde
     key->is_queued = true;
 }
 
+struct held_mark held_results_mark(const struct held_results *held)
+{
+    return held == NULL ? (struct held_mark){0} : (struct held_mark){held->new_tail, held->saved};
+}
+
+static void restore_memory(struct held_results *held, const struct saved_memory *until)
+{
+    for (; held->saved != until; held->saved = held->saved->earlier) {
+        memcpy(held->saved->memory, held->saved->bytes, held->saved->size);
+    }
+}
+
+void held_results_rewind(struct held_results *held, struct held_mark mark)
+{
+    if (held != NULL) {
+        restore_memory(held, mark.saved);
+        held->new_tail = mark.new_tail;
+        *held->new_tail = NULL;
+    }
+}
+
 void held_results_settle(struct held_results *held, bool succeeded)
 {
     if (succeeded) {
@@ -307,9 +328,7 @@ void held_results_settle(struct held_results *held, bool succeeded)
             keep_result(held, added);
         }
     } else {
-        for (const struct saved_memory *saved = held->saved; saved; saved = saved->earlier) {
-            memcpy(saved->memory, saved->bytes, saved->size);
-        }
+        restore_memory(held, NULL);
     }
     forget_work(held);
 }
@@ -383,6 +402,8 @@ static void deliver_result(struct instance *instance, struct held_key *key)
     struct task *task = instance->task;
     key->result.partition = task->partition;
     task->work->origin = key->result.topic == NULL ? NULL : &key->result;
+    task->work->source_topic = key->result.topic;
+    task->work->source_partition = -1;
     task->work->given = key->result;
     count_output(instance, 1);
     if (task_deliver(task, instance->graph_node->outputs, &key->result) == STATUS_OK &&

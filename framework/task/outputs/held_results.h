@@ -48,4 +48,13 @@ enum status held_results_release(struct task *task, int64_t wall_ms, struct erro
 /** Names that one for a message. */
 void held_results_name(const struct task *task, char *place, size_t size);
 
+/** What the running work item has added so far. */
+struct held_mark {
+    struct new_result **new_tail;
+    struct saved_memory *saved;
+};
+/** These two take NULL for `held`. The second undoes what was added after the mark. */
+struct held_mark held_results_mark(const struct held_results *held);
+void held_results_rewind(struct held_results *held, struct held_mark mark);
+
 #endif

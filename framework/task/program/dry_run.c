@@ -43,10 +43,8 @@ void dry_run_init(struct dry_run *dry_run, const struct program *program, size_t
     dry_run->program.graph = &dry_run->graph;
     dry_run->program.time_planned = false;
     dry_run->program.declaring = declared;
-    random_init(&dry_run->random, 1);
     meters_init(&dry_run->meters, 1);
-    dry_run->task = task_create(&dry_run->program, 0, 0, &dry_run->partitions, &dry_run->random,
-                                &dry_run->meters);
+    dry_run->task = task_create(&dry_run->program, 0, 0, &dry_run->partitions, &dry_run->meters);
     ensure(dry_run->task->store == NULL); /* Reads of its tables find nothing. */
 }
 

@@ -34,7 +34,6 @@ struct dry_run {
     struct program program;
     uint32_t first;
     int32_t partitions;
-    struct random random;
     struct meters meters;
 };
 

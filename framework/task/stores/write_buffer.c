@@ -41,6 +41,27 @@ void write_buffers_settle(struct task *task, bool succeeded)
     }
 }
 
+void *write_buffer_mark(const struct instance *instance)
+{
+    if (!is_buffering(instance)) {
+        return NULL;
+    }
+    void *mark = arena_take(&instance->task->arena, instance->buffer->mark_size + 1);
+    if (instance->buffer->mark != NULL) {
+        instance->buffer->mark(instance->self, mark);
+    }
+    return mark;
+}
+
+bool write_buffer_rewind(const struct instance *instance, const void *mark)
+{
+    if (instance->buffer->rewind != NULL) {
+        return instance->buffer->rewind(instance->self, mark);
+    }
+    instance->buffer->settle(instance->self, false);
+    return true;
+}
+
 /* Calls one operator's `flush`. The result is checked here, because task_leave could report an old
    failure of the task's last record. The writes are taken off the undo list, so that undoing that
    record cannot revert them. */

@@ -18,4 +18,9 @@ void write_buffers_settle(struct task *task, bool succeeded);
  *  After a failure the transaction must abort. */
 enum status write_buffers_flush(struct task *task, struct error *error);
 
+/** Notes how far the instance's buffer is. The mark lasts for the work item. NULL: it has none. */
+void *write_buffer_mark(const struct instance *instance);
+/** Undoes what the buffer has taken since then. False: only the whole work item can be undone. */
+bool write_buffer_rewind(const struct instance *instance, const void *mark);
+
 #endif

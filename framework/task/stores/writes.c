@@ -254,10 +254,10 @@ enum status task_put_without_undo(struct task *task, uint32_t table, struct byte
     return status;
 }
 
-bool task_has_written(const struct task *task, uint32_t table)
+bool task_has_written(const struct task *task, uint32_t table, size_t kept)
 {
     bool written = false;
-    for (size_t i = 0; i < task->work->undo_count && !written; i++) {
+    for (size_t i = kept; i < task->work->undo_count && !written; i++) {
         written = task->changes.items[task->work->undo[i].change].table == table;
     }
     return written;
@@ -289,6 +289,8 @@ static void drop_outputs(struct task *task)
 {
     task->outputs = NULL;
     task->work->outputs_tail = &task->outputs;
+    task->work->skips = NULL;
+    task->work->skips_tail = &task->work->skips;
 }
 
 /* The newest write is undone first. No entry is removed from `changes`. */
@@ -454,7 +456,7 @@ enum status task_finish_work(struct task *task, struct error *error)
         undo_work(task);
     }
     if (task->abort_reason == STATUS_OK && task->work->undo_count > 0) {
-        task_reinit_writers(task);
+        task_reinit_writers(task, 0);
     }
     *error = task->work->failure;
     return task->abort_reason != STATUS_OK ? task->abort_reason : STATUS_BAD_RECORD;

@@ -89,4 +89,10 @@ enum status task_release(struct task *task, uint32_t flags);
 /** Returns whether a stored queue of this name belongs to the node's sorter. */
 bool sorter_has_queue(const struct config_operator *node, const char *name);
 
+struct admitted;
+/** Returns the last record that the running work item has given to a sorter, or NULL. */
+struct admitted *task_last_admitted(const struct task *task);
+/** Takes back the records that it has given after that one. */
+void task_forget_admitted(struct task *task, struct admitted *last);
+
 #endif

@@ -70,16 +70,22 @@ void task_update_expiries(struct task *task)
     }
 }
 
+void instance_forget_timers(struct instance *instance)
+{
+    bool none = instance->plugin->descriptor.timer == NULL;
+    instance->timers->next[LEAT_STREAM_TIME] = instance->timers->next[LEAT_WALL_TIME] =
+        (struct next_timer){.time_ms = none ? INT64_MAX : INT64_MIN};
+    instance->timers->last_ms = instance->timers->last_result_ms = INT64_MAX;
+    instance->timers->next[TIMER_EXPIRY] =
+        (struct next_timer){.time_ms = plugin_is_keyed(instance->plugin) ? INT64_MIN : INT64_MAX};
+    instance->task->has_expiries |= plugin_is_keyed(instance->plugin);
+    task_reschedule(instance->task);
+}
+
 void task_forget_timers(struct task *task)
 {
     for (size_t i = 0; i < task->instance_count; i++) {
-        struct instance *instance = &task->instances[i];
-        bool none = instance->plugin->descriptor.timer == NULL;
-        instance->timers->next[LEAT_STREAM_TIME] = instance->timers->next[LEAT_WALL_TIME] =
-            (struct next_timer){.time_ms = none ? INT64_MAX : INT64_MIN};
-        instance->timers->last_ms = instance->timers->last_result_ms = INT64_MAX;
-        instance->timers->next[TIMER_EXPIRY] = (struct next_timer){
-            .time_ms = plugin_is_keyed(instance->plugin) ? INT64_MIN : INT64_MAX};
+        instance_forget_timers(&task->instances[i]);
     }
     task_update_expiries(task);
     task->stepping = NULL;

@@ -44,6 +44,8 @@ struct timers *timers_create(void);
 void timers_destroy(struct timers *timers);
 /** Discards the cached times of the next timers and any unsaved step, after writes were undone. */
 void task_forget_timers(struct task *task);
+/** Does the same for one instance, whose timer is not the one that runs. */
+void instance_forget_timers(struct instance *instance);
 /** Lets later searches look for the deferred timers in the store, before a commit or an abort. */
 void task_end_deferred_timers(struct task *task);
 

@@ -235,6 +235,24 @@ void key_sample_add(struct key_sample *sample, leat_bytes key, leat_key_use use,
     }
 }
 
+int32_t key_sample_place(struct key_sample *sample, leat_bytes key, int32_t partition)
+{
+    uint64_t hash = key.size == 0 ? 0 : hash_key(key.data, key.size);
+    if (key.size == 0 || hash > sample->limit) {
+        return partition;
+    }
+    uint16_t slot = *find_slot(sample, hash);
+    if (slot == 0) {
+        record_use(sample, key, LEAT_KEY_ROW, 0, partition);
+        return partition;
+    }
+    const struct sampled_key *known = &sample->keys[slot - 1];
+    bool is_same = known->size == key.size &&
+                   memcmp(known->prefix, key.data,
+                          key.size < KEY_SAMPLE_PREFIX ? key.size : KEY_SAMPLE_PREFIX) == 0;
+    return is_same ? (int32_t)known->first_ms : partition;
+}
+
 /* ---- Saving ---- */
 
 void key_sample_encode(const struct key_sample *sample, struct buffer *out)

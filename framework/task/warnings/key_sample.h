@@ -26,8 +26,9 @@ enum { KEY_SAMPLE_CAPACITY = 1536, KEY_SAMPLE_PREFIX = 40, KEY_SAMPLE_SIDES = 8 
 struct sampled_key {
     uint64_t hash;
     int64_t first_ms, last_ms; /* The times of the first and last use; see key_sample_reset. */
-    uint32_t size;             /* This is the size of the whole key, which may exceed `prefix`. */
-    uint8_t use;               /* This is the leat_key_use of the latest use. */
+    /* After key_sample_place, `first_ms` is the partition of the source instead. */
+    uint32_t size;    /* This is the size of the whole key, which may exceed `prefix`. */
+    uint8_t use;      /* This is the leat_key_use of the latest use. */
     uint8_t sides;    /* Bit I is set if input I used the key. Later inputs share the last bit. */
     uint16_t follows; /* If the key is longer than `prefix`, bit P is set if partitioner P maps
                          the whole key to the sample's partition. */
@@ -57,6 +58,10 @@ void key_sample_reset(struct key_sample *sample, bool timed);
  *  that delivered the record. A null or empty key is ignored. */
 void key_sample_add(struct key_sample *sample, leat_bytes key, leat_key_use use, uint32_t input,
                     int64_t time_ms);
+/** For a sample of a table's rows: notes that a row of `key` has come from this partition of the
+ *  source, and returns the one that its first row came from. A key that is not sampled gives
+ *  `partition`. */
+int32_t key_sample_place(struct key_sample *sample, leat_bytes key, int32_t partition);
 /** Appends the limit and the keys to `out`, in the byte order of this machine. */
 void key_sample_encode(const struct key_sample *sample, struct buffer *out);
 /** Fills an empty sample from the output of key_sample_encode. Keys whose last lookup found nothing

@@ -25,6 +25,8 @@ static const struct config_choice memberships[] = {{"static", true}, {"dynamic",
 static const struct config_choice assignments[] = {{"range", false}, {"sticky", true}, {0}};
 static const struct config_choice durabilities[] = {{"durable", false}, {"fast", true}, {0}};
 static const struct config_choice standbys[] = {{"none", 0}, {"all", CONFIG_STANDBY_ALL}, {0}};
+static const struct config_choice row_orders[] = {
+    {"partition", CONFIG_ROWS_BY_PARTITION}, {"time", CONFIG_ROWS_BY_TIME}, {0}};
 static const struct config_choice starts[] = {{"earliest", CONFIG_START_EARLIEST},
                                               {"latest", CONFIG_START_LATEST},
                                               {"stop", CONFIG_START_STOP},
@@ -371,6 +373,13 @@ static const struct config_key source_keys[] = {
      .keys = config_format_keys,
      MEMBER(struct config_source, formats.key),
      .summary = "the same for keys"},
+    {.name = "order",
+     .type = KEY_CHOICE,
+     .choices = row_orders,
+     .default_text = "partition",
+     MEMBER(struct config_source, order),
+     .summary = "`time` says that a key of this table may lie in several partitions, so a node "
+                "that keeps its rows sorts them by time"},
     {.name = "start",
      .type = KEY_CHOICE,
      .choices = starts,

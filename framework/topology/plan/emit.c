@@ -151,6 +151,15 @@ static bool may_lose_record(const struct planning *planning, uint32_t index)
     return may;
 }
 
+/* Such a reader skips one update, and keeps the one before. So it needs both. */
+static bool skips_alone(const struct planning *planning, uint32_t holder, uint32_t reader)
+{
+    uint32_t owner = planning->graph->nodes[reader].owner;
+    const struct config_operator *given = planning_given(planning, owner);
+    return owner != holder && given != NULL && given->has_own_policy &&
+           given->on_error == CONFIG_ON_ERROR_SKIP;
+}
+
 /* Returns whether a dry run finds each failure that leaves a record out, and warns if not. At the
    commit it would be too late to take the record back. The combining part never fails. */
 static bool check_failures(struct planning *planning, uint32_t index)
@@ -158,7 +167,7 @@ static bool check_failures(struct planning *planning, uint32_t index)
     const struct graph *graph = planning->graph;
     for (uint32_t to = 0; to < graph->node_count; to++) {
         if (to == index || !graph_reaches(graph, index, to, GRAPH_IN_TASK) ||
-            allows_dry_run(planning, to) ||
+            (allows_dry_run(planning, to) && !skips_alone(planning, index, to)) ||
             planning_given(planning, to)->part == CONFIG_PART_COMBINE ||
             !(goes_on_after_failure(planning, to) || may_lose_record(planning, to))) {
             continue;
