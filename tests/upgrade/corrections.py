@@ -28,6 +28,9 @@ def was_passed(difference):
 
 CORRECTIONS = [
     Correction("A node waits for the open windows of", "rows", was_passed),
+    Correction("A record fails if an item of `by` is NULL", "exit code", says(r"by: .* is NULL")),
+    Correction("fails unless its node states `grace`", "exit code", says("the record is late")),
+    Correction("A record without a key fails in a join", "exit code", says("so the record can match nothing")),
     Correction("Update a test case that quotes it", "exit code", says(r"cases/bad\.jsonl")),
     Correction("says that this is not a number", "rows", only_lines(r"bad_payments.*sum needs a number")),
 ]
