@@ -16,7 +16,7 @@ import draw_nodes
 import draw_plugins
 import draw_sql
 from draw_nodes import Flow
-from oracle import Oracle, feeds_of
+from oracle import Oracle, feeds_of, needs_keys
 from oracle_deletions import OpenPlace
 from results import Undetermined
 
@@ -227,6 +227,38 @@ class DeletionDrawing(Drawing):
         return self.weights if place else self.READERS
 
 
+def guard_keys(node, chance):
+    """A node that tells records apart by their key fails one whose `by` is NULL. It skips those, or leaves them out by `where`.
+
+    "x-where" has the `where` that it had without that condition.
+    """
+    if not needs_keys(node) or "by" not in node or "x-where" in node or node.get("on_error") == "skip":
+        return
+    if node["use"] in ("distinct", "sql_keyed") and "on_error" not in node and node["by"] != "key" and chance.random() < 0.3:
+        node["on_error"] = "skip"
+        return
+
+    def guarded(by, where):
+        items = [item for item in ([by] if isinstance(by, str) else by) if item != "key" or "on_error" in node]
+        return " AND ".join([f"({where})"] * bool(where) + [f"({item}) IS NOT NULL" for item in items])
+
+    if isinstance(node["by"], dict):
+        before = node.get("where", {})
+        where = before | {side: text for side, by in node["by"].items() if (text := guarded(by, before.get(side)))}
+    else:
+        where = guarded(node["by"], node.get("where"))
+    if where:
+        node |= {"x-where": node.get("where"), "where": where}
+
+
+def leave_out_defaults(name, node):
+    """The choices follow from the node alone, so they are the same in each copy of the job."""
+    chance = random.Random(f"{name} {node.get('by')} {node['params'].get('columns')}")
+    if chance.random() < 0.7 and node["params"].get("grace") == "0ms" and not node.get("x-late"):
+        del node["params"]["grace"]
+    guard_keys(node, chance)
+
+
 def prune(job, names):
     """A copy of the job with a sink for each of these nodes, and only what they need."""
     topology = job["topology"]
@@ -238,6 +270,7 @@ def prune(job, names):
             for section in ("sources", "repartitions", "operators")}
     kept["sinks"] = {f"to_{name}": {"topic": f"from_{name}", "from": name} for name in names}
     for name, node in kept["operators"].items():
+        leave_out_defaults(name, node)
         if node.get("x-late"):
             kept["sinks"][f"late_{name}"] = {"topic": f"late_{name}", "from": f"{name}.late"}
         if node.get("on_error") == "dead_letter":

@@ -105,6 +105,11 @@ OPERATORS = {function.__name__: function
 OPERATORS |= {"timed_with_table": timed, "keyed": keyed, "keyed_pair": keyed}
 
 
+def needs_keys(node):
+    """Whether a record fails if `by` gives NULL. A `timed` plugin may run as python_keyed."""
+    return node["use"] in ("distinct", "sql_keyed", "keyed", "keyed_pair") or node.get("x-python") == "timed.py"
+
+
 def regrouped(record, by, on_join):
     if by == "key":
         return record
@@ -173,6 +178,8 @@ class Oracle:
             records = as_table(records)
         if where:
             records = [record for record in records if holds(where, record)]
+        if by and needs_keys(node) and node.get("on_error") == "skip":
+            records = [record for record in records if regrouped(record, by, True).key is not None]
         return [regrouped(record, by, side is not None) for record in records] if by else records
 
     def updates(self, feeds):

@@ -25,6 +25,7 @@ from draw_chain import draw_chain
 from draw_graph import draw_graph
 from draw_versions import draw_version_job
 from emitting import EmitJudge, draw_emit_job
+from limits import LimitJudge, draw_limit_job
 from splitting import SplitAgreement, SplitJudge, draw_split_graph, draw_split_job
 from verdict import Judge
 from versions import VersionJudge
@@ -37,7 +38,7 @@ KINDS = {"oracle": (draw_job, Judge), "swarm": (functools.partial(draw_job, draw
          "backups": (draw_split_job, BackupJudge), "emit": (draw_emit_job, EmitJudge),
          "splits": (draw_split_job, SplitJudge), "split_graphs": (draw_split_graph, SplitAgreement),
          "deletions": (draw_deletion_job, DeletionJudge), "versions": (draw_version_job, VersionJudge),
-         "chains": (draw_chain, ChainJudge)}
+         "chains": (draw_chain, ChainJudge), "limits": (draw_limit_job, LimitJudge)}
 
 
 def seeds(text):
