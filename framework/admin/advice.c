@@ -13,7 +13,7 @@
 #include <string.h>
 #include <time.h>
 
-enum { DAY_SIZE = 32, SEGMENT_RULE = 6, RULES = 7, SEGMENT_LIMIT = 256 << 20 };
+enum { DAY_SIZE = 32, SEGMENT_RULE = 5, RULES = 6, SEGMENT_LIMIT = 256 << 20 };
 
 struct advice {
     const struct program *program;
@@ -21,7 +21,6 @@ struct advice {
     int64_t now_ms;
     struct broker_topic *facts; /* by index of graph->topics; zeroed if the topic does not exist */
     int64_t *unread_ms;         /* likewise: the oldest unread timestamp, or INT64_MAX */
-    int64_t event_ms;           /* the oldest unread event time of all sources */
 };
 
 /* ---- The oldest unread records ---- */
@@ -42,20 +41,6 @@ static void note_record(void *opaque, const struct position *position,
     int64_t *unread_ms = &advice->unread_ms[position->topic - advice->program->graph->topics];
     if (found->timestamp_ms >= 0 && found->timestamp_ms < *unread_ms) {
         *unread_ms = found->timestamp_ms;
-    }
-    /* Only what the tasks read passes its event time on to a topic. */
-    const struct config_source *source = source_of(advice, position->topic);
-    if (source == NULL || strcmp(position->group, advice->program->config->application) != 0) {
-        return;
-    }
-    leat_record record = {.value = {found->value.data, found->value.size},
-                          .timestamp_ms = found->timestamp_ms};
-    const struct source_reading reading = {.now_ms = advice->now_ms, .has_time = true};
-    struct error ignored; /* `run` reports a record without a valid time. */
-    if ((!source_time_used(source) ||
-         source_time(source, reading, &record, &ignored) == STATUS_OK) &&
-        record.timestamp_ms >= 0 && record.timestamp_ms < advice->event_ms) {
-        advice->event_ms = record.timestamp_ms;
     }
 }
 
@@ -130,15 +115,8 @@ static void apply_rules(const struct advice *advice, uint32_t topic, char *texts
                           "deletes it any moment; raise retention.ms until the lag is gone",
                           facts->retention_ms, day(advice->unread_ms[topic], date));
     }
-    if ((role == TOPIC_SINK || role == TOPIC_DEAD_LETTER) && facts->create_time &&
-        is_deleted_before(facts, advice->now_ms, advice->event_ms)) {
-        texts[4] =
-            memory_format("retention.ms=%" PRId64 ", but the sources are at %s, and results carry "
-                          "that time: Kafka deletes them within minutes; set retention.ms=-1",
-                          facts->retention_ms, day(advice->event_ms, date));
-    }
     if ((role == TOPIC_REPARTITION || role == TOPIC_OUTLET) && facts->refuses_future) {
-        texts[5] =
+        texts[4] =
             memory_text("message.timestamp.after.max.ms is limited, so a record that is dated far "
                         "ahead fails; set it to 9223372036854775807");
     }
@@ -186,8 +164,7 @@ enum status advice_give(const struct program *program, struct broker *broker,
     AUTO_FREE int64_t *unread_ms = memory_allocate(graph->topic_count * sizeof *unread_ms);
     AUTO_FREE char *(*found)[RULES] = memory_allocate(graph->topic_count * sizeof *found);
     AUTO(positions_close) struct positions positions = {0};
-    struct advice advice = {program, broker,    clock_wall_ms(clock_system()),
-                            facts,   unread_ms, .event_ms = INT64_MAX};
+    struct advice advice = {program, broker, clock_wall_ms(clock_system()), facts, unread_ms};
     TRY(gather(&advice, &positions, error));
     for (uint32_t t = 0; t < graph->topic_count; t++) {
         apply_rules(&advice, t, found[t]);

@@ -6,9 +6,11 @@
 #include "engine/change/former_members.h"
 #include "state/directory.h"
 
+#include <dirent.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 enum { GRACE_MS = 5000, AGAIN_MS = 500, UNANSWERED_MS = 30000 };
 
@@ -37,6 +39,27 @@ static bool take_lock(struct instance_locks *locks, const char *path)
         (void *)locks->items, (locks->count + 1) * sizeof(struct directory *));
     locks->items[locks->count++] = lock;
     return true;
+}
+
+/* Only the folder of an instance has a file `lock`. */
+enum status instance_locks_take_all(struct instance_locks *locks, const char *directory,
+                                    struct error *error)
+{
+    DIR *folder = opendir(directory);
+    if (folder == NULL) {
+        return error_set(error, STATUS_FATAL, ERROR_DENIED, "%s cannot be read", directory);
+    }
+    enum status status = STATUS_OK;
+    for (const struct dirent *entry; status == STATUS_OK && (entry = readdir(folder)) != NULL;) {
+        AUTO_FREE char *path = memory_format("%s/%s", directory, entry->d_name);
+        AUTO_FREE char *lock = memory_format("%s/lock", path);
+        if (entry->d_name[0] != '.' && access(lock, F_OK) == 0 && !take_lock(locks, path)) {
+            status = error_set(error, STATUS_FATAL, ERROR_NOT_OWNER,
+                               "a process uses %s: stop it first; nothing was changed", path);
+        }
+    }
+    (void)closedir(folder);
+    return status;
 }
 
 /* Whether the state directory shows that the process of a member has ended: see member_file.h. */
@@ -82,8 +105,10 @@ static enum status remove_ended_members(struct positions *positions, struct cloc
             topics[options.topic_count++] = positions->items[i].topic->name;
         }
     }
-    former_members_evict(positions->broker, clock, options, positions->members,
-                         positions->member_count);
+    if (options.topic_count > 0) {
+        former_members_evict(positions->broker, clock, options, positions->members,
+                             positions->member_count);
+    }
     return STATUS_OK;
 }
 
@@ -131,7 +156,11 @@ static enum status await_group(const struct admin *admin, const char *group,
                                struct instance_locks *locks, struct error *error)
 {
     AUTO(positions_close) struct positions positions = {0};
-    TRY(positions_open(admin->program, admin->broker, POSITIONS_SINKS, &positions, error));
+    if (positions_open(admin->program, admin->broker, POSITIONS_SINKS, &positions, error) !=
+        STATUS_OK) {
+        TRY(error->code == ERROR_NO_TOPIC ? STATUS_OK : error->status);
+        positions.count = 0; /* A job whose source was deleted can still be removed. */
+    }
     positions_keep_group(&positions, group);
     return empty_group_await(&positions, admin->clock, locks, (struct empty_group_action){0},
                              error);

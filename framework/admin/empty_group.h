@@ -18,6 +18,9 @@ struct instance_locks {
 };
 
 void instance_locks_finish(struct instance_locks *locks);
+/** Locks each instance in the state directory of an application, or fails with ERROR_NOT_OWNER. */
+enum status instance_locks_take_all(struct instance_locks *locks, const char *directory,
+                                    struct error *error);
 
 /** What is to be done once the group is empty. `run` may be NULL. It is repeated after
  *  STATUS_RETRY, and if the broker says that the group has members again. */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/online_check.h"
 
-#include "admin/output_keys.h"
 #include "base/try.h"
+#include "engine/setup/output_keys.h"
 #include "engine/setup/prepare.h"
 #include "engine/setup/settings.h"
 #include "outlet/outlet.h"
@@ -83,6 +83,15 @@ static enum status check_sinks(const struct program *program, struct error_list 
     return first;
 }
 
+static void warn_of_moved_keys(const struct graph *graph, struct broker *broker, json_t *hints)
+{
+    AUTO(text_list_finish) struct text_list findings = {0};
+    output_keys_find(graph, broker, &findings);
+    for (size_t i = 0; i < findings.count; i++) {
+        (void)json_array_append_new(hints, json_string(findings.items[i]));
+    }
+}
+
 enum status online_check(const struct program *program, struct error_list *mistakes,
                          struct advice_texts advice, json_t *unchecked,
                          struct compatibility *compatibility, struct error *error)
@@ -100,11 +109,17 @@ enum status online_check(const struct program *program, struct error_list *mista
     struct prepared_topics topics = {0};
     TRY(settings_open_broker(program->config, SETTINGS_READ, &broker, error));
     enum status status = prepare_survey(program, broker, CONTINUE_NOTHING, &topics, error);
+    if (status == STATUS_OK) {
+        status = compatibility_refuse_losses(&topics.compatibility, error);
+    }
+    if (status == STATUS_OK && !topics.begun) {
+        status = output_keys_check(program->graph, broker, error);
+    }
     *compatibility = topics.compatibility;
     topics.compatibility = (struct compatibility){0};
     prepare_finish(&topics);
     if (status == STATUS_OK) {
-        output_keys_check(program->graph, broker, advice.hints);
+        warn_of_moved_keys(program->graph, broker, advice.hints);
         status = advice_give(program, broker, advice, error);
     }
     broker_close(broker);

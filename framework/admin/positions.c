@@ -135,6 +135,7 @@ static enum status find_offsets(struct positions *positions, size_t first, size_
             struct offset_metadata metadata;
             metadata_read(&metadata, offsets[at].metadata, positions->config->application);
             position->done = metadata.done;
+            position->is_reset = metadata.reset;
             position->note = log_note_read(&offsets[at]);
             at += 1;
         }

@@ -17,6 +17,7 @@ struct position {
     int32_t partition;    /* -1: the internal topic does not exist yet, so nothing below is known */
     int64_t committed;    /* or BROKER_NO_OFFSET */
     uint32_t done;        /* So many records of the pack at that offset are committed too. */
+    bool is_reset;        /* A reset has set that offset, so no state belongs to it. */
     int64_t end;          /* the last stable offset */
     int64_t blocked;      /* offsets of a source behind `end`, which `lag` leaves out */
     int64_t lag;          /* -1: no offset is committed */

@@ -31,6 +31,7 @@ struct reset {
     struct positions positions;
     struct reset_move *moves; /* by position */
     json_t *warnings;         /* An array of the texts that were logged. */
+    struct error loss;        /* It is set if the reset gives up state that cannot be rebuilt. */
 };
 
 /** Fills `positions` and `moves` by `to`. reset_finish is due in any case. */

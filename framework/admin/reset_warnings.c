@@ -35,8 +35,9 @@ static const char *plural(int64_t count)
 struct loss {
     const char *topic;
     int64_t read;
-    int64_t passed; /* These records lie before the new offsets, and are still in the topic. */
-    int64_t gone;   /* These are no longer in the topic. */
+    int64_t passed;  /* These records lie before the new offsets, and are still in the topic. */
+    int64_t gone;    /* These are no longer in the topic. */
+    bool is_unasked; /* Some of those are missing although the target does not skip them. */
     bool has_offsets;
 };
 
@@ -98,29 +99,43 @@ static struct loss count_loss(const struct reset *reset, size_t first, size_t af
     for (size_t i = first; i < after; i++) {
         const struct position *position = &reset->positions.items[i];
         const struct reset_move *move = &reset->moves[i];
-        int64_t read = without_offsets ? position->end : larger(position->committed, 0);
+        int64_t read = without_offsets      ? position->end
+                       : position->is_reset ? 0
+                                            : larger(position->committed, 0);
+        bool skips_all = reset->to.end && !move->is_table;
         loss.read += read;
         loss.has_offsets |= position->committed != BROKER_NO_OFFSET;
         if (read > move->log_end || probes[i - first].verdict == LOG_CHANGED) {
             loss.gone += read;
+            loss.is_unasked |= read > 0 && !skips_all;
             continue;
         }
         loss.gone += smaller(move->deleted, read);
+        loss.is_unasked |=
+            smaller(move->deleted, read) > 0 && !skips_all && move->offset == move->log_start;
         loss.passed += larger(smaller(move->offset, read) - move->log_start, 0);
     }
     return loss;
 }
 
 /* `kind` is "table" or "state". */
-static void warn_of_gone(struct reset *reset, const struct loss *loss, const char *kind,
-                         const char *node)
+static void note_gone(struct reset *reset, const struct loss *loss, const char *kind,
+                      const char *node)
 {
-    if (node != NULL && loss->gone > 0) {
-        reset_warn(reset,
-                   "the %s of %s cannot be rebuilt in full: topic %s no longer has up to %" PRId64
-                   " record%s that the job has read, as after its retention. What those have added "
-                   "is lost with the reset, and later results lack it",
-                   kind, wording_name(node).text, loss->topic, loss->gone, plural(loss->gone));
+    if (node == NULL || loss->gone == 0) {
+        return;
+    }
+    AUTO_FREE char *text = memory_format(
+        "the %s of %s cannot be rebuilt in full: topic %s no longer has up to %" PRId64
+        " record%s that the job has read, as after its retention. What those have added is lost "
+        "with the reset, and later results lack it",
+        kind, wording_name(node).text, loss->topic, loss->gone, plural(loss->gone));
+    reset_warn(reset, "%s", text);
+    if (loss->is_unasked && reset->loss.status == STATUS_OK) {
+        (void)error_set(&reset->loss, STATUS_FATAL, ERROR_MISMATCH,
+                        "%s. To give it up, add --accept-loss; topology export keeps a copy first. "
+                        "Nothing was reset.",
+                        text);
     }
 }
 
@@ -172,8 +187,8 @@ static void warn_of_source(struct reset *reset, size_t first, size_t after, bool
     }
     struct loss loss = count_loss(reset, first, after, without_offsets);
     warn_of_unknown_past(reset, &loss, use.state_node);
-    warn_of_gone(reset, &loss, "table", use.table_node);
-    warn_of_gone(reset, &loss, "state", use.state_node);
+    note_gone(reset, &loss, "table", use.table_node);
+    note_gone(reset, &loss, "state", use.state_node);
     warn_of_passed(reset, &loss, position->node, use);
     if (reset->moves[first].compacted && use.state_node != NULL &&
         loss.read > loss.gone + loss.passed) {

@@ -12,7 +12,7 @@
 
 /** Logs a warning, and adds it to reset->warnings. */
 void reset_warn(struct reset *reset, const char *format, ...) __attribute__((format(printf, 2, 3)));
-/** Warns of all that the plan shows. It changes nothing on the broker. */
+/** Warns of all that the plan shows, and sets reset->loss. It changes nothing on the broker. */
 void reset_warn_of_losses(struct reset *reset);
 /** Returns the warning for a job with emit "commit" whose state goes back, or NULL for another job.
  * The caller frees it. */

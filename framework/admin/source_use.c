@@ -49,8 +49,10 @@ static void follow_to_operator(struct walk *walk, const struct graph_edge *edge,
                                                          : 0;
     walk->table |= as_rows != 0;
     walk->other_table |= as_rows != 0 && !is_lookup(walk->program, edge);
-    if ((as_rows & AS_RECORDS) != 0 && walk->use.table_node == NULL) {
-        walk->use.table_node = name;
+    if ((as_rows & AS_RECORDS) != 0) {
+        walk->use.table_node = walk->use.table_node == NULL ? name : walk->use.table_node;
+        walk->use.needs_history |=
+            !graph_is_part(graph, edge->node) && walk->program->plan->nodes[edge->node].has_history;
     }
     ways &= (uint8_t)~as_rows;
     if (ways != 0 && keeps_state_of_stream(reader)) {
@@ -71,6 +73,7 @@ static void follow_outputs(struct walk *walk, uint32_t index)
         for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
             const struct graph_edge *edge = &node->outputs[o].edges[e];
             is_read = true;
+            walk->use.changes_key |= node->kind == GRAPH_OPERATOR && !node->outputs[o].keeps_key;
             if (graph->nodes[edge->node].kind == GRAPH_OPERATOR) {
                 follow_to_operator(walk, edge, walk->reached[index]);
             } else {

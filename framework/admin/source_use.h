@@ -13,8 +13,10 @@
 #include "task/program.h"
 
 struct source_use {
-    bool only_tables;  /* It feeds a table, and is not a stream. */
-    bool only_lookups; /* Its records are only rows of lookup tables, so they may be read again. */
+    bool only_tables;   /* It feeds a table, and is not a stream. */
+    bool only_lookups;  /* Its records are only rows of lookup tables, so they may be read again. */
+    bool needs_history; /* A table keeps its earlier rows too. */
+    bool changes_key;   /* A node that they pass may give the records another key. */
     const char *table_node; /* The first node that has the records themselves as rows, or NULL. */
     const char *state_node; /* The first node that keeps other state of them, or NULL. */
 };

@@ -6,7 +6,7 @@ set(kafka broker.c consumer.c counts.c error.c fence.c group.c group_metadata.c 
     rebootstrap.c refill.c refusal.c request.c shared.c slots.c token.c topics.c transaction.c ${shortcuts})
 list(TRANSFORM kafka PREPEND kafka/)
 set(local assign.c batch.c broker.c compaction.c consumer.c environment.c epoch.c group.c
-    group_rows.c lock.c log.c membership.c opening.c outside.c producer.c relay.c topic.c upkeep.c)
+    group_rows.c lock.c log.c membership.c offset_rows.c opening.c outside.c producer.c relay.c topic.c upkeep.c)
 list(TRANSFORM local PREPEND local/)
 set(joined broker.c check.c clusters.c consumer.c counter.c offsets.c producer.c reader.c watch.c)
 list(TRANSFORM joined PREPEND joined/)

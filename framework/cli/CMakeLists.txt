@@ -22,7 +22,7 @@ add_executable(topology
     stores/state.c stores/state_save.c stores/state_tasks.c
     test/case_run.c test/case_steps.c test/static_watch.c test/test.c
     topics/consume.c topics/csv_output.c topics/declared_input.c topics/input_options.c topics/produce.c topics/produce_input.c
-        topics/produce_target.c topics/time_sort.c topics/topic_format.c topics/topics.c
+        topics/produce_target.c topics/time_sort.c topics/topic_format.c topics/table_topics.c topics/topics.c
     try/arguments.c try/final_select.c try/job.c try/last.c try/origins.c try/print.c try/results.c try/sample.c try/sample_topics.c
         try/save.c try/table.c try/try.c try/workspace.c)
 target_link_libraries(topology PRIVATE leat_flags leat_admin leat_input leat_registry leat_testing leat_json leat_serve leat_outlet leat_engine leat_plugin leat_broker leat_state

@@ -23,7 +23,6 @@
 struct topic_facts {
     int32_t partition_count;
     int64_t retention_delete_ms; /* delete.retention.ms of a changelog */
-    int64_t retention_ms;        /* See retention_of. */
     bool missing;                /* It is internal, and is yet to be created with that count. */
     bool committed;              /* the group had committed an offset of this input */
     const int64_t *ends; /* with until_end, where each partition of a source ended; else NULL */

@@ -387,6 +387,20 @@ struct partition_metrics *metrics_next_partition(const struct metrics *metrics,
     return (struct partition_metrics *)row;
 }
 
+bool metrics_has_committed(const struct metrics *metrics, const char *topic)
+{
+    for (uint32_t thread = 0; thread < metrics->thread_count; thread++) {
+        for (const struct partition_row *row = metrics->recorders[thread]->partitions; row != NULL;
+             row = row->next) {
+            if (row->shown.task != NULL && row->shown.committed >= 0 &&
+                strcmp(row->shown.topic, topic) == 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 /* ---- The process ---- */
 
 static void add_threads(struct metrics *metrics, uint32_t count, uint32_t sink)

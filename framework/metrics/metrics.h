@@ -265,5 +265,7 @@ struct task_metrics *metrics_next_copy(const struct metrics *metrics,
                                        const struct task_metrics *previous);
 struct partition_metrics *metrics_next_partition(const struct metrics *metrics,
                                                  const struct partition_metrics *previous);
+/** Whether a task of this process has, or had at its end, a committed offset of the topic. */
+bool metrics_has_committed(const struct metrics *metrics, const char *topic);
 
 #endif

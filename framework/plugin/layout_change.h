@@ -17,7 +17,8 @@ enum layout_change {
 
 /** This ends a refusal that no other version of the plugin can avoid. */
 #define LAYOUT_START_EMPTY                                                                         \
-    "go back to that version, or give the node a new name to start it empty. To compute all "      \
+    "go back to that version, or give the node a new name to start it empty with --accept-loss. "  \
+    "To compute all "                                                                              \
     "results again, run topology reset FILE --to beginning --execute"
 
 /** Compares the plugin's layout with that of the last build, and appends to `text` what users must

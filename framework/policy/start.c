@@ -79,6 +79,24 @@ enum status start_after_loss(const struct partition_reader *reader, int64_t star
     return STATUS_OK;
 }
 
+enum status start_after_deletion(const struct partition_reader *reader, int64_t start, int64_t end,
+                                 int64_t *offset, struct error *error)
+{
+    const struct config_source *source = reader->source;
+    AUTO_FREE char *cause = memory_format(
+        "source \"%s\": the offset of topic %s partition %" PRId32 " is gone, as when a topic is "
+        "recreated, and records that the former topic had left unread are lost",
+        source->name, reader->topic, reader->partition);
+    if (source->on_offset_lost == CONFIG_LOST_STOP) {
+        return error_set(error, STATUS_FATAL, ERROR_OFFSET_LOST,
+                         "%s. To go on at %s, run once with --accept-loss; or %s", cause,
+                         wording_key("start"), advise_earliest(source).text);
+    }
+    *offset = source->on_offset_lost == CONFIG_LOST_EARLIEST ? start : end;
+    log_warn("task", "%s; going on at offset %" PRId64, cause, *offset);
+    return STATUS_OK;
+}
+
 enum status start_after_change(const struct partition_reader *reader, int64_t start, int64_t end,
                                const char *proof, int64_t *offset, struct error *error)
 {

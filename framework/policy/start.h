@@ -30,6 +30,10 @@ enum status start_in_range(const struct partition_reader *reader, int64_t first,
 enum status start_after_loss(const struct partition_reader *reader, int64_t start, int64_t end,
                              const char *remedy, int64_t *offset, struct error *error);
 
+/** Applies it to a source's offset that the group has lost during the run. */
+enum status start_after_deletion(const struct partition_reader *reader, int64_t start, int64_t end,
+                                 int64_t *offset, struct error *error);
+
 /** Applies it to a log that has changed (broker/log_check.h), as `proof` says. */
 enum status start_after_change(const struct partition_reader *reader, int64_t start, int64_t end,
                                const char *proof, int64_t *offset, struct error *error);

@@ -58,6 +58,8 @@ enum status directory_take_back(struct directory *directory, struct error *error
 enum status directory_empty(struct directory *directory, struct error *error);
 /** Deletes the folder with its files and its lock. Close the store before, and unlock after. */
 enum status directory_remove(struct directory *directory, struct error *error);
+/** Deletes the folder of an instance with all that is below it. Unlock after. */
+enum status directory_remove_tree(const struct directory *directory, struct error *error);
 /** Deletes all that was moved aside, the kept store too; a failure is the caller's to log. */
 enum status directory_delete_aside(struct directory *directory, struct error *error);
 

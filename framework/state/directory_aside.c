@@ -12,6 +12,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -204,6 +205,21 @@ enum status directory_remove(struct directory *directory, struct error *error)
         return directory_failed(error, errno, "deleting", directory->path);
     }
     return STATUS_OK;
+}
+
+static int remove_entry(const char *path, const struct stat *facts, int kind, struct FTW *walk)
+{
+    (void)facts, (void)kind, (void)walk;
+    return remove(path) == 0 ? 0 : errno;
+}
+
+enum status directory_remove_tree(const struct directory *directory, struct error *error)
+{
+    enum { OPEN_FOLDERS = 8 };
+    int code = nftw(directory->path, remove_entry, OPEN_FOLDERS, FTW_DEPTH | FTW_PHYS);
+    return code == 0
+               ? STATUS_OK
+               : directory_failed(error, code < 0 ? errno : code, "deleting", directory->path);
 }
 
 enum status directory_take_back(struct directory *directory, struct error *error)

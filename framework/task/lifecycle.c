@@ -281,7 +281,7 @@ enum status instance_open(struct instance *instance, struct error *error)
         instance->phase = INSTANCE_IDLE;
         require_planned(instance);
         if (instance->fail_text[0] != 0) {
-            instance_warn_of_ignored_failure(instance);
+            (void)instance_fail_if_ignored(instance, STATUS_FATAL);
         }
         if (!task->work->failed) {
             return STATUS_OK;

@@ -106,8 +106,8 @@ bool leat_json_next(leat_bytes container, size_t *at, leat_json_field *name,
                     leat_json_field *value);
 
 /** An operator's calls of leat_json_read and leat_json_object go to these two. The node then warns
- *  of a field that no record has, and of a callback that returns LEAT_OK after a value was neither
- *  null nor an object. Code that expects such values calls leat_json_find, or defines
+ *  of a field that no record has. The record fails if a callback returns LEAT_OK after a value was
+ *  neither null nor an object. Code that expects such values calls leat_json_find, or defines
  *  LEAT_HANDLES_FAILURES before it includes Leat's headers. */
 leat_status leat_json_read_checked(leat_context *ctx, leat_bytes value, leat_json_field *fields,
                                    size_t count);

@@ -55,12 +55,10 @@ static leat_status check_ttl(struct distinct *distinct, leat_context *ctx)
     if (status == LEAT_OK) {
         status = find_stored_ttl(distinct, &before, &noted);
     }
-    if (status == LEAT_OK && before != distinct->ttl) {
-        leat_warn_once(ctx, "ttl",
-                       "%s was changed, so what the node has seen is forgotten, and a duplicate of "
-                       "an earlier record may pass once more",
-                       leat_words_either(ctx, "`ttl`", "params.ttl"));
-    }
+    leat_declare_premise(ctx, distinct->ttl < INT64_MAX ? distinct->ttl + 1 : INT64_MAX,
+                         status == LEAT_OK && before != distinct->ttl,
+                         "its ttl was changed, so it forgets the state of what it has seen, and "
+                         "duplicates of earlier records pass");
     distinct->note_ttl = before != distinct->ttl || (!noted && distinct->ttl > 0);
     return status;
 }

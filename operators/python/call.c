@@ -121,11 +121,10 @@ static leat_status run(struct script *script, struct call *call, PyObject *funct
     leat_status status = LEAT_OK;
     if (!succeeded) {
         status = report(call->ctx, script_take_exception(script, call->ctx, function));
-    } else if (returned != Py_None && !script->has_warned_of_return) {
-        script->has_warned_of_return = true;
-        leat_warn_once(call->ctx, "returned",
-                       "%s has returned a value, which is ignored; give results to ctx.emit",
-                       record == NULL ? "timer" : "process");
+    } else if (returned != Py_None) {
+        status = leat_fail(call->ctx, LEAT_ERR_RECORD,
+                           "%s has returned a value; give results to ctx.emit, and return None",
+                           record == NULL ? "timer" : "process");
     }
     context_close(context);
     Py_XDECREF(returned);

@@ -11,7 +11,7 @@ struct script {
     PyObject *process, *timer, *prepare; /* The last two are NULL unless the file defines them. */
     struct watchdog *watchdog;
     bool ignores_args; /* The node has `args`, but the file has no init. */
-    bool has_traced, has_warned_of_return;
+    bool has_traced;
 };
 
 /** The parameters and the outputs of both operators. */

@@ -336,11 +336,10 @@ class Calls(Case):
                         pool.submit(ctx.count, "n").result()
                 ctx.count("seen", 20)
                 ctx.emit(kept[0][0].raw)
-                return 1""", DEAD)
-        log = self.run_on("0123")
+                return 1 if record.value == 4 else None""", DEAD)
+        log = self.run_on("01234")
         self.assertEqual(self.values(), ["0", "0"])
-        self.assert_dead(["after its call", "another thread"])
-        self.assertIn("process has returned a value", log)
+        self.assert_dead(["after its call", "another thread", "process has returned a value"])
         self.assertRegex(log, "seen=40")
 
     def test_slips_that_raise_nothing_cause_warnings(self):

@@ -121,9 +121,7 @@ static leat_status fire(const struct keyed *keyed, leat_context *ctx, struct kep
     struct call call = {.ctx = ctx, .origin = &origin, .entry = &kept->entry};
     kept->entry.timer_ms = NO_TIMER;
     if (keyed->caller.script->timer == NULL) {
-        leat_warn_once(ctx, "no_timer",
-                       "timers are dropped, because the file no longer defines timer(ctx)");
-        return LEAT_OK;
+        return LEAT_OK; /* The task has started only with --accept-loss. */
     }
     return call_timer(&keyed->caller, &call);
 }

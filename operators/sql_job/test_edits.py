@@ -39,8 +39,8 @@ EDITS = {
     "other groups": ([("BY shop", "BY shop, item")], REFUSED),
     "the name of a group": ([("SELECT shop,", "SELECT shop AS store,")], REFUSED),
     "another window": ([("'1' HOUR", "'2' HOUR")], {"hours_groups": "refused"}),
-    "a new name": ([("totals", "sums")], {None: "unused", "sums_groups": "new"}),
-    "a new alias": ([("sales b", "sales c"), ("b.", "c.")], {None: "unused", "pairs_join_c": "new"}),
+    "a new name": ([("totals", "sums")], {None: "refused", "sums_groups": "new"}),
+    "a new alias": ([("sales b", "sales c"), ("b.", "c.")], {None: "refused", "pairs_join_c": "new"}),
 }
 
 
@@ -69,7 +69,8 @@ class Edits(harness.TestCase):
                 report = json.loads(self.job.call("check", "--online", "--json", code=code).stdout)
                 self.assertEqual({entry["node"]: entry["verdict"] for entry in report["changes"]}, kept | verdicts)
                 for node in refused:
-                    self.assertRegex(report["mistakes"][0], f'append.* rename the view "{node.removesuffix("_groups")}"')
+                    self.assertRegex(report["mistakes"][0], "removed or renamed.* --accept-loss" if node is None
+                                     else f'append.* rename the view "{node.removesuffix("_groups")}"')
 
     def test_the_compiled_file_takes_over_the_state(self):
         self.job.file = self.job.write_file("other.json", self.job.call("compile").stdout)

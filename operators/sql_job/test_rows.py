@@ -184,7 +184,7 @@ class Files(Case):
         avro = "key_format = 'avro', key_format.schema = 'k.avsc', key_format.framing = 'none'"
         for topic, options, key in ("a", "idle = '0s'", "1"), ("b", "key_format = 'long'", "1"), ("c", avro, '{"id":1}'):
             self.job.write_file("job.sql", f"CREATE SOURCE s (id INT PRIMARY KEY) WITH (topic = '{topic}', {options}); {ALL}")
-            self.job.create_topics(topic)
+            self.job.create_topics(topic, "--set", "cleanup.policy=delete")
             self.assertEqual(self.job.call("produce", topic, given='{"id":1}\n{}\n').stderr, "")
             self.assertEqual([record["key"] for record in self.job.consume(topic)], [key, None])
 

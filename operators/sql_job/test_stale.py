@@ -161,7 +161,7 @@ class Stale(harness.TestCase):
         self.edit()
         self.job.create_topics("of_v")
         self.put("scans", SCAN)
-        self.job.run()
+        self.job.run("--accept-loss")
         self.edit(("JOIN", "LEFT JOIN"))
         self.assertRegex(self.told()["v_join_sums"], "^stale the kind of the join")
 
@@ -190,11 +190,11 @@ class Stale(harness.TestCase):
     def test_a_view_that_returns_has_missed_records(self):
         self.start("sums")
         self.edit(("VIEW sums", "VIEW other"), ("FROM sums", "FROM other"))
-        self.assertRegex(self.told()["other_groups"], "^new it lacks the records that the job has read before")
+        self.assertRegex(self.told(2)["other_groups"], "^new it lacks the records that the job has read before")
         self.put("scans", SCAN)
-        self.job.run()
+        self.job.run("--accept-loss")
         self.edit()
-        self.assertRegex(self.told()["sums_groups"], "^stale it has missed the records")
+        self.assertRegex(self.told(2)["sums_groups"], "^refused its state has missed the records")
 
     def test_a_node_with_too_many_columns_to_name_is_still_stale(self):
         self.start("fees")
@@ -204,7 +204,7 @@ class Stale(harness.TestCase):
         self.edit()
         self.job.create_topics("of_v")
         self.put("members", *MEMBERS)
-        self.job.run()
+        self.job.run("--accept-loss")
         self.assertEqual(self.told(), {})
         self.edit(DECLARE_TOWN, READ_TOWN)
         self.assertRegex(self.told()["v_join_m"], "^stale one of its columns or conditions has changed")

@@ -480,6 +480,9 @@ static leat_status run(struct call *call, leat_bytes script)
         if (status != LEAT_OK && !ignore) {
             return status;
         }
+        if (status != LEAT_OK) {
+            (void)leat_fail(call->ctx, LEAT_OK, "the script goes on");
+        }
         ignore = false;
     }
     return LEAT_OK;

@@ -301,14 +301,14 @@ Test(engine_restart, keeps_the_data_and_timers_of_a_node_that_is_gone_for_its_re
     run_all(&run, NULL);
     run_topology(&run, plain);
     run_send(&run, "in", 0, 300, "k", "fwd alone");
-    run_all(&run, NULL);
+    run_all(&run, "--accept-loss");
     run_expect_log(&run, "the stateful nodes changed");
     run_delete_state(&run);
     run_send(&run, "in", 0, 310, "k", "fwd still");
     run_all(&run, NULL);
     run_topology(&run, both);
     run_send(&run, "in", 0, 320, "k", "get a x");
-    run_all(&run, NULL);
+    run_all(&run, "--accept-loss");
     run_expect(&run, "out", "t=stream 1 200 t\nk=alone\nk=still\nt=stream 1 200 t\nk=x=1\nk=x=1\n");
 }
 

@@ -274,8 +274,8 @@ static void read_log(MDB_txn *txn)
             local_log_append(environment, txn, topic.id, partition, &builder, &row, &error),
             &error);
         local_builder_finish(&builder);
-        (void)answered(local_log_retain(environment, txn, &found, partition, &row, INT64_C(1) << 45,
-                                        10, &flag, &error),
+        (void)answered(local_log_retain(environment, txn, &found, "in", partition, &row,
+                                        INT64_C(1) << 45, 10, &flag, &error),
                        &error);
         row.start = row.end;
         (void)answered(

@@ -52,11 +52,17 @@ def recipe(**keys):
 
 
 COPY = job({"select": "SELECT 0 AS n FROM record"}, name="copy", use="sql")
+LOSS = "--accept-loss"
 SECOND = {"use": "aggregate", "params": COUNT}
 
 # `count` is the last count of each key after one record under each file; None: it is not compared.
-# `said` is a part of the log or of the refusal.
-Change = collections.namedtuple("Change", "what old new verdicts count said code same_shape", defaults=(2, "", 0, False))
+# `said` is a part of the log or of the refusal. With `loses`, the new file is refused until it gets --accept-loss.
+Change = collections.namedtuple("Change", "what old new verdicts count said code same_shape loses",
+                                defaults=(2, "", 0, False, False))
+
+
+def removal(what, old, new, verdicts, count=2, said="shop-orders-changelog"):
+    return Change(what, old, new, {**verdicts, None: "refused"}, count, said, loses=True)
 
 
 def refused(what, old, new, said, code=2, verdicts=None, same_shape=False):
@@ -81,23 +87,22 @@ CHANGES = [
     Change("the source gets a repartition with its name", job(), recipe(), KEPT),
     Change("a column is appended", job(), job(WIDER), {"totals": "extended"}, said="the old file cannot read this state"),
     refused("a column is put in front", job(), job({"columns": WIDER["columns"][::-1]}), PARAMETERS),
-    Change("the node is renamed", job(), job(name="sums"), {"sums": "new", None: "unused"}, 1, "shop-orders-changelog"),
+    removal("the node is renamed", job(), job(name="sums"), {"sums": "new"}, 1),
     refused("the running count gets columns", job({}), job(), PARAMETERS),
     refused("the running count becomes a sum", job({}), job({"function": "sum"}), PARAMETERS),
     Change("the first stateful node is added", COPY, job(), {"totals": "new"}, 1),
     refused("the window gets another size", job(HOURLY), job({**HOURLY, "size": "2h"}), "one of these: window, size, "),
     refused("the node gets another operator", job(), job({}, use="distinct"), PARAMETERS),
-    Change("a table is removed", job(table="users"), job(), {**KEPT, None: "unused"}, said="shop-orders-changelog"),
+    removal("a table is removed", job(table="users"), job(), KEPT),
     Change("a stateful node is added", job(), job(beside=SECOND), {**KEPT, "other": "new"}),
-    Change("a stateful node is removed", job(beside=SECOND), job(), {**KEPT, None: "unused"}, said="shop-orders-changelog"),
+    removal("a stateful node is removed", job(beside=SECOND), job(), KEPT),
     refused("by is added", job(), job(by="customer"), '"by" or "table" was added', 1),
-    Change("the last stateful node is removed", job(), COPY, {None: "unused"}, 0, "shop-orders-changelog"),
+    removal("the last stateful node is removed", job(), COPY, {}, 0),
     refused("the source is renamed", job(), job(source="sales"),
             'its state is named after "orders"; give source "sales" that name'),
     refused("a repartition is put in front", job(), job(regroup={"name": "keyed"}),
             "its state is in shop-orders-changelog; undo the change, or give the node a new name"),
-    Change("source and node are renamed", job(), job(source="sales", name="sums"), {"sums": "new", None: "unused"}, 1,
-           "shop-orders-changelog"),
+    removal("source and node are renamed", job(), job(source="sales", name="sums"), {"sums": "new"}, 1),
     refused("by is changed", job(by="customer"), job(by="amount"), '"by" or "table" was added', 1, same_shape=True),
     refused("the source gets another topic", job(), job(topic="people"), 'which sub-topology "orders" no longer reads', 1),
     refused("by gets other partitions", job(by="customer"), job(by="customer", partitions=3),
@@ -105,8 +110,8 @@ CHANGES = [
     refused("the repartition of the source has another count", job(), recipe(partitions=3), "has 2 partitions, but 3", 1),
     refused("the repartition of the source is taken back", recipe(), job(), "holds topic shop-orders-repartition", 1),
     refused("the partitioner is changed", recipe(), recipe(partitioner="crc32"), "keys would move away", 1, same_shape=True),
-    Change("a node with by is renamed", job(by="customer"), job(by="customer", name="sums"), {"sums": "new", None: "unused"}, 1,
-           "-changelog, which stays unused"),
+    removal("a node with by is renamed", job(by="customer"), job(by="customer", name="sums"), {"sums": "new"}, 1,
+            "shop-totals_by-changelog"),
     refused("by is changed, and the node reads a new source", job(by="customer"),
             job(by="amount", beside=COPY["operators"]["copy"], **{"from": "users"})
             | {"sources": {"orders": {"topic": "orders"}, "users": {"topic": "people"}}}, '"by" or "table" was added', 1),
@@ -140,10 +145,12 @@ class Changes(harness.TestCase):
         if lost:
             shutil.rmtree(self.job.folder / "shop.state")
         self.job.write(change.new)
-        report = json.loads(self.job.call("check", "--online", "--json", code=change.code).stdout)
+        report = json.loads(self.job.call("check", "--online", "--json", code=2 if change.loses else change.code).stdout)
         self.assertEqual({entry["node"]: entry["verdict"] for entry in report["changes"]}, change.verdicts)
         self.assertEqual(report["same_shape"], change.same_shape)
-        log = self.job.run(code=change.code)
+        if change.loses:
+            self.assertIn("run once with --accept-loss", self.job.run(code=2))
+        log = self.job.run(*[LOSS] * change.loses, code=change.code)
         self.assertIn(change.said, log.replace('\\"', '"'))
         if change.code != 0:
             self.assertNotRegex(log, "level=info (?!component=topics|component=runtime to discard the state)")
@@ -163,7 +170,7 @@ class Changes(harness.TestCase):
     def test_a_table_is_read_first_when_it_is_added_and_may_go_and_come_back(self):
         self.start(job())
         self.go_on(job(table="users"))
-        self.go_on(job())
+        self.go_on(job(), LOSS)
         self.job.write(job(table="users"))
         self.assertEqual(self.job.call("check", "--online").stdout.splitlines()[1:],
                          ["totals  kept", "other  kept", "restart: the new file waits until all old instances have stopped"])
@@ -173,27 +180,27 @@ class Changes(harness.TestCase):
 
     def test_a_removed_node_is_judged_when_it_returns(self):
         self.start(job())
-        self.go_on(COPY)
+        self.go_on(COPY, LOSS)
         self.job.write(job({}))
         self.assertRegex(self.job.run(code=2),
                          f'node "totals": {PARAMETERS}.*"use" or in one of these: function, .* Nothing was processed.\n$')
-        self.assertIn("is used again", self.go_on(job()))
+        self.assertIn("is used again", self.go_on(job(), LOSS))
         self.assert_counts(2)
 
     def test_a_renamed_node_with_by_finds_its_state_under_the_old_name(self):
         self.start(job(by="customer"))
-        self.go_on(job(by="customer", name="sums"))
-        self.go_on(COPY)
+        self.go_on(job(by="customer", name="sums"), LOSS)
+        self.go_on(COPY, LOSS)
         self.job.write(job(by="amount"))
         self.assertIn('"by" or "table" was added', self.job.run(code=1))
-        self.go_on(job(by="customer"))
+        self.go_on(job(by="customer"), LOSS)
         self.assert_counts(2)
 
     def test_a_removed_join_cannot_return_without_its_by(self):
         regrouped = job(table="users")
         regrouped["operators"]["other"]["by"] = {"right": "upper(key)"}
         self.start(regrouped)
-        self.go_on(job())
+        self.go_on(job(), LOSS)
         self.job.write(job(table="users"))  # It would get the same changelog, whose rows have keys such as "ANN".
         self.assertIn('"by" or "table" was added', self.job.run(code=1))
 
@@ -204,7 +211,7 @@ class Changes(harness.TestCase):
                 self.job.create_topics("web", "copies", partitions=2)
                 self.start(with_web(job(table="users"), by={"right": "upper(key)"}))
                 if between:
-                    self.go_on(with_web(between))
+                    self.go_on(with_web(between), LOSS)
                 self.job.write(with_web(job(table="users"), **{"from": {"left": ["orders", "web"], "right": "users"}}))
                 self.assertIn('"by" or "table" was added', self.job.run(code=1))
 
@@ -228,29 +235,29 @@ class Changes(harness.TestCase):
 
     def test_a_node_with_by_counts_as_removed_while_its_name_is_stateless(self):
         self.start(job(by="customer"))
-        self.go_on(job({"select": "SELECT 0 AS n FROM record"}, use="sql"))
-        self.go_on(job(by="customer"))
+        self.go_on(job({"select": "SELECT 0 AS n FROM record"}, use="sql"), LOSS)
+        self.go_on(job(by="customer"), LOSS)
         self.assert_counts(2)
 
     def test_the_by_of_a_removed_node_is_forgotten_when_its_name_is_used_again(self):
         self.job.write(job(by="customer"))
         self.job.create_topics("orders", "people", "out", partitions=2)
         self.go_on(job(by="customer", where="amount < 0"))
-        self.go_on(COPY)
+        self.go_on(COPY, LOSS)
         self.go_on(job(by="amount"))
-        self.go_on(COPY)
+        self.go_on(COPY, LOSS)
         self.job.write(job(by="customer"))
         self.assertIn('"by" or "table" was added', self.job.run(code=1))
 
     def test_after_a_reset_nothing_has_state(self):
         self.start(job({}, table="users"))
-        self.go_on(job({}))
+        self.go_on(job({}), LOSS)
         self.job.write(job())
         self.job.call("reset", "--to", "beginning", "--execute")
         self.assertIn("totals  new\n", self.job.check("--online"))
         self.assertTrue(json.loads(self.job.call("check", "--online", "--json").stdout)["same_shape"])
         self.job.run()
-        self.go_on(job(table="users"))  # The offsets of the table still have the old signature.
+        self.go_on(job(table="users"), LOSS)  # The offsets of the table still have the old signature.
         self.assert_counts(3)
 
     def test_a_reset_reaches_a_state_whose_source_gets_a_repartition(self):
@@ -306,15 +313,16 @@ class Changes(harness.TestCase):
         self.go_on(job(table="users"))
         self.assert_counts(1)
 
-    def test_a_new_node_says_that_its_table_was_read_before(self):
+    def test_a_new_join_of_a_table_that_was_read_before_is_refused(self):
         copying = job()
         copying["sources"]["users"] = {"topic": "people"}
         copying["sinks"]["copies"] = {"topic": "side", "from": "users"}
         self.start(copying)
         self.job.write(job(table="users"))
         said = "its table lacks the rows of topic people that the job has read before"
-        self.assertIn(f"other  new  {said}", self.job.call("check", "--online").stdout)
-        self.assertIn(said, self.job.run())
+        self.assertIn(f"other  refused  it is new, so {said}", self.job.check("--online", code=2))
+        self.assertIn(said, self.job.run(code=2))
+        self.assertIn(said, self.job.run(LOSS))
         self.assertIn("other  new\n", self.job.call("check", "--online").stdout)
 
     def test_a_reset_deletes_the_state_of_a_removed_node(self):
@@ -331,7 +339,7 @@ class Changes(harness.TestCase):
                     early.rename(state)
                 self.job.write(without)
                 if store == "was built without it":
-                    self.job.run()
+                    self.job.run(LOSS)
                 self.job.call("reset", "--to", "end", "--execute")
                 self.job.run()
                 self.job.call("verify")

@@ -202,7 +202,7 @@ class Changes(Case):
         self.job.run()
         self.assertEqual(self.values(), list("1234567"))
 
-    def test_a_topic_of_the_own_broker_that_is_replaced_in_a_run_gets_a_warning(self):
+    def test_a_topic_of_the_own_broker_that_is_replaced_in_a_run_stops_it(self):
         self.job.write({"application": "t", "sources": {"in": {"topic": "own", "start": "latest"}},
                         "sinks": {"out": {"topic": "orders", "from": "in"}}})
         self.job.create_topics()
@@ -215,10 +215,10 @@ class Changes(Case):
         self.job.create_topics()
         self.job.produce("own", [{"value": value} for value in "xyz"])
         run.send_signal(signal.SIGCONT)
-        harness.wait_until(lambda: len(self.values()) == 4, self.values)
-        run.terminate()
-        self.assertRegex(run.communicate(timeout=harness.HANG_SECONDS)[1], "topic own partition 0 is gone.*going on at offset 0")
-        self.assertEqual((run.returncode, self.values()), (0, list("axyz")))
+        self.assertRegex(run.communicate(timeout=harness.HANG_SECONDS)[1], 'topic own partition 0 is gone.*"on_offset_lost"')
+        self.assertEqual((run.returncode, self.values()), (1, ["a"]))
+        self.job.run("--set", "sources.in.on_offset_lost=earliest", "--set", "sources.in.start=earliest")
+        self.assertEqual(self.values(), list("axyz"))
 
     def test_a_database_sink_follows_on_offset_lost(self):
         self.create({"on_offset_lost": "earliest"}, sinks={

@@ -23,9 +23,9 @@ class Case(harness.TestCase):
     def report(self, *words, code=0):
         return json.loads(self.job.call("check", "--json", *words, code=code).stdout)
 
-    def run_one_record(self):
+    def run_one_record(self, *words):
         self.job.produce("in", [{"key": "k", "value": {"c": "x"}}])
-        return self.job.run()
+        return self.job.run(*words)
 
 
 class Check(Case):
@@ -72,11 +72,11 @@ class NodeReturns(Case):
         self.job.create_topics()
         self.run_one_record()
         self.define(stays=count())
-        self.run_one_record()
+        self.run_one_record("--accept-loss")
         self.define(top, stays=count(), total=node)
-        [warning] = self.report("--online")["warnings"]
-        self.assertRegex(warning, '^node "total": it goes on with its old state, and has missed the records')
-        self.assertIn(warning.partition("; ")[0], self.run_one_record())
+        [refusal] = self.report("--online", code=2)["mistakes"]
+        self.assertRegex(refusal, '^node "total": its state has missed the records')
+        self.assertIn(refusal.partition(". ")[0], self.run_one_record("--accept-loss"))
         self.assertEqual([record["value"] for record in self.job.consume("total")], ["1", "2"])
         self.define(top, stays=count(), total=node, more=count())
         self.job.create_topics("more")
@@ -99,7 +99,7 @@ class NodeReturns(Case):
         self.job.produce("other", [{"key": "k", "value": {}}])
         self.run_one_record()
         self.define({"sources": other}, stays=count("other"))
-        self.run_one_record()
+        self.run_one_record("--accept-loss")
         self.define(both, stays=count("other"), total=count())
         self.assertEqual(self.report("--online")["warnings"], [])
 

@@ -56,7 +56,6 @@ class Sources(MirrorCase):
         self.assertIn(f"add these to the list: {sales}:0=3", refusal)
         for sources, code, text in ((f"{sales}:1=5", 1, "has other records"), (f"{sales}:2=0", 2, "no source of the file"),
                                     (f"{sales}:0=99,end", 2, "from 0 to 8"), (f"{sales}=3", 2, "TOPIC:PARTITION=OFFSET"),
-                                    (f"{sales}:0=3,{sales}:1=4", 2, "since the state has the records before"),
                                     (f"{sales}:0=3,{sales}:0=4", 2, "twice")):
             self.assertIn(text, self.restore(*ELSEWHERE, "--sources", sources, code=code))
         self.restore(*ELSEWHERE, "--sources", f"{sales}:0=3,{sales}:1=5")
@@ -67,6 +66,8 @@ class Sources(MirrorCase):
         self.sell([0, 2, 4, 6, *range(8, 20)], *ELSEWHERE)
         self.assertNotIn("count twice", self.job.call("import", "monday").stdout)
         self.assertIn("count twice", self.job.call("import", "monday", *ELSEWHERE, "--sources", "beginning").stdout)
+        self.assertIn("since the state has the records before",
+                      self.restore(*ELSEWHERE, "--sources", f"{self.topic('sales')}:0=4,beginning", code=2))
         self.restore(*ELSEWHERE, "--sources", "beginning")
         self.assert_counted([9, *range(20)])
 

@@ -75,10 +75,12 @@ class Case(harness.TestCase):
     def internal_topics(self):
         return sorted(re.findall(rf"^{self.name}-\S+", self.job.call("topics", "list").stdout, re.M))
 
-    def reset(self, to, *expected):
+    def reset(self, to, *expected, loses=False):
         """The dry run and the reset give the same warnings: one for each pattern in `expected`."""
         planned = json.loads(self.job.call("reset", "--to", to, "--json").stdout)["warnings"]
-        done = self.job.call("reset", "--to", to, "--execute")
+        if loses:
+            self.assertIn("add --accept-loss", self.job.call("reset", "--to", to, "--execute", code=1).stderr)
+        done = self.job.call("reset", "--to", to, "--execute", *["--accept-loss"] * loses)
         self.assertEqual((len(planned), len(warnings(done.stderr))), (len(expected), len(expected)), done.stderr)
         for pattern, text, line in zip(expected, planned, warnings(done.stderr), strict=True):
             self.assertRegex(text, pattern)
@@ -97,7 +99,7 @@ class Retention(Case):
     def test_a_state_whose_input_is_gone_is_counted(self):
         self.begin(SUM | {"by": "key"})
         self.tool("delete", self.topic("sales"), 0, 2)
-        told = self.reset("beginning", 'state of "last" cannot be rebuilt in full: .* up to 2 records')
+        told = self.reset("beginning", 'state of "last" cannot be rebuilt in full: .* up to 2 records', loses=True)
         self.assertIn("1 records will be read again; 2 older ones are no longer in the topic", told)
         self.assertNotIn("all results", told)
         self.job.run()
@@ -204,9 +206,11 @@ class Tables(Case):
         self.reset("1h", 'table of "last" loses up to 2 rows .* source "shops" is a stream too')
 
     def test_a_table_beyond_its_retention_is_counted(self):
+        self.write(JOIN)
+        self.job.create_topics(self.topic("shops"), "--set", "cleanup.policy=delete")
         self.begin(JOIN)
         self.tool("delete", self.topic("shops"), 0, 1)
-        self.reset("1h", 'table of "last" cannot be rebuilt in full: .* up to 1 record ')
+        self.reset("1h", 'table of "last" cannot be rebuilt in full: .* up to 1 record ', loses=True)
 
     @unittest.skipIf(KAFKA, "Kafka deletes no records of a compacted topic on request")
     def test_the_start_of_a_compacted_table_is_no_loss(self):
@@ -407,7 +411,7 @@ class LostOffsets(Case):
         self.job.create_topics()
         self.send("sales", ("a", 1), ("b", 2))
 
-    def test_a_job_without_state_warns_once_that_it_repeats_or_skips(self):
+    def test_a_job_without_state_stops_before_it_repeats_or_skips(self):
         for start, said in (("earliest", "read from the beginning"), ("latest", "skipped")):
             with self.subTest(start):
                 self.setUp()
@@ -415,8 +419,9 @@ class LostOffsets(Case):
                 self.send("sales", ("a", 1), ("b", 2))
                 self.assertEqual(warnings(self.job.run()), [])
                 self.lose_offsets()
-                (warning,) = warnings(self.job.run())
-                self.assertRegex(warning, f"has no offsets of topic .* 2 records are {said}")
+                self.assertRegex(self.job.run(code=1), f"has lost its offsets of topic .* 2 records are {said}.* --accept-loss")
+                (warning,) = warnings(self.job.run("--accept-loss"))
+                self.assertIn(said, warning)
                 self.assertEqual(warnings(self.job.run()), [])
 
     def test_empty_outputs_get_nothing_twice(self):

@@ -69,11 +69,11 @@ class Statics(Case):
 
 
 class Json(Case):
-    def test_an_ignored_failure_warns(self):
+    def test_an_ignored_failure_fails_the_record(self):
         for call in "leat_json_read", "leat_json_object":
             with self.subTest(call):
                 source = plugins.keyed(f"{call}(ctx, record->key, NULL, 0)")
-                self.assertRegex(self.warnings(source, *WITH_JSON), r"has failed \(the value is not a JSON object.*ignored")
+                self.assertRegex(self.failure(source, *WITH_JSON), r"has ignored a failure .*: the value is not a JSON object")
         self.assertEqual(self.warnings(source, "-DLEAT_HANDLES_FAILURES", *WITH_JSON), "")
 
     def test_a_misspelt_field_warns_however_it_is_used(self):
@@ -92,10 +92,11 @@ class Loops(Case):
         self.job.create_topics(partitions=3)
         rows = [{"key": f"k{n}", "value": n} for n in range(30)]
         self.job.produce("out", rows, "--partitioner", "fnv1a")
-        self.assertIn('set "partitioner": "fnv1a" on the sink', self.job.check("--online", "--strict"))
+        self.assertIn('write "partitioner": "fnv1a" on "out"', self.job.check("--online", code=2))
         self.assertNotIn("warning", self.job.check("--online", "--set", "sinks.out.partitioner=fnv1a"))
         self.job.produce("out", rows)
-        self.assertIn("no partitioner fits", self.job.check("--online"))
+        self.assertIn("no partitioner fits", self.job.run(code=2))
+        self.job.run("--set", "sinks.out.partitioner=murmur2")
 
 
 class Timers(Case):

@@ -20,6 +20,9 @@ class Case(harness.TestCase):
     def warnings(self, source, *flags):
         return "".join(line for line in self.tried(source, *flags).stderr.splitlines() if "level=warn" in line)
 
+    def failure(self, source, *flags):
+        return self.tried(source, *flags, code=1).stderr
+
     def refusal(self, source, *flags):
         plugins.build(self.job, source, *flags)
         self.job.write(plugins.topology())
@@ -27,14 +30,14 @@ class Case(harness.TestCase):
 
 
 class Callbacks(Case):
-    def test_a_leat_fail_without_return_warns(self):
+    def test_a_leat_fail_without_return_fails_the_record(self):
         for make in plugins.plain, plugins.keyed:
             with self.subTest(make.__name__):
-                self.assertRegex(self.warnings(make('leat_fail(ctx, LEAT_ERR_RECORD, "no seat")')),
+                self.assertRegex(self.failure(make('leat_fail(ctx, LEAT_ERR_RECORD, "no seat")')),
                                  r"leat_fail \(no seat\).*return leat_fail")
 
-    def test_an_ignored_failure_of_a_store_warns(self):
-        self.assertRegex(self.warnings(plugins.plain("leat_put(self, (leat_bytes){0}, record->value)")),
+    def test_an_ignored_failure_of_a_store_fails_the_record(self):
+        self.assertRegex(self.failure(plugins.plain("leat_put(self, (leat_bytes){0}, record->value)")),
                          r"leat_put has failed \(a key of 0 bytes.*ignored")
 
     def test_failures_that_the_plugin_handles_do_not_warn(self):

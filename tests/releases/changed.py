@@ -84,7 +84,8 @@ def check(release):
             run_until(job, has_fired)
             job.write(make_topology("probed", "count"))
             feed(job, PARTS[2])
-            warnings = [line for line in job.run().splitlines() if not re.search(" level=info |recovery .* nodes changed", line)]
+            warnings = [line for line in job.run("--accept-loss").splitlines()
+                        if not re.search(" level=info |recovery .* nodes changed", line)]
             assert len(warnings) == 1 and re.search(r'"count".* has missed the records', warnings[0]), f"{way}: {warnings}"
             for name, results in recompute().items():
                 found = canonical(as_record(result)[:2] for result in job.consume(name))

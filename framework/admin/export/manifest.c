@@ -92,8 +92,10 @@ static json_t *pack_input(const struct exported_input *input)
         const struct exported_offset *offset = &input->offsets[p];
         struct broker_offset noted = {.offset = offset->offset};
         log_note_write(&offset->note, &noted);
-        append(offsets, json_pack("{s:I, s:s, s:s}", "offset", (json_int_t)offset->offset,
-                                  "metadata", offset->metadata, "log", noted.metadata));
+        append(offsets,
+               json_pack("{s:I, s:s, s:s, s:o*}", "offset", (json_int_t)offset->offset, "metadata",
+                         offset->metadata, "log", noted.metadata, "record_hash",
+                         offset->record_hash == 0 ? NULL : json_integer(offset->record_hash)));
     }
     return json_pack("{s:s, s:s, s:s*, s:b, s:o, s:o*, s:o*}", "topic", input->topic, "node",
                      input->node, "sink", input->sink, "internal", (int)input->is_internal,
@@ -202,14 +204,15 @@ static bool unpack_offset(struct manifest *manifest, json_t *json, struct export
     json_int_t number = 0;
     const char *metadata = NULL;
     const char *note = NULL;
-    if (json_unpack(json, "{s:I, s:s, s:s}", "offset", &number, "metadata", &metadata, "log",
-                    &note) != 0) {
+    json_int_t hash = 0;
+    if (json_unpack(json, "{s:I, s:s, s:s, s?I}", "offset", &number, "metadata", &metadata, "log",
+                    &note, "record_hash", &hash) != 0) {
         return false;
     }
     struct broker_offset noted = {.offset = number};
     (void)snprintf(noted.metadata, sizeof noted.metadata, "%s", note);
-    *offset =
-        (struct exported_offset){number, manifest_keep(manifest, metadata), log_note_read(&noted)};
+    *offset = (struct exported_offset){number, manifest_keep(manifest, metadata),
+                                       log_note_read(&noted), hash};
     return number >= BROKER_NO_OFFSET && strlen(metadata) < BROKER_METADATA_SIZE;
 }
 

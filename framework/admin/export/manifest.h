@@ -16,6 +16,7 @@ struct exported_offset {
     int64_t offset; /* It is BROKER_NO_OFFSET if the partition was never read. */
     const char *metadata;
     struct log_note note; /* It says nothing for an internal topic. */
+    int64_t record_hash;  /* This is position_hash of the record of `note.last`, or 0. */
 };
 
 /** A topic that the job's tasks read, or one of its database sinks. */

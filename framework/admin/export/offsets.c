@@ -4,6 +4,7 @@
 #include "broker/log_check.h"
 #include "engine/change/shape.h"
 #include "engine/recovery/lost_state.h"
+#include "outlet/progress.h"
 #include "policy/start.h"
 
 #include <string.h>
@@ -285,6 +286,39 @@ static void take_fingerprints(const struct admin *admin, const struct exported_i
     log_check_destroy(check);
 }
 
+static enum status hash_record(void *self, const struct broker_record *record, struct error *error)
+{
+    (void)error;
+    struct exported_offset *offset = self;
+    if (record->offset == offset->note.last.offset &&
+        fingerprint_matches(offset->note.last, record)) {
+        offset->record_hash = position_hash(record);
+    }
+    return STATUS_NOT_FOUND;
+}
+
+/* A fingerprint reads only a sample of its record, so it cannot prove a place in another log. */
+static enum status hash_last_records(const struct admin *admin, const struct exported_input *input,
+                                     struct error *error)
+{
+    struct consumer *reader = NULL;
+    TRY(consumer_open(admin->broker, &(struct consumer_options){0}, &reader, error));
+    enum status status = STATUS_OK;
+    for (int32_t p = 0; p < input->partition_count && status == STATUS_OK; p++) {
+        struct exported_offset *offset = &input->offsets[p];
+        const struct fingerprint last = offset->note.last;
+        if (last.kind == FINGERPRINT_RECORD || last.kind == FINGERPRINT_CRC) {
+            const struct log_visitor visitor = {"comparing", hash_record, offset,
+                                                .is_passive = true};
+            status = admin_read_log(admin, reader,
+                                    (struct broker_position){input->topic, p, last.offset}, visitor,
+                                    error);
+        }
+    }
+    consumer_close(reader);
+    return status;
+}
+
 enum status export_offsets_complete(struct export *export, struct error *error)
 {
     for (size_t i = 0; i < export->manifest.input_count; i++) {
@@ -294,6 +328,7 @@ enum status export_offsets_complete(struct export *export, struct error *error)
                     ? STATUS_OK
                     : apply_start(&export->admin, input, error));
             take_fingerprints(&export->admin, input);
+            TRY(hash_last_records(&export->admin, input, error));
         }
     }
     return STATUS_OK;

@@ -18,6 +18,7 @@ struct import_options {
     const struct broker_position *given; /* These are the offsets that --sources names. */
     size_t given_count;
     const char *temporary_directory;
+    bool accepts_loss;
 };
 
 /** How a topic that tasks read goes on. */
@@ -81,6 +82,7 @@ struct import {
     bool same_application, same_broker;
     const struct broker_group_offset *present; /* These are the offsets that the group has now. */
     size_t present_count;
+    bool has_loss; /* --accept-loss was needed. */
     /* rewind.c writes this. The job has read so many records of sources that the file lacks. */
     int64_t former_count;
 

@@ -7,6 +7,7 @@
 #include "admin/import/records.h"
 #include "base/log.h"
 #include "engine/setup/stand_ins.h"
+#include "policy/continuation.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -20,11 +21,22 @@ static enum status read_present_offsets(struct import *import, struct error *err
     TRY_PATIENTLY(admin, broker_group_offsets(admin->broker, admin->program->config->application,
                                               &import->manifest.arena, &import->present,
                                               &import->present_count, error));
-    rewind_count(import);
     return STATUS_OK;
 }
 
 /* ---- X1: the plan ---- */
+
+enum status import_accept_loss(struct import *import, const char *loss, const char *fix,
+                               struct error *error)
+{
+    if (!import->options.accepts_loss) {
+        return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+                         "%s. To go on: %s; or add --accept-loss", loss, fix);
+    }
+    log_warn("import", "going on with --accept-loss: %s", loss);
+    import->has_loss = true;
+    return STATUS_OK;
+}
 
 static enum status measure_entry(void *self, struct bytes key, struct bytes value,
                                  struct error *error)
@@ -80,14 +92,18 @@ enum status import_plan(struct import *import, struct error *error)
     TRY(job_change_plan_topics(import, error));
     TRY(changelogs_try_split(import, error));
     TRY(records_check(import, error));
+    if (import->options.accepts_loss && !import->has_loss) {
+        continuation_warn_of_no_loss("import");
+    }
     TRY(admin_identify_broker(&import->admin, &broker, error));
     import->same_broker = broker == manifest->broker;
     import->same_application =
         strcmp(import->admin.program->config->application, manifest->application) == 0;
     TRY(consumer_open(import->admin.broker, &(struct consumer_options){0}, &import->reader, error));
+    TRY(read_present_offsets(import, error));
     TRY(sources_plan(import, error));
     TRY(sinks_plan(import, error));
-    TRY(read_present_offsets(import, error));
+    rewind_count(import);
     TRY(topics_plan(import, error));
     TRY(check_transactions(&import->admin, error));
     TRY(offsets_check(import, error));
@@ -165,6 +181,7 @@ enum status import_execute(struct import *import, struct error *error)
     AUTO(instance_locks_finish) struct instance_locks locks = {0};
     TRY(empty_groups_await(admin, &locks, error));
     TRY(read_present_offsets(import, error));
+    rewind_count(import);
     TRY(import_check_rewind(import, error));
     TRY_PATIENTLY(admin, stand_ins_create(admin->program->config, admin->broker, error));
     TRY(offsets_mark(import, error));

@@ -226,7 +226,7 @@ static enum status check_signatures(struct import *import, struct error *error)
     }
     group.offsets = offsets;
     AUTO(compatibility_finish) struct compatibility compatibility = {0};
-    TRY(compatibility_check_export(&compatibility, graph, &group, error));
+    TRY(compatibility_check_export(&compatibility, import->admin.program, &group, error));
     for (size_t i = 0; i < compatibility.change_count; i++) {
         const struct node_change *change = &compatibility.changes[i];
         if (change->verdict == VERDICT_REFUSED) {
@@ -234,7 +234,10 @@ static enum status check_signatures(struct import *import, struct error *error)
                              "%s does not fit the export: %s", wording_node(change->node).text,
                              change->text);
         }
-        if (change->verdict == VERDICT_UNUSED) {
+        if (change->loss_fix != NULL) {
+            AUTO_FREE char *loss = compatibility_describe(change);
+            TRY(import_accept_loss(import, loss, change->loss_fix, error));
+        } else if (change->verdict == VERDICT_UNUSED) {
             log_warn("import",
                      "the export has state of a node that the file does not have; it is not used");
         } else if (*change->text != 0) {

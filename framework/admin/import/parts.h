@@ -8,6 +8,12 @@
 /** The transactional id of an import is the application's name and this. */
 #define IMPORT_ID_SUFFIX "/import"
 
+/* ---- import.c ---- */
+
+/** Refuses a loss, and names its `fix`, unless the options accept it. */
+enum status import_accept_loss(struct import *import, const char *loss, const char *fix,
+                               struct error *error);
+
 /* ---- job_change.c ---- */
 
 /** Finds the exported input of each topic, and checks the file as a change of the exported job. */

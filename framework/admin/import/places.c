@@ -94,6 +94,16 @@ static enum status search_record(const struct import *import, struct search *sea
     return STATUS_OK;
 }
 
+/* In another log, a match at the old offset proves nothing if the partition has a second one. */
+static enum status require_one_match(const struct import *import, struct search *search,
+                                     struct error *error)
+{
+    AUTO(buffer_finish) struct buffer unused = {0};
+    TRY(search->kind == PLACE_PROVED ? search_record(import, search, &unused, error) : STATUS_OK);
+    search->kind = search->found_count > 1 ? PLACE_DOUBTFUL : search->kind;
+    return STATUS_OK;
+}
+
 static bool may_search(const struct import *import)
 {
     return import->options.sources == NULL && import->options.given_count == 0;
@@ -116,6 +126,7 @@ enum status places_check_position(const struct import *import, const leat_positi
     TRY_PATIENTLY(&import->admin,
                   broker_log_ends(import->admin.broker, &partition, 1, &end, error));
     TRY(check_record(import, &search, error));
+    TRY(import->same_broker ? STATUS_OK : require_one_match(import, &search, error));
     *kind = position->offset > end ? PLACE_LOST : search.kind;
     return STATUS_OK;
 }
@@ -254,8 +265,25 @@ static enum status compare_same_log(struct comparison *comparison, struct error 
 
 static struct search search_of(const struct comparison *comparison, int32_t partition)
 {
-    const struct fingerprint last = comparison->exported->offsets[partition].note.last;
-    return (struct search){{comparison->topic, partition, last.offset}, last};
+    const struct exported_offset *exported = &comparison->exported->offsets[partition];
+    const struct fingerprint last = exported->note.last;
+    return (struct search){
+        {comparison->topic, partition, last.offset}, last, exported->record_hash};
+}
+
+/* The job's own commit shows the place in a copy of a whole broker. A mirror's tool that copies
+   offsets translates them, so it gives the same one only where that is right. */
+static bool is_committed_here(const struct comparison *comparison, int32_t partition)
+{
+    const struct exported_offset *exported = &comparison->exported->offsets[partition];
+    for (size_t i = 0; i < comparison->import->present_count; i++) {
+        const struct broker_group_offset *present = &comparison->import->present[i];
+        if (present->partition == partition && strcmp(present->topic, comparison->topic) == 0) {
+            return present->offset == exported->offset && *exported->metadata != 0 &&
+                   strcmp(present->metadata, exported->metadata) == 0;
+        }
+    }
+    return false;
 }
 
 /* A mirror lacks the transaction markers that the exported offset has passed, so its next record
@@ -270,19 +298,22 @@ static enum status compare_other_log(const struct comparison *comparison, int32_
         return STATUS_OK;
     }
     TRY(check_record(comparison->import, &search, error));
+    TRY(is_committed_here(comparison, partition) ? STATUS_OK : require_one_match(comparison->import, &search, error));
     place->kind = search.kind;
     place->offset = smaller(offset, search.next_offset);
     if (search.kind != PLACE_PROVED && check_range(comparison, partition)) {
         note_reason(comparison->places,
                     "%s the exported job has read before offset %" PRId64 " of partition %" PRId32,
-                    search.kind == PLACE_LOST ? "has other records than" : "lacks the record that",
+                    search.kind == PLACE_LOST ? "has other records than"
+                    : search.found_count > 1  ? "has several records like the one that"
+                                              : "lacks the record that",
                     offset, partition);
     }
     return STATUS_OK;
 }
 
-/* The topic is no exact copy, so a record that matches at its old offset may be there twice too.
-   A further partition with records may have copies of those that were read. */
+/* The topic is no exact copy, so a further partition with records may have copies of those that
+   were read. */
 static enum status search_all(const struct comparison *comparison, struct error *error)
 {
     struct places *places = comparison->places;

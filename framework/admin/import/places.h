@@ -4,7 +4,8 @@
  *
  * In the log that the job has read, an offset holds unless a change is proved, as in a run. In any
  * other log it must be proved by the *last record*: the one that was read before that offset. That
- * record is expected at its old offset, and else searched in the whole partition.
+ * record must be in the whole partition exactly once. It is known by a hash of all its bytes, or in
+ * an export of 0.6.0 by its fingerprint.
  */
 #ifndef LEAT_ADMIN_IMPORT_PLACES_H
 #define LEAT_ADMIN_IMPORT_PLACES_H

@@ -155,7 +155,7 @@ static enum status write_records(struct record_writer *writer, struct producer *
     return commit_batch(writer, error);
 }
 
-enum status records_check(const struct import *import, struct error *error)
+enum status records_check(struct import *import, struct error *error)
 {
     for (size_t i = 0; i < import->manifest.input_count; i++) {
         struct record_writer writer = writer_of(import, i);
@@ -164,11 +164,13 @@ enum status records_check(const struct import *import, struct error *error)
         }
         TRY(read_file(&writer, (struct entry_visitor){"checking", take_entry, &writer}, error));
         if (writer.topic == GRAPH_NONE) {
-            log_warn(
-                "import",
-                "the file has no topic for \"%s\", so the import drops its unread records=%" PRId64
-                "; to keep them, import with a file that has the node, and remove it after a run",
-                writer.exported->node, writer.exported->unread.entry_count);
+            AUTO_FREE char *loss =
+                memory_format("the file has no topic for \"%s\", so the import drops its %" PRId64
+                              " unread records",
+                              writer.exported->node, writer.exported->unread.entry_count);
+            TRY(import_accept_loss(
+                import, loss, "import with a file that has the node, and remove it after a run",
+                error));
         }
     }
     return STATUS_OK;

@@ -6,7 +6,7 @@
 #include "admin/import/context.h"
 
 /** X1: checks the files, and warns of records that no node of the file would read. */
-enum status records_check(const struct import *import, struct error *error);
+enum status records_check(struct import *import, struct error *error);
 /** X4: appends the records of the repartitions after their imported offsets. */
 enum status records_write_repartitions(const struct import *import, struct producer *producer,
                                        struct error *error);

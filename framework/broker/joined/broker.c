@@ -273,6 +273,12 @@ static enum status joined_set_offsets(struct broker *broker, const char *group,
     return broker_set_offsets(home_of(broker), group, stored, count, error);
 }
 
+static enum status joined_delete_offsets(struct broker *broker, const char *group,
+                                         struct error *error)
+{
+    return broker_delete_offsets(home_of(broker), group, error);
+}
+
 /* ---- Opening and closing ---- */
 
 static void joined_close(struct broker *broker)
@@ -314,6 +320,7 @@ static const struct broker_ops joined_ops = {
     .group = joined_group,
     .group_offsets = joined_group_offsets,
     .set_offsets = joined_set_offsets,
+    .delete_offsets = joined_delete_offsets,
     .consumer_open = joined_consumer_open,
     .producer_open = joined_producer_open,
 };

@@ -107,6 +107,7 @@ static const struct broker_ops kafka_ops = {
     .committed_stable = kafka_committed_stable,
     .group = kafka_group,
     .set_offsets = kafka_set_offsets,
+    .delete_offsets = kafka_delete_offsets,
     .offset_at = kafka_offset_at,
     .blocking_header = kafka_blocking_header,
     .take_over = kafka_take_over,

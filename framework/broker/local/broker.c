@@ -327,6 +327,7 @@ static const struct broker_ops local_broker_ops = {
     .group = local_group_members,
     .group_offsets = local_group_offsets,
     .set_offsets = local_set_offsets,
+    .delete_offsets = local_delete_offsets,
     .offset_at = local_offset_at,
     .blocking_header = local_blocking_header,
     .take_over = local_take_over,

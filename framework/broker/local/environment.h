@@ -24,6 +24,8 @@
 
 struct local_upkeep;
 
+enum { LOCAL_HELD_WARNINGS = 64 };
+
 struct local_environment {
     struct local_environment *next; /* of the process's list */
     uint32_t references;
@@ -46,6 +48,8 @@ struct local_environment {
     pthread_rwlock_t gate;
     _Atomic bool broken;         /* LMDB said that this environment must not be used any more */
     struct local_upkeep *upkeep; /* NULL: read_only */
+    /* By topic id, log.c has last warned then of a group that holds retention back. */
+    int64_t held_warned_ms[LOCAL_HELD_WARNINGS];
 };
 
 enum {

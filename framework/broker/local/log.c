@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "broker/local/log.h"
 
+#include "base/log.h"
 #include "base/try.h"
+#include "broker/local/offset_rows.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-enum { FETCH_BATCHES = 512, ENTRY_SIZE = 16 };
+enum { FETCH_BATCHES = 512, ENTRY_SIZE = 16, HOUR_MS = 3600000 };
 
 /* Rows and keys with more are damaged, so that sums of what they say never overflow. */
 static const int64_t OFFSET_MOST = INT64_MAX / 4;
@@ -163,13 +165,28 @@ enum status local_log_trim(struct local_environment *environment, MDB_txn *txn, 
     return STATUS_OK;
 }
 
+/* The caller's write transaction excludes all other threads, so `held_warned_ms` needs no lock. */
+static void warn_of_hold(struct local_environment *environment, const struct local_topic *topic,
+                         const char *name, const char *group, int64_t now_ms)
+{
+    int64_t *warned_ms = &environment->held_warned_ms[topic->id % LOCAL_HELD_WARNINGS];
+    if (llabs(now_ms - *warned_ms) >= HOUR_MS) {
+        *warned_ms = now_ms;
+        log_warn("broker",
+                 "topic %s grows beyond its retention, since the group \"%s\" has not read its old "
+                 "records; run that job, or remove it with topology reset FILE --remove --execute",
+                 name, group);
+    }
+}
+
 /* Moves row->start past the batches to be given up; stops after `most`. */
 static enum status retain_mark(struct local_environment *environment, MDB_cursor *cursor,
-                               const struct local_topic *topic, int32_t partition,
+                               const struct local_topic *topic, const char *name, int32_t partition,
                                struct local_partition *row, int64_t now_ms, size_t most,
                                struct error *error)
 {
     ensure(topic->deleted != 0);
+    struct local_slowest slowest = {INT64_MAX};
     int64_t base = 0;
     MDB_val batch;
     int64_t size = row->size;
@@ -187,6 +204,17 @@ static enum status retain_mark(struct local_environment *environment, MDB_cursor
         if (!old && !much) {
             return STATUS_OK;
         }
+        if (i == 0) {
+            TRY(local_offset_find_slowest(environment, mdb_cursor_txn(cursor),
+                                          (struct broker_partition){name, partition}, &slowest,
+                                          error));
+        }
+        if (base + header.last_delta >= slowest.offset) {
+            if (old || header.append_ms < now_ms - HOUR_MS) {
+                warn_of_hold(environment, topic, name, slowest.group, now_ms);
+            }
+            return STATUS_OK;
+        }
         row->start = base + header.last_delta + 1;
         size -= (int64_t)batch.mv_size;
         MDB_val key;
@@ -197,13 +225,13 @@ static enum status retain_mark(struct local_environment *environment, MDB_cursor
                        ? STATUS_OK
                        : local_failed(environment, result, "retain", error);
         }
-        row->start = base;
+        row->start = base < slowest.offset ? base : slowest.offset;
     }
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
 enum status local_log_retain(struct local_environment *environment, MDB_txn *txn,
-                             const struct local_topic *topic, int32_t partition,
+                             const struct local_topic *topic, const char *name, int32_t partition,
                              struct local_partition *row, int64_t now_ms, size_t most,
                              bool *changed, struct error *error)
 {
@@ -219,7 +247,7 @@ enum status local_log_retain(struct local_environment *environment, MDB_txn *txn
         return local_failed(environment, result, "retain", error);
     }
     enum status status =
-        retain_mark(environment, cursor, topic, partition, row, now_ms, most, error);
+        retain_mark(environment, cursor, topic, name, partition, row, now_ms, most, error);
     mdb_cursor_close(cursor);
     *changed = row->start != before;
     if (status != STATUS_OK || !*changed) {

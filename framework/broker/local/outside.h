@@ -15,6 +15,7 @@ enum status local_group_offsets(struct broker *broker, const char *group, struct
 enum status local_set_offsets(struct broker *broker, const char *group,
                               const struct broker_offset *offsets, size_t count,
                               struct error *error);
+enum status local_delete_offsets(struct broker *broker, const char *group, struct error *error);
 enum status local_offset_at(struct broker *broker, const char *topic, int32_t partition,
                             int64_t timestamp_ms, int64_t *offset, struct error *error);
 

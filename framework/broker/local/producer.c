@@ -311,8 +311,8 @@ static enum status stage_append(struct local_producer *local, MDB_txn *txn,
     if (status == STATUS_OK) {
         bool changed = false;
         size_t slice = 2 * stage->builder.count + 2; /* faster than it grows */
-        status = local_log_retain(local->environment, txn, &target->topic, each->partition, &row,
-                                  now_ms, slice, &changed, error);
+        status = local_log_retain(local->environment, txn, &target->topic, target->name,
+                                  each->partition, &row, now_ms, slice, &changed, error);
     }
     if (status == STATUS_OK) {
         status = local_partition_put(local->environment, txn, target->topic.id, each->partition,

@@ -10,6 +10,7 @@
 #include "broker/local/topic.h"
 
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -117,8 +118,13 @@ static int64_t beat_interval_ms(const struct local_upkeep *upkeep)
 
 /* ---- Retention of topics nobody writes ---- */
 
+struct idle_topic {
+    struct local_topic row;
+    char name[BROKER_TOPIC_SIZE];
+};
+
 struct idle_topics {
-    struct local_topic topics[RETAIN_TOPICS];
+    struct idle_topic topics[RETAIN_TOPICS];
     size_t count, skip;
 };
 
@@ -126,7 +132,6 @@ static enum status idle_add(void *argument, const char *name, const struct local
 {
     ensure(((const struct idle_topics *)argument)->count < RETAIN_TOPICS);
     struct idle_topics *idle = argument;
-    (void)name;
     if (!topic->deleted || (topic->retention_ms < 0 && topic->retention_size < 0)) {
         return STATUS_OK;
     }
@@ -134,14 +139,17 @@ static enum status idle_add(void *argument, const char *name, const struct local
         idle->skip -= 1;
         return STATUS_OK;
     }
-    idle->topics[idle->count++] = *topic;
+    struct idle_topic *added = &idle->topics[idle->count++];
+    added->row = *topic;
+    (void)snprintf(added->name, sizeof added->name, "%s", name);
     return idle->count < RETAIN_TOPICS ? STATUS_OK : STATUS_NOT_FOUND;
 }
 
 static enum status retain_work(struct local_environment *environment, MDB_txn *txn, void *argument,
                                struct error *error)
 {
-    const struct local_topic *topic = argument;
+    const struct idle_topic *idle = argument;
+    const struct local_topic *topic = &idle->row;
     /* idle_add leaves the others out. */
     ensure(topic->deleted && (topic->retention_ms >= 0 || topic->retention_size >= 0));
     int64_t now_ms = clock_wall_ms(clock_system());
@@ -152,8 +160,8 @@ static enum status retain_work(struct local_environment *environment, MDB_txn *t
         bool changed = false;
         status = local_partition_get(environment, txn, topic->id, i, &row, error);
         if (status == STATUS_OK) {
-            status = local_log_retain(environment, txn, topic, i, &row, now_ms, RETAIN_BATCHES,
-                                      &changed, error);
+            status = local_log_retain(environment, txn, topic, idle->name, i, &row, now_ms,
+                                      RETAIN_BATCHES, &changed, error);
         }
         if (status == STATUS_OK && changed) {
             status = local_partition_put(environment, txn, topic->id, i, &row, error);

@@ -22,6 +22,7 @@ static const struct option_spec options[] = {
      "Without this option, the places are searched",
      NULL},
     {"rewind", NULL, "accept that outputs get results again which they have already", NULL},
+    {"accept-loss", NULL, "give up exported state or records for which the file has no node", NULL},
     {"execute", NULL, "make the changes; without this option, the command only prints them", NULL},
     {0}};
 
@@ -334,7 +335,8 @@ static int run_import(const struct command_line *line)
                                 {command_argument(line, 1), sources.has_when ? &sources.when : NULL,
                                  command_flag(line, "rewind"), random_system_seed(),
                                  .given = sources.given, .given_count = sources.given_count,
-                                 .temporary_directory = temporary_directory()}};
+                                 .temporary_directory = temporary_directory(),
+                                 .accepts_loss = command_flag(line, "accept-loss")}};
         status = import_job(line, &import, &error);
         import_finish(&import);
     }

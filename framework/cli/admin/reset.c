@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Command reset: reads where the sources are to begin, and prints what admin/reset.h does. */
 #include "admin/reset.h"
+#include "admin/removal.h"
+#include "base/log.h"
 #include "base/wording.h"
 #include "cli/admin/when.h"
 #include "cli/cli.h"
+#include "outlet/outlet.h"
+#include "policy/continuation.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -18,6 +22,10 @@ static const struct option_spec options[] = {
      "that long ago). Tables start at their beginning",
      NULL},
     {"sink", "NAME", "moves only this sink, whose position is in its consumer group", NULL},
+    {"remove", NULL, "in place of --to: delete the job's state, offsets and internal topics", NULL},
+    {"accept-loss", NULL,
+     "after a refusal that names this option: give up the state or the results that it names",
+     NULL},
     {"execute", NULL, "make the changes; without this option, the command only prints them", NULL},
     {0}};
 
@@ -288,12 +296,34 @@ static void tell(struct report *report, bool executed)
     }
 }
 
+/* Without --execute, the command tells what would be lost, and so does not refuse. */
+static enum status decide_on_loss(const struct command_line *line, const struct error *loss,
+                                  struct error *error)
+{
+    bool accepts = command_flag(line, "accept-loss");
+    if (accepts && loss->status == STATUS_OK) {
+        continuation_warn_of_no_loss("reset");
+    }
+    if (accepts || loss->status == STATUS_OK) {
+        return STATUS_OK;
+    }
+    if (!command_flag(line, "execute")) {
+        log_info("reset", "with --execute, this is refused: %s", loss->text);
+        return STATUS_OK;
+    }
+    *error = *loss;
+    return error->status;
+}
+
 static enum status reset_job(const struct command_line *line, const struct command_job *job,
                              struct reset_target to, struct error *error)
 {
     bool execute = command_flag(line, "execute");
     struct reset reset;
     enum status status = reset_plan(&reset, job->program, job->broker, to, error);
+    if (status == STATUS_OK) {
+        status = decide_on_loss(line, &reset.loss, error);
+    }
     if (status == STATUS_OK && execute) {
         status = reset_execute(&reset, error);
     }
@@ -306,12 +336,77 @@ static enum status reset_job(const struct command_line *line, const struct comma
     return status;
 }
 
+/* ---- With --remove ---- */
+
+static json_t *tell_deleted(struct buffer *text, const char *kind, const struct text_list *names)
+{
+    json_t *list = json_array();
+    for (size_t i = 0; i < names->count; i++) {
+        buffer_format(text, "  %-11s  %s\n", kind, names->items[i]);
+        (void)json_array_append_new(list, json_string(names->items[i]));
+    }
+    return list;
+}
+
+static void tell_removal(const struct command_line *line, const struct removal *removal)
+{
+    const struct program *program = removal->admin.program;
+    const char *application = program->config->application;
+    bool executed = command_flag(line, "execute");
+    AUTO(buffer_finish) struct buffer text = {0};
+    buffer_format(&text,
+                  executed ? "%s is removed. Its sources and outputs stay.\n"
+                           : "%s would be removed. Nothing was changed; --execute does it.\n",
+                  application);
+    json_t *topics = tell_deleted(&text, "topic", &removal->topics);
+    json_t *groups = tell_deleted(&text, "offsets of", &removal->groups);
+    if (removal->directory != NULL) {
+        buffer_format(&text, "  %-11s  %s\n", "state in", removal->directory);
+    }
+    for (size_t i = 0; i < program->config->sink_count; i++) {
+        const struct config_sink *sink = &program->config->sinks[i];
+        if (sink->use != NULL &&
+            outlet_keeps_positions(program_outlet(program, i), sink->delivery)) {
+            buffer_format(&text,
+                          "Sink %s keeps its positions in its database; delete them there before "
+                          "%s runs again.\n",
+                          sink->name, application);
+        }
+    }
+    json_t *json = json_pack("{s:s, s:b, s:o, s:o, s:s?}", "application", application, "executed",
+                             (int)executed, "topics", topics, "groups", groups, "directory",
+                             removal->directory);
+    if (command_json(line)) {
+        command_print_json(json);
+    } else {
+        json_decref(json);
+        (void)fputs(buffer_text(&text), stdout);
+    }
+}
+
+static enum status remove_job(const struct command_line *line, const struct command_job *job,
+                              struct error *error)
+{
+    AUTO(removal_finish)
+    struct removal removal = {
+        .admin = {.program = job->program, .broker = job->broker, .clock = clock_system()}};
+    TRY(removal_plan(&removal, error));
+    TRY(decide_on_loss(line, &removal.loss, error));
+    TRY(command_flag(line, "execute") ? removal_execute(&removal, error) : STATUS_OK);
+    tell_removal(line, &removal);
+    return STATUS_OK;
+}
+
 static int run_reset(const struct command_line *line)
 {
     struct reset_target to = {0};
     struct command_job job;
     struct error error;
-    int code = when_read(line, "to", command_option(line, "to"), &to);
+    bool removes = command_flag(line, "remove");
+    if (removes && (command_option(line, "to") != NULL || command_option(line, "sink") != NULL)) {
+        return command_usage(line, "--remove takes neither --to nor --sink");
+    }
+    int code = removes ? EXIT_DONE : when_read(line, "to", command_option(line, "to"), &to);
     if (code != EXIT_DONE) {
         return code;
     }
@@ -324,7 +419,7 @@ static int run_reset(const struct command_line *line)
         status = error.status;
     }
     if (status == STATUS_OK) {
-        status = reset_job(line, &job, to, &error);
+        status = removes ? remove_job(line, &job, &error) : reset_job(line, &job, to, &error);
     }
     command_job_close(&job);
     return status == STATUS_OK ? EXIT_DONE : command_failed(&error);

@@ -28,6 +28,10 @@ static const struct option_spec run_options[] = {
      "after a stop because state and offsets differ: go on with the local state and its offsets, "
      "with the committed offsets and the newest state, or with these and an empty state",
      "state,offsets,empty"},
+    {"accept-loss", NULL,
+     "after a refusal that names this option: give up the state or position that it names. It "
+     "counts for this start alone",
+     NULL},
     {"stats-interval", "DURATION", "how often to log a line of statistics (default 60s, 0 = never)",
      NULL},
     {"http", "ADDRESS",
@@ -63,16 +67,21 @@ static enum status run_program(const struct program *program, struct broker *bro
 {
     const struct registry_patience patience = {program->config->broker.connect_timeout_ms};
     TRY(registry_bind_sinks(program->config, patience, true, error));
+    const char *choice = options->continue_from == CONTINUE_NOTHING
+                             ? NULL
+                             : continue_from_name(options->continue_from);
     AUTO_FREE struct continuation *continuation =
-        options->continue_from == CONTINUE_NOTHING
+        choice == NULL && !options->accepts_loss
             ? NULL
-            : continuation_create(continue_from_name(options->continue_from),
+            : continuation_create(choice, options->accepts_loss,
                                   metrics_worker_count(options->metrics),
                                   metrics_thread_count(options->metrics));
     options->continuation = continuation;
     outlets_open(options, program, broker);
     enum status status = runtime_run(program, broker, options, error);
     outlets_close(options);
+    /* The workers may start again with the new topics of a pattern. */
+    options->accepts_loss &= !continuation_has_started(continuation);
     options->continuation = NULL;
     return status;
 }
@@ -165,6 +174,7 @@ static int run_main(const struct command_line *line)
         .until_end = command_flag(line, "until-end"),
         .close_windows = command_flag(line, "close-windows"),
         .continue_from = continue_option(line),
+        .accepts_loss = command_flag(line, "accept-loss"),
         .stats_interval_ms = 60000,
     };
     struct serve_options shown = {.block = command_choice(line, "log-format") == 0,

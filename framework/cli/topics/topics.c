@@ -8,6 +8,7 @@
 #include "base/try.h"
 #include "base/value.h"
 #include "cli/cli.h"
+#include "cli/topics/table_topics.h"
 #include "topology/config/keys.h"
 
 #include <stdio.h>
@@ -25,7 +26,7 @@ static const struct option_spec options[] = {
 struct sets {
     const char **file; /* of the topology file */
     size_t file_count;
-    struct broker_property *topic; /* names are owned */
+    struct broker_property *topic; /* Their names are owned. There is room for one more. */
     size_t topic_count;
 };
 
@@ -53,7 +54,7 @@ static int sets_read(const struct command_line *line, bool creating, struct sets
         count++;
     }
     sets->file = memory_allocate(count * sizeof *sets->file);
-    sets->topic = memory_allocate(count * sizeof *sets->topic);
+    sets->topic = memory_allocate((count + 1) * sizeof *sets->topic);
     for (size_t i = 0; i < count; i++) {
         const char *set = command_option_at(line, "set", i);
         const char *equals = strchr(set, '=');
@@ -157,12 +158,25 @@ struct creation {
     struct broker *broker;
     int32_t partitions;
     const struct sets *sets;
+    struct table_topics *tables;
 };
 
 static enum status create(const struct creation *creation, const char *name, struct error *error)
 {
-    return broker_topic_create(creation->broker, name, creation->partitions, -1,
-                               creation->sets->topic, creation->sets->topic_count, error);
+    const struct sets *sets = creation->sets;
+    size_t count = sets->topic_count;
+    const struct broker_property *needed =
+        table_topics_choose(creation->tables, name, sets->topic, count);
+    if (needed != NULL) {
+        sets->topic[count++] = *needed;
+    }
+    TRY(broker_topic_create(creation->broker, name, creation->partitions, -1, sets->topic, count,
+                            error));
+    if (needed != NULL) {
+        log_info("topics", "topic %s has the rows of a table, so it gets %s=%s", name, needed->name,
+                 needed->value);
+    }
+    return STATUS_OK;
 }
 
 /* A topic that exists already fails the command, but the other topics are still created. */
@@ -241,7 +255,8 @@ static enum status topics_act(const struct command_line *line, enum act act, int
         status = command_home_broker(config, use, &broker, error);
     }
     if (status == STATUS_OK) {
-        const struct creation creation = {broker, (int32_t)partitions, sets};
+        AUTO(table_topics_finish) struct table_topics tables = {config};
+        const struct creation creation = {broker, (int32_t)partitions, sets, &tables};
         switch (act) {
         case ACT_LIST:
             status = topics_list(broker, command_json(line), error);

@@ -11,6 +11,8 @@
  *   node entry     a node's name hash, its signature and whether it has state
  *   reset          the command `topology reset`, which moves the offsets and discards the state
  *   verdict        the result for one node, such as new, kept or refused
+ *   loss           a change that the file can run with, but only by giving up state or by going on
+ *                  with a state that lacks records. It is refused without --accept-loss.
  */
 #include "engine/change/compatibility.h"
 
@@ -20,6 +22,7 @@
 #include "engine/change/growth.h"
 #include "engine/change/keyed_build.h"
 #include "engine/recovery/lost_state.h"
+#include "policy/continuation.h"
 #include "topology/plan.h"
 
 #include <stdio.h>
@@ -42,6 +45,8 @@ struct check {
     const struct graph *graph;
     struct broker *broker;
     enum continue_from from;
+    const struct plan *plan;
+    struct plugin *const *plugins;
     struct arena arena;
     struct committed_offset *offsets;
     size_t count;
@@ -282,11 +287,27 @@ __attribute__((format(printf, 3, 4))) static void
 raise_verdict(struct node_change *change, enum change_verdict verdict, const char *format, ...)
 {
     if (verdict > change->verdict) {
+        change->verdict = verdict;
+        change->loss_fix = verdict == VERDICT_REFUSED ? NULL : change->loss_fix;
+        va_list arguments;
+        va_start(arguments, format);
+        if (change->loss_fix == NULL) {
+            (void)vsnprintf(change->text, sizeof change->text, format, arguments);
+        }
+        va_end(arguments);
+    }
+}
+
+/* Gives the node a loss, unless it is refused or has one. */
+__attribute__((format(printf, 3, 4))) static void set_loss(struct node_change *change,
+                                                           const char *fix, const char *format, ...)
+{
+    if (change->verdict != VERDICT_REFUSED && change->loss_fix == NULL) {
         va_list arguments;
         va_start(arguments, format);
         (void)vsnprintf(change->text, sizeof change->text, format, arguments);
         va_end(arguments);
-        change->verdict = verdict;
+        change->loss_fix = fix;
     }
 }
 
@@ -368,7 +389,7 @@ static void check_move(const struct check *check, const struct committed_offset 
     } else {
         raise_verdict(change, VERDICT_REFUSED,
                       "its state is in %s-%s-changelog; undo the change, or give the node "
-                      "a new name",
+                      "a new name and run once with --accept-loss",
                       graph->config->application, old);
     }
 }
@@ -407,18 +428,49 @@ static void check_signature(const struct graph_node *node, const struct graph_si
                           "its aggregates, their types, its window or its ranks changed, which its "
                           "state cannot follow; undo that (only an aggregate that is appended "
                           "after all others keeps the state), or rename the view \"%s\" to start "
-                          "it empty. To compute all rows again, " RECOMPUTE,
+                          "it empty with --accept-loss. To compute all rows again, " RECOMPUTE,
                           node->place->view);
             break;
         }
         /* Only a hash of the old values is stored, so the one that differs is not known. */
         raise_verdict(change, VERDICT_REFUSED,
                       "its parameters changed; restore them, or give the node a new name to start "
-                      "it empty. The change is in \"use\" or in %s%s. To compute all results "
+                      "it empty with --accept-loss. The change is in \"use\" or in %s%s. To "
+                      "compute all results "
                       "again with this file, run topology reset FILE --to beginning --execute",
                       signature->parameters == NULL ? "" : "one of these: ",
                       signature->parameters == NULL ? "\"params\"" : signature->parameters);
         break;
+    }
+}
+
+/* The offsets of 0.6.0 have no premise, so then the operator compares it (task_shape.c). */
+static void check_premise(const struct graph_node *node, const char *metadata,
+                          struct node_change *change)
+{
+    int64_t premise = node->signature.premise;
+    if (premise != 0 &&
+        metadata_find(metadata, METADATA_PREMISE, node->name_hash, premise) != premise) {
+        set_loss(change, "undo that", "%s", node->signature.premise_loss);
+    }
+}
+
+/* State that an earlier start has left unused is no loss. Then the file has run before, or the
+   entry has a mark. */
+static void check_removal(const struct check *check, const struct committed_offset *committed,
+                          const char *old, struct node_change *change)
+{
+    const char *application = check->graph->config->application;
+    raise_verdict(
+        change, VERDICT_UNUSED,
+        "a node that the file no longer has left state in %s-%s-changelog, which stays unused",
+        application, old);
+    if (!check->compatibility->same_shape &&
+        metadata_find(committed->offset->metadata, METADATA_UNUSED, change->name_hash, 0) == 0) {
+        set_loss(change, "bring it back under its old name",
+                 "a %s that has state in %s-%s-changelog was removed or renamed, so that state is "
+                 "given up, and a renamed one starts empty",
+                 wording_either("node", "view, operator or step of a query"), application, old);
     }
 }
 
@@ -439,6 +491,10 @@ static enum status check_state(struct check *check, const struct committed_offse
             check_build(node, committed->offset->metadata,
                         find_change(check->compatibility, entry.name_hash));
         }
+        if (entry.has_state) {
+            check_premise(node, committed->offset->metadata,
+                          find_change(check->compatibility, entry.name_hash));
+        }
         return STATUS_OK;
     }
     TRY(find_changelog(check, committed->metadata.task_hash, &old, error));
@@ -447,10 +503,7 @@ static enum status check_state(struct check *check, const struct committed_offse
     if (change != NULL && change->node != NULL) {
         check_move(check, committed, old, change);
     } else if (change != NULL) {
-        raise_verdict(
-            change, VERDICT_UNUSED,
-            "a node that the file no longer has left state in %s-%s-changelog, which stays unused",
-            graph->config->application, old);
+        check_removal(check, committed, old, change);
     }
     return STATUS_OK;
 }
@@ -510,7 +563,7 @@ static void check_inputs(const struct check *check, const struct committed_offse
                     sub->changelog, committed->offset->topic, sub->name);
 }
 
-/* ---- A new node whose lookup table the job has read before ---- */
+/* ---- A new join whose table the job has read before ---- */
 
 /* Returns whether a valid offset has an entry of the node. */
 static bool has_run(const struct check *check, const struct graph_node *node)
@@ -524,13 +577,14 @@ static bool has_run(const struct check *check, const struct graph_node *node)
     return false;
 }
 
-/* Adds a warning to a new node if the job has already read a source of its lookup table, which the
-   node `table` feeds. Those rows are not read again, so lookups would silently miss them. */
+/* Gives a new node a loss if the job has already read a source of its table, which the node `table`
+   feeds. Those rows are not read again, so the join would miss them. */
 static void check_table(const struct check *check, uint32_t table, const struct graph_node *node)
 {
     const struct graph *graph = check->graph;
     struct node_change *change = find_change(check->compatibility, node->name_hash);
-    if (change->verdict != VERDICT_NEW || has_run(check, node)) {
+    if (change->verdict != VERDICT_NEW || check->compatibility->same_shape ||
+        has_run(check, node)) {
         return;
     }
     FOR_EACH_COMMITTED (committed, check) {
@@ -539,16 +593,25 @@ static void check_table(const struct check *check, uint32_t table, const struct 
         if (topic != NULL && topic->role == TOPIC_SOURCE && committed->metadata.known &&
             committed->offset->offset > 0 &&
             (topic->node == table || graph_reaches(graph, topic->node, table, GRAPH_ANYWHERE))) {
-            (void)snprintf(change->text, sizeof change->text,
-                           "its table lacks the rows of topic %s that the job has read before; "
-                           "write them again, or use topology reset",
-                           topic->name);
+            set_loss(change, "take it out again",
+                     "it is new, so its table lacks the rows of topic %s that the job has read "
+                     "before, until they are written again",
+                     topic->name);
             return;
         }
     }
 }
 
-/* Calls check_table for each lookup input of a stateful node. */
+static bool is_table_of_join(const struct check *check, const struct graph_edge *edge)
+{
+    const struct graph_node *node = &check->graph->nodes[edge->node];
+    const struct plan_input *inputs = check->plan->nodes[edge->node].inputs;
+    return shape_is_stateful(node) &&
+           (edge->lookup ||
+            (!graph_is_part(check->graph, edge->node) && inputs[edge->input].is_table_port &&
+             check->plugins[node->config_index]->input_count > 1));
+}
+
 static void check_tables(const struct check *check)
 {
     const struct graph *graph = check->graph;
@@ -556,9 +619,8 @@ static void check_tables(const struct check *check)
         for (uint32_t o = 0; o < graph->nodes[n].output_count; o++) {
             const struct graph_output *output = &graph->nodes[n].outputs[o];
             for (uint32_t e = 0; e < output->edge_count; e++) {
-                const struct graph_node *node = &graph->nodes[output->edges[e].node];
-                if (output->edges[e].lookup && shape_is_stateful(node)) {
-                    check_table(check, n, node);
+                if (is_table_of_join(check, &output->edges[e])) {
+                    check_table(check, n, &graph->nodes[output->edges[e].node]);
                 }
             }
         }
@@ -577,6 +639,30 @@ static bool has_fed(const struct check *check, const struct committed_offset *co
            graph_reaches(graph, graph->topics[committed->topic].node, node, GRAPH_ANYWHERE);
 }
 
+/* A shipped join with a lookup table keeps nothing of the other records that it has missed. */
+static bool has_fed_state(const struct check *check, const struct committed_offset *committed,
+                          uint32_t node)
+{
+    const struct graph *graph = check->graph;
+    const struct graph_time_use *use = &graph->nodes[node].time_use;
+    if (!has_fed(check, committed, node) || !use->shipped || use->lookups == 0) {
+        return has_fed(check, committed, node);
+    }
+    uint32_t source = graph->topics[committed->topic].node;
+    for (uint32_t n = 0; n < graph->node_count; n++) {
+        for (uint32_t o = 0; o < graph->nodes[n].output_count; o++) {
+            const struct graph_output *output = &graph->nodes[n].outputs[o];
+            for (uint32_t e = 0; e < output->edge_count; e++) {
+                if (output->edges[e].node == node && output->edges[e].lookup &&
+                    (n == source || graph_reaches(graph, source, n, GRAPH_ANYWHERE))) {
+                    return true;
+                }
+            }
+        }
+    }
+    return false;
+}
+
 /* Returns whether the last file that ran has read an input of the node without running it. */
 static bool was_left_out(const struct check *check, uint32_t node)
 {
@@ -591,25 +677,23 @@ static bool was_left_out(const struct check *check, uint32_t node)
             metadata_find(text, METADATA_UNUSED, hash, 0) == 0) {
             return false;
         }
-        has_read |= has_fed(check, committed, node);
+        has_read |= has_fed_state(check, committed, node);
     }
     return has_read && !check->incomplete && !check->compatibility->same_shape;
 }
 
-/* Warns of each node that goes on with the state from before its removal. In a job in SQL, the
-   verdict `stale` has told that already. */
+/* Gives a loss to each node that would go on with the state from before its removal. */
 static void check_returns(const struct check *check)
 {
     struct compatibility *compatibility = check->compatibility;
     for (size_t i = 0; i < compatibility->change_count; i++) {
-        const struct node_change *change = &compatibility->changes[i];
+        struct node_change *change = &compatibility->changes[i];
         if (change->verdict >= VERDICT_KEPT && change->verdict < VERDICT_STALE &&
             was_left_out(check, graph_find(check->graph, change->node))) {
-            text_list_add(&compatibility->warnings,
-                          memory_format("%s: it goes on with its old state, and has missed the "
-                                        "records that were read while the file lacked it, so its "
-                                        "results may be too low; to compute them again, " RECOMPUTE,
-                                        wording_node(change->node).text));
+            set_loss(change, "take it out again",
+                     "its state has missed the records that were read while the file lacked it, "
+                     "so its results may be too low");
+            change->verdict = VERDICT_STALE;
         }
     }
 }
@@ -660,12 +744,11 @@ static void check_stored_rows(const struct check *check, const struct sql_depend
     bool has_state = change->verdict >= VERDICT_KEPT;
     enum staleness staleness = compare_query(check, dependent, has_state, &text);
     check->compatibility->lacks_queries |= has_state && !is_query_recorded(check, dependent);
-    if (has_state && was_left_out(check, index)) {
-        raise_verdict(change, VERDICT_STALE,
-                      "it has missed the records that were read while the file lacked it; to "
-                      "compute all rows again, " RECOMPUTE);
-    } else if (change->verdict == VERDICT_EXTENDED && node->place->view != NULL &&
-               staleness < STALE_CHANGED) {
+    if (change->loss_fix != NULL) {
+        return;
+    }
+    if (change->verdict == VERDICT_EXTENDED && node->place->view != NULL &&
+        staleness < STALE_CHANGED) {
         (void)snprintf(change->text, sizeof change->text,
                        "%s%s; the old file cannot read this state afterwards%s", buffer_text(&text),
                        staleness == STALE_NOT ? "a DECIMAL is wider, or an aggregate is appended"
@@ -748,7 +831,8 @@ static void merge_parts(struct compatibility *compatibility)
         struct node_change *owner = find_named(compatibility, change.node);
         if (owner == NULL) {
             compatibility->changes[compatibility->change_count++] = change;
-        } else if (change.verdict > owner->verdict) {
+        } else if (change.verdict > owner->verdict &&
+                   (owner->loss_fix == NULL || change.verdict == VERDICT_REFUSED)) {
             change.name_hash = owner->name_hash;
             *owner = change;
         }
@@ -783,8 +867,8 @@ static enum status check_nodes(struct check *check, const struct topic_facts *to
     }
     check_tables(check);
     merge_parts(check->compatibility);
-    check_queries(check);
     check_returns(check);
+    check_queries(check);
     check->compatibility->made = true;
     return STATUS_OK;
 }
@@ -818,11 +902,13 @@ static enum status check_lost_state(const struct check *check, const struct topi
     return STATUS_OK;
 }
 
-enum status compatibility_check(struct compatibility *compatibility, const struct graph *graph,
+enum status compatibility_check(struct compatibility *compatibility, const struct program *program,
                                 struct broker *broker, const struct topic_facts *topics,
                                 enum continue_from from, struct error *error)
 {
-    AUTO(check_finish) struct check check = {compatibility, graph, broker, from};
+    AUTO(check_finish)
+    struct check check = {compatibility, program->graph, broker,
+                          from,          program->plan,  program->plugins};
     compatibility_finish(compatibility);
     TRY(read_offsets(&check, error));
     mark_valid_offsets(&check);
@@ -832,10 +918,13 @@ enum status compatibility_check(struct compatibility *compatibility, const struc
 }
 
 enum status compatibility_check_export(struct compatibility *compatibility,
-                                       const struct graph *graph,
+                                       const struct program *program,
                                        const struct exported_group *group, struct error *error)
 {
-    AUTO(check_finish) struct check check = {compatibility, graph, .listed = true};
+    const struct graph *graph = program->graph;
+    AUTO(check_finish)
+    struct check check = {compatibility, graph, .plan = program->plan, .plugins = program->plugins,
+                          .listed = true};
     compatibility_finish(compatibility);
     arena_init(&check.arena, 0);
     check.topics = (char **)memory_allocate((group->state_count + 1) * sizeof *check.topics);
@@ -903,11 +992,44 @@ enum status compatibility_enforce(const struct compatibility *compatibility, str
     return compatibility->lost_input.status;
 }
 
-void compatibility_warn(const struct compatibility *compatibility)
+char *compatibility_describe(const struct node_change *change)
+{
+    return change->node == NULL
+               ? memory_text(change->text)
+               : memory_format("%s: %s", wording_node(change->node).text, change->text);
+}
+
+enum status compatibility_refuse_losses(struct compatibility *compatibility, struct error *error)
+{
+    enum status status = STATUS_OK;
+    for (size_t i = 0; i < compatibility->change_count; i++) {
+        struct node_change *change = &compatibility->changes[i];
+        if (change->loss_fix == NULL) {
+            continue;
+        }
+        AUTO_FREE char *loss = compatibility_describe(change);
+        change->verdict = VERDICT_REFUSED;
+        if (status != STATUS_OK) {
+            log_warn("runtime", "--accept-loss would accept this too: %s", loss);
+            continue;
+        }
+        status = error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+                           "%s. To go on: %s; or run once with --accept-loss; or, to compute all "
+                           "results again, " RECOMPUTE ". Nothing was processed.",
+                           loss, change->loss_fix);
+    }
+    return status;
+}
+
+void compatibility_warn(const struct compatibility *compatibility,
+                        struct continuation *continuation)
 {
     for (size_t i = 0; i < compatibility->change_count; i++) {
         const struct node_change *change = &compatibility->changes[i];
-        if (change->node == NULL) {
+        if (change->loss_fix != NULL) {
+            AUTO_FREE char *loss = compatibility_describe(change);
+            continuation_note_loss(continuation, loss);
+        } else if (change->node == NULL) {
             log_warn("runtime", "%s", change->text);
         } else if (*change->text != 0) {
             log_write(change->is_told ? LOG_INFO : LOG_WARN, "runtime", "%s: %s",

@@ -21,14 +21,16 @@ struct node_change {
     enum change_verdict verdict;
     bool has_own_error; /* It is refused by another check, which gives the error. */
     bool is_told;       /* An earlier run has warned of it, or its tasks do. */
+    /* The run would give up state, or go on with a state that lacks records. `text` tells that,
+       and this how to avoid it. It is NULL if there is no such loss. */
+    const char *loss_fix;
     char text[800];
 };
 
 struct compatibility {
     struct node_change *changes; /* The file's stateful nodes, and then those that are gone. */
     size_t change_count;
-    /* These are on nodes that return, and on stale rows that views wrote. */
-    struct text_list warnings;
+    struct text_list warnings; /* These are on stale rows that views wrote. */
     bool lacks_queries; /* Some state of a job in SQL has no record of the query that made it. */
     bool made;          /* The check has run to its end. */
     bool same_shape;    /* The shape is unchanged, so the process may join running members. */
@@ -41,7 +43,7 @@ struct compatibility {
 /** Checks the file, and fills `compatibility` anew. `topics` is indexed like graph->topics, and
  *  `from` is the value of --continue-from. A refusal is not an error until
  *  compatibility_enforce. */
-enum status compatibility_check(struct compatibility *compatibility, const struct graph *graph,
+enum status compatibility_check(struct compatibility *compatibility, const struct program *program,
                                 struct broker *broker, const struct topic_facts *topics,
                                 enum continue_from from, struct error *error);
 
@@ -58,7 +60,7 @@ struct exported_group {
 
 /** Checks the file against the state of an export, in place of the job's own. */
 enum status compatibility_check_export(struct compatibility *compatibility,
-                                       const struct graph *graph,
+                                       const struct program *program,
                                        const struct exported_group *group, struct error *error);
 void compatibility_finish(struct compatibility *compatibility);
 /** Reads the offsets again, and sets only `same_shape` and `version`. */
@@ -80,9 +82,14 @@ void compatibility_refuse_readers(struct compatibility *compatibility, const str
                                   uint32_t topic);
 /** Returns STATUS_BAD_CONFIG for the first refused node, or else `lost_input`. */
 enum status compatibility_enforce(const struct compatibility *compatibility, struct error *error);
-/** Logs a warning for each state that is extended, stale or unused, and each table that lacks
- *  rows. */
-void compatibility_warn(const struct compatibility *compatibility);
+/** Refuses each node that has a loss. The error names the first, and the log the others. */
+enum status compatibility_refuse_losses(struct compatibility *compatibility, struct error *error);
+/** Returns the text of a node with a loss, with the node's name. The caller frees it. */
+char *compatibility_describe(const struct node_change *change);
+/** Logs each loss as accepted, and a warning for each other state that is extended, stale or
+ *  unused. */
+void compatibility_warn(const struct compatibility *compatibility,
+                        struct continuation *continuation);
 /** Returns the word that users see for a verdict. */
 const char *compatibility_verdict_name(enum change_verdict verdict);
 

@@ -300,7 +300,8 @@ static enum status refuse_state(const struct graph *graph, const struct graph_no
         return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
                          "%s has state in %s, but its groups, its keys or their names changed. "
                          "Nothing was processed. Undo that and only append aggregates, or rename "
-                         "the view \"%s\" to start it empty. To compute all rows again, empty the "
+                         "the view \"%s\" to start it empty with --accept-loss. To compute all "
+                         "rows again, empty the "
                          "outputs and run topology reset FILE --to beginning --execute",
                          wording_node(node->name).text, topic, node->place->view);
     }
@@ -309,7 +310,7 @@ static enum status refuse_state(const struct graph *graph, const struct graph_no
         "%s has state in %s, but %s or %s was added, removed or changed since, on it or on a node "
         "that feeds it: that state is of other groups. Nothing was processed. To go on: undo the "
         "change; or run topology reset FILE --to beginning --execute (without --execute it tells "
-        "what would be lost); or give the node a new name, and it starts empty",
+        "what would be lost); or give the node a new name to start it empty with --accept-loss",
         wording_node(node->name).text, topic, wording_key("by"), wording_key("table"));
 }
 

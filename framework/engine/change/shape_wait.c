@@ -11,6 +11,8 @@
 
 #include "base/log.h"
 #include "engine/change/former_members.h"
+#include "engine/setup/output_keys.h"
+#include "policy/continuation.h"
 
 #include <inttypes.h>
 
@@ -193,6 +195,15 @@ static enum status wait_to_join(struct wait_state *waiting, struct error *error)
     return STATUS_OK;
 }
 
+static enum status survey(const struct shape_wait *wait, struct prepared_topics *topics,
+                          struct error *error)
+{
+    TRY(prepare_survey(wait->program, wait->broker, wait->continue_from, topics, error));
+    return continuation_accepts_loss(wait->continuation)
+               ? STATUS_OK
+               : compatibility_refuse_losses(&topics->compatibility, error);
+}
+
 /* Checks the file against the committed offsets, waits until the process may join, and creates the
    topics. The last instance of the other version may commit and leave between the check and the
    poll, so a changed file is always checked again afterwards. */
@@ -200,11 +211,14 @@ static enum status try_start(struct wait_state *waiting, struct error *error)
 {
     const struct shape_wait *wait = waiting->wait;
     struct prepared_topics *topics = waiting->topics;
-    TRY(prepare_survey(wait->program, wait->broker, wait->continue_from, topics, error));
+    TRY(survey(wait, topics, error));
     bool changed = !topics->compatibility.same_shape;
     TRY(wait_to_join(waiting, error));
     if (changed || waiting->waited) {
-        TRY(prepare_survey(wait->program, wait->broker, wait->continue_from, topics, error));
+        TRY(survey(wait, topics, error));
+    }
+    if (wait->checks_outputs && !topics->begun) {
+        TRY(output_keys_check(wait->program->graph, wait->broker, error));
     }
     return prepare_create(wait->program, wait->broker, wait->until_end, topics, error);
 }
@@ -233,7 +247,7 @@ enum status shape_wait_and_prepare(const struct shape_wait *wait, struct prepare
         metrics_set_waiting(wait->metrics, 0);
     }
     if (status == STATUS_OK) {
-        compatibility_warn(&topics->compatibility);
+        compatibility_warn(&topics->compatibility, wait->continuation);
         const struct former_members former = former_of(wait, topics);
         former_members_remove_stale(&former);
     }

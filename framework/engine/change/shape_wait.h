@@ -24,6 +24,8 @@ struct shape_wait {
     /** Sleeps for `ms`. Returning false ends the wait, with STATUS_RETRY/ERROR_STOPPED. */
     bool (*pause)(void *self, int64_t ms);
     void *self;
+    struct continuation *continuation; /* It tells of --accept-loss, and may be NULL. */
+    bool checks_outputs; /* The first start of a job makes the check of output_keys.h. */
 };
 
 /** Waits until the workers may join the consumer group, and prepares the topics. No worker of this

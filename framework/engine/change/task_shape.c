@@ -21,7 +21,9 @@
 #include "engine/change/shape.h"
 #include "engine/setup/sink_order.h"
 #include "engine/stores/checkpoint.h"
+#include "policy/continuation.h"
 #include "task/keyed/layouts.h"
+#include "task/time/timer.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -38,6 +40,7 @@ struct task_shape {
     size_t entry_count;
     char *dependencies; /* These are the entries of dependencies.h, or NULL. */
     char *metadata;     /* This is the text that had them, or NULL before the offsets are read. */
+    bool *drops_timers; /* By instance: it has timers without a callback. It may be NULL. */
 };
 
 struct task_shape *task_shape_create(const struct environment *env)
@@ -52,6 +55,7 @@ struct task_shape *task_shape_create(const struct environment *env)
 void task_shape_destroy(struct task_shape *shape)
 {
     free(shape->dependencies);
+    free(shape->drops_timers);
     free(shape->entries);
     free(shape->metadata);
     free(shape);
@@ -241,6 +245,13 @@ static bool gets_entry(const struct task *task, const struct graph_node *node)
            shape_find_node(task->program->graph, task->sub, node->name_hash) == node;
 }
 
+static int64_t committed_premise(const struct task_shape *own, const struct graph_node *node)
+{
+    return own->metadata == NULL
+               ? 0
+               : metadata_find(own->metadata, METADATA_PREMISE, node->name_hash, 0);
+}
+
 enum status task_shape_changes_signature(struct assigned_task *assigned, bool *changes,
                                          struct error *error)
 {
@@ -254,9 +265,63 @@ enum status task_shape_changes_signature(struct assigned_task *assigned, bool *c
             entry = own->entries[n].name_hash == node->name_hash ? own->entries[n] : entry;
         }
         if (gets_entry(task, node) &&
-            entry.signature != shape_signature(own->env->graph, node)->value) {
+            (entry.signature != shape_signature(own->env->graph, node)->value ||
+             (node->signature.premise != 0 &&
+              node->signature.premise != committed_premise(own, node)))) {
             TRY(describe_node(task, node, &entry, error));
             *changes = entry.has_state;
+        }
+    }
+    return STATUS_OK;
+}
+
+static enum status accept_loss(const struct assigned_task *assigned, const struct graph_node *node,
+                               const char *loss, struct error *error)
+{
+    struct continuation *continuation = assigned->shape->env->options.continuation;
+    AUTO_FREE char *text = memory_format("%s: %s", wording_node(node->name).text, loss);
+    if (!continuation_accepts_loss(continuation)) {
+        return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+                         "%s. To go on: undo that; or run once with --accept-loss; or, to compute "
+                         "all results again, empty the outputs and run topology reset FILE --to "
+                         "beginning --execute",
+                         text);
+    }
+    continuation_note_loss(continuation, text);
+    return STATUS_OK;
+}
+
+enum status task_shape_check_premises(const struct assigned_task *assigned, struct error *error)
+{
+    for (size_t i = 0; i < assigned->task->instance_count; i++) {
+        const struct instance *instance = &assigned->task->instances[i];
+        const struct graph_node *node = instance->graph_node;
+        if (instance->has_other_premise &&
+            committed_premise(assigned->shape, node) != node->signature.premise) {
+            TRY(accept_loss(assigned, node, node->signature.premise_loss, error));
+        }
+    }
+    return STATUS_OK;
+}
+
+/* Timers that were given up stay in the store until they are due, so the offsets remember that. */
+enum status task_shape_check_timers(struct assigned_task *assigned, struct error *error)
+{
+    struct task_shape *own = assigned->shape;
+    struct task *task = assigned->task;
+    free(own->drops_timers);
+    own->drops_timers = memory_allocate((task->instance_count + 1) * sizeof *own->drops_timers);
+    for (size_t i = 0; i < task->instance_count; i++) {
+        const struct graph_node *node = task->instances[i].graph_node;
+        if (shape_is_stateful(node) &&
+            timer_find_orphans(&task->instances[i], &own->drops_timers[i], error) != STATUS_OK) {
+            return task_store_failed(task, error);
+        }
+        if (own->drops_timers[i] && committed_premise(own, node) == 0) {
+            TRY(accept_loss(assigned, node,
+                            "its timer callback was removed, so the timers in its state are "
+                            "dropped, and give no results",
+                            error));
         }
     }
     return STATUS_OK;
@@ -339,9 +404,15 @@ bool task_shape_write_details(struct assigned_task *assigned, char metadata[BROK
     const struct task *task = assigned->task;
     size_t size = strlen(metadata);
     for (size_t i = 0; i < task->instance_count; i++) {
+        const struct graph_node *node = task->instances[i].graph_node;
+        int64_t premise =
+            own->drops_timers != NULL && own->drops_timers[i] ? 1 : node->signature.premise;
         keyed_build_write(&task->instances[i], metadata);
+        if (premise != 0 && strlen(metadata) < BROKER_METADATA_SIZE / 2) {
+            (void)metadata_add(metadata, METADATA_PREMISE, node->name_hash, premise);
+        }
     }
-    /* The marks give only a warning, so they leave room for the entries that follow. */
+    /* A missing mark costs only an --accept-loss, so they leave room for the entries that follow. */
     for (size_t i = 0; i < own->entry_count; i++) {
         if (is_unused(task, own->entries[i]) && strlen(metadata) < BROKER_METADATA_SIZE / 2) {
             (void)metadata_add(metadata, METADATA_UNUSED, own->entries[i].name_hash, 1);

@@ -25,10 +25,15 @@ void task_shape_destroy(struct task_shape *shape);
 enum status task_shape_read(struct assigned_task *assigned, const struct broker_offset *offsets,
                             struct error *error);
 /** Sets `*changes` to whether the task's first commit after its assignment would give existing
- *  state a new signature. The operators must then accept the state before that commit, or a
- *  rejected topology file would keep the previous one from running. */
+ *  state a new signature or premise. The operators must then accept the state before that commit,
+ *  or a rejected topology file would keep the previous one from running. */
 enum status task_shape_changes_signature(struct assigned_task *assigned, bool *changes,
                                          struct error *error);
+/** These refuse a loss that only the store shows, unless --accept-loss is or was given. The first is
+ *  for operators whose init has just run (leat_declare_premise), and the second for timers whose
+ *  callback is gone. */
+enum status task_shape_check_premises(const struct assigned_task *assigned, struct error *error);
+enum status task_shape_check_timers(struct assigned_task *assigned, struct error *error);
 /** Returns the shape that the task commits. */
 struct job_shape task_shape_get(const struct assigned_task *assigned);
 /** Appends the entries to the metadata of an offset that is being committed, as far as they fit. */

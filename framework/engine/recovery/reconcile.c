@@ -447,8 +447,9 @@ static enum status try_operators(struct reconciler *reconciler, struct error *er
         TRY(task_open_instances(task, env_wall_ms(reconciler->env), error));
         task_close_instances(task);
         task_begin_work(task, env_wall_ms(reconciler->env));
+        TRY(task_shape_check_premises(reconciler->assigned, error));
     }
-    return STATUS_OK;
+    return task_shape_check_timers(reconciler->assigned, error);
 }
 
 static enum status write_claim(struct reconciler *reconciler, bool started, bool full,

@@ -3,49 +3,82 @@
 
 #include "base/log.h"
 #include "base/wording.h"
+#include "policy/continuation.h"
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+
+struct past_sources {
+    const struct graph *graph;
+    char *path;
+    bool *listed; /* It is indexed like graph->topics. */
+};
 
 struct check {
     const struct graph *graph;
     struct broker *broker;
     const struct prepared_topics *topics;
+    struct continuation *continuation;
 };
 
-/* Marks the inputs that the file lists. Each line is the name of a topic. */
-static void read_list(const struct graph *graph, const char *path, bool *listed)
+/* ---- The list. Each line is the name of a topic. ---- */
+
+struct past_sources *past_sources_open(const struct graph *graph, const char *directory)
 {
-    FILE *file = fopen(path, "re");
+    struct past_sources *sources = memory_allocate(sizeof *sources);
+    *sources = (struct past_sources){graph, memory_format("%s/.sources", directory),
+                                     memory_allocate(graph->topic_count * sizeof(bool))};
+    FILE *file = fopen(sources->path, "re");
     if (file == NULL) {
-        return;
+        return sources;
     }
     char line[2 * BROKER_TOPIC_SIZE]; /* The name may begin with that of a cluster. */
     while (fgets(line, sizeof line, file) != NULL) {
         line[strcspn(line, "\n")] = 0;
         uint32_t topic = graph_find_input(graph, line);
         if (topic != GRAPH_NONE) {
-            listed[topic] = true;
+            sources->listed[topic] = true;
         }
     }
     (void)fclose(file);
+    return sources;
 }
 
-static void extend_list(const struct graph *graph, const char *path, const bool *listed)
+void past_sources_close(struct past_sources *sources)
 {
-    AUTO(buffer_finish) struct buffer lines = {0};
-    for (uint32_t t = 0; t < graph->topic_count; t++) {
-        if (graph->topics[t].role == TOPIC_SOURCE && !listed[t]) {
-            buffer_format(&lines, "%s\n", graph->topics[t].name);
-        }
-    }
-    FILE *file = lines.size == 0 ? NULL : fopen(path, "ae");
+    free(sources->listed);
+    free(sources->path);
+    free(sources);
+}
+
+static bool is_unlisted(const struct past_sources *sources, uint32_t topic)
+{
+    return sources->graph->topics[topic].role == TOPIC_SOURCE && !sources->listed[topic];
+}
+
+static void add_topic(struct past_sources *sources, uint32_t topic)
+{
+    sources->listed[topic] = true;
+    FILE *file = fopen(sources->path, "ae");
     if (file != NULL) {
-        (void)fputs(buffer_text(&lines), file);
+        (void)fprintf(file, "%s\n", sources->graph->topics[topic].name);
         (void)fclose(file);
     }
 }
+
+void past_sources_extend(struct past_sources *sources, const struct metrics *metrics)
+{
+    for (uint32_t t = 0; t < sources->graph->topic_count; t++) {
+        if (is_unlisted(sources, t) &&
+            metrics_has_committed(metrics, sources->graph->topics[t].name)) {
+            add_topic(sources, t);
+        }
+    }
+}
+
+/* ---- The check ---- */
 
 /* The offsets between the start and the end of all partitions, or 0 if that is not known. */
 static int64_t count_offsets(const struct check *check, uint32_t topic)
@@ -85,40 +118,52 @@ static bool has_results(const struct check *check, uint32_t source)
     return false;
 }
 
-static void warn_of_topic(const struct check *check, uint32_t index)
+static enum status check_topic(const struct check *check, uint32_t index, struct error *error)
 {
     const struct graph *graph = check->graph;
     const struct graph_topic *topic = &graph->topics[index];
-    enum config_start start = graph->config->sources[graph->nodes[topic->node].config_index].start;
-    int64_t count = start == CONFIG_START_STOP ? 0 : count_offsets(check, index);
-    if (count == 0 || (start == CONFIG_START_EARLIEST && !has_results(check, topic->node))) {
-        return;
+    const struct config_source *source =
+        &graph->config->sources[graph->nodes[topic->node].config_index];
+    int64_t count = source->start == CONFIG_START_STOP ? 0 : count_offsets(check, index);
+    if (count == 0 ||
+        (source->start == CONFIG_START_EARLIEST && !has_results(check, topic->node))) {
+        return STATUS_OK;
     }
-    log_warn(
-        "runtime",
-        "the group \"%s\" has no offsets of topic %s, though this instance has run with it before: "
-        "they have expired or were deleted, or the topic was recreated. Its up to %" PRId64
-        " records are %s. With %s the run would stop here",
+    AUTO_FREE char *loss = memory_format(
+        "the group \"%s\" has lost its offsets of topic %s: they have expired or were deleted, or "
+        "the topic was recreated. Its up to %" PRId64 " records are %s",
         graph->config->application, topic->name, count,
-        start == CONFIG_START_LATEST
+        source->start == CONFIG_START_LATEST
             ? "skipped, also those that were never processed"
-            : "read from the beginning, so the outputs get earlier results again",
-        wording_setting("start", "stop").text);
+            : "read from the beginning, so the outputs may get earlier results again");
+    if (continuation_accepts_loss(check->continuation)) {
+        continuation_note_loss(check->continuation, loss);
+    } else if (source->on_offset_lost != CONFIG_LOST_STOP) {
+        log_warn("runtime", "%s", loss);
+    } else {
+        return error_set(error, STATUS_FATAL, ERROR_OFFSET_LOST,
+                         "%s. To accept that, run once with --accept-loss; or choose the place "
+                         "with topology reset FILE --to TIME --execute. Nothing was processed.",
+                         loss);
+    }
+    return STATUS_OK;
 }
 
-void past_sources_check(const struct graph *graph, struct broker *broker,
-                        const struct prepared_topics *topics, const char *directory)
+enum status past_sources_check(struct past_sources *sources, struct broker *broker,
+                               const struct prepared_topics *topics,
+                               struct continuation *continuation, struct error *error)
 {
-    const struct check check = {graph, broker, topics};
-    AUTO_FREE char *path = memory_format("%s/.sources", directory);
-    AUTO_FREE bool *listed = memory_allocate(graph->topic_count * sizeof *listed);
-    read_list(graph, path, listed);
+    const struct graph *graph = sources->graph;
+    const struct check check = {graph, broker, topics, continuation};
     for (uint32_t t = 0; t < graph->topic_count; t++) {
         const struct graph_topic *topic = &graph->topics[t];
-        if (listed[t] && topic->role == TOPIC_SOURCE && !topics->items[t].committed &&
-            !graph->sub_topologies[topic->sub_topology].stateful) {
-            warn_of_topic(&check, t);
+        if (topics->items[t].committed && is_unlisted(sources, t)) {
+            add_topic(sources, t);
+        } else if (sources->listed[t] && topic->role == TOPIC_SOURCE &&
+                   !topics->items[t].committed &&
+                   !graph->sub_topologies[topic->sub_topology].stateful) {
+            TRY(check_topic(&check, t, error));
         }
     }
-    extend_list(graph, path, listed);
+    return STATUS_OK;
 }

@@ -1,19 +1,27 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Past sources: warns if a task without state has lost its offsets, and so repeats its output or
- * skips input. A task with state has its commit marker to notice that.
+ * Past sources: stops the start if a task without state has lost its offsets, and so would repeat
+ * its output or skip input. A task with state has its commit marker to notice that.
  *
  * Nothing on the broker tells lost offsets from a first start. So each instance lists the source
- * topics with which it has run, in the file `.sources` of its directory.
+ * topics of which it has seen a committed offset, in the file `.sources` of its directory. An error
+ * of that file only costs the check.
  */
 #ifndef LEAT_ENGINE_PAST_SOURCES_H
 #define LEAT_ENGINE_PAST_SOURCES_H
 
 #include "engine/setup/prepare.h"
 
-/** Compares the list with the offsets that prepare_survey has found, and adds this run's topics to
- *  it. An error only costs the warning. The caller holds the lock of `directory`. */
-void past_sources_check(const struct graph *graph, struct broker *broker,
-                        const struct prepared_topics *topics, const char *directory);
+/** Reads the list. The caller holds the lock of `directory` until past_sources_close. */
+struct past_sources *past_sources_open(const struct graph *graph, const char *directory);
+void past_sources_close(struct past_sources *sources);
+
+/** Compares the list with the offsets that prepare_survey has found, and adds their topics to it.
+ *  Fails with ERROR_OFFSET_LOST, unless `continuation` or the file accepts the loss. */
+enum status past_sources_check(struct past_sources *sources, struct broker *broker,
+                               const struct prepared_topics *topics,
+                               struct continuation *continuation, struct error *error);
+/** Adds the topics of which the workers have committed an offset since. */
+void past_sources_extend(struct past_sources *sources, const struct metrics *metrics);
 
 #endif

@@ -9,7 +9,6 @@
 #include "engine/placement/topic.h"
 #include "engine/recovery/lost_state.h"
 #include "engine/setup/partitioners.h"
-#include "engine/setup/retention.h"
 #include "engine/setup/stand_ins.h"
 #include "record/topic_name.h"
 
@@ -387,7 +386,6 @@ static enum status survey_topic(const struct survey *survey, uint32_t index, str
     }
     TRY(compare(survey, topic, partitions, &found, error));
     facts->partition_count = found.partition_count;
-    facts->retention_ms = retention_of(&found);
     facts->retention_delete_ms = found.delete_retention_ms;
     return STATUS_OK;
 }
@@ -817,12 +815,12 @@ enum status prepare_survey(const struct program *program, struct broker *broker,
     TRY(stand_ins_check_offsets(survey.graph, broker, error));
     enum status status = check_all(&survey, from, error);
     if (status == STATUS_OK) {
-        TRY(compatibility_check(compatibility, survey.graph, broker, topics->items, from, error));
+        TRY(compatibility_check(compatibility, program, broker, topics->items, from, error));
         return compatibility_enforce(compatibility, error);
     }
     struct error ignored;
     if (error->code != ERROR_MISMATCH ||
-        compatibility_check(compatibility, survey.graph, broker, topics->items, from, &ignored) !=
+        compatibility_check(compatibility, program, broker, topics->items, from, &ignored) !=
             STATUS_OK) {
         return status;
     }

@@ -70,6 +70,7 @@ struct leat_parts {
     bool (*has_by)(leat_context *);
     bool (*fails_late)(leat_context *);
     bool (*is_strict)(leat_context *);
+    void (*declare_premise)(leat_context *, int64_t premise, bool differs, const char *loss);
 };
 
 /** In init, and by the parameters alone. `order_ms` is for LEAT_PARTS_SORTER, and else 0. */
@@ -138,6 +139,18 @@ static inline void leat_name_state_parameters(leat_context *ctx, const char *nam
     const struct leat_parts *parts = leat_extension(ctx, LEAT_PARTS);
     if (parts != NULL) {
         parts->name_state_parameters(ctx, names);
+    }
+}
+
+/** In init, after leat_declare_state. A *premise* is a setting above 0 whose change leaves the state
+ *  readable, but useless. Such a change is refused without --accept-loss, with the string literal
+ *  `loss`. `differs` says that the stores show another premise, for offsets that name none. */
+static inline void leat_declare_premise(leat_context *ctx, int64_t premise, bool differs,
+                                        const char *loss)
+{
+    const struct leat_parts *parts = leat_extension(ctx, LEAT_PARTS);
+    if (parts != NULL) {
+        parts->declare_premise(ctx, premise, differs, loss);
     }
 }
 

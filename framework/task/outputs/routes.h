@@ -13,7 +13,6 @@ struct route {
     const char *name;
     uint32_t number; /* The producer identifies the topic by this number. */
     int32_t partition_count;
-    int64_t retention_ms; /* The broker deletes older records. 0 means no limit. */
 };
 
 /** Asks the broker for the topic route->name, and fills in the other fields. Returns

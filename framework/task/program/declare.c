@@ -329,9 +329,19 @@ static void keep_id_field(leat_context *context, const char *path)
     context->instance->id_field = is_key ? NULL : path;
 }
 
+static void keep_premise(leat_context *context, int64_t premise, bool differs, const char *loss)
+{
+    struct declared *declared = declared_of(context, "leat_declare_premise");
+    context->instance->has_other_premise = differs;
+    if (declared != NULL) {
+        declared->signature.premise = premise;
+        declared->signature.premise_loss = loss;
+    }
+}
+
 const struct leat_parts declare_parts = {
     ask_for_parts, keep_demand, is_mixed,   count_filtered, keep_state_parameters,
-    keep_id_field, has_by,      fails_late, is_strict};
+    keep_id_field, has_by,      fails_late, is_strict, keep_premise};
 
 /* Records which of the operator's timer ids Leat treats specially, such as those that expire
    state. */

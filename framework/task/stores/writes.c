@@ -538,10 +538,8 @@ enum status task_leave(struct instance *instance, leat_status returned)
     const char *why = instance->fail_text[0] != 0 ? instance->fail_text : "it gave no reason";
     switch (returned) {
     case LEAT_OK:
-        if (instance->fail_text[0] != 0) {
-            instance_warn_of_ignored_failure(instance);
-        }
-        return STATUS_OK;
+        return instance->fail_text[0] == 0 ? STATUS_OK
+                                           : instance_fail_if_ignored(instance, STATUS_BAD_RECORD);
     case LEAT_NOT_FOUND:
         return task_fail(task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
                          "its callback returned LEAT_NOT_FOUND, which only leat_get and leat_next "

@@ -617,6 +617,40 @@ enum status timer_find_any(struct instance *instance, leat_time_kind kind, bool 
     return STATUS_OK;
 }
 
+/* The host has a callback for each keyed operator, and so has a shipped operator that runs a user's
+   timers. */
+static bool lacks_callback(const struct instance *instance)
+{
+    const struct plugin *plugin = instance->plugin;
+    const struct graph_time_use *use = &instance->graph_node->time_use;
+    return plugin_is_keyed(plugin)            ? plugin->keyed.timer == NULL
+           : plugin->descriptor.timer == NULL ? !plugin_is_shipped(plugin)
+                                              : use->user_timers && use->unused;
+}
+
+enum status timer_find_orphans(const struct instance *instance, bool *found, struct error *error)
+{
+    uint8_t end = LEAT_WALL_TIME + 1;
+    struct store_cursor *cursor = NULL;
+    struct bytes key;
+    struct bytes value;
+    *found = false;
+    if (!lacks_callback(instance)) {
+        return STATUS_OK;
+    }
+    enum status status = store_scan(instance->task->tables[TIMER_TABLE].table, (struct bytes){0},
+                                    (struct bytes){&end, 1}, 0, &cursor, error);
+    while (!*found && status == STATUS_OK &&
+           (status = store_next(cursor, &key, &value, error)) == STATUS_OK) {
+        leat_timer timer;
+        /* The host removes the garbage of a keyed operator with a timer of the wall time 0. */
+        *found = strcmp(timer_decode(key, &timer), instance->graph_node->name) == 0 &&
+                 !(timer.kind == LEAT_WALL_TIME && timer.time_ms == 0);
+    }
+    store_cursor_close(cursor);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
 /* ---- Firing ---- */
 
 /* Finds the identity of the instance's first timer, which is in the store or deferred. The view

@@ -76,6 +76,8 @@ enum status timer_first_result(struct instance *instance, int64_t *time_ms, stru
 /** Finds whether the instance may have a timer. Each call continues a search of bounded length. */
 enum status timer_find_any(struct instance *instance, leat_time_kind kind, bool *found,
                            struct error *error);
+/** Finds whether the store has timers of the instance that its code has no callback for. */
+enum status timer_find_orphans(const struct instance *instance, bool *found, struct error *error);
 /** Returns the watermark at which a timer of event time is due: its time plus the node's extra
  *  grace, which the plan adds if an upstream node delays its results. */
 int64_t timer_due_time(const struct instance *instance, int64_t time_ms);

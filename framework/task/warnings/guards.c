@@ -18,31 +18,31 @@ bool instance_may_call(struct instance *instance, const char *call, const char *
     return instance->keyed == NULL;
 }
 
-/* The dry run says nothing, since the init of a task repeats it. */
-void instance_warn_of_ignored_failure(struct instance *instance)
+enum status instance_fail_if_ignored(struct instance *instance, enum status status)
 {
-    const struct program *program = instance->task->program;
+    struct task *task = instance->task;
     const char *call = instance->failed_call;
-    if (call == NULL || program->declaring != NULL) {
-        return;
+    if (call == NULL) {
+        return STATUS_OK;
     }
     if (strcmp(call, "leat_fail") == 0) {
-        warnings_once(program->warnings, instance->graph_node->name, "fail_without_return",
-                      "a callback has called leat_fail (%s) and then returned LEAT_OK, so nothing "
-                      "has failed; write \"return leat_fail(...)\", or call leat_reject",
-                      instance->fail_text);
-    } else if (strcmp(call, "leat_json_read") == 0) {
-        warnings_once(program->warnings, instance->graph_node->name, "ignored_json",
-                      "leat_json_read or leat_json_object has failed (%s), but the callback has "
-                      "ignored that and returned LEAT_OK; return its status, or call "
-                      "leat_json_find if such values are expected",
-                      instance->fail_text);
-    } else {
-        warnings_once(program->warnings, instance->graph_node->name, "ignored_failure",
-                      "%s has failed (%s), but the callback has ignored that and returned LEAT_OK, "
-                      "so the change is lost; return its status, or use leat_save",
-                      call, instance->fail_text);
+        return task_fail(task, instance->node, status, ERROR_OPERATOR,
+                         "a callback has called leat_fail (%s) and then returned LEAT_OK; write "
+                         "\"return leat_fail(...)\", or define LEAT_HANDLES_FAILURES if the code "
+                         "handles that failure",
+                         instance->fail_text);
     }
+    if (strcmp(call, "leat_json_read") == 0) {
+        return task_fail(
+            task, instance->node, status, ERROR_OPERATOR,
+            "a callback has ignored a failure of leat_json_read or leat_json_object; return "
+            "its status, or call leat_json_find if such values are expected: %s",
+            instance->fail_text);
+    }
+    return task_fail(task, instance->node, status, ERROR_OPERATOR,
+                     "%s has failed (%s), but the callback has ignored that; return its status, or "
+                     "call leat_fail with LEAT_OK once it is handled",
+                     call, instance->fail_text);
 }
 
 /* Libraries, the heap and the stacks lie this high, where few other numbers do. */

@@ -10,8 +10,9 @@
 bool instance_may_call(struct instance *instance, const char *call, const char *instead);
 /** A keyed operator uses this in place of a timer of the wall clock. */
 #define GUARDS_CLOCK_TIMER "leat_key_clock_timer and .clock = true"
-/** Warns if a callback that has set `fail_text` and returned LEAT_OK has ignored a failure. */
-void instance_warn_of_ignored_failure(struct instance *instance);
+/** Fails the work with `status` if a callback that has set `fail_text` and returned LEAT_OK has
+ *  ignored a failure. */
+enum status instance_fail_if_ignored(struct instance *instance, enum status status);
 /** Warns if bytes that are being stored hold an address. Call it only if the instance's
  *  loans are exact. */
 void instance_warn_of_stored_pointer(struct instance *instance, const void *data, size_t size);

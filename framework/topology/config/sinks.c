@@ -88,6 +88,7 @@ void config_fill_sinks(const struct config_reader *reader, struct config *config
     for (; node != NULL; node = node->next) {
         ensure(node->index < config->sink_count);
         struct config_sink *sink = &config->sinks[node->index];
+        sink->states_partitioner = config_node_child(node, "partitioner") != NULL;
         if (sink->use == NULL) {
             continue;
         }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "admin/output_keys.h"
+#include "engine/setup/output_keys.h"
 
 #include "base/bounds.h"
 #include "base/clock.h"
@@ -105,39 +105,69 @@ static enum status take_sample(struct sample *sample, struct broker *broker, con
     return status;
 }
 
-static char *describe_fix(const struct sample *sample)
+static char *describe_fix(const struct sample *sample, const char *sink)
 {
     for (int p = 0; p < PARTITIONERS; p++) {
         if (sample->moved[p] == 0) {
-            return memory_format("set %s on the sink, which fits all of them",
-                                 wording_setting("partitioner", leat_partitioner_names[p]).text);
+            return memory_format(
+                "write %s, which fits all of them",
+                wording_setting_on(sink, "partitioner", leat_partitioner_names[p]).text);
         }
     }
     return memory_format("no partitioner fits all of them. If their writer kept the partition of "
-                         "its input, set %s on the sink. Otherwise the topic has grown, or has had "
-                         "writers with different partitioners",
-                         wording_setting("partition", "source").text);
+                         "its input, write %s. Otherwise the topic has grown, or has had writers "
+                         "with different partitioners",
+                         wording_setting_on(sink, "partition", "source").text);
 }
 
-void output_keys_check(const struct graph *graph, struct broker *broker, json_t *hints)
+/* Returns NULL unless the topic is that of a sink which would move keys. */
+static char *describe_move(const struct graph *graph, struct broker *broker,
+                           const struct graph_topic *topic)
+{
+    struct sample sample = {0};
+    struct error error = {0};
+    if (topic->role != TOPIC_SINK || topic->partition != CONFIG_PARTITION_KEY) {
+        return NULL;
+    }
+    if (take_sample(&sample, broker, topic->name, &error) != STATUS_OK) {
+        log_debug("check", "the keys of topic %s are not checked: %s", topic->name, error.text);
+        return NULL;
+    }
+    if (sample.moved[topic->partitioner] == 0) {
+        return NULL;
+    }
+    const char *sink = graph->nodes[topic->node].name;
+    AUTO_FREE char *fix = describe_fix(&sample, sink);
+    return memory_format(
+        "topic %s: sink \"%s\" would put the keys of %zu of its %zu newest records "
+        "into other partitions, which breaks their order and compaction; %s",
+        topic->name, sink, sample.moved[topic->partitioner], sample.key_count, fix);
+}
+
+void output_keys_find(const struct graph *graph, struct broker *broker, struct text_list *findings)
+{
+    for (uint32_t t = 0; t < graph->topic_count; t++) {
+        char *text = describe_move(graph, broker, &graph->topics[t]);
+        if (text != NULL) {
+            text_list_add(findings, text);
+        }
+    }
+}
+
+enum status output_keys_check(const struct graph *graph, struct broker *broker, struct error *error)
 {
     for (uint32_t t = 0; t < graph->topic_count; t++) {
         const struct graph_topic *topic = &graph->topics[t];
-        if (topic->role != TOPIC_SINK || topic->partition != CONFIG_PARTITION_KEY) {
+        if (topic->role != TOPIC_SINK ||
+            graph->config->sinks[graph->nodes[topic->node].config_index].states_partitioner) {
             continue;
         }
-        struct sample sample = {0};
-        struct error error = {0};
-        if (take_sample(&sample, broker, topic->name, &error) != STATUS_OK) {
-            log_debug("check", "the keys of topic %s are not checked: %s", topic->name, error.text);
-        } else if (sample.moved[topic->partitioner] > 0) {
-            AUTO_FREE char *fix = describe_fix(&sample);
-            (void)json_array_append_new(
-                hints, json_sprintf("topic %s: sink \"%s\" would put the keys of %zu of its %zu "
-                                    "newest records into other partitions, which breaks their "
-                                    "order and compaction; %s",
-                                    topic->name, graph->nodes[topic->node].name,
-                                    sample.moved[topic->partitioner], sample.key_count, fix));
+        AUTO_FREE char *text = describe_move(graph, broker, topic);
+        if (text != NULL) {
+            return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+                             "%s. To move the keys, write %s. Nothing was processed.", text,
+                             wording_setting("partitioner", "murmur2").text);
         }
     }
+    return STATUS_OK;
 }
