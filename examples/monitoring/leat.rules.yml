@@ -103,8 +103,8 @@ groups:
         annotations:
           summary: '{{ $labels.application }}: the time of {{ $labels.node }} is {{ $value | humanizeDuration }} ahead of the clock.'
           description: >-
-            A record had a timestamp in the future, so later records may be dropped and a ttl does not work. The log names its
-            topic, partition and offset. Set max_ahead of the source and on_error, and read the input again after topology reset.
+            A record had a timestamp in the future, so later records may be dropped and a ttl does not work. Lower max_ahead of
+            the source, set on_error, and read the input again after topology reset.
       - alert: LeatAborts
         expr: rate(leat_aborts_total[10m]) > 0.1 * rate(leat_commit_duration_seconds_count[10m])
         for: 10m

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 leat_room(admin
-    SOURCES admin.c advice.c empty_group.c online_check.c position_topic.c
+    SOURCES admin.c advice.c empty_group.c feedback.c online_check.c position_topic.c
         export/entry_file.c export/export.c export/manifest.c export/offsets.c export/outputs.c export/resume_positions.c export/task_state.c
         import/changelogs.c import/import.c import/job_change.c import/offsets.c import/rewind.c import/sinks.c import/sources.c
         import/old_changelog.c import/places.c import/topics.c

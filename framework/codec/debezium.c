@@ -124,15 +124,27 @@ static bool read_operation(struct walk *walk, const leat_json_field *op, bool ha
     return true;
 }
 
-/* The event's own `ts_ms` says only when the connector saw the change. */
-static int64_t find_database_time(leat_bytes event)
+/* Returns 0 if the event lacks that time. */
+static int64_t find_time(leat_bytes event, const char *path)
 {
-    leat_json_field field = {.name = "source.ts_ms", .path = true};
+    leat_json_field field = {.name = path, .path = true};
     size_t at = 0;
     int64_t ms = 0;
     bool found = leat_json_find(event, &field, 1, &at) == NULL &&
                  leat_json_time(&field, &(leat_time_options){LEAT_TIME_MS}, &ms) >= 0;
     return found ? ms : 0;
+}
+
+/* The logs of MariaDB and older MySQL have whole seconds. So such a time stands for the end of its
+   second, unless the event's own `ts_ms` shows that the connector saw the change before that. */
+static int64_t find_database_time(leat_bytes event)
+{
+    int64_t ms = find_time(event, "source.ts_ms");
+    if (ms <= 0 || ms % 1000 != 0 || ms > INT64_MAX - 1000) {
+        return ms;
+    }
+    int64_t seen_ms = find_time(event, "ts_ms");
+    return seen_ms <= 0 || seen_ms >= ms + 1000 ? ms + 999 : seen_ms < ms ? ms : seen_ms;
 }
 
 bool debezium_unwrap(struct walk *walk, leat_bytes event, struct change *change)

@@ -142,6 +142,12 @@ static void append_name(const char *node, struct buffer *cell)
     }
 }
 
+/* A user's timers may go by the clock too. */
+static int64_t count_waiting(const struct open_timers *timers, bool own)
+{
+    return timers->event_time + (own ? timers->wall_time : 0);
+}
+
 static void fill_row(const struct node_report *report, uint32_t index, struct buffer cells[COLUMNS])
 {
     const struct graph_node *planned = &report->graph->nodes[index];
@@ -154,7 +160,7 @@ static void fill_row(const struct node_report *report, uint32_t index, struct bu
     if (!node_has_waiting_results(planned)) {
         return;
     }
-    text_print_count(&cells[WINDOWS_COLUMN], timers->event_time);
+    text_print_count(&cells[WINDOWS_COLUMN], count_waiting(timers, node_has_own_timers(planned)));
     buffer_append_text(&cells[WINDOWS_COLUMN], timers->incomplete ? "+" : "");
     if (timers->next_ms != INT64_MAX) {
         text_print_time(&cells[CLOSE_COLUMN], timers->next_ms);
@@ -221,8 +227,8 @@ void node_report_print(const struct node_report *report, struct buffer *out)
 
 static void append_waiting(const struct open_timers *timers, bool own, struct buffer *line)
 {
-    buffer_format(line, " %s=%" PRId64 "%s", own ? "timers" : "open_windows", timers->event_time,
-                  timers->incomplete ? "+" : "");
+    buffer_format(line, " %s=%" PRId64 "%s", own ? "timers" : "open_windows",
+                  count_waiting(timers, own), timers->incomplete ? "+" : "");
     if (timers->next_ms != INT64_MAX) {
         buffer_append_text(line, own ? " next_due=" : " next_close=");
         text_print_time(line, timers->next_ms);

@@ -116,9 +116,9 @@ static enum status check_ahead(const struct config_source *source, int64_t now_m
                                                                           : 1);
     return error_set(
         error, STATUS_BAD_RECORD, ERROR_OTHER,
-        "timestamp %" PRId64 " ms is %" PRId64
-        " ms ahead of the clock; max_ahead of the source is %" PRId64 " ms%s%s",
-        ms, ms - now_ms, source->max_ahead_ms,
+        "timestamp %" PRId64 " ms is %" PRId64 " ms ahead of the clock, which is more than "
+        "max_ahead; if such times are meant, write %s%s%s",
+        ms, ms - now_ms, wording_setting_on(source->name, "max_ahead", "0ms").text,
         number ? "; if the number counts a finer unit, " : "",
         !number ? ""
                 : wording_either("set \"timestamp_unit\" of the source to \"ms\", \"us\" or \"ns\"",

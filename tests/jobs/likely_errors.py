@@ -104,6 +104,19 @@ class NodeReturns(Case):
         self.assertEqual(self.report("--online")["warnings"], [])
 
 
+class Feedback(Case):
+    def test_the_end_names_what_the_job_has_written_to_its_own_source(self):
+        less = {"use": "sql", "from": "in", "params": {"select": "SELECT n - 1 AS n FROM record WHERE n > 0"}}
+        self.job.write({"application": "t", "sources": {"in": {"topic": "in"}}, "operators": {"less": less},
+                        "sinks": {"again": {"topic": "in", "from": "less"}}})
+        self.job.create_topics()
+        self.job.produce("in", [{"key": "k", "value": {"n": 1}}])
+        log = self.job.run()
+        is_read = json.loads(self.job.call("lag", "--json").stdout)["lag"] == 0
+        self.assertEqual("topic in has up to 1 unread record" in log, not is_read)
+        self.assertNotIn("unread", self.job.run())
+
+
 class Commands(Case):
     def test_a_sink_without_a_position_says_where_it_begins(self):
         for start, effect in ("latest", "skips"), ("earliest", "also writes"):

@@ -272,6 +272,21 @@ class TableTopics(Case):
         self.assertEqual([kept[name] for name in (*joins, "in")], ["compact", -1, -1, 7 * 86400000])
 
 
+class TimeAhead(Case):
+    def test_each_way_on_keeps_the_open_window(self):
+        now = int(time.time() * 1000) // 60000 * 60000
+        minutes = SUM | {"params": SUM["params"] | {"window": "tumbling", "size": "1m", "grace": "1d"}}
+        for key, value, totals in ("sources.in.max_ahead", "0ms", [101, 20]), ("on_error", "skip", [101]):
+            with self.subTest(key):
+                self.setUp()
+                self.begin(job(minutes=minutes), {"in": [pay(100)[0] | {"timestamp_ms": now}]})
+                self.job.produce("in", [pay(20)[0] | {"timestamp_ms": now + 3000000}, pay(1)[0] | {"timestamp_ms": now}])
+                self.refuse('ahead of the clock.*"max_ahead": "0ms".*"on_error"', code=1)
+                self.edit(key, value)
+                self.job.run("--close-windows")
+                self.assertEqual(self.totals(), totals)
+
+
 class OutputKeys(Case):
     def test_only_a_first_start_needs_the_partitioner(self):
         keys = [{"key": f"user{n}", "value": "1"} for n in range(20)]

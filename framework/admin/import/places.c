@@ -298,7 +298,9 @@ static enum status compare_other_log(const struct comparison *comparison, int32_
         return STATUS_OK;
     }
     TRY(check_record(comparison->import, &search, error));
-    TRY(is_committed_here(comparison, partition) ? STATUS_OK : require_one_match(comparison->import, &search, error));
+    TRY(is_committed_here(comparison, partition)
+            ? STATUS_OK
+            : require_one_match(comparison->import, &search, error));
     place->kind = search.kind;
     place->offset = smaller(offset, search.next_offset);
     if (search.kind != PLACE_PROVED && check_range(comparison, partition)) {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Command run: loads a topology and runs it until a signal, the end or a failure. */
+#include "admin/feedback.h"
 #include "admin/online_check.h"
 #include "base/log.h"
 #include "cli/cli.h"
@@ -80,6 +81,9 @@ static enum status run_program(const struct program *program, struct broker *bro
     outlets_open(options, program, broker);
     enum status status = runtime_run(program, broker, options, error);
     outlets_close(options);
+    if (status == STATUS_OK && options->until_end) {
+        feedback_warn_of_unread(program, broker, options->close_windows);
+    }
     /* The workers may start again with the new topics of a pattern. */
     options->accepts_loss &= !continuation_has_started(continuation);
     options->continuation = NULL;

@@ -363,6 +363,23 @@ static enum status add_implied(const struct loading *loading, struct error *erro
 
 /* Loads the plugins of the job. The sinks come last, since their indexes follow those of the
    parts. */
+/* Event time never goes back, so one record from the future would make all later ones late. */
+static void limit_time_ahead(struct config *config, const struct graph *graph)
+{
+    enum { MAX_AHEAD_MS = 900000 }; /* The alert LeatTimeAhead has the same limit. */
+    for (size_t s = 0; s < config->source_count; s++) {
+        struct config_source *source = &config->sources[s];
+        uint32_t index = graph_find(graph, source->name);
+        for (uint32_t n = 0; n < graph->node_count && !source->states_max_ahead; n++) {
+            if (graph->nodes[n].kind == GRAPH_OPERATOR && graph->nodes[n].timed &&
+                graph_reaches(graph, index, n, GRAPH_IN_TIME)) {
+                source->max_ahead_ms = MAX_AHEAD_MS;
+                break;
+            }
+        }
+    }
+}
+
 static enum status load_all(const struct loading *loading, struct error *error)
 {
     struct program *program = loading->program;
@@ -379,6 +396,9 @@ static enum status load_all(const struct loading *loading, struct error *error)
         plan_add_partials(config, program->graph, loading->declared)) {
         TRY(load_nodes(loading, count, config->operator_count, error));
         TRY(make_plan(loading, error));
+    }
+    if (program->graph != NULL && error_count(config->mistakes) == 0) {
+        limit_time_ahead(config, program->graph);
     }
     program->late = program->graph == NULL ? NULL : late_create(program->graph);
     program->input_ends = program->graph == NULL ? NULL : input_end_create(program->graph);

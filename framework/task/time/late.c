@@ -13,12 +13,14 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "base/text.h"
 #include "base/try.h"
 #include "base/wording.h"
 #include "metrics/node_report.h"
 #include "record/utf8.h"
 
 #include <inttypes.h>
+#include <pthread.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
@@ -36,12 +38,17 @@ struct late_node {
     atomic_bool paused;     /* Its results have waited for idle input. */
     atomic_bool *delays;    /* For each output: a timer's result was older than declared. */
     int64_t warned_count, warned_ms;
+    /* Of a source: the jump with the largest fall. `jump_lock` guards these. */
+    struct time_jump jump;
+    const char *jump_topic;
+    int32_t jump_partition;
 };
 
 struct late {
     const struct graph *graph;
     uint32_t node_count;  /* The graph may be freed first. */
     atomic_bool has_wait; /* The run has ended while a node waits for an idle partition. */
+    pthread_mutex_t jump_lock;
     struct late_node nodes[];
 };
 
@@ -49,6 +56,7 @@ struct late *late_create(const struct graph *graph)
 {
     struct late *late = memory_allocate(sizeof *late + graph->node_count * sizeof *late->nodes);
     late->graph = graph;
+    ensure(pthread_mutex_init(&late->jump_lock, NULL) == 0);
     late->node_count = graph->node_count;
     for (uint32_t i = 0; i < late->node_count; i++) {
         atomic_init(&late->nodes[i].limit, "params.grace");
@@ -80,6 +88,19 @@ void late_note(struct late *late, uint32_t node, int64_t lateness_ms, const char
     atomic_store(&late->nodes[node].limit, limit);
     raise_to(&late->nodes[node].lateness_ms, lateness_ms);
     raise_to(&late->nodes[node].grace_ms, grace_ms);
+}
+
+void late_note_jump(struct late *late, uint32_t source, const char *topic, int32_t partition,
+                    const struct time_jump *jump)
+{
+    struct late_node *own = &late->nodes[source];
+    ensure(pthread_mutex_lock(&late->jump_lock) == 0);
+    if (jump->fall_ms > own->jump.fall_ms) {
+        own->jump = *jump;
+        own->jump_topic = topic;
+        own->jump_partition = partition;
+    }
+    ensure(pthread_mutex_unlock(&late->jump_lock) == 0);
 }
 
 /* Sets the flag, and returns true to the one caller that has found it unset. */
@@ -254,6 +275,28 @@ static void warn_of_disorder(struct late *late, uint32_t node)
     }
 }
 
+/* A jump explains the late records if those after it fell back about as far as they were late. */
+static void append_jumps(struct late *late, uint32_t node, struct buffer *text)
+{
+    int64_t lateness_ms = atomic_load(&late->nodes[node].lateness_ms);
+    ensure(pthread_mutex_lock(&late->jump_lock) == 0);
+    for (uint32_t source = 0; source < late->node_count; source++) {
+        const struct late_node *own = &late->nodes[source];
+        if (own->jump_topic != NULL && own->jump.fall_ms >= lateness_ms / 2 &&
+            graph_reaches(late->graph, source, node, GRAPH_IN_TIME)) {
+            buffer_format(text,
+                          "; topic %s partition %" PRId32 " offset %" PRId64
+                          " has moved event time ahead by ",
+                          own->jump_topic, own->jump_partition, own->jump.offset);
+            append_duration(text, own->jump.to_ms - own->jump.from_ms);
+            buffer_append_text(text, " to ");
+            text_print_time(text, own->jump.to_ms);
+            buffer_append_text(text, ", so check its timestamp");
+        }
+    }
+    ensure(pthread_mutex_unlock(&late->jump_lock) == 0);
+}
+
 void late_warn(struct late *late, uint32_t node, struct late_counts counts, int64_t now_ms,
                bool end)
 {
@@ -291,6 +334,7 @@ void late_warn(struct late *late, uint32_t node, struct late_counts counts, int6
                                          "WATERMARK of a source, or of an operator"));
         }
     }
+    append_jumps(late, node, &text);
     log_warn("task", "%s: %s", wording_node(graph->nodes[node].name).text, buffer_text(&text));
     buffer_finish(&text);
 }

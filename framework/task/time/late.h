@@ -23,6 +23,35 @@ void late_destroy(struct late *late);
  *  the key `limit`, which is a string literal. */
 void late_note(struct late *late, uint32_t node, int64_t lateness_ms, const char *limit,
                int64_t grace_ms);
+
+/** The record that has last raised the time of a source's partition. It begins as zero. */
+struct time_jump {
+    int64_t offset, from_ms, to_ms;
+    int64_t fall_ms; /* Later records were at most so much older than a record that had jumped. */
+};
+
+/** Takes the partition's next record. Returns true if it falls back behind a record that has jumped
+ *  ahead, and further than any before. */
+static inline bool time_jump_take(struct time_jump *jump, int64_t offset, int64_t time_ms)
+{
+    if (time_ms >= jump->to_ms) {
+        *jump = time_ms == jump->to_ms
+                    ? *jump
+                    : (struct time_jump){offset, jump->to_ms, time_ms, jump->fall_ms};
+        return false;
+    }
+    int64_t fall_ms = jump->to_ms - (time_ms < 0 ? jump->to_ms : time_ms);
+    if (fall_ms <= jump->fall_ms || jump->from_ms == 0 ||
+        jump->to_ms - jump->from_ms < fall_ms / 2) {
+        return false;
+    }
+    jump->fall_ms = fall_ms;
+    return true;
+}
+
+/** Records such a jump, so that the warning of late records downstream can name its record. */
+void late_note_jump(struct late *late, uint32_t source, const char *topic, int32_t partition,
+                    const struct time_jump *jump);
 /** Records that the node has made a timestamp older without changing the watermark, and may
  *  warn. */
 void late_note_backdating(struct late *late, uint32_t node);

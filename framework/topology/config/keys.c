@@ -433,7 +433,8 @@ static const struct config_key source_keys[] = {
      .maximum = 365 * DAY_MS,
      MEMBER(struct config_source, max_ahead_ms),
      .summary = "a record whose timestamp is further ahead of the clock fails; 0ms = no limit; "
-                "`1h` with `timestamp` and no limit without it when absent"},
+                "when absent, `15m` if the source moves event time, else `1h` with `timestamp` and "
+                "no limit without it"},
     {.name = "row",
      .type = KEY_OBJECT,
      .keys = row_keys,

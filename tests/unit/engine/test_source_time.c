@@ -177,13 +177,14 @@ Test(source_time, refuses_what_is_no_time)
 
 Test(source_time, may_not_be_too_far_ahead)
 {
-    struct config_source source = {.timestamp = "at", .max_ahead_ms = 1000};
+    struct config_source source = {.name = "in", .timestamp = "at", .max_ahead_ms = 1000};
     cr_expect(source_time_used(&source));
     cr_expect_eq(date(&source, "{\"at\":1714564801000}"), STATUS_OK);
     cr_expect_eq(date(&source, "{\"at\":1714564801001}"), STATUS_BAD_RECORD);
     cr_expect_str_eq(error.text,
-                     "timestamp 1714564801001 ms is 1001 ms ahead of the clock; "
-                     "max_ahead of the source is 1000 ms; if the number counts a finer unit, set "
+                     "timestamp 1714564801001 ms is 1001 ms ahead of the clock, which is more than "
+                     "max_ahead; if such times are meant, write \"max_ahead\": \"0ms\" on \"in\"; "
+                     "if the number counts a finer unit, set "
                      "\"timestamp_unit\" of the source to \"ms\", \"us\" or \"ns\"");
     cr_expect_eq(record.timestamp_ms, OWN_MS);
     source.timestamp = NULL;
