@@ -51,6 +51,9 @@ enum status continuations_load(struct task *task, struct error *error);
  *  item. */
 enum status continuation_postpone(struct task *task, const struct graph_edge *edge,
                                   const leat_record *record);
+/** Stores a continuation that resumes `node` after all that are stored, outside any work item. */
+enum status continuation_append(struct task *task, uint32_t node, const leat_record *record,
+                                leat_bytes position);
 /** Loads the first stored continuation into the running work item. Fails on a store error, or if
  *  the entry is missing or damaged. */
 enum status continuation_begin(struct task *task, struct error *error);

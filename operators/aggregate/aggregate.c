@@ -6,6 +6,8 @@
  */
 #include "aggregate/windows/pane_closing.h"
 #include "aggregate/windows/sliding.h"
+#include "base/rewrite.h"
+#include "base/scratch.h"
 #include "base/stored.h"
 #include "base/try.h"
 #include "declarations.h"
@@ -124,6 +126,7 @@ static leat_status open_extensions(leat_context *ctx, struct aggregate *aggregat
         return leat_fail(ctx, LEAT_ERR_FATAL, "this aggregate needs the Leat that it came with");
     }
     (void)aggregate->steps.continuations->declare(ctx, aggregate_resume);
+    leat_declare_flags(ctx, parameters_window(ctx) == WINDOW_NONE ? NODE_REWRITES_ROWS : 0);
     return LEAT_OK;
 }
 
@@ -279,10 +282,45 @@ static leat_status aggregate_process(void *self, leat_context *ctx, const leat_r
     return status;
 }
 
+static leat_status rewrite_key(void *self, leat_context *ctx, const leat_record *cause,
+                               size_t store, leat_bytes *key, size_t *rows)
+{
+    const struct aggregate *aggregate = self;
+    leat_record row = *cause;
+    (void)store;
+    *rows += 1;
+    if (aggregate->state == NULL) {
+        return reader_rewrite(&aggregate->windows, &aggregate->expiry, ctx, row, key);
+    }
+    int64_t expired_ms = EXPIRY_ALIVE;
+    TRY(aggregate->expiry.ttl_ms > 0 ? expiry_check(&aggregate->expiry, ctx, *key, &expired_ms)
+                                     : LEAT_OK);
+    TRY(leat_get(aggregate->state, *key, &row.value));
+    row.key = stored_record_key(*key);
+    row.value = scratch_copy(ctx, row.value.data, row.value.size);
+    return expired_ms == EXPIRY_ALIVE
+               ? results_forward(aggregate->windows.results, ctx, &row, 0, false)
+               : LEAT_OK;
+}
+
+static leat_status rewrite_rows(struct aggregate *aggregate, leat_context *ctx,
+                                const leat_record *cause, leat_bytes position)
+{
+    leat_store *store = aggregate->state != NULL ? aggregate->state : aggregate->windows.store;
+    const struct rewrite rewrite = {&store, 1, rewrite_key, aggregate};
+    results_repeat_tombstones(aggregate->windows.results, true);
+    leat_status status = rewrite_step(&rewrite, ctx, cause, position);
+    results_repeat_tombstones(aggregate->windows.results, false);
+    return status;
+}
+
 static leat_status aggregate_resume(void *self, leat_context *ctx, const leat_record *record,
                                     leat_bytes position)
 {
     const struct aggregate *aggregate = self;
+    if (*(const char *)position.data == CONTINUATION_REWRITE) {
+        return rewrite_rows(self, ctx, record, position);
+    }
     if (*(const char *)position.data == STEP_PROCESS) {
         return aggregate_process(self, ctx, record);
     }

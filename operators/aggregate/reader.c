@@ -90,3 +90,16 @@ leat_status reader_forward(const struct windows *windows, const struct expiry *e
     }
     return status == LEAT_NOT_FOUND ? LEAT_OK : status;
 }
+
+leat_status reader_rewrite(const struct windows *windows, const struct expiry *expiry,
+                           leat_context *ctx, leat_record row, leat_bytes *place)
+{
+    TRY(next_key(windows, ctx, place, (leat_bytes){0}, &row.key));
+    if (!windows->columns.retracts) {
+        return read_running(windows, expiry, ctx, row);
+    }
+    struct group group;
+    TRY(group_load(&group, windows, ctx, row.key, false));
+    TRY(group_result(&group, &row));
+    return results_forward(windows->results, ctx, &row, 0, false);
+}

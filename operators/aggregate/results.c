@@ -15,6 +15,7 @@
 
 struct results {
     bool window_key;
+    bool repeats;               /* See results_repeat_tombstones. */
     struct group *group;        /* `having` reads it. */
     struct expressions *having; /* NULL if there is none. */
     leat_store *entries;        /* NULL unless `having` is applied to a table. */
@@ -79,6 +80,13 @@ void results_close(struct results *results)
     }
 }
 
+void results_repeat_tombstones(struct results *results, bool repeats)
+{
+    if (results != NULL) {
+        results->repeats = repeats;
+    }
+}
+
 static leat_bytes window_key(leat_context *ctx, leat_bytes key, int64_t start)
 {
     char *made = memcpy(leat_scratch(ctx, key.size + 1 + DECIMAL_SIZE), key.data, key.size);
@@ -129,7 +137,7 @@ static leat_status forward_having(const struct results *results, leat_context *c
         return status;
     }
     *passed = !fails;
-    if (fails && (failed || first)) {
+    if (fails && (failed || first) && !results->repeats) {
         leat_count_filtered(ctx);
         return LEAT_OK;
     }

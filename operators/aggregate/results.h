@@ -18,6 +18,8 @@ struct results;
  *  functions here take that. */
 leat_status results_open(leat_context *ctx, struct results **made);
 void results_close(struct results *results);
+/** While this is set, each result that fails `having` gives a tombstone. */
+void results_repeat_tombstones(struct results *results, bool repeats);
 
 /* `start` is that of the window, or 0 without one. `first` says that it had no result before. */
 

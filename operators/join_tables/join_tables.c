@@ -7,6 +7,7 @@
  * set at once, and a timer MORE sets those that follow. All fire before the next record.
  */
 #include "base/joined.h"
+#include "base/rewrite.h"
 #include "base/try.h"
 #include "record/bytes.h"
 #include "record/extensions/parts.h"
@@ -46,6 +47,8 @@ static leat_status tables_find_key(void *self, leat_context *ctx, leat_stored *s
     return stored_key_take(ctx, &stored->record_key, &foreign) ? LEAT_OK : LEAT_NOT_FOUND;
 }
 
+static leat_resume tables_resume;
+
 static leat_status tables_init(leat_context *ctx, void **self)
 {
     joined_declare_fields(ctx);
@@ -58,6 +61,7 @@ static leat_status tables_init(leat_context *ctx, void **self)
     leat_declare_input(ctx, JOINED_RIGHT, LEAT_PORT_TABLE | any_key, INT64_MAX);
     leat_declare_output(ctx, 0, LEAT_PORT_TABLE | LEAT_PORT_KEEPS_KEY, 0);
     leat_declare_split(ctx, tables_find_key);
+    rewrite_declare(ctx, tables_resume);
     bool outer = strcmp(type, "outer") == 0;
     if (outer && key[0] != 0) {
         return leat_fail(ctx, LEAT_ERR_FATAL,
@@ -320,6 +324,35 @@ static leat_status tables_timer(void *self, leat_context *ctx, const leat_timer 
     }
     return timer->id == TIMER_MORE ? set_reports(join, ctx, head, right_key, entry)
                                    : report_left(join, ctx, &result, entry, right_key, before);
+}
+
+/* A key that both tables have is reported with the left one. */
+static leat_status rewrite_row(void *self, leat_context *ctx, const leat_record *cause,
+                               size_t store, leat_bytes *key, size_t *rows)
+{
+    struct join_tables *join = self;
+    leat_record left = *cause;
+    struct link link = {0};
+    left.key = stored_record_key(*key);
+    *rows += 1;
+    TRY(joined_row(join->tables[JOINED_LEFT], *key, &left.value));
+    if (store == JOINED_RIGHT && left.value.data != NULL) {
+        return LEAT_OK;
+    }
+    if (join->key[0] != 0) {
+        TRY(find_link(join, ctx, NULL, &left, &link));
+    } else if (left.key.size > 0 || left.value.data == NULL) {
+        TRY(joined_row(join->tables[JOINED_RIGHT], *key, &link.right));
+    }
+    return report(join, ctx, &left, true, left.value, link.right);
+}
+
+static leat_status tables_resume(void *self, leat_context *ctx, const leat_record *record,
+                                 leat_bytes position)
+{
+    const struct join_tables *join = self;
+    const struct rewrite rewrite = {join->tables, join->key[0] != 0 ? 1 : 2, rewrite_row, self};
+    return rewrite_step(&rewrite, ctx, record, position);
 }
 
 static leat_status tables_process(void *self, leat_context *ctx, const leat_record *record)

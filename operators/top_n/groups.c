@@ -133,6 +133,15 @@ static leat_status send_changed(const struct group *group, struct ranked_rows be
     return LEAT_OK;
 }
 
+leat_status group_rewrite(const struct group *group, const leat_record *cause)
+{
+    struct group unsent = *group;
+    struct ranked_rows rows;
+    unsent.unsent = group->ranking->limit;
+    TRY(read_rows(group, group->count, &rows));
+    return send_changed(&unsent, rows, rows, *cause);
+}
+
 leat_status group_withdraw(const struct group *group, int64_t time_ms)
 {
     struct ranked_rows rows;

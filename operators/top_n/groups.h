@@ -39,6 +39,8 @@ leat_status group_save(const struct group *group);
 leat_status group_change(struct group *group, struct change change, const leat_record *cause);
 /** Forwards all ranked rows with the key of the group. */
 leat_status group_show(const struct group *group, int64_t time_ms);
+/** Forwards the result of each rank up to the limit, which is a tombstone if the rank is vacant. */
+leat_status group_rewrite(const struct group *group, const leat_record *cause);
 /** Forwards a tombstone for each rank. */
 leat_status group_withdraw(const struct group *group, int64_t time_ms);
 /** Removes a group of a stream, and leaves it empty. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* top_n: the first rows of each group of a table, a stream or a window. See README.md. */
 #include "base/joined.h"
+#include "base/rewrite.h"
 #include "base/try.h"
 #include "groups.h"
 #include "record/extensions/flags.h"
@@ -211,6 +212,25 @@ static leat_status top_n_read(void *self, leat_context *ctx, leat_bytes from, le
     }
 }
 
+static leat_status rewrite_group(void *self, leat_context *ctx, const leat_record *cause,
+                                 size_t store, leat_bytes *key, size_t *rows)
+{
+    struct group group;
+    (void)store;
+    TRY(load_at(self, ctx, *key, &group, &(int64_t){0}));
+    *key = after_prefix(ctx, group.prefix);
+    *rows += group.ranking->limit;
+    return group_rewrite(&group, cause);
+}
+
+static leat_status top_n_resume(void *self, leat_context *ctx, const leat_record *record,
+                                leat_bytes position)
+{
+    const struct top_n *top = self;
+    return rewrite_step(&(struct rewrite){&top->store, 1, rewrite_group, self}, ctx, record,
+                        position);
+}
+
 static leat_status top_n_find_key(void *self, leat_context *ctx, leat_stored *stored)
 {
     (void)self;
@@ -272,6 +292,9 @@ static leat_status top_n_init(leat_context *ctx, void **self)
     leat_name_state_parameters(ctx, "order_by, limit, table, rank, rank_in_key, window_end");
     leat_declare_keys(ctx, top->ranking.ttl_ms);
     leat_declare_reader(ctx, top_n_read);
+    if (!top->ranking.has_windows) {
+        rewrite_declare(ctx, top_n_resume);
+    }
     leat_declare_split(ctx, top_n_find_key);
     *self = top;
     return LEAT_OK;

@@ -301,6 +301,66 @@ class OutputKeys(Case):
         self.assertEqual(len({(record["key"], record["partition"]) for record in self.job.consume("out0")}), len(keys))
 
 
+class GoingBack(Case):
+    """The last release exports, and goes on. The corrected job leaves those later records out."""
+
+    def go_back(self, node, first, later, partitions=2):
+        sources = {name: {"topic": name} for name in first}
+        old = self.job.program
+        self.begin(job(table=node) | {"sources": sources}, first, partitions)
+        self.job.program = old
+        exported = self.table("out0")
+        self.job.call("export", "backup")
+        for topic, records in later.items():
+            self.job.produce(topic, records)
+        self.job.run()
+        self.assertNotEqual(self.table("out0"), exported)
+        self.upgrade()
+        ends = [f"{topic}:{partition}={sum(record['partition'] == partition for record in self.job.consume(topic))}"
+                for topic in first for partition in range(partitions)]
+        for _ in range(2):  # The second import no longer sees how far the job had come.
+            said = self.job.call("import", "backup", "--rewind", "--execute", "--sources", ",".join(ends)).stderr
+            self.assertIn('sink "out0" gets each row of the export again', said)
+        self.job.run()
+        self.assertEqual(self.table("out0"), exported)
+        count = len(self.job.consume("out0"))
+        self.job.run()
+        self.assertEqual(len(self.job.consume("out0")), count)
+        self.job.call("verify")
+
+    @staticmethod
+    def payments(count, amount):
+        return [{"key": f"k{n}", "value": {"account": f"k{n}", "shop": n % 3, "amount": amount + n}} for n in range(count)]
+
+    def test_each_kind_of_table(self):
+        columns = SUM["params"]
+        nodes = [SUM, SUM | {"having": "total < 2000", "select": "total * 2 AS twice"},
+                 SUM | {"params": columns | {"emit": "commit"}}, {"use": "aggregate", "from": "in"},
+                 SUM | {"by": "shop", "table": True},
+                 {"use": "top_n", "from": "in", "by": "account", "params": {"order_by": "amount DESC", "limit": 2}}]
+        for node in nodes:
+            with self.subTest(node):
+                self.setUp()
+                self.go_back(node, {"in": self.payments(2500, 1)}, {"in": self.payments(2500, 7)})
+
+    def test_a_join_of_tables(self):
+        shops = [{"key": str(n), "value": {"city": "Ulm"}} for n in range(2)]
+        moved = [{"key": str(n), "value": {"city": "Oslo"}} for n in range(3)]
+        join = {"use": "join_tables", "from": {"left": "in", "right": "shops"}}
+        self.go_back(join | {"params": {"key": "shop"}}, {"in": self.payments(9, 1), "shops": shops}, {"shops": moved}, 1)
+        self.setUp()
+        self.go_back(join | {"params": {"type": "outer"}}, {"in": moved[1:], "shops": shops}, {"in": shops, "shops": moved})
+
+    def test_updates_that_are_counted_do_not_come_again(self):
+        self.begin(job(sums=SUM, updates={"use": "aggregate", "from": "sums", "table": False}), {"in": pay(1)})
+        self.job.call("export", "backup")
+        self.job.produce("in", pay(2))
+        self.job.run()
+        self.assertIn('sink "out0" cannot get the rows', self.job.call("import", "backup", "--rewind", "--execute").stderr)
+        self.job.run()
+        self.assertEqual(self.table("out1"), {"ann": 2})
+
+
 class Mirror(Case):
     def test_a_sample_that_fits_several_places_needs_the_offset(self):
         """The records differ only in bytes that a fingerprint does not read."""

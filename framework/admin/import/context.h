@@ -85,6 +85,7 @@ struct import {
     bool has_loss; /* --accept-loss was needed. */
     /* rewind.c writes this. The job has read so many records of sources that the file lacks. */
     int64_t former_count;
+    bool goes_back; /* The outputs may have newer rows than the export. */
 
     /* job_change.c writes these. The arrays are indexed like graph->topics. */
     struct import_input *inputs;

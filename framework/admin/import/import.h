@@ -29,8 +29,9 @@
 
 /** Does X1, and changes nothing. import_finish is due in any case. */
 enum status import_plan(struct import *import, struct error *error);
-/** Fails if results would be written again, and the options lack `rewind`. */
-enum status import_check_rewind(const struct import *import, struct error *error);
+/** Fails if results would be written again, and the options lack `rewind`. With it, this names the
+ *  outputs that may keep a newer row. */
+enum status import_check_rewind(struct import *import, struct error *error);
 /** Waits until the job has stopped, calls import_check_rewind, and does X2 to X5. */
 enum status import_execute(struct import *import, struct error *error);
 void import_finish(struct import *import);

@@ -330,6 +330,9 @@ static enum status add_input(const struct import *import, uint32_t index, struct
                 "application a shorter name",
                 topic->name, BROKER_METADATA_SIZE - 1);
         }
+        if (state != NULL && import->goes_back) {
+            (void)metadata_add(offset->metadata, METADATA_REWRITE, 0, 1);
+        }
         if (state != NULL) {
             add_node_entries(import, state, p, offset->metadata);
         }

@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "base/wording.h"
+#include "task/rewrites.h"
 
 #include <string.h>
 
@@ -183,34 +184,65 @@ static enum status check_own_state(const struct import *import, struct authors a
                      graph->config->application, wording_key("application"));
 }
 
-/* An unchanged file writes each of those rows again, so this is no warning. */
-static void log_kept_rows(const struct import *import)
+/* An import that was interrupted, or that the job has not followed yet, has hidden how far the job
+   had come. */
+static bool is_rewrite_pending(const struct import *import)
 {
-    const struct program *program = import->admin.program;
-    for (uint32_t n = 0; count_repeated(import) > 0 && n < program->graph->node_count; n++) {
-        if (program->plan->nodes[n].rows != PLAN_NO_ROWS) {
-            log_info("import",
-                     "sink \"%s\" keeps the rows that it has got since the export, until their "
-                     "keys get another result; if a changed file no longer gives those results, "
-                     "repair the rows with the output of topology state FILE scan NODE",
-                     program->graph->nodes[n].name);
+    for (size_t i = 0; i < import->present_count; i++) {
+        const char *text = import->present[i].metadata;
+        if (metadata_find(text, METADATA_REWRITE, 0, 0) == 1) {
+            return true;
         }
+    }
+    return false;
+}
+
+static void warn_of_newer_rows(const struct program *program)
+{
+    bool rewrites_all = true;
+    for (uint32_t n = 0; n < program->graph->node_count; n++) {
+        if (program->plan->nodes[n].rows == PLAN_NO_ROWS) {
+            continue;
+        }
+        bool is_rewritten = rewrites_reach_sink(program, n);
+        rewrites_all = rewrites_all && is_rewritten;
+        log_warn("import",
+                 is_rewritten
+                     ? "sink \"%s\" gets each row of the export again, but may also hold keys that "
+                       "came later; delete those that the job no longer gives a result"
+                     : "sink \"%s\" cannot get the rows of the export again, and keeps each newer "
+                       "one until its key gets a result; delete those that the job no longer gives",
+                 program->graph->nodes[n].name);
+    }
+    AUTO_FREE char *warning = rewrites_all ? NULL : reset_merged_updates_warning(program->graph);
+    if (warning != NULL) {
+        log_warn("import", "%s", warning);
     }
 }
 
-enum status import_check_rewind(const struct import *import, struct error *error)
+static enum status accept_rewind(struct import *import, struct authors authors, struct error *error)
+{
+    import->goes_back = count_repeated(import) > 0 || is_rewrite_pending(import);
+    if (!import->goes_back && import->same_application && import->same_broker &&
+        check_own_outputs(import, authors, error) != STATUS_OK) {
+        TRY(error->code == ERROR_MISMATCH ? STATUS_OK : error->status);
+        import->goes_back = true;
+    }
+    if (import->goes_back) {
+        warn_of_newer_rows(import->admin.program);
+    }
+    return STATUS_OK;
+}
+
+enum status import_check_rewind(struct import *import, struct error *error)
 {
     ensure(import->step == IMPORT_PLANNED);
-    if (import->options.rewind) {
-        log_kept_rows(import);
-        AUTO_FREE char *warning = reset_merged_updates_warning(import->admin.program->graph);
-        if (warning != NULL) {
-            log_warn("import", "%s", warning);
-        }
-        return STATUS_OK;
-    }
     const struct authors authors = find_authors(import);
     bool same_job = import->same_application && import->same_broker;
+    if (import->options.rewind) {
+        return accept_rewind(import, authors, error);
+    }
+    import->goes_back = is_rewrite_pending(import);
     TRY(check_records(import, error));
     TRY(check_shared_sinks(import, same_job, error));
     if (same_job) {

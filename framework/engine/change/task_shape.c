@@ -23,6 +23,7 @@
 #include "engine/stores/checkpoint.h"
 #include "policy/continuation.h"
 #include "task/keyed/layouts.h"
+#include "task/rewrites.h"
 #include "task/time/timer.h"
 
 #include <stdlib.h>
@@ -325,6 +326,19 @@ enum status task_shape_check_timers(struct assigned_task *assigned, struct error
         }
     }
     return STATUS_OK;
+}
+
+enum status task_shape_store_rewrites(struct assigned_task *assigned, struct error *error)
+{
+    const struct task_shape *own = assigned->shape;
+    if (own->metadata == NULL || metadata_find(own->metadata, METADATA_REWRITE, 0, 0) == 0) {
+        return STATUS_OK;
+    }
+    int64_t time_ms = METADATA_NO_TIME;
+    FOR_EACH_INPUT (input, assigned) {
+        time_ms = larger(time_ms, input->metadata.record_time);
+    }
+    return rewrites_begin(assigned->task, time_ms < 0 ? env_wall_ms(own->env) : time_ms, error);
 }
 
 enum status task_shape_store_layouts(struct assigned_task *assigned, struct error *error)

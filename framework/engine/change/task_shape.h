@@ -41,6 +41,8 @@ enum status task_shape_write(struct assigned_task *assigned, char metadata[BROKE
                              struct error *error);
 /** Appends the entries that only refine the verdicts on an edit. Returns whether there are any. */
 bool task_shape_write_details(struct assigned_task *assigned, char metadata[BROKER_METADATA_SIZE]);
+/** After an import that has gone back, stores the work of task/rewrites.h as a part of the claim. */
+enum status task_shape_store_rewrites(struct assigned_task *assigned, struct error *error);
 /** Stores the layouts of the task's keyed operators (task/keyed/layouts.h), as a part of its
  *  claim. */
 enum status task_shape_store_layouts(struct assigned_task *assigned, struct error *error);

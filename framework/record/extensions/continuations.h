@@ -16,6 +16,11 @@
 typedef leat_status leat_resume(void *self, leat_context *, const leat_record *,
                                 leat_bytes position);
 
+/** After an import, the host resumes a node that has NODE_REWRITES_ROWS at a position of this one
+ *  byte. The node then forwards each row of its table with the record's timestamp, and a tombstone
+ *  for each key that it knows to have no row. Its later positions begin with this byte too. */
+enum { CONTINUATION_REWRITE = 'w' };
+
 struct leat_continuations {
     /* In init of an operator with a store. Returns how many bytes one callback should forward. */
     size_t (*declare)(leat_context *, leat_resume *);

@@ -35,7 +35,9 @@ enum {
     /* The node reads the topic of its records, as any plugin of a user may. */
     NODE_READS_TOPIC = 1 << 10,
     /* If the node is strict, its operator finds the late rows by the times in its own state. */
-    NODE_FINDS_LATE_ROWS = 1 << 11
+    NODE_FINDS_LATE_ROWS = 1 << 11,
+    /* The node can forward all rows of its table again (continuations.h). */
+    NODE_REWRITES_ROWS = 1 << 14
 };
 
 /** In init: declares that the node's SQL reads the partition or offset of its records. */
