@@ -73,7 +73,9 @@ static void follow_outputs(struct walk *walk, uint32_t index)
         for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
             const struct graph_edge *edge = &node->outputs[o].edges[e];
             is_read = true;
-            walk->use.changes_key |= node->kind == GRAPH_OPERATOR && !node->outputs[o].keeps_key;
+            /* The `by` of a table input reads only the key, so the last record of a key suffices. */
+            walk->use.changes_key |= node->kind == GRAPH_OPERATOR && !node->outputs[o].keeps_key &&
+                                     !graph->nodes[node->owner].has_store;
             if (graph->nodes[edge->node].kind == GRAPH_OPERATOR) {
                 follow_to_operator(walk, edge, walk->reached[index]);
             } else {

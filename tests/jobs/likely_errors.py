@@ -106,7 +106,7 @@ class NodeReturns(Case):
 
 class Feedback(Case):
     def test_the_end_names_what_the_job_has_written_to_its_own_source(self):
-        less = {"use": "sql", "from": "in", "params": {"select": "SELECT n - 1 AS n FROM record WHERE n > 0"}}
+        less = {"use": "sql", "from": "in", "params": {"select": "SELECT n - 1 AS n FROM record WHERE value.n > 0"}}
         self.job.write({"application": "t", "sources": {"in": {"topic": "in"}}, "operators": {"less": less},
                         "sinks": {"again": {"topic": "in", "from": "less"}}})
         self.job.create_topics()

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Changes the file of a job five times, with resets, retention, lost disks and the troubles of troubles.py. Each step must be
-right, be refused without a trace, or warn of exactly what is lost.
+right, or be refused without a trace. State is lost only with --accept-loss, after a refusal that has named that option.
 
 A node is right if its new results are those of its present definition over all records that it has ever read. So state that is
 lost, or that is read under another definition, gives a wrong result. Each record has a number that rises with its time, so a
@@ -29,6 +29,7 @@ CHOICES = {
                    "by": (None, "key", "upper(key)"), "database": (False, False, True)},
     "sql": {"from": (["orders"], ["web"], ["users"]), "database": (False, True)},
 }
+ACCEPT = "--accept-loss"
 STEP = 100  # The records of a step have numbers from a multiple of this on.
 LOSS = re.compile(r'the (table|state) of "\w+" (?:cannot be rebuilt in full: topic (\w+) no longer has up to (\d+)'
                   r"|loses up to (\d+) \w+ of topic (\w+))")
@@ -46,7 +47,7 @@ def draw_events(chance, number):
 
     return {"reset": chance.choice(("beginning", "beginning", "end", place(), place())) if chance.random() < 0.3 else None,
             "retention": {topic: place() for topic in TOPICS if chance.random() < 0.2},
-            "lose_disk": chance.random() < 0.3}
+            "lose_disk": chance.random() < 0.3, "accepts": chance.random() < 0.8}
 
 
 def draw_trouble(chance, number):
@@ -206,14 +207,36 @@ class Application:
         was_reset = self.reset(nodes, step["reset"]) if step.get("reset") is not None else None
         done = self.program.call("run", "--until-end", code=None)
         assert was_reset in (None, done.returncode == 0), f"the reset and the run disagree\n{done.stderr}"
-        assert "has no offsets of topic" not in done.stderr, done.stderr
+        assert "has lost its offsets" not in done.stderr, done.stderr
+        assert done.returncode != 0 or not self.loses(nodes), f"state is lost without {ACCEPT}\n{done.stderr}"
+        accepts = f"or run once with {ACCEPT}" in done.stderr and step.get("accepts")
+        if accepts:
+            assert done.returncode == 2 and not self.new_results(), done.stderr
+            done = self.program.call("run", "--until-end", ACCEPT)
+            assert f"going on with {ACCEPT}" in done.stderr and "has had no effect" not in done.stderr, done.stderr
+            self.events["losses accepted"] += 1
         if done.returncode != 0:
             assert done.returncode in (1, 2) and nodes != self.nodes, done.stderr
             assert not self.new_results(), f"a refused file has written results\n{done.stderr}"
             self.program.write(file_of(nodes := self.nodes))
             self.program.run()
         self.events["refused" if done.returncode else "accepted"] += 1
-        self.compare(nodes)
+        self.compare(nodes, accepts=accepts)
+
+    def read_before(self, node):
+        """The records that the job has read, and that would be state of the node."""
+        return [record for record in kept(node, self.records) if record[2] < self.offsets[record[0]]]
+
+    def loses(self, nodes):
+        """Whether the file surely drops a state, or has a new join whose table the job has read."""
+        drops = any(all(possible) and nodes.get(name, {}).get("use", "sql") == "sql" for name, possible in self.states.items())
+        return drops or any(node["use"] == "join_table" and name not in self.states and not self.unused[name]
+                            and self.read_before(node) for name, node in nodes.items())
+
+    def returning_states(self, name, node, accepts):
+        """Without the option, a node goes on with an earlier state only if that has missed no record."""
+        return [old for old in self.unused[name]
+                if accepts or all(n <= max((n for _, _, n in old), default=0) for _, _, n in self.read_before(node))]
 
     def forget_removed(self, nodes):
         for name in [name for name in self.states if nodes.get(name, {}).get("use", "sql") == "sql"]:
@@ -223,6 +246,13 @@ class Application:
         """Returns whether it was accepted. Only the changelogs that the new file uses are emptied."""
         words = ("--to", to if isinstance(to, str) else START_MS + to)
         planned, done = (self.program.call("reset", *words, *more, code=None) for more in ((), ("--execute",)))
+        is_gone = "cannot be rebuilt in full" in planned.stderr
+        if f"add {ACCEPT}" in done.stderr:
+            assert is_gone and done.returncode == 1, done.stderr
+            done = self.program.call("reset", *words, "--execute", ACCEPT)
+            self.events["losses accepted"] += 1
+        else:
+            assert not (is_gone and to == "beginning" and done.returncode == 0), f"state is lost without {ACCEPT}\n{done.stderr}"
         assert planned.returncode == done.returncode and LOSS.findall(planned.stderr) == LOSS.findall(done.stderr), done.stderr
         self.events["resets refused" if done.returncode else "resets"] += 1
         if done.returncode != 0:
@@ -293,7 +323,7 @@ class Application:
         self.result_count += len(records)
         return [json.loads(record["value"]) | {"key": record["key"]} for record in records]
 
-    def compare(self, nodes, repeated=None):
+    def compare(self, nodes, repeated=None, accepts=False):
         """`repeated` has the records that each node gets once more."""
         results = self.new_results()
         self.rows.update((result["node"], result["key"], result["n"]) for result in results if nodes[result["node"]]["database"])
@@ -304,7 +334,7 @@ class Application:
             new = (repeated or {}).get(name, []) + [record for record in self.records
                                                     if record[0] in node["from"] and record[2] >= self.offsets[record[0]]]
             written = {result["key"]: result["n"] for result in results if result["node"] == name}
-            possible = self.states.get(name, [[], *self.unused[name]])
+            possible = self.states.get(name, [[], *self.returning_states(name, node, accepts)])
             self.states[name] = [old + kept(node, new) for old in possible if expected(node, old, new) == written]
             assert self.states[name], f"{name} has {written}, not one of {[expected(node, old, new) for old in possible]}"
         self.forget_removed(nodes)
@@ -320,7 +350,7 @@ class Changes:
 
     def try_way(self, job, way):
         with harness.Job(file_of(job["steps"][0]["edits"])) as program:
-            program.create_topics(*TOPICS, partitions=job["partitions"])
+            program.create_topics(*TOPICS, "--set", "cleanup.policy=delete", partitions=job["partitions"])
             program.create_topics("out")
             application, lines = Application(program, self.events, job["partitions"]), []
             for step in job["steps"]:

@@ -37,6 +37,11 @@ def draw_clock(data):
     return random.choices(list(clocks.values()), (2, 3, 3, 2, 1, 1))[0]
 
 
+def time_of_deletion(database_ms, sent_ms):
+    """A whole second stands for its end, unless the connector has sent the event before that."""
+    return database_ms if database_ms % 1000 else min(database_ms + 999, max(database_ms, sent_ms))
+
+
 def send(data, changes, may_be_debezium):
     """The keys that the source needs, and its records."""
     random, clock, records = data.random, draw_clock(data), []
@@ -46,6 +51,8 @@ def send(data, changes, may_be_debezium):
         record, deletes = change | {"sent_ms": clock(change["timestamp_ms"])}, change["value"] is None
         if deletes and not has_time:
             record["timestamp_ms"] = record["sent_ms"]
+        if deletes and has_time:
+            record["timestamp_ms"] = time_of_deletion(change["timestamp_ms"], record["sent_ms"])
         event = {"op": "d" if deletes else "u", "source": {"ts_ms": change["timestamp_ms"]} if has_time else {}}
         records.append(record | {"event": event} if is_debezium else record)
         if deletes and has_tombstones:

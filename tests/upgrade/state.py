@@ -261,7 +261,7 @@ class LostOffsets(Case):
 class TableTopics(Case):
     def test_each_table_keeps_its_rows(self):
         self.upgrade()
-        joins = {"last": {}, "versions": {"params": {"history": "1h"}}, "rekeyed": {"by": {"right": "id"}}}
+        joins = {"last": {}, "versions": {"params": {"history": "1h"}}, "by_key": {"by": {"right": "key.id"}}}
         operators = {name: {"use": "join_table", "from": {"left": "in", "right": f"{name}_rows"}, **keys}
                      for name, keys in joins.items()}
         sources = {f"{name}_rows": {"topic": name} for name in joins}
@@ -269,7 +269,7 @@ class TableTopics(Case):
         self.job.create_topics()
         listed = map(json.loads, self.job.call("topics", "list", "--json").stdout.splitlines())
         kept = {topic["topic"]: "compact" if topic["cleanup_policy"] == "compact" else topic["retention_ms"] for topic in listed}
-        self.assertEqual([kept[name] for name in (*joins, "in")], ["compact", -1, -1, 7 * 86400000])
+        self.assertEqual([kept[name] for name in (*joins, "in")], ["compact", -1, "compact", 7 * 86400000])
 
 
 class TimeAhead(Case):

@@ -173,8 +173,8 @@ static enum status create(const struct creation *creation, const char *name, str
     TRY(broker_topic_create(creation->broker, name, creation->partitions, -1, sets->topic, count,
                             error));
     if (needed != NULL) {
-        log_info("topics", "topic %s has the rows of a table, so it gets %s=%s", name, needed->name,
-                 needed->value);
+        log_info("topics", "topic %s gets %s=%s, so that a table keeps its rows", name,
+                 needed->name, needed->value);
     }
     return STATUS_OK;
 }

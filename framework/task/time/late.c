@@ -20,7 +20,6 @@
 #include "record/utf8.h"
 
 #include <inttypes.h>
-#include <pthread.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
@@ -48,7 +47,7 @@ struct late {
     const struct graph *graph;
     uint32_t node_count;  /* The graph may be freed first. */
     atomic_bool has_wait; /* The run has ended while a node waits for an idle partition. */
-    pthread_mutex_t jump_lock;
+    atomic_bool jump_lock;
     struct late_node nodes[];
 };
 
@@ -56,7 +55,6 @@ struct late *late_create(const struct graph *graph)
 {
     struct late *late = memory_allocate(sizeof *late + graph->node_count * sizeof *late->nodes);
     late->graph = graph;
-    ensure(pthread_mutex_init(&late->jump_lock, NULL) == 0);
     late->node_count = graph->node_count;
     for (uint32_t i = 0; i < late->node_count; i++) {
         atomic_init(&late->nodes[i].limit, "params.grace");
@@ -90,17 +88,24 @@ void late_note(struct late *late, uint32_t node, int64_t lateness_ms, const char
     raise_to(&late->nodes[node].grace_ms, grace_ms);
 }
 
+/* Its holders are rare, and never wait. */
+static void lock_jumps(struct late *late)
+{
+    while (atomic_exchange(&late->jump_lock, true)) {
+    }
+}
+
 void late_note_jump(struct late *late, uint32_t source, const char *topic, int32_t partition,
                     const struct time_jump *jump)
 {
     struct late_node *own = &late->nodes[source];
-    ensure(pthread_mutex_lock(&late->jump_lock) == 0);
+    lock_jumps(late);
     if (jump->fall_ms > own->jump.fall_ms) {
         own->jump = *jump;
         own->jump_topic = topic;
         own->jump_partition = partition;
     }
-    ensure(pthread_mutex_unlock(&late->jump_lock) == 0);
+    atomic_store(&late->jump_lock, false);
 }
 
 /* Sets the flag, and returns true to the one caller that has found it unset. */
@@ -279,7 +284,7 @@ static void warn_of_disorder(struct late *late, uint32_t node)
 static void append_jumps(struct late *late, uint32_t node, struct buffer *text)
 {
     int64_t lateness_ms = atomic_load(&late->nodes[node].lateness_ms);
-    ensure(pthread_mutex_lock(&late->jump_lock) == 0);
+    lock_jumps(late);
     for (uint32_t source = 0; source < late->node_count; source++) {
         const struct late_node *own = &late->nodes[source];
         if (own->jump_topic != NULL && own->jump.fall_ms >= lateness_ms / 2 &&
@@ -294,7 +299,7 @@ static void append_jumps(struct late *late, uint32_t node, struct buffer *text)
             buffer_append_text(text, ", so check its timestamp");
         }
     }
-    ensure(pthread_mutex_unlock(&late->jump_lock) == 0);
+    atomic_store(&late->jump_lock, false);
 }
 
 void late_warn(struct late *late, uint32_t node, struct late_counts counts, int64_t now_ms,
