@@ -158,12 +158,19 @@ class Order(Case):
         changes = list(from_debezium([row("a", 1), deletion("a", 9)]))
         self.run_on(changes[:2], [])
         self.run_on([changes[2], deletion("b", 11)], [])
-        self.assertEqual([record["timestamp_ms"] for record in self.job.consume("copy")], [ms(1), ms(9), ms(9), ms(11)])
+        self.assertEqual([record["timestamp_ms"] for record in self.job.consume("copy")], [ms(1), ms(10) - 1, ms(10) - 1, ms(11)])
 
     def test_a_second_delete_event_of_a_key_keeps_its_own_time(self):
         self.define(join(), sinks={"copy": {"topic": "copy", "from": "rows"}}, **DEBEZIUM)
         self.run_on(list(from_debezium([deletion("a", 9), deletion("a", 30)])), [])
-        self.assertEqual([record["timestamp_ms"] for record in self.job.consume("copy")], [ms(9), ms(9), ms(30), ms(30)])
+        self.assertEqual([record["timestamp_ms"] + 1 for record in self.job.consume("copy")], [ms(10), ms(10), ms(31), ms(31)])
+
+    def test_a_deletion_in_whole_seconds_is_no_later_than_its_event(self):
+        self.define(join(), sinks={"copy": {"topic": "copy", "from": "rows"}}, **DEBEZIUM)
+        times = [(ms(9), ms(9) + 120, ms(9) + 120), (ms(9), ms(8), ms(9)), (ms(9) + 1, ms(9) + 120, ms(9) + 1)]
+        events = [{"op": "d", "source": {"ts_ms": logged}, "ts_ms": seen} for logged, seen, _ in times]
+        self.run_on([{"key": "a", "value": event} for event in events], [])
+        self.assertEqual([record["timestamp_ms"] for record in self.job.consume("copy")], [dated for _, _, dated in times])
 
     def test_operators_and_sinks_see_no_header_of_a_repartition(self):
         self.define({"use": "sql", "from": ["events", "rows"], "table": True, "by": "key",

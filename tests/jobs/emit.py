@@ -337,7 +337,7 @@ class Limits(Case):
 
 
 class GoingBack(Case):
-    def test_an_import_tells_how_to_replace_the_rows_since_the_export(self):
+    def test_an_import_replaces_the_rows_since_the_export(self):
         job = self.create({"n": aggregate("sum(x) AS total")})
         job.produce("in", records(("a", 5)))
         job.run()
@@ -345,11 +345,8 @@ class GoingBack(Case):
         job.produce("in", records(("a", 7), start=2))
         job.run()
         job.produce("in", records(("a", -7), start=3))
-        going_back = ("import", job.folder / "backup", "--rewind")
-        every_update = ("--set", "operators.n.params.emit=update")
-        self.assertNotIn("until it has caught up", job.call(*going_back, *every_update).stderr)
-        self.assertIn('with "emit": "update" until it has caught up', job.call(*going_back, "--execute").stderr)
-        job.run(*every_update)
+        self.assertNotIn("until it has caught up", job.call("import", job.folder / "backup", "--rewind", "--execute").stderr)
+        job.run()
         self.assertEqual(rows(job), {"a": {"total": 5}})
 
     def test_a_reset_tells_how_to_remove_a_row_that_comes_and_goes(self):

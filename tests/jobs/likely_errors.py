@@ -133,10 +133,10 @@ class Commands(Case):
         self.job.create_topics()
         self.run_one_record()
         self.job.call("export", "backup")
-        self.assertNotIn("keeps the rows", self.job.call("import", "backup", "--rewind").stderr)
+        self.assertNotIn("keys that came later", self.job.call("import", "backup", "--rewind").stderr)
         self.run_one_record()
         log = self.job.call("import", "backup", "--rewind", "--execute").stderr
-        [line] = [line for line in log.splitlines() if "keeps the rows" in line]
+        [line] = [line for line in log.splitlines() if "keys that came later" in line]
         self.assertIn('sink "to_total"', line)
 
     def test_the_state_of_a_view_is_that_of_its_node(self):

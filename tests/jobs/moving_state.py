@@ -102,7 +102,7 @@ class GoingBack(Case):
         self.verify()
         self.send(100)
         self.assertNotIn("level=warn", self.job.run())
-        self.assert_results(11, 111)
+        self.assert_results(1, 11, 111)
         self.verify()
         self.assertEqual(list(self.job.folder.glob("state/**/*.kept")), [])
 
@@ -381,7 +381,7 @@ class Moving(Case):
         load(24)
         self.restore("--rewind")
         load(24)
-        self.assert_results(1, 11, 11)
+        self.assert_results(1, 11, 1, 11)
 
     def test_resumed_input_that_the_job_had_not_read_is_reported_where_the_topic_lacks_it(self):
         self.begin()
@@ -413,7 +413,7 @@ class DatabaseSinks(Case):
         self.job.run()
         self.assertIn("those of 12 records are written again", self.restore("--rewind"))
         self.job.run()
-        self.assert_rows(1, 11, 11)
+        self.assert_rows(1, 11, 1, 11)
 
     def test_a_sink_goes_on_with_its_database_on_another_broker(self):
         self.begin(sinks={"db": self.sink("totals")})

@@ -194,6 +194,8 @@ class Tables(Case):
         self.assertEqual(self.results(), [("a", 1), ("b", 2)])
 
     def test_an_aggregate_of_a_table_gets_all_rows_but_not_one_of_a_computed_table(self):
+        self.write(SUM)
+        self.job.create_topics()  # The topic is not compacted, since this file reads it as a stream.
         rows = SUM | {"table": True, "by": "'all'", "where": "n >= 0"}
         for last, more, table in ((rows, {}, True), (rows | {"from": "sums"}, {"operators": {"sums": SUM}}, False)):
             self.create(last, **more)

@@ -141,7 +141,7 @@ class WithoutDeletion(Restricted):
         self.restore("--rewind")
         self.send(100)
         self.job.run()
-        self.assert_results(1, 11, 11, 111)
+        self.assert_results(1, 11, 1, 11, 111)
         self.verify()
 
     def test_a_state_that_the_export_lacks_is_emptied(self):

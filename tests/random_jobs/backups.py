@@ -5,6 +5,7 @@ The way has one round. Its "backup" says how the job is exported, and which reco
 """
 import json
 import random
+import re
 
 import busy_export
 import ways
@@ -56,9 +57,24 @@ class BackupTrial(GrowingTrial):
         done = self.import_grown(file, busy_export.DIRECTORY, backup["growth"], "--rewind")
         assert done.returncode == 0, done.stderr
         self.log += self.program.run(*self.closing)
-        return {topic: [self.record(topic, fields) for fields in busy_export.results_of_copy(
-            self.program, self.prefix + topic, records, backup["live"] and topic not in exact)]
-            for topic, records in original.items()}
+        copy = {topic: busy_export.results_of_copy(self.program, self.prefix + topic, records,
+                                                   backup["live"] and topic not in exact)
+                for topic, records in original.items()}
+        for name in re.findall(r'sink "(\w+)" gets each row of the export again', done.stderr):
+            sink = self.topology["sinks"][name]
+            copy[sink["topic"]] = self.with_last_rows(sink, original[sink["topic"]])
+        return {topic: [self.record(topic, fields) for fields in records] for topic, records in copy.items()}
+
+    def with_last_rows(self, sink, original):
+        """The import has written rows again, so only the last row of each key is that of the copy."""
+        node = self.topology["operators"].get(sink["from"], {}) if isinstance(sink["from"], str) else {}
+        if node.get("use") not in ("aggregate", "top_n", "join_tables"):
+            return original  # Several rows may share a key.
+        last = {record["key"]: record for record in self.program.consume(self.prefix + sink["topic"])}
+        places = {record["key"]: place for place, record in enumerate(original)}
+        return [record | {"value": last[record["key"]]["value"]} if places[record["key"]] == place else record
+                for place, record in enumerate(original)] + [record for key, record in last.items()
+                                                             if key not in places and record["value"] is not None]
 
 
 class BackupJudge(Judge):

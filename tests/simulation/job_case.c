@@ -120,8 +120,8 @@ static struct change make_deletion(json_t *entry)
     struct change change = {.tombstone_ms = tombstone < 0 ? 0 : job_time_ms(tombstone)};
     if (deleted >= 0) {
         change.value = memory_format("{\"op\": \"d\", \"source\": {\"ts_ms\": %" PRId64
-                                     "}, \"padding\": \"%*s\"}",
-                                     job_time_ms(deleted), padding, "");
+                                     "}, \"ts_ms\": %" PRId64 ", \"padding\": \"%*s\"}",
+                                     job_time_ms(deleted), job_time_ms(deleted), padding, "");
         change.value_ms = job_time_ms(deleted) + CONNECTOR_LAG_MS;
     }
     return change;

@@ -199,7 +199,7 @@ static void import_job(struct moved_job *job)
 
 /* ---- The verdict ---- */
 
-/* Each key counts from 1, goes back to the export at most once, and then counts to the end. */
+/* Each key counts from 1, goes back to its exported row at most once, and then counts to the end. */
 struct tally {
     struct moved_job *job;
     int counts[KEY_COUNT];
@@ -213,8 +213,8 @@ static bool take_result(void *self, const struct broker_record *record)
     int count = (int)json_integer_value(json_object_get(value, "n"));
     int key = *(const char *)record->key.data - '0';
     ensure(record->key.size == 1 && key >= 0 && key < KEY_COUNT);
-    bool goes_back = count == tally->job->exported_count + 1 && count <= tally->counts[key] &&
-                     !tally->went_back[key];
+    bool goes_back = count == larger(tally->job->exported_count, 1) &&
+                     count <= tally->counts[key] && !tally->went_back[key];
     if (count != tally->counts[key] + 1 && !goes_back) {
         AUTO_FREE char *reason =
             memory_format("key %d has the count %d after %d", key, count, tally->counts[key]);

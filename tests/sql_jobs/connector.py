@@ -22,6 +22,8 @@ def send(chance, records, is_debezium):
         deletes = chance.random() < 0.3
         if deletes:
             change |= {"row": None, "value": None, "time_ms": change["arrival" if is_debezium else "timestamp_ms"]}
+        if deletes and is_debezium and change["time_ms"] % 1000 == 0:  # A whole second stands for its end.
+            change["time_ms"] = min(change["time_ms"] + 999, max(change["time_ms"], change["timestamp_ms"]))
         event = {"op": "d" if deletes else "u", "after": change["value"], "source": {"ts_ms": record["arrival"]},
                  "ts_ms": change["timestamp_ms"]}
         changes += [change | {"value": event}] * is_debezium + [change] * (deletes or not is_debezium)

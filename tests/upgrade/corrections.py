@@ -27,6 +27,8 @@ def was_passed(difference):
 
 
 CORRECTIONS = [
+    Correction("run it once with `--accept-loss`", "exit code", says(r"--accept-loss")),
+    Correction("more than 15 minutes ahead of the clock", "exit code", says(r"ahead of the clock")),
     Correction("A node waits for the open windows of", "rows", was_passed),
     Correction("A record fails if an item of `by` is NULL", "exit code", says(r"by: .* is NULL")),
     Correction("fails unless its node states `grace`", "exit code", says("the record is late")),

@@ -29,7 +29,8 @@ enum {
     NODE_FLAGS = LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE | LEAT_NODE_PURE | NODE_READS_POSITION |
                  NODE_READS_TOPIC | NODE_IS_STRICT | NODE_FINDS_LATE_ROWS | NODE_SENDS_REQUESTS |
                  NODE_IGNORES_TIES | NODE_COMPUTES_KEY | NODE_IS_INTERNAL | NODE_MIRRORS_SINK |
-                 NODE_TAKES_MERGED | NODE_FILTERS | NODE_QUERIES_AT_TIMERS | NODE_STATE_BY_FIELD | NODE_REWRITES_ROWS
+                 NODE_TAKES_MERGED | NODE_FILTERS | NODE_QUERIES_AT_TIMERS | NODE_STATE_BY_FIELD |
+                 NODE_REWRITES_ROWS
 };
 
 /* Returns where a declaration is recorded, or NULL outside the dry run. It fails the task outside
@@ -341,7 +342,7 @@ static void keep_premise(leat_context *context, int64_t premise, bool differs, c
 
 const struct leat_parts declare_parts = {
     ask_for_parts, keep_demand, is_mixed,   count_filtered, keep_state_parameters,
-    keep_id_field, has_by,      fails_late, is_strict, keep_premise};
+    keep_id_field, has_by,      fails_late, is_strict,      keep_premise};
 
 /* Records which of the operator's timer ids Leat treats specially, such as those that expire
    state. */
