@@ -313,8 +313,7 @@ class Limits(Case):
         job = self.compare(operators, records(("a", 1), ("a", 2), ("b", 4)), on_error="dead_letter", dead_letter="bad")
         self.assertEqual(dead_letters(job), [(2, "a", '{"x":2}')])
         self.assertIn('a record that fails in "keeper"', job.check())
-        job = self.in_transactions(operators, [("b", 1), ("b", 3)])
-        self.assertEqual(updates(job, "keeper"), [("b", {"s": 4, "t": "in"})])
+        self.assertIn('"keeper" takes every update as an event', self.create(operators).check(code=2))
 
     def test_held_memory_counts_for_the_size_of_a_transaction(self):
         job = self.create({"n": aggregate(*COLUMNS, by="key")}, commit={"size": "100KiB"})

@@ -199,8 +199,9 @@ class Application:
     def change(self, step):
         nodes = {name: node for name, node in (self.nodes | step["edits"]).items() if node} or self.nodes
         self.program.write(file_of(nodes))
-        if any(node["use"] == "join_table" and node["by"] for node in nodes.values()) and "cannot wait" in self.program.check():
-            # `check` warns that such a join has no certain results.
+        has_by = any(node["use"] == "join_table" and node["by"] for node in nodes.values())
+        if has_by and "cannot wait" in self.program.check(code=None):
+            self.program.run(code=2)  # Such a join would have no certain results.
             self.program.write(file_of(nodes := self.nodes or {NAMES[0]: nodes[NAMES[0]]}))
         if step.get("lose_disk"):
             shutil.rmtree(self.program.folder / "state", ignore_errors=True)

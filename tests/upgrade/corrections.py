@@ -35,13 +35,15 @@ CORRECTIONS = [
     Correction("A record without a key fails in a join", "exit code", says("so the record can match nothing")),
     Correction("Update a test case that quotes it", "exit code", says(r"cases/bad\.jsonl")),
     Correction("says that this is not a number", "rows", only_lines(r"bad_payments.*sum needs a number")),
+    Correction("must state `history`", "exit code", says(r'expected "history" in "params"')),
+    Correction("Windows that are aligned to UTC are refused", "exit code", says(r"are aligned to UTC|counts 24 hours")),
 ]
 
 
 def check_quotes():
     """Each correction stands among the changes of the coming release that users are told to read."""
     changelog = (pathlib.Path(__file__).resolve().parents[2] / "CHANGELOG.md").read_text(encoding="utf-8")
-    groups = re.findall(r"^### (?:Changes that can stop a run|Corrected results)\n(.*?)^#", changelog.split("\n## ")[1],
+    groups = re.findall(r"^### (?:Changes that can stop a run|Corrected results)\n(.*?)(?=^#)", changelog.split("\n## ")[1],
                         re.S | re.M)
     missing = [correction.quote for correction in CORRECTIONS if correction.quote not in "".join(groups)]
     assert not missing, f"the changelog lacks {missing}"

@@ -309,6 +309,12 @@ class FormerWarnings(PlanCase):
         self.follow(job({"a": {}, "b": {}}, p=node(PLUGINS / "listing_first.so", {"events": "a", "rows": "b"}, {"timed": True})),
                     "LEAT_TIME_LOOKUP", {"operators.p.params.looks_up": True})
 
+    def test_a_broadcast_table_that_is_not_read_first(self):
+        broadcast = {"repartitions": {"all": {"from": "b", "partition": "all"}}}
+        lookup = node(PLUGINS / "listing.so", {"events": "a", "rows": "all"}, {"looks_up": True})
+        self.follow(job({"a": {}, "b": {}}, broadcast, p=lookup), 'mark that input "first"',
+                    {"operators.p.use": str(PLUGINS / "listing_first.so")})
+
     def test_a_table_for_all_keys_that_is_not_broadcast(self):
         self.follow(job(p=node(PLUGINS / "declaring.so", "a", {"input_flags": 32})), '"per_partition": true on "p"',
                     {"operators.p.per_partition": True})

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Plan zones: refuses a job in which local time meets windows that are aligned to UTC, or durations that take
- * each day for 24 hours.
+ * Plan zones: refuses a job in which local time meets windows that are aligned to UTC, or durations
+ * that take each day for 24 hours.
  *
  * A source with `timestamp_zone` and a window with `time_zone` say that the job is about local
  * time. That zone goes downstream with the records, up to a window that names its own. The results
