@@ -28,6 +28,11 @@ def slices(job, after, until):
                    and (until is None or record["arrival"] <= until)] for name, records in job["records"].items()}
 
 
+def from_the_future(record, ahead_ms):
+    time_ms = int(time.time() * 1000) + ahead_ms
+    return record | {"timestamp_ms": time_ms, "value": json.dumps({"t": time_ms})}
+
+
 def holds_results(topology):
     """Other jobs must give all their results with `--until-end` alone."""
     return any(node["params"].keys() & {"window", "until", "wait", "after"} or node.get("order", "time") != "time"
@@ -206,6 +211,9 @@ class Trial:
 
     def produce(self, way, after, until):
         for name, records in slices(self.job, after, until).items():
+            if records and name in way.get("future", {}):
+                records.insert(len(records) // 2, from_the_future(records[len(records) // 2], way["future"][name]))
+                self.events["records from the future"] += 1
             lines = [self.line(name, record) | ({"partition": record["slot"] % way["partitions"]} if "slot" in record else {})
                      for record in records]
             if lines:

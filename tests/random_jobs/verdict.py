@@ -118,7 +118,7 @@ class Judge:
         return next(filter(None, (self.try_way(job, way) for way in self.choose_ways(job, seed, report))), None)
 
     def choose_ways(self, job, seed, report):
-        chosen = [ways.draw_way(job, seed)]
+        chosen = [ways.with_future(ways.draw_way(job, seed), job, seed)]
         one, other = (1, 4) if seed % 2 else (4, 1)
         if report["repeatable"]:
             self.events["repeatable jobs"] += 1

@@ -4,6 +4,7 @@
 It has the "partitions" of each source, "settings" for `--set`, and "rounds". A round produces the records that arrive "until" a
 time. Then its "disturbances" happen, each in a run of its own, and at last a run reads to the end.
 "clusters" names the sources that are read from another cluster. With "started", the job has run once before the first round.
+"future" gives some sources a further record in each round, which is dated so many ms ahead of the clock and must be skipped.
 """
 import random
 
@@ -51,6 +52,20 @@ def may_join_in_steps(topology):
     """A small `commit.size` gives each pair or two a step. A record that fails keeps its earlier steps, so none may fail."""
     nodes = topology["operators"].values()
     return any(node["use"] == "join_streams" for node in nodes) and not any("on_error" in part for part in (topology, *nodes))
+
+
+def with_future(way, job, seed):
+    """Some sources that move event time get records from the future. Only a record that fails at its source is skipped."""
+    chance, topology = random.Random(f"future {seed}"), job["topology"]
+    nodes = topology["operators"]
+    feeds = [node["from"] for node in nodes.values() if node["use"] == "aggregate" and "window" in node["params"]]
+    feeds += [feed for node in nodes.values() if node["use"] == "join_streams" for feed in node["from"].values()]
+    future = {name: chance.choice((30, 55)) * 60000 for name, records in job["records"].items()
+              if name in feeds and not any("sent_ms" in record for record in records) and chance.random() < 0.5}
+    if not future or "on_error" in topology:
+        return way
+    policies = {f"operators.{name}.on_error": "fail" for name in nodes if "on_error" not in nodes[name]}
+    return way | {"future": future, "settings": way["settings"] | policies | {"on_error": "skip"}}
 
 
 def draw_way(job, seed):
