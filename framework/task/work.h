@@ -90,7 +90,8 @@ static inline int64_t work_partition_time(const struct work *work)
 void task_create_work(struct task *task);
 void task_destroy_work(struct task *task);
 
-/** Returns whether the running work item has written to the table, after its first `kept` writes. */
+/** Returns whether the running work item has written to the table, after its first `kept`
+ *  writes. */
 bool task_has_written(const struct task *task, uint32_t table, size_t kept);
 /** Returns whether the running work item has given a key of the instance's stores another value. */
 bool task_has_changed_stores(const struct instance *instance);

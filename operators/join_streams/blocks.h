@@ -82,7 +82,8 @@ struct blocks_mark {
     uint32_t added;
 };
 struct blocks_mark blocks_mark(const struct blocks *blocks);
-/** Undoes what was added since the mark. Returns false if blocks were removed since blocks_settle. */
+/** Undoes what was added since the mark. Returns false if blocks were removed since
+ *  blocks_settle. */
 bool blocks_rewind(struct blocks *blocks, struct blocks_mark mark);
 
 /** The records of a key from `earliest` to `latest`, both included. */

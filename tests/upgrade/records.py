@@ -87,6 +87,21 @@ class KeyGuard(Case):
         self.assertEqual(self.after_reset()[-1], {"n": 30})
 
 
+class Lookups(Case):
+    def test_history_serves_a_table_whose_key_lies_in_two_partitions(self):
+        join = {"use": "join_table", "from": {"left": "in", "right": "rows"}, "by": {"left": "key", "right": "key"},
+                "select": "right.n AS n"}
+        self.begin(job(join) | {"sources": {"in": {"topic": "in"}, "rows": {"topic": "rows"}}},
+                   {"rows": [record("j", 1, partition=0)]}, partitions=2)
+        self.job.produce("rows", [record("k", 2, 1, partition=0), record("k", 3, 2, partition=1)])
+        self.stops('of source "rows".*set "history": "1h".*topology reset')
+        self.edit("operators.n.params.history", "1h")
+        self.job.produce("in", [record("j", 0, 3), record("k", 0, 4)])
+        self.job.run()
+        self.assertEqual(self.numbers(), [1, 3])
+        self.assertCountEqual(self.after_reset(), [{"n": 1}, {"n": 3}])
+
+
 class MissingKeys(Case):
     def test_where_leaves_out_a_null_identity(self):
         self.begin(job({"use": "distinct", "from": "in", "by": "n"}), {"in": [record(None, 1)]})
@@ -122,6 +137,16 @@ class LateRecords(Case):
         self.job.run("--close-windows")
         self.assertEqual(self.numbers(), [1, 10])
         self.assertEqual(self.after_reset(), [{"n": 5}, {"n": 10}])
+
+    def test_grace_serves_a_record_that_misses_some_of_its_windows(self):
+        hopping = WINDOW | {"params": WINDOW["params"] | {"window": "hopping", "advance": "5s"}}
+        self.begin(job(hopping), {"in": [record("k", 1, 1), record("k", 2, 6)]})
+        self.job.produce("in", [record("k", 4, 4)])
+        self.stops('late for some of its results.*set "grace": "1001ms" on this node. The results')
+        self.edit("operators.n.params.grace", "1001ms")
+        self.job.run("--close-windows")
+        self.assertEqual(self.numbers(), [1, 7, 2])
+        self.assertEqual(self.after_reset(), [{"n": 5}, {"n": 7}, {"n": 2}])
 
     def test_a_reader_of_late_goes_on(self):
         self.begin_with_a_late_record()

@@ -45,9 +45,10 @@ static bool has_changed(const struct graph *graph, const struct graph_topic *top
 {
     bool was_by_source = false;
     for (size_t i = 0; i < count; i++) {
-        was_by_source |= graph_find_input(graph, offsets[i].topic) != GRAPH_NONE &&
-                         metadata_find(offsets[i].metadata, METADATA_PLACING,
-                                       graph->nodes[topic->node].name_hash, 0) == 1;
+        bool is_read = graph_find_input(graph, offsets[i].topic) != GRAPH_NONE ||
+                       config_is_stand_in(graph->config, offsets[i].topic);
+        was_by_source |= is_read && metadata_find(offsets[i].metadata, METADATA_PLACING,
+                                                  graph->nodes[topic->node].name_hash, 0) == 1;
     }
     return was_by_source != (topic->placing != GRAPH_BY_KEY);
 }
@@ -86,6 +87,7 @@ enum status sink_order_survey(const struct graph *graph, const struct topic_fact
                               struct broker *broker, struct sink_order **order, struct error *error)
 {
     AUTO(arena_finish) struct arena arena = {0};
+    arena_init(&arena, 0);
     const struct broker_group_offset *offsets = NULL;
     size_t count = 0;
     bool has_offsets = false;

@@ -23,7 +23,8 @@ struct leat_write_buffer {
      *  A failure aborts the transaction. */
     leat_status (*flush)(void *self, leat_context *ctx);
     /** These two undo a part of a record. `mark` notes how far the buffer is, in `mark_size` bytes.
-     *  `rewind` goes back there, or returns false. Without them, the host calls `settle` for that. */
+     *  `rewind` goes back there, or returns false. Without them, the host calls `settle` for
+     *  that. */
     size_t mark_size;
     void (*mark)(void *self, void *mark);
     bool (*rewind)(void *self, const void *mark);

@@ -20,8 +20,8 @@ struct skip {
 /** Returns the first skip of the last work item, or NULL. The list lasts until task_end_work. */
 const struct skip *task_skips(const struct task *task);
 
-/** Returns whether the instance needs skips_deliver. It does not if its input is the whole work item
- *  anyway. */
+/** Returns whether the instance needs skips_deliver. It does not if its input is the whole work
+ *  item anyway. */
 bool skips_are_needed(const struct instance *instance);
 
 typedef enum status skips_delivery(struct instance *, const struct graph_edge *,

@@ -13,6 +13,7 @@
 
 #include "base/try.h"
 #include "base/wording.h"
+#include "record/extensions/parts.h"
 #include "record/utf8.h"
 #include "task/keyed/broadcast.h"
 #include "task/keyed/expiry.h"
@@ -341,6 +342,12 @@ static leat_status process_between_timers(struct keyed *keyed, const leat_record
 
 __attribute__((cold, noinline)) static leat_status refuse_key(leat_context *context, leat_bytes key)
 {
+    if (key.data == NULL && leat_input_has_by(context)) {
+        return leat_fail(context, LEAT_ERR_RECORD,
+                         "the key is null, and the record has passed the repartition already, so "
+                         "%s cannot leave it out",
+                         wording_key("where"));
+    }
     return key.data == NULL
                ? leat_fail(context, LEAT_ERR_RECORD,
                            "the key is null, but this operator keeps its state for each key; give "

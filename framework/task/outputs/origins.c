@@ -6,7 +6,8 @@
 
 enum { PARTITION_DIGITS = 10 };
 
-/* The name of a topic outlives its record, as it does for a source. The last one used comes first. */
+/* The name of a topic outlives its record, as it does for a source. The last one used comes
+   first. */
 struct origin_name {
     struct origin_name *next;
     size_t size;

@@ -4,9 +4,9 @@
  * repartition, a sorter or a continuation. So operators never see the name of a repartition.
  *
  * A stored record has the origin in its first header, but only if the plan cannot tell it and some
- * node needs it (topology/plan/origins.c). Leat's other headers are the last ones, and release 0.6.0
- * finds them by that. The value is the topic, and for a table ":" and the partition. An empty topic
- * is the one that the plan knows, and a null value means that a timer has made the record.
+ * node needs it (topology/plan/origins.c). Leat's other headers are the last ones, and release
+ * 0.6.0 finds them by that. The value is the topic, and for a table ":" and the partition. An empty
+ * topic is the one that the plan knows, and a null value means that a timer has made the record.
  */
 #ifndef LEAT_TASK_OUTPUTS_ORIGINS_H
 #define LEAT_TASK_OUTPUTS_ORIGINS_H
@@ -15,9 +15,9 @@
 
 #define ORIGIN_HEADER "leat.origin"
 
-/** Copies a record that was read from an input or has waited, as operators see it: with the topic of
- *  its source, and without the header. `input` is the topic that the task has read it from. Returns
- *  the source's partition, or -1 if that is not known. */
+/** Copies a record that was read from an input or has waited, as operators see it: with the topic
+ *  of its source, and without the header. `input` is the topic that the task has read it from.
+ *  Returns the source's partition, or -1 if that is not known. */
 int32_t origins_reveal(struct task *task, const struct graph_topic *input,
                        const leat_record *stored, leat_record *visible);
 

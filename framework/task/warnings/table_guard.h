@@ -10,7 +10,8 @@
 
 #include "task/task.h"
 
-/** Checks a row that comes over an edge with a `guarded_source`. STATUS_FATAL: the run must stop. */
+/** Checks a row that comes over an edge with a `guarded_source`. STATUS_FATAL: the run must
+ *  stop. */
 enum status table_guard_check(struct instance *instance, const struct graph_edge *edge,
                               const leat_record *row);
 
