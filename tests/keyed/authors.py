@@ -171,9 +171,8 @@ class Broadcasts(harness.TestCase):
         self.checked(timestamp=False, FIRST=1)
         self.assertEqual(self.passed(), list(range(20)))
 
-    def test_the_advice_for_timers_leaves_the_table_out(self):
+    def test_a_node_with_timers_needs_by_only_for_its_events(self):
         macros = {"ORDER": "LEAT_PORT_NEEDS_ORDER", "LOOKUP": 0, "TIMER": "timer"}
-        self.assertIn('set "by": {"events": "key"} on "n"', self.checked(**macros))
         self.assertEqual(self.checked(by={"events": "key"}, **macros), "")
         self.assertEqual(self.passed(), list(range(10, 20)))
 

@@ -42,7 +42,8 @@ class Broadcast(harness.TestCase):
         for keys in {}, {"by": {"in": "key"}}, {"timer": False}, {"timer": False, "by": {"in": "key"}, "order": "1s"}:
             with self.subTest(keys), harness.Job() as self.job:
                 self.start(**keys)
-                self.job.check("--strict", code=0 if keys else 2)  # Timers without `by` wait for an idle partition.
+                report = self.job.check("--strict", code=0 if keys else 2)  # Timers without `by` wait for an idle partition.
+                self.assertEqual('set "by": {"in": "key"} on' in report, not keys)
                 self.change(("x", 10), ("y", 20), ("x", 30))
                 self.send(5, 10, 29)
                 log = self.job.run()

@@ -33,11 +33,18 @@ def from_the_future(record, ahead_ms):
     return record | {"timestamp_ms": time_ms, "value": json.dumps({"t": time_ms})}
 
 
+def stops_readers(name, topology):
+    """Timers make a hold even if they give no results, unless their plugin declares that."""
+    params = topology["operators"][name]["params"]
+    feeds = json.dumps([node["from"] for kind in ("operators", "repartitions") for node in topology[kind].values()])
+    return "timeout" in params and params["time"] != "expires" and f'"{name}"' in feeds
+
+
 def holds_results(topology):
     """Other jobs must give all their results with `--until-end` alone."""
     return any(node["params"].keys() & {"window", "until", "wait", "after"} or node.get("order", "time") != "time"
                or timers_give_results(node["params"]) or node["use"] in user_plugins.KEYED or "x-closes" in node
-               for node in topology["operators"].values())
+               or stops_readers(name, topology) for name, node in topology["operators"].items())
 
 
 def needs_first_run(topology):

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The differences to the last release that the changelog announces. Any other difference is a fault."""
 import collections
+import json
 import pathlib
 import re
 
@@ -26,7 +27,25 @@ def was_passed(difference):
     return re.search("late record|out of order|an earlier timestamp than|came too late for|had fired", difference.old_log)
 
 
+def left_out(pattern):
+    """Records have failed with such a message in this build only, and `on_error` has let the job go on."""
+    return lambda difference: re.search(pattern, difference.new_log) and not re.search(pattern, difference.old_log)
+
+
+def has_two_durations(difference):
+    """A node with a duration in `order` lies downstream of another."""
+    nodes = difference.topology["operators"] | difference.topology["repartitions"] if difference.topology else {}
+
+    def durations(name):
+        node = nodes.get(name, {})
+        feeds = [other for other in nodes if re.search(rf'"{other}[".]', json.dumps(node.get("from")))]
+        return node.get("order", "time")[0].isdigit() + max(map(durations, feeds), default=0)
+    return any(durations(name) > 1 for name in nodes)
+
+
 CORRECTIONS = [
+    Correction("A record fails if an item of `by` is NULL", "rows", left_out(r"by: .* is NULL")),
+    Correction("Behind a duration in `order`, the next duration", "rows", has_two_durations),
     Correction("run it once with `--accept-loss`", "exit code", says(r"--accept-loss")),
     Correction("more than 15 minutes ahead of the clock", "exit code", says(r"ahead of the clock")),
     Correction("A node waits for the open windows of", "rows", was_passed),

@@ -35,6 +35,8 @@ fi
 code=$?
 cat "$KEPT/err" >> "$KEPT/log"
 [ $code -eq 0 ] || { echo "topology $*: exit code $code"; cat "$KEPT/out" "$KEPT/err"; } >> "$KEPT/failures"
+# Which of these updates comes first depends on timing, so only the last of each key counts.
+[ "$1 ${3:-}" != 'consume balances' ] || { tac "$KEPT/out" | sort -su -k 1,1 > "$KEPT/last"; mv "$KEPT/last" "$KEPT/out"; }
 case $1 in consume | try | state) sort "$KEPT/out" | sed "s|^|$1 ${3:-}: |" >> "$KEPT/rows" ;; esac
 [ "$1" != run ] || "$program" topics "$2" list | cut -d ' ' -f 1 >> "$KEPT/topics"
 cat "$KEPT/out"
