@@ -227,11 +227,18 @@ class DeletionDrawing(Drawing):
         return self.weights if place else self.READERS
 
 
-def guard_keys(node, chance):
-    """A node that tells records apart by their key fails one whose `by` is NULL. It skips those, or leaves them out by `where`.
+def both(condition, other):
+    return f"({condition}) AND {other}" if condition and other else condition or other
 
-    "x-where" has the `where` that it had without that condition.
-    """
+
+def set_guard(node, where):
+    """The key "x-where" keeps the `where` that the node had without its guard."""
+    if where and where != node.get("where"):
+        node |= {"x-where": node.get("where"), "where": where}
+
+
+def guard_keys(node, chance):
+    """A node that needs keys fails a record whose `by` is NULL. It skips those, or leaves them out by `where`."""
     if not needs_keys(node) or "by" not in node or "x-where" in node or node.get("on_error") == "skip":
         return
     if node["use"] in ("distinct", "sql_keyed") and "on_error" not in node and node["by"] != "key" and chance.random() < 0.3:
@@ -240,15 +247,24 @@ def guard_keys(node, chance):
 
     def guarded(by, where):
         items = [item for item in ([by] if isinstance(by, str) else by) if item != "key" or "on_error" in node]
-        return " AND ".join([f"({where})"] * bool(where) + [f"({item}) IS NOT NULL" for item in items])
+        return both(where, " AND ".join(f"({item}) IS NOT NULL" for item in items))
 
     if isinstance(node["by"], dict):
         before = node.get("where", {})
         where = before | {side: text for side, by in node["by"].items() if (text := guarded(by, before.get(side)))}
     else:
         where = guarded(node["by"], node.get("where"))
-    if where:
-        node |= {"x-where": node.get("where"), "where": where}
+    set_guard(node, where)
+
+
+def guard_join(node):
+    """A join fails a record that it would drop for its null or empty key, unless its input has `by`."""
+    kind = node["params"].get("type", "inner")
+    dropping = {"join_streams": {"inner": ("left", "right"), "left": ("right",)}, "join_table": {"inner": ("left",)}}
+    sides = [side for side in dropping.get(node["use"], {}).get(kind, ()) if side not in node.get("by", {})]
+    if sides and "key" not in node["params"] and "x-where" not in node:
+        before = node.get("where", {})
+        set_guard(node, before | {side: both(before.get(side), "key <> ''") for side in sides})
 
 
 def leave_out_defaults(name, node):
@@ -268,9 +284,13 @@ def prune(job, names):
         needed += [feed for feed in feeds_of(nodes[name]) if feed not in needed]
     kept = {section: {name: copy.deepcopy(node) for name, node in topology[section].items() if name in needed}
             for section in ("sources", "repartitions", "operators")}
+    lacks_keys = any(not record["key"] or '""' in (record["value"] or "")
+                     for name in kept["sources"] for record in job["records"][name])
     kept["sinks"] = {f"to_{name}": {"topic": f"from_{name}", "from": name} for name in names}
     for name, node in kept["operators"].items():
         leave_out_defaults(name, node)
+        if lacks_keys:
+            guard_join(node)
         if node.get("x-late"):
             kept["sinks"][f"late_{name}"] = {"topic": f"late_{name}", "from": f"{name}.late"}
         if node.get("on_error") == "dead_letter":

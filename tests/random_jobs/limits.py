@@ -11,7 +11,7 @@ from results import differences
 from running import Trial
 from verdict import Failure, Judge
 
-STOP = re.compile(r'^topology: .*(the record is late.*set "grace": |by: .* is NULL.*"where")', re.M)
+STOP = re.compile(r'^topology: .*(the record is late.*set "grace": |(by: .* is NULL|can match nothing).*"where")', re.M)
 
 
 class LimitDrawing(Drawing):
