@@ -73,7 +73,7 @@ static void follow_outputs(struct walk *walk, uint32_t index)
         for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
             const struct graph_edge *edge = &node->outputs[o].edges[e];
             is_read = true;
-            /* The `by` of a table input reads only the key, so the last record of a key suffices. */
+            /* The `by` of a table input reads only the key, so a key's last record suffices. */
             walk->use.changes_key |= node->kind == GRAPH_OPERATOR && !node->outputs[o].keeps_key &&
                                      !graph->nodes[node->owner].has_store;
             if (graph->nodes[edge->node].kind == GRAPH_OPERATOR) {

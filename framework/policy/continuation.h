@@ -17,8 +17,8 @@
 
 struct continuation;
 
-/** `choice` is the value of --continue-from or NULL, and outlives the continuation. `threads` counts
- *  the workers and the sink writers. Release it with free. */
+/** `choice` is the value of --continue-from or NULL, and outlives the continuation. `threads`
+ *  counts the workers and the sink writers. Release it with free. */
 struct continuation *continuation_create(const char *choice, bool accepts_loss, uint32_t workers,
                                          uint32_t threads);
 

@@ -51,9 +51,8 @@ enum status continuations_load(struct task *task, struct error *error);
  *  item. */
 enum status continuation_postpone(struct task *task, const struct graph_edge *edge,
                                   const leat_record *record);
-/** Stores a continuation that resumes `node` after all that are stored, outside any work item. */
-enum status continuation_append(struct task *task, uint32_t node, const leat_record *record,
-                                leat_bytes position);
+/** Stores the work of rewrites.h, outside any work item. Its rows get the timestamp `time_ms`. */
+enum status continuations_begin_rewrites(struct task *task, int64_t time_ms, struct error *error);
 /** Loads the first stored continuation into the running work item. Fails on a store error, or if
  *  the entry is missing or damaged. */
 enum status continuation_begin(struct task *task, struct error *error);

@@ -464,6 +464,8 @@ enum status task_deliver(struct task *task, const struct graph_output *output,
         } else if (task->work->continuations_stored > 0) {
             TRY(continuation_postpone(task, &output->edges[i], record));
             continue;
+        } else if (task->work->rewritten != NULL && !task->work->rewritten[output->edges[i].node]) {
+            continue;
         }
         uint32_t node = output->edges[i].node;
         struct instance *instance = task->by_node[node];

@@ -3,72 +3,58 @@
 
 #include "base/try.h"
 #include "record/extensions/notes.h"
-#include "task/continuation.h"
-#include "task/work.h"
 
-/* How the rows of a node reach another one: as they are, or through a further table. */
-enum { AS_ROWS = 1, THROUGH_TABLE = 2 };
+#include <string.h>
 
-static bool keeps_table(const struct graph_node *node)
+/* A node that only annotates the rows of a sink has a store too. */
+static bool may_get_row_again(const struct graph_node *node)
 {
-    return node->kind == GRAPH_OPERATOR && (node->has_store || node->has_timers) &&
-           (node->flags & NODE_MIRRORS_SINK) == 0;
+    return node->kind != GRAPH_OPERATOR || (node->flags & NODE_MIRRORS_SINK) != 0 ||
+           !(node->has_store || node->has_timers || node->timed);
 }
 
-static bool takes_row_again(const struct program *program, const struct graph_edge *edge)
+/* Marks the nodes through which rewritten rows go to `sink`, or with GRAPH_NONE to any sink. After
+   a repartition nothing tells such rows from others, so each node there must be harmless. */
+static void mark_paths(const struct graph *graph, uint32_t sink, bool *passes)
 {
-    const struct graph_node *reader = &program->graph->nodes[edge->node];
-    if (reader->kind == GRAPH_OPERATOR && reader->timed) {
-        return false;
-    }
-    if (!keeps_table(reader)) {
-        return true;
-    }
-    return graph_is_part(program->graph, edge->node)
-               ? program->config->operators[reader->config_index].part == CONFIG_PART_ROWS
-               : program->plan->nodes[edge->node].inputs[edge->input].is_table_port;
-}
-
-/* Fills `reached` by node. Returns false if a row that comes again would change a result. */
-static bool follow_rows(const struct program *program, uint32_t from, uint8_t *reached)
-{
-    const struct graph *graph = program->graph;
-    bool is_harmless = true;
-    reached[from] = AS_ROWS;
-    for (uint32_t i = 0; i < graph->node_count; i++) {
+    AUTO_FREE bool *is_harmless = memory_allocate(graph->node_count * sizeof *is_harmless);
+    for (uint32_t i = graph->node_count; i-- > 0;) {
         uint32_t index = graph->order[i];
         const struct graph_node *node = &graph->nodes[index];
-        uint32_t outputs = reached[index] == 0 ? 0 : index == from ? 1 : node->output_count;
-        for (uint32_t o = 0; o < outputs; o++) {
+        bool leads_on = node->kind == GRAPH_SINK && (sink == GRAPH_NONE || index == sink);
+        is_harmless[index] = may_get_row_again(node);
+        for (uint32_t o = 0; o < node->output_count; o++) {
             for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
-                const struct graph_edge *edge = &node->outputs[o].edges[e];
-                is_harmless = is_harmless && takes_row_again(program, edge);
-                reached[edge->node] |= edge->lookup                             ? 0
-                                       : keeps_table(&graph->nodes[edge->node]) ? THROUGH_TABLE
-                                                                                : reached[index];
+                leads_on |= passes[node->outputs[o].edges[e].node];
+                is_harmless[index] &= is_harmless[node->outputs[o].edges[e].node];
             }
         }
+        passes[index] = leads_on && (node->kind == GRAPH_REPARTITION ? is_harmless[index]
+                                                                     : may_get_row_again(node));
     }
-    return is_harmless;
 }
 
 /* Returns whether the node writes its rows again to `sink`, or with GRAPH_NONE to any sink. */
-static bool rewrites(const struct program *program, uint32_t node, uint32_t sink)
+static bool rewrites(const struct program *program, uint32_t index, uint32_t sink)
 {
     const struct graph *graph = program->graph;
-    AUTO_FREE uint8_t *reached = memory_allocate(graph->node_count);
-    if (graph->nodes[node].kind != GRAPH_OPERATOR ||
-        (graph->nodes[node].flags & NODE_REWRITES_ROWS) == 0 ||
-        !follow_rows(program, node, reached)) {
+    const struct graph_node *node = &graph->nodes[index];
+    if (node->kind != GRAPH_OPERATOR || (node->flags & NODE_REWRITES_ROWS) == 0) {
         return false;
     }
-    for (uint32_t n = 0; n < graph->node_count; n++) {
-        if (graph->nodes[n].kind == GRAPH_SINK && (sink == GRAPH_NONE || n == sink) &&
-            (reached[n] & AS_ROWS) != 0) {
+    AUTO_FREE bool *passes = memory_allocate(graph->node_count * sizeof *passes);
+    mark_paths(graph, sink, passes);
+    for (uint32_t e = 0; e < node->outputs[0].edge_count; e++) {
+        if (passes[node->outputs[0].edges[e].node]) {
             return true;
         }
     }
     return false;
+}
+
+bool rewrites_are_needed(const struct program *program, uint32_t node)
+{
+    return rewrites(program, node, GRAPH_NONE);
 }
 
 bool rewrites_reach_sink(const struct program *program, uint32_t sink)
@@ -81,17 +67,10 @@ bool rewrites_reach_sink(const struct program *program, uint32_t sink)
     return false;
 }
 
-enum status rewrites_begin(struct task *task, int64_t time_ms, struct error *error)
+const bool *rewrites_find_paths(struct task *task)
 {
-    static const char position = CONTINUATION_REWRITE;
-    const leat_record record = {.timestamp_ms = time_ms};
-    for (uint32_t i = 0; i < task->instance_count; i++) {
-        uint32_t node = task->instances[i].node;
-        if (rewrites(task->program, node, GRAPH_NONE) &&
-            continuation_append(task, node, &record, (leat_bytes){&position, 1}) != STATUS_OK) {
-            *error = task->work->failure;
-            return error->status;
-        }
-    }
-    return STATUS_OK;
+    size_t size = task->program->graph->node_count * sizeof(bool);
+    bool *passes = memset(arena_take(&task->arena, size), 0, size);
+    mark_paths(task->program->graph, GRAPH_NONE, passes);
+    return passes;
 }

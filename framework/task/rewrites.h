@@ -4,8 +4,8 @@
  * node that computes a table for a sink forwards all of its rows again, before any other work of
  * its task. That work is a continuation (continuation.h), which the task's first claim stores.
  *
- * A row that comes again changes no table, but would count twice as an event. So a node is left out
- * if its rows also reach a node that keeps state of events, or that goes by their time.
+ * These rows go only towards sinks. The state of the nodes downstream is as old as the node's own,
+ * and would count a row that comes again as a further event.
  */
 #ifndef LEAT_TASK_REWRITES_H
 #define LEAT_TASK_REWRITES_H
@@ -14,7 +14,9 @@
 
 /** Returns whether a node writes its rows to the sink again. */
 bool rewrites_reach_sink(const struct program *program, uint32_t sink);
-/** Stores the work of the task's nodes. Their rows get the timestamp `time_ms`. */
-enum status rewrites_begin(struct task *task, int64_t time_ms, struct error *error);
+/** Returns whether the node writes its rows to any sink again. */
+bool rewrites_are_needed(const struct program *program, uint32_t node);
+/** Returns for each node whether it gets such rows. The array is in the task's arena. */
+const bool *rewrites_find_paths(struct task *task);
 
 #endif

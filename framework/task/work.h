@@ -60,6 +60,7 @@ struct work {
     /* Continuations: continuation.c. */
     struct continuation *continuation; /* This is the running continuation, or NULL. */
     uint32_t continuations_stored;     /* If above 0, later deliveries are stored too. */
+    const bool *rewritten; /* In a step of rewrites.h, it marks the nodes that get rows. */
 
     /* What the callbacks have done: context.c and delivery.c. */
     bool assigned;                     /* A node has given a record a new event time. */

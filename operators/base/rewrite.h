@@ -9,8 +9,8 @@
 
 #include "record/extensions/continuations.h"
 
-/** Forwards the rows of the stored key `*key`, and adds their number to `*rows`. It may raise `*key`
- *  to pass further entries. The key is in scratch memory. */
+/** Forwards the rows of the stored key `*key`, and adds their number to `*rows`. It may raise
+ *  `*key` to pass further entries. The key is in scratch memory. */
 typedef leat_status rewrite_visit(void *self, leat_context *ctx, const leat_record *cause,
                                   size_t store, leat_bytes *key, size_t *rows);
 

@@ -100,6 +100,11 @@ class Loops(Case):
 
 
 class Timers(Case):
+    def test_try_counts_those_of_the_clock(self):
+        timer = "static leat_status timer(leat_context *ctx, void *state, const leat_timer *due) { return LEAT_OK; }"
+        source = plugins.keyed("leat_key_clock_timer(ctx, 0, 3600000)", ".clock = true, .timer = timer", timer)
+        self.assertRegex(self.tried(source).stderr, r"\nn +3( +0)+ +2\n")
+
     def test_no_message_calls_them_windows(self):
         source = """#include <leat/operator.h>
 static leat_status init(leat_context *ctx, void **self) { leat_declare_time(ctx, LEAT_TIME_RELEASES, 0); return LEAT_OK; }

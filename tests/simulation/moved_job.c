@@ -199,7 +199,7 @@ static void import_job(struct moved_job *job)
 
 /* ---- The verdict ---- */
 
-/* Each key counts from 1, goes back to its exported row at most once, and then counts to the end. */
+/* Each key counts from 1, goes back to its exported row at most once, and counts to the end. */
 struct tally {
     struct moved_job *job;
     int counts[KEY_COUNT];

@@ -351,14 +351,22 @@ class GoingBack(Case):
         self.setUp()
         self.go_back(join | {"params": {"type": "outer"}}, {"in": moved[1:], "shops": shops}, {"in": shops, "shops": moved})
 
-    def test_updates_that_are_counted_do_not_come_again(self):
+    def test_a_node_that_counts_updates_does_not_get_the_rows_again(self):
         self.begin(job(sums=SUM, updates={"use": "aggregate", "from": "sums", "table": False}), {"in": pay(1)})
         self.job.call("export", "backup")
         self.job.produce("in", pay(2))
         self.job.run()
-        self.assertIn('sink "out0" cannot get the rows', self.job.call("import", "backup", "--rewind", "--execute").stderr)
+        self.job.call("import", "backup", "--rewind", "--execute")
         self.job.run()
-        self.assertEqual(self.table("out1"), {"ann": 2})
+        self.assertEqual((self.totals(), [count for _, count in self.rows("out1")]), ([1, 3, 1, 3], [1, 2, 1, 2]))
+
+    def test_a_sink_of_windows_is_named(self):
+        self.begin(job(days=SUM | {"params": SUM["params"] | {"window": "tumbling", "size": "1d", "emit": "update"}}),
+                   {"in": pay(1)})
+        self.job.call("export", "backup")
+        self.job.produce("in", pay(2))
+        self.job.run()
+        self.assertIn('sink "out0" cannot get the rows', self.job.call("import", "backup", "--rewind").stderr)
 
 
 class Mirror(Case):

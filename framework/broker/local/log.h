@@ -59,7 +59,7 @@ enum status local_log_trim(struct local_environment *environment, MDB_txn *txn, 
                            int32_t partition, struct local_partition *row, size_t most, bool *left,
                            struct error *error);
 /** Moves row->start past batches that the topic's retention gives up, and deletes at most `most`.
- * It passes no offset that a group has committed for the topic `name`. *changed: the row differs. */
+ * It passes no offset that a group has committed in the topic `name`. *changed: the row differs. */
 enum status local_log_retain(struct local_environment *environment, MDB_txn *txn,
                              const struct local_topic *topic, const char *name, int32_t partition,
                              struct local_partition *row, int64_t now_ms, size_t most,

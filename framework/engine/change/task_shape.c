@@ -22,8 +22,8 @@
 #include "engine/setup/sink_order.h"
 #include "engine/stores/checkpoint.h"
 #include "policy/continuation.h"
+#include "task/continuation.h"
 #include "task/keyed/layouts.h"
-#include "task/rewrites.h"
 #include "task/time/timer.h"
 
 #include <stdlib.h>
@@ -338,7 +338,8 @@ enum status task_shape_store_rewrites(struct assigned_task *assigned, struct err
     FOR_EACH_INPUT (input, assigned) {
         time_ms = larger(time_ms, input->metadata.record_time);
     }
-    return rewrites_begin(assigned->task, time_ms < 0 ? env_wall_ms(own->env) : time_ms, error);
+    return continuations_begin_rewrites(assigned->task,
+                                        time_ms < 0 ? env_wall_ms(own->env) : time_ms, error);
 }
 
 enum status task_shape_store_layouts(struct assigned_task *assigned, struct error *error)
@@ -426,7 +427,7 @@ bool task_shape_write_details(struct assigned_task *assigned, char metadata[BROK
             (void)metadata_add(metadata, METADATA_PREMISE, node->name_hash, premise);
         }
     }
-    /* A missing mark costs only an --accept-loss, so they leave room for the entries that follow. */
+    /* A missing mark costs only an --accept-loss, so marks leave room for later entries. */
     for (size_t i = 0; i < own->entry_count; i++) {
         if (is_unused(task, own->entries[i]) && strlen(metadata) < BROKER_METADATA_SIZE / 2) {
             (void)metadata_add(metadata, METADATA_UNUSED, own->entries[i].name_hash, 1);

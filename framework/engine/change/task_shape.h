@@ -29,8 +29,8 @@ enum status task_shape_read(struct assigned_task *assigned, const struct broker_
  *  or a rejected topology file would keep the previous one from running. */
 enum status task_shape_changes_signature(struct assigned_task *assigned, bool *changes,
                                          struct error *error);
-/** These refuse a loss that only the store shows, unless --accept-loss is or was given. The first is
- *  for operators whose init has just run (leat_declare_premise), and the second for timers whose
+/** These refuse a loss that only the store shows, unless --accept-loss is or was given. The first
+ *  is for operators whose init has just run (leat_declare_premise), and the second for timers whose
  *  callback is gone. */
 enum status task_shape_check_premises(const struct assigned_task *assigned, struct error *error);
 enum status task_shape_check_timers(struct assigned_task *assigned, struct error *error);
@@ -41,7 +41,7 @@ enum status task_shape_write(struct assigned_task *assigned, char metadata[BROKE
                              struct error *error);
 /** Appends the entries that only refine the verdicts on an edit. Returns whether there are any. */
 bool task_shape_write_details(struct assigned_task *assigned, char metadata[BROKER_METADATA_SIZE]);
-/** After an import that has gone back, stores the work of task/rewrites.h as a part of the claim. */
+/** After an import that has gone back, stores the work of task/rewrites.h with the claim. */
 enum status task_shape_store_rewrites(struct assigned_task *assigned, struct error *error);
 /** Stores the layouts of the task's keyed operators (task/keyed/layouts.h), as a part of its
  *  claim. */

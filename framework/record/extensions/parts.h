@@ -142,9 +142,9 @@ static inline void leat_name_state_parameters(leat_context *ctx, const char *nam
     }
 }
 
-/** In init, after leat_declare_state. A *premise* is a setting above 0 whose change leaves the state
- *  readable, but useless. Such a change is refused without --accept-loss, with the string literal
- *  `loss`. `differs` says that the stores show another premise, for offsets that name none. */
+/** In init, after leat_declare_state. A *premise* is a setting above 0 whose change leaves the
+ *  state readable, but useless. Such a change is refused without --accept-loss, with the string
+ *  literal `loss`. `differs` says that the stores show another premise than this one. */
 static inline void leat_declare_premise(leat_context *ctx, int64_t premise, bool differs,
                                         const char *loss)
 {

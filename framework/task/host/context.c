@@ -378,7 +378,7 @@ static leat_status host_forward(leat_context *context, uint32_t output, const le
     if (passed.value.data == NULL && port->to_table) {
         instance->forwarded_tombstone = true;
     }
-    if (instance->graph_node->emit.holds && output == 0) {
+    if (instance->graph_node->emit.holds && output == 0 && task->work->rewritten == NULL) {
         return to_leat_status(held_results_add(instance, &passed));
     }
     return to_leat_status(port->assigns ? deliver_assigned(instance, port, &passed)
