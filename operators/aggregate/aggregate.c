@@ -288,7 +288,8 @@ static leat_status rewrite_key(void *self, leat_context *ctx, const leat_record 
     const struct aggregate *aggregate = self;
     leat_record row = *cause;
     (void)store;
-    *rows += 1;
+    const struct column *ranking = aggregate->windows.columns.ranking;
+    *rows += ranking == NULL ? 1 : (size_t)ranking->constant;
     if (aggregate->state == NULL) {
         return reader_rewrite(&aggregate->windows, &aggregate->expiry, ctx, row, key);
     }

@@ -5,6 +5,7 @@
  */
 #include "reader.h"
 
+#include "aggregate/functions/ranks.h"
 #include "aggregate/windows/sliding.h"
 #include "base/stored.h"
 #include "base/try.h"
@@ -30,8 +31,9 @@ static leat_status next_key(const struct windows *windows, leat_context *ctx, le
     return LEAT_OK;
 }
 
+/* With `as_results`, each rank has its own key, as in the node's output. */
 static leat_status read_running(const struct windows *windows, const struct expiry *expiry,
-                                leat_context *ctx, leat_record row)
+                                leat_context *ctx, leat_record row, bool as_results)
 {
     leat_bytes stored_key = windows_key(ctx, row.key, 0), value;
     int64_t expired_ms = EXPIRY_ALIVE;
@@ -43,7 +45,9 @@ static leat_status read_running(const struct windows *windows, const struct expi
     struct total *totals = totals_none(ctx, &windows->columns);
     TRY(leat_get(windows->store, stored_key, &value));
     TRY(windows_add(windows, ctx, value, totals));
-    return windows_forward(windows, ctx, row, 0, 0, totals, true);
+    return as_results && windows->columns.ranking != NULL
+               ? ranks_rewrite(&windows->columns, ctx, row, totals)
+               : windows_forward(windows, ctx, row, 0, 0, totals, true);
 }
 
 static leat_status read_group(const struct windows *windows, leat_context *ctx, leat_record row)
@@ -68,7 +72,7 @@ static leat_status read_key(const struct windows *windows, const struct expiry *
         return read_group(windows, ctx, row);
     }
     if (windows->kind == WINDOW_NONE) {
-        return read_running(windows, expiry, ctx, row);
+        return read_running(windows, expiry, ctx, row, false);
     }
     return session_read(windows, ctx, row);
 }
@@ -96,7 +100,7 @@ leat_status reader_rewrite(const struct windows *windows, const struct expiry *e
 {
     TRY(next_key(windows, ctx, place, (leat_bytes){0}, &row.key));
     if (!windows->columns.retracts) {
-        return read_running(windows, expiry, ctx, row);
+        return read_running(windows, expiry, ctx, row, true);
     }
     struct group group;
     TRY(group_load(&group, windows, ctx, row.key, false));

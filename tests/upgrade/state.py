@@ -336,7 +336,7 @@ class GoingBack(Case):
         columns = SUM["params"]
         nodes = [SUM, SUM | {"having": "total < 2000", "select": "total * 2 AS twice"},
                  SUM | {"params": columns | {"emit": "commit"}}, {"use": "aggregate", "from": "in"},
-                 SUM | {"by": "shop", "table": True},
+                 SUM | {"by": "shop", "table": True}, SUM | {"params": {"columns": ["row_number(amount, 2) AS best"]}},
                  {"use": "top_n", "from": "in", "by": "account", "params": {"order_by": "amount DESC", "limit": 2}}]
         for node in nodes:
             with self.subTest(node):

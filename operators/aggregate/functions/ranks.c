@@ -105,6 +105,20 @@ leat_status ranks_update(const struct columns *columns, const struct leat_held_r
     return status;
 }
 
+leat_status ranks_rewrite(const struct columns *columns, leat_context *ctx, leat_record record,
+                          struct total *totals)
+{
+    const leat_bytes key = record.key;
+    int64_t count = ranks_count(totals);
+    TRY(ranks_update(columns, NULL, ctx, record, totals, (leat_bytes){"", 0}));
+    record.value = (leat_bytes){0};
+    for (int64_t rank = count + 1; rank <= (int64_t)columns->ranking->constant; rank++) {
+        record.key = key_of_rank(ctx, key, rank);
+        TRY(leat_forward(ctx, 0, &record));
+    }
+    return LEAT_OK;
+}
+
 uint32_t ranks_count(const struct total *totals)
 {
     uint32_t count = 0;

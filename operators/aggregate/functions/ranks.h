@@ -15,6 +15,9 @@ leat_status ranks_forward(const struct columns *columns, const struct results *r
 leat_status ranks_update(const struct columns *columns, const struct leat_held_results *held,
                          leat_context *ctx, leat_record record, struct total *totals,
                          leat_bytes before);
+/** Without a window: forwards all ranks of a key, and a tombstone for each vacant one. */
+leat_status ranks_rewrite(const struct columns *columns, leat_context *ctx, leat_record record,
+                          struct total *totals);
 /** Without a window: how many ranks a key has. */
 uint32_t ranks_count(const struct total *totals);
 /** Forwards the tombstone for each of them. */
