@@ -44,6 +44,7 @@ struct worker_options {
     const struct program *program;
     struct broker *broker;
     struct recorder *recorder;
+    struct sink_rows *sink_rows; /* of the process; NULL: the rows of sinks are not checked */
     struct key_guard *key_guard; /* of the process; NULL: keys are not compared */
     struct open_stores *stores;  /* of the process; NULL: no stores are listed */
     struct standby *standby;     /* of the process; NULL: it keeps no copies. It needs `stores`. */

@@ -470,6 +470,9 @@ enum status task_deliver(struct task *task, const struct graph_output *output,
         uint32_t node = output->edges[i].node;
         struct instance *instance = task->by_node[node];
         if (instance == NULL) {
+            TRY(output->edges[i].guarded_source == NULL
+                    ? STATUS_OK
+                    : table_guard_check_sink(task, &output->edges[i], record));
             if (!task->has_special_sink) {
                 task_stage(task, task->program->graph->nodes[node].topic, record);
             } else if (stage_special(task, node, record) != STATUS_OK) {

@@ -12,12 +12,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The `by` that made the repartition, or NULL if the file has it or it is a broadcast. */
+/* The `by` that made the repartition, or NULL if it is the file's, a sink's or a broadcast. */
 static const struct value *by_of(const struct config_repartition *repartition)
 {
     const struct config_operator *owner = repartition->owner;
     const struct config_step *step = owner == NULL ? NULL : owner->steps;
-    if (step == NULL || repartition->partition == CONFIG_PARTITION_ALL) {
+    if (step == NULL || owner->routes || repartition->partition == CONFIG_PARTITION_ALL) {
         return NULL;
     }
     while (step->repartition != repartition) {

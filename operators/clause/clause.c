@@ -230,6 +230,9 @@ static leat_status clause_init(leat_context *ctx, void **self)
     if (!selects) {
         leat_declare_passes_fields(ctx, 0);
     }
+    if (leat_param_bool(ctx, "sorts")) {
+        leat_declare_time(ctx, LEAT_TIME_UNUSED, 0);
+    }
     bool same_key = clause->table && leat_param_bool(ctx, "same_key");
     bool sets_key =
         (clause->by_count > 0 && !clause->group_header && !same_key) || clause->select.names_key;
@@ -264,7 +267,9 @@ static leat_status refuse_null(leat_context *ctx, size_t index)
 {
     return leat_fail(ctx, LEAT_ERR_RECORD,
                      "by: \"%.100s\" is NULL, but the node needs a key to tell its records apart; "
-                     "leave such records out with %s on the node",
+                     "leave such records out with %s on the node. If NULL is a value like any "
+                     "other, write coalesce(x, '') for that item, and run topology reset if the "
+                     "node has state",
                      leat_param_item(ctx, "by", index),
                      leat_words_either(ctx, "\"where\"", "where in the WITH"));
 }
@@ -386,6 +391,7 @@ static const leat_param params[] = {
     {"group_header", LEAT_PARAM_BOOL, "false", "by sets the last header, leat.group, not the key"},
     {"same_key", LEAT_PARAM_BOOL, "false", "by only writes the key of a table in another form"},
     {"key_header", LEAT_PARAM_BOOL, "false", "the old key becomes the last header, leat.key"},
+    {"sorts", LEAT_PARAM_BOOL, "false", "the host sorts the rows of a sink in front of this node"},
     {"refuses_partials", LEAT_PARAM_BOOL, "false", "an aggregate follows, which would trust them"},
     {0},
 };

@@ -137,6 +137,38 @@ class Tables(Job):
                 self.assertEqual(self.values()[-1], {"n": 10})
                 self.job.call("reset", "--to", "beginning", "--execute", "--set", setting)
 
+    def test_order_on_the_source_adds_the_repartition_of_the_rows(self):
+        self.begin({"n": self.SUM | {"from": "s"}}, {"topic": "a", "order": "time"})
+        self.send_rows(1, 1)
+        self.send_rows(0, 2)
+        self.job.run()
+        self.assertEqual(self.values()[-1], {"n": 10})
+
+    def test_rows_that_pass_through_to_a_sink(self):
+        copy = {"use": "sql", "from": "s", "table": True, "params": {"select": "SELECT n FROM record"}}
+        for sink in ({"topic": "out"}, {"pattern": "out", "topic_by": "'out'"}):
+            self.begin({"n": copy}, {"topic": "a"}, sink)
+            if "pattern" in sink:
+                self.job.create_topics("out", partitions=2)
+            self.send_rows(1, 1)
+            self.send_rows(0, 2)
+            for _ in range(2):
+                self.assertRegex(self.job.run("--set", "commit.records=1", code=1),
+                                 self.STOP + '.*set "order": "time" on source "s"')
+            self.job.call("reset", "--to", "beginning", "--execute")
+            self.job.run("--set", "sources.s.order=time")
+            self.assertEqual({one["key"]: json.loads(one["value"]) for one in self.job.consume("out")},
+                             {f"k{i}": {"n": 2} for i in range(5)})
+
+    def test_events_and_copies_of_partitions_pass(self):
+        for table, sink in ((False, {"topic": "out"}), (True, {"topic": "out", "partition": "source"})):
+            self.begin({"n": {"use": "sql", "from": "s", "table": table, "params": {"select": "SELECT n FROM record"}}},
+                       {"topic": "a"}, sink)
+            self.send_rows(1, 1)
+            self.send_rows(0, 2)
+            self.job.run()
+            self.assertEqual(len(self.values()), 10)
+
     def test_a_lookup_table_needs_history(self):
         join = {"use": "join_table", "from": {"left": "e", "right": "s"}, "by": {"left": "key", "right": "key"},
                 "select": "right.n AS n"}

@@ -86,6 +86,20 @@ class KeyGuard(Case):
         self.assertEqual(self.numbers()[-1], 30)
         self.assertEqual(self.after_reset()[-1], {"n": 30})
 
+    def test_order_on_a_table_serves_its_sink(self):
+        def rows(n, partition):
+            return [{"key": str(id_), "value": {"id": id_, "n": n}, "partition": partition, "timestamp_ms": T + n}
+                    for id_ in range(10)]
+
+        self.begin("""CREATE SOURCE articles (id INT, n INT, PRIMARY KEY (id));
+                      CREATE VIEW copy AS SELECT id, n FROM articles;
+                      CREATE SINK out FROM copy;""", {"articles": rows(1, 1)}, partitions=2)
+        self.job.produce("articles", rows(2, 1) + rows(3, 0))
+        self.stops("""write order = 'time' in the WITH of source "articles".*topology reset""")
+        self.edit_sql("PRIMARY KEY (id))", "PRIMARY KEY (id)) WITH (order = 'time')")
+        self.job.run()
+        self.assertEqual({row["id"]: row["n"] for row in self.after_reset()}, dict.fromkeys(range(10), 3))
+
 
 class Lookups(Case):
     def test_history_serves_a_table_whose_key_lies_in_two_partitions(self):
@@ -110,6 +124,13 @@ class MissingKeys(Case):
         self.edit("operators.n.where", "n IS NOT NULL")
         self.job.run()
         self.assertEqual(self.numbers(), [1, 2])
+
+    def test_coalesce_and_a_reset_keep_an_optional_item(self):
+        self.begin(job({"use": "distinct", "from": "in", "by": ["key", "n"]}), {"in": [record("a", None)]})
+        self.job.produce("in", [record("a", None), record("a", 1)])
+        self.stops('by: "n" is NULL.*coalesce.*topology reset')
+        self.edit("operators.n.by", ["key", "coalesce(n, '')"])
+        self.assertEqual([value["n"] for value in self.after_reset()], [None, 1])
 
     def test_where_or_by_serve_a_join(self):
         join = {"use": "join_table", "from": {"left": "in", "right": "rows"}, "select": "left.n AS n"}

@@ -167,7 +167,7 @@ static void describe_layout(const struct task *task, struct buffer *layout)
     ensure(layout->size == 0 && task->stateful);
     for (size_t i = 0; i < task->instance_count; i++) {
         const struct instance *instance = &task->instances[i];
-        if (instance->plugin->store_count > 0 || instance->plugin->descriptor.timer != NULL) {
+        if (instance->plugin->store_count > 0 || instance->graph_node->has_timers) {
             buffer_format(layout, "%s:%s", instance->graph_node->name,
                           instance->plugin->descriptor.name);
             for (uint32_t s = 0; s < instance->plugin->store_count; s++) {

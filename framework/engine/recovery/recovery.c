@@ -122,6 +122,7 @@ static struct assigned_task *create_task(struct recovery *recovery, uint32_t top
         assignment_add(recovery->assignment, env->graph->topics[topic].sub_topology, partition,
                        transaction_partitions(recovery->transaction));
     assigned->task->routes = transaction_routes(recovery->transaction);
+    assigned->task->sink_rows = env->options.sink_rows;
     assigned->checkpoint = checkpoint_create(env, assigned->task);
     assigned->watermark = watermark_create(recovery->watermarks, assigned->task);
     assigned->shape = task_shape_create(env);

@@ -187,6 +187,12 @@ static const bool *first_inputs(const struct plugin *plugin)
     return first;
 }
 
+/* A sorter is state. So the node that sorts a sink's rows counts as one with unused timers. */
+static bool only_sorts(const struct config_operator *node)
+{
+    return node->routes && node->order.kind == CONFIG_ORDER_TIME;
+}
+
 /* Builds the graph anew from the configuration and the ports of the plugins. */
 static enum status build_graph(struct program *program, struct error *error)
 {
@@ -207,7 +213,8 @@ static enum status build_graph(struct program *program, struct error *error)
             .outputs = names[2 * i + 1],
             .output_count = plugin->output_count,
             .store_count = plugin->store_count,
-            .timers = plugin->descriptor.timer != NULL,
+            .timers =
+                plugin->descriptor.timer != NULL || only_sorts(&program->config->operators[i]),
         };
     }
     graph_destroy(program->graph);

@@ -235,6 +235,16 @@ void key_sample_add(struct key_sample *sample, leat_bytes key, leat_key_use use,
     }
 }
 
+uint64_t key_sample_limit(const struct key_sample *sample)
+{
+    return sample->limit;
+}
+
+bool key_sample_is_within(leat_bytes key, uint64_t limit)
+{
+    return key.size > 0 && hash_key(key.data, key.size) <= limit;
+}
+
 int32_t key_sample_place(struct key_sample *sample, leat_bytes key, int32_t partition)
 {
     uint64_t hash = key.size == 0 ? 0 : hash_key(key.data, key.size);

@@ -62,6 +62,8 @@ void key_sample_add(struct key_sample *sample, leat_bytes key, leat_key_use use,
  *  source, and returns the one that its first row came from. A key that is not sampled gives
  *  `partition`. */
 int32_t key_sample_place(struct key_sample *sample, leat_bytes key, int32_t partition);
+/** Returns the largest hash that is sampled. */
+uint64_t key_sample_limit(const struct key_sample *sample);
 /** Appends the limit and the keys to `out`, in the byte order of this machine. */
 void key_sample_encode(const struct key_sample *sample, struct buffer *out);
 /** Fills an empty sample from the output of key_sample_encode. Keys whose last lookup found nothing
@@ -73,6 +75,8 @@ void key_sample_make_old(struct key_sample *sample);
 
 /* ---- Any thread ---- */
 
+/** Returns whether a sample with this limit takes the key. */
+bool key_sample_is_within(leat_bytes key, uint64_t limit);
 /** Returns a number that grows with every change. */
 uint64_t key_sample_version(const struct key_sample *sample);
 /** Locks the sample and returns its keys. They stay as they are until key_sample_unlock. */

@@ -3,18 +3,24 @@
 
 #include "base/wording.h"
 #include "record/utf8.h"
+#include "task/warnings/sink_rows.h"
 #include "task/work.h"
 
 #include <inttypes.h>
+
+static struct leat_words advise_order(const struct graph_edge *edge)
+{
+    return wording_format(
+        wording_either("set %s on source \"%s\"", "write %s in the WITH of source \"%s\""),
+        wording_setting("order", "time").text, edge->guarded_source->name);
+}
 
 /* A lookup table passes no sorter, so only versions put its rows in order. */
 static struct leat_words advise(const struct instance *instance, const struct graph_edge *edge)
 {
     const char *name = instance->graph_node->name;
     if (instance_sorts_input(instance, edge)) {
-        return wording_format(
-            wording_either("set %s on source \"%s\"", "write %s in the WITH of source \"%s\""),
-            wording_setting("order", "time").text, edge->guarded_source->name);
+        return advise_order(edge);
     }
     if (wording_is_view(name)) {
         return wording_format("look the table up FOR SYSTEM_TIME AS OF a time column");
@@ -23,6 +29,18 @@ static struct leat_words advise(const struct instance *instance, const struct gr
                ? wording_advise(name, "params.history", "1h")
                : wording_format("write each key to one partition, or else %s",
                                 wording_advise(name, "per_partition", "true").text);
+}
+
+static enum status stop(struct task *task, const struct graph_edge *edge, leat_bytes key,
+                        int32_t first, struct leat_words advice)
+{
+    return task_fail(task, edge->node, STATUS_FATAL, ERROR_MISMATCH,
+                     "key \"%.64s\" is in partition %" PRId32 " and in partition %" PRId32
+                     " of source \"%s\", so an older row may replace a newer one. To go on by the "
+                     "times of the rows, %s. To correct the rows so far, then run topology reset "
+                     "FILE --to beginning --execute",
+                     leat_utf8_excerpt(key.data, key.size).text, first,
+                     task->work->source_partition, edge->guarded_source->name, advice.text);
 }
 
 enum status table_guard_check(struct instance *instance, const struct graph_edge *edge,
@@ -34,15 +52,20 @@ enum status table_guard_check(struct instance *instance, const struct graph_edge
     }
     int32_t first =
         key_sample_place(instance->keys.of_rows[edge->input], row->key, work->source_partition);
-    if (first == work->source_partition) {
+    return first == work->source_partition
+               ? STATUS_OK
+               : stop(instance->task, edge, row->key, first, advise(instance, edge));
+}
+
+enum status table_guard_check_sink(struct task *task, const struct graph_edge *edge,
+                                   const leat_record *row)
+{
+    const struct work *work = task->work;
+    if (task->sink_rows == NULL || work->origin == NULL || work->source_partition < 0) {
         return STATUS_OK;
     }
-    return task_fail(instance->task, instance->node, STATUS_FATAL, ERROR_MISMATCH,
-                     "key \"%.64s\" is in partition %" PRId32 " and in partition %" PRId32
-                     " of source \"%s\", so an older row may replace a newer one. To go on by the "
-                     "times of the rows, %s. To correct the rows so far, then run topology reset "
-                     "FILE --to beginning --execute",
-                     leat_utf8_excerpt(row->key.data, row->key.size).text, first,
-                     work->source_partition, edge->guarded_source->name,
-                     advise(instance, edge).text);
+    int32_t first = sink_rows_place(task->sink_rows, edge->node, row->key, work->source_partition,
+                                    work->origin);
+    return first == work->source_partition ? STATUS_OK
+                                           : stop(task, edge, row->key, first, advise_order(edge));
 }

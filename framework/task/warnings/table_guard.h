@@ -3,7 +3,8 @@
  * Stops the run if a key of a table lies in two partitions of its source, although a repartition
  * has brought its rows into one task. Which of them comes last is then chance. The rows carry the
  * source's partition (outputs/origins.h), and the task that keeps them compares it in a sample of
- * the keys. engine/keys/key_watch.h owns that sample, and saves it.
+ * the keys. engine/keys/key_watch.h owns that sample, and saves it. Rows that only pass through
+ * to a sink are compared in sink_rows.h.
  */
 #ifndef LEAT_TASK_WARNINGS_TABLE_GUARD_H
 #define LEAT_TASK_WARNINGS_TABLE_GUARD_H
@@ -14,5 +15,8 @@
  *  stop. */
 enum status table_guard_check(struct instance *instance, const struct graph_edge *edge,
                               const leat_record *row);
+/** The same for an edge to a sink. */
+enum status table_guard_check_sink(struct task *task, const struct graph_edge *edge,
+                                   const leat_record *row);
 
 #endif

@@ -378,8 +378,8 @@ static const struct config_key source_keys[] = {
      .choices = row_orders,
      .default_text = "partition",
      MEMBER(struct config_source, order),
-     .summary = "`time` says that a key of this table may lie in several partitions, so a node "
-                "that keeps its rows sorts them by time"},
+     .summary = "`time` says that a key of this table may lie in several partitions, so its rows "
+                "are brought together by key, and sorted by time"},
     {.name = "start",
      .type = KEY_CHOICE,
      .choices = starts,

@@ -76,6 +76,13 @@ enum status plan_add_implied(struct config *config, const struct graph *graph,
     plan_remove_parts(config);
     for (uint32_t n = 0; n < graph->node_count; n++) {
         uint32_t index = graph->nodes[n].config_index;
+        if (graph->nodes[n].kind == GRAPH_SINK && plan->nodes[n].lacks_rows_by) {
+            const struct config_operator place = {.place = config->sinks[index].place};
+            const char *name = config_format(config->arena, "%s_rows", config->sinks[index].name);
+            config->sinks[index].sorts_rows = true;
+            TRY(error_collect(config->mistakes,
+                              plan_check_repartition_name(config, &place, name, error), error));
+        }
         if (graph->nodes[n].kind != GRAPH_OPERATOR || index >= config->operator_count) {
             continue;
         }

@@ -2,6 +2,7 @@
 /*
  * Finds the stateful nodes that lack a `by`. SQL such as `customer AS key` changes the key of a
  * record but leaves the record in its task, so several tasks would keep a part of one key's state.
+ * The same holds after a source whose `order` says that a key may lie in several partitions.
  * The keys that a user's code sets are left to the key guard, which sees them.
  */
 #include "base/try.h"
@@ -59,7 +60,9 @@ void findings_on_new_keys(struct planning *planning)
     for (uint32_t i = 0; i < graph->node_count; i++) {
         uint32_t index = graph->order[i];
         const struct graph_node *node = &graph->nodes[index];
-        if (node->kind != GRAPH_OPERATOR) {
+        bool is_scattered = node->kind == GRAPH_SOURCE &&
+                            graph->config->sources[node->config_index].order == CONFIG_ROWS_BY_TIME;
+        if (node->kind != GRAPH_OPERATOR && !is_scattered) {
             continue;
         }
         if (gets_new_key[index] && needs_whole_keys(planning, index)) {
@@ -67,7 +70,7 @@ void findings_on_new_keys(struct planning *planning)
             gets_new_key[index] = false; /* The repartition also serves the nodes downstream. */
         }
         for (uint32_t o = 0; o < node->output_count; o++) {
-            bool is_new = gets_new_key[index] || sets_key(planning, index, o);
+            bool is_new = is_scattered || gets_new_key[index] || sets_key(planning, index, o);
             for (uint32_t e = 0; is_new && e < node->outputs[o].edge_count; e++) {
                 gets_new_key[node->outputs[o].edges[e].node] = true;
             }

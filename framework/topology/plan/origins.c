@@ -66,21 +66,21 @@ static struct graph_output *find_feed(const struct graph *graph, uint32_t node, 
 }
 
 /* Returns the source of one topic whose rows reach the input with their key, by one path that has
-   a repartition and no state; or GRAPH_NONE. With `marks`, the repartitions carry the partition. */
+   no state; or GRAPH_NONE. Only the path to a sink may lack a repartition, since the key guard
+   compares the tasks of an operator. With `marks`, the repartitions carry the partition. */
 static uint32_t follow_rows(struct graph *graph, uint32_t node, uint32_t input, bool marks)
 {
-    bool is_repartitioned = false;
+    bool counts = graph->nodes[node].kind == GRAPH_SINK;
     for (const struct graph_output *feed; (feed = find_feed(graph, node, input, &node)) != NULL;
          input = 0) {
         const struct graph_node *writer = &graph->nodes[node];
         if (writer->kind == GRAPH_SOURCE) {
-            return is_repartitioned &&
-                           config_source_is_single(&graph->config->sources[writer->config_index])
+            return counts && config_source_is_single(&graph->config->sources[writer->config_index])
                        ? node
                        : GRAPH_NONE;
         }
         if (writer->kind == GRAPH_REPARTITION) {
-            is_repartitioned = true;
+            counts = true;
             graph->topics[writer->topic].carries_partition |= marks;
         } else if (writer->has_store || writer->has_timers || !feed->keeps_key) {
             break;
@@ -100,16 +100,34 @@ static bool keeps_last_row(const struct planning *planning, uint32_t index, uint
            !planning_given(planning, index)->per_partition && !is_by_time;
 }
 
+/* Whether the sink puts the rows of this source's table in the order in which they come. */
+static bool passes_rows(const struct planning *planning, uint32_t index, uint32_t source)
+{
+    const struct graph *graph = planning->graph;
+    const struct config_sink *sink = &graph->config->sinks[graph->nodes[index].config_index];
+    enum flow_rows rows = planning->nodes[index].inputs->rows;
+    bool has_key = graph->config->sources[graph->nodes[source].config_index].row.key.count > 0;
+    return (rows == FLOW_ROWS || (rows == FLOW_NO_ROWS && has_key)) && !sink->sorts_rows &&
+           sink->partition == CONFIG_PARTITION_KEY && !sink->only_shows &&
+           graph->nodes[index].sub_topology != GRAPH_NONE;
+}
+
 static void plan_guard(const struct planning *planning, struct graph_edge *edge)
 {
     struct graph *graph = planning->graph;
     edge->guarded_source = NULL;
-    if (graph->nodes[edge->node].kind != GRAPH_OPERATOR ||
-        !keeps_last_row(planning, edge->node, edge->input)) {
+    bool is_sink = graph->nodes[edge->node].kind == GRAPH_SINK;
+    if (!is_sink && (graph->nodes[edge->node].kind != GRAPH_OPERATOR ||
+                     !keeps_last_row(planning, edge->node, edge->input))) {
         return;
     }
     uint32_t source = follow_rows(graph, edge->node, edge->input, false);
-    if (source != GRAPH_NONE) {
+    if (source == GRAPH_NONE || (is_sink && !passes_rows(planning, edge->node, source))) {
+        return;
+    }
+    if (is_sink && planning->nodes[edge->node].inputs->by_time) {
+        planning->plan->nodes[edge->node].lacks_rows_by = planning->plan->is_incomplete = true;
+    } else {
         (void)follow_rows(graph, edge->node, edge->input, true);
         edge->guarded_source = &graph->nodes[source];
     }
