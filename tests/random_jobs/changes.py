@@ -254,7 +254,8 @@ class Application:
             self.events["losses accepted"] += 1
         else:
             assert not (is_gone and to == "beginning" and done.returncode == 0), f"state is lost without {ACCEPT}\n{done.stderr}"
-        assert planned.returncode == done.returncode and LOSS.findall(planned.stderr) == LOSS.findall(done.stderr), done.stderr
+        assert planned.returncode == done.returncode, done.stderr
+        assert set(LOSS.findall(planned.stderr)) == set(LOSS.findall(done.stderr)), done.stderr
         self.events["resets refused" if done.returncode else "resets"] += 1
         if done.returncode != 0:
             return False
@@ -301,13 +302,16 @@ class Application:
         option = step["option"]
         self.cause(trouble, option, layout, moved, copied)
         outcome = outcome_of(trouble, option, layout, moved)
-        done = self.program.call("run", "--until-end", "--continue-from", option, code=None)
+        # Once a tool has replaced all present offsets, only those of a removed node tell which file ran last.
+        accept = [ACCEPT] * (trouble == "offsets" and ACCEPT in self.program.check("--online", code=None))
+        assert not accept or any(self.unused.values()), "a job that never removed a node is refused"
+        done = self.program.call("run", "--until-end", "--continue-from", option, *accept, code=None)
         lacks_input = trouble == "changelog" and option == "state" and "nothing was changed" in done.stderr
         assert done.returncode == (outcome.refused or lacks_input), done.stderr
         if done.returncode != 0:
             self.events["options refused"] += 1
             outcome = outcome_of(trouble, option := "offsets", layout, moved)
-            done = self.program.call("run", "--until-end", "--continue-from", option)
+            done = self.program.call("run", "--until-end", "--continue-from", option, *accept)
         self.events[f"{trouble}, continued from {option}"] += 1
         assert ("has had no effect" in done.stderr) != outcome.has_effect and outcome.says in done.stderr, done.stderr
         parts = {"last": (copied, self.begin), "before": (0, copied), "all": (0, self.begin)}

@@ -2,10 +2,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """Follows the advice of each refusal that protects state or a position, on jobs that the last release has begun."""
 import json
+import subprocess
 import time
 import unittest
 
-from upgrade_case import UpgradeCase
+from upgrade_case import OLD_BUILD, UpgradeCase
 
 LOSS = "--accept-loss"
 NO_EFFECT = "--accept-loss has had no effect"
@@ -183,6 +184,52 @@ class Python(Case):
         self.job.write_file("mine.py", "def process(record, ctx): ctx.emit(record.value)")
         self.job.run()
         self.assertEqual(self.rows("out0"), [("k", 2)])
+
+
+class Plugins(Case):
+    """Each plugin is built with the headers of the last release."""
+
+    KEYED = """#include <leat/keyed.h>
+static leat_status timer(leat_context *ctx, void *state, const leat_timer *due) { return LEAT_OK; }
+static leat_status process(leat_context *ctx, void *state, const leat_record *record) { BODY; return LEAT_OK; }
+LEAT_KEYED_OPERATOR(.name = "mine", .state_size = 8, .process = process, .timer = TIMER);
+"""
+    PLAIN = """#include <leat/operator.h>
+static leat_status timer(void *self, leat_context *ctx, const leat_timer *due) { return LEAT_OK; }
+static leat_status init(leat_context *ctx, void **self) { return leat_store_open(ctx, "state", (leat_store **)self); }
+static leat_status process(void *self, leat_context *ctx, const leat_record *record) { BODY; return LEAT_OK; }
+static const leat_store_spec stores[] = {{"state", ""}, {0}};
+LEAT_OPERATOR(.name = "mine", .stores = stores, .init = init, .process = process, .timer = TIMER);
+"""
+
+    def build(self, source, body, timer="NULL"):
+        self.job.write_file("mine.c", source.replace("BODY", body).replace("TIMER", timer))
+        subprocess.run(["cc", "-shared", "-fPIC", "-I", OLD_BUILD / "source" / "include", "mine.c", "-o", "mine.so"],
+                       cwd=self.job.folder, check=True)
+
+    def start(self):
+        self.begin(job(mine={"use": "./mine.so", "from": "in"}), {"in": pay(1)})
+
+    def test_timers_without_their_callback(self):
+        for source, body in ((self.KEYED, "leat_key_timer(ctx, 0, record->timestamp_ms + 60000)"),
+                             (self.PLAIN, "leat_timer_set(ctx, LEAT_STREAM_TIME, 0, record->timestamp_ms + 60000, record->key)")):
+            with self.subTest(body):
+                self.setUp()
+                self.build(source, body, "timer")
+                self.start()
+                self.build(source, "")
+                self.refuse('node "mine": its timer callback was removed.* --accept-loss')
+                self.accept()
+
+    def test_an_ignored_failure_goes_on_once_it_is_called_handled(self):
+        ignores = "leat_put(self, (leat_bytes){0}, record->value); leat_forward(ctx, 0, record)"
+        self.build(self.PLAIN, ignores)
+        self.start()
+        self.job.produce("in", pay(2))
+        self.refuse("leat_put has failed.* call leat_fail with LEAT_OK", code=1)
+        self.build(self.PLAIN, ignores + '; leat_fail(ctx, LEAT_OK, "no key")')
+        self.job.run()
+        self.assertEqual([value["amount"] for _, value in self.rows("out0")], [1, 2])
 
 
 class Retention(Case):
