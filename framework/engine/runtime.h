@@ -27,6 +27,7 @@ struct runtime_options {
     struct metrics *metrics;           /* of the same program */
     struct open_stores *stores;        /* of the same program, not started; may be NULL */
     struct tap *tap;                   /* tap.h; may be NULL */
+    struct sink_rows *sink_rows;       /* task/warnings/sink_rows.h; may be NULL */
     struct companion *companions;
     size_t companion_count;
     /** Whether the program no longer fits the broker's topics; may be NULL. It is asked every 30 s,

@@ -295,6 +295,17 @@ static enum status prove(const struct input *input, const struct broker_record *
                      sink_clear_advice(input->sink), command);
 }
 
+static enum status check_row(const struct input *input, const struct broker_record *record,
+                             struct error *error)
+{
+    const struct writer_options *options = &input->sink->options;
+    const leat_record row = {.key = {record->key.data, record->key.size},
+                             .timestamp_ms = record->timestamp_ms,
+                             .partition = input->position.partition,
+                             .offset = record->offset};
+    return options->check_row(options->rows, options->graph, options->outlet, &row, error);
+}
+
 enum status input_take(struct input *input, struct consumer_event *event, int64_t now_us,
                        struct error *error)
 {
@@ -306,6 +317,11 @@ enum status input_take(struct input *input, struct consumer_event *event, int64_
     }
     int64_t offset = event->record.offset;
     if (offset >= input->position.offset) {
+        if (input->sink->options.check_row != NULL &&
+            check_row(input, &event->record, error) != STATUS_OK) {
+            consumer_release(input->sink->consumer, &event->record);
+            return error->status;
+        }
         bool handled = offset < input->handled_to || intent_was_rejected(&input->intent, offset);
         note_arrival(input, now_us);
         return queue_add(&input->queue, &event->record, handled, error);

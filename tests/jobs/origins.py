@@ -160,6 +160,18 @@ class Tables(Job):
             self.assertEqual({one["key"]: json.loads(one["value"]) for one in self.job.consume("out")},
                              {f"k{i}": {"n": 2} for i in range(5)})
 
+    def test_rows_that_a_database_reads_directly(self):
+        self.begin({}, {"topic": "a", "row": {"columns": ["id text", "n number"], "primary_key": ["id"]}},
+                   {"from": "s", "use": "sqlite", "params": {"file": "t.db", "upsert": "t"}})
+        for partition, n in ((1, 1), (0, 2)):
+            self.job.produce("a", [{"key": "k", "value": {"id": "k", "n": n}, "partition": partition, "timestamp_ms": n}])
+        with contextlib.closing(sqlite3.connect(self.job.folder / "t.db", isolation_level=None)) as database:
+            database.execute("CREATE TABLE t (id text PRIMARY KEY, n integer)")
+            for _ in range(2):
+                self.assertRegex(self.job.run(code=1), self.STOP + '.*set "order": "time" on source "s"')
+            self.job.run("--set", "sources.s.order=time")
+            self.assertEqual(database.execute("SELECT n FROM t").fetchall(), [(2,)])
+
     def test_events_and_copies_of_partitions_pass(self):
         for table, sink in ((False, {"topic": "out"}), (True, {"topic": "out", "partition": "source"})):
             self.begin({"n": {"use": "sql", "from": "s", "table": table, "params": {"select": "SELECT n FROM record"}}},

@@ -100,6 +100,24 @@ class KeyGuard(Case):
         self.job.run()
         self.assertEqual({row["id"]: row["n"] for row in self.after_reset()}, dict.fromkeys(range(10), 3))
 
+    def test_order_on_a_table_serves_a_database_that_reads_it_directly(self):
+        def rows(n, partition):
+            return [{"key": str(id_), "value": {"id": id_, "n": n}, "partition": partition, "timestamp_ms": T + n}
+                    for id_ in range(10)]
+
+        with contextlib.closing(sqlite3.connect(self.job.folder / "t.db", isolation_level=None)) as database:
+            database.execute("CREATE TABLE t (id integer PRIMARY KEY, n integer)")
+            self.begin("""CREATE SOURCE articles (id INT, n INT, PRIMARY KEY (id));
+                          CREATE SINK out FROM articles WITH (use = 'sqlite', params.file = 't.db', params.upsert = 't');""",
+                       {"articles": rows(1, 1)}, partitions=2)
+            self.job.produce("articles", rows(2, 1) + rows(3, 0))
+            self.stops("""write order = 'time' in the WITH of source "articles".*topology reset""")
+            self.edit_sql("PRIMARY KEY (id))", "PRIMARY KEY (id)) WITH (order = 'time')")
+            for _ in range(2):
+                self.job.run()
+                self.assertEqual(database.execute("SELECT n, count(*) FROM t GROUP BY n").fetchall(), [(3, 10)])
+                self.job.call("reset", "--to", "beginning", "--execute")
+
 
 class Lookups(Case):
     def test_history_serves_a_table_whose_key_lies_in_two_partitions(self):

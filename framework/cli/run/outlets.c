@@ -2,6 +2,8 @@
 #include "cli/run/outlets.h"
 
 #include "base/bytes.h"
+#include "task/warnings/sink_rows.h"
+#include "task/warnings/table_guard.h"
 
 #include <stdlib.h>
 
@@ -17,6 +19,7 @@ void outlets_open(struct runtime_options *run, const struct program *program, st
     enum continue_from from = run->continue_from;
     uint32_t workers = metrics_worker_count(run->metrics);
     uint32_t at = 0;
+    run->sink_rows = sink_rows_create(graph);
     run->companion_count = metrics_thread_count(run->metrics) - workers;
     run->companions = memory_allocate(run->companion_count * sizeof *run->companions);
     for (uint32_t i = 0; i < graph->outlet_count; i++) {
@@ -33,6 +36,8 @@ void outlets_open(struct runtime_options *run, const struct program *program, st
                      : from == CONTINUE_EMPTY ? WRITER_FROM_START
                                               : WRITER_STOP,
             .continuation = run->continuation,
+            .check_row = graph->outlets[i].is_guarded ? table_guard_check_outlet : NULL,
+            .rows = run->sink_rows,
         };
         for (uint32_t w = 0; w < program->config->sinks[sink].workers; w++, at++) {
             struct writer *writer = NULL;
@@ -52,4 +57,5 @@ void outlets_close(struct runtime_options *run)
         writer_destroy(run->companions[i].self);
     }
     free(run->companions);
+    sink_rows_destroy(run->sink_rows);
 }

@@ -30,9 +30,10 @@ struct sink_rows {
     uint32_t count;
 };
 
-static void open_sink(struct sampled_sink *sink, const char *directory, const char *name)
+static void open_sink(struct sampled_sink *sink, const struct config *config, const char *name)
 {
-    sink->path = memory_format("%s/.rows-%s", directory, name);
+    sink->path = memory_format("%s/%s/%s/.rows-%s", config->state.directory, config->application,
+                               config->instance, name);
     sink->sample = key_sample_create(0, 1);
     atomic_init(&sink->limit, key_sample_limit(sink->sample));
     int file = open(sink->path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
@@ -42,7 +43,7 @@ static void open_sink(struct sampled_sink *sink, const char *directory, const ch
     }
 }
 
-struct sink_rows *sink_rows_create(const struct graph *graph, const char *directory)
+struct sink_rows *sink_rows_create(const struct graph *graph)
 {
     struct sink_rows *rows = memory_allocate(sizeof *rows);
     rows->count = graph->node_count;
@@ -50,7 +51,7 @@ struct sink_rows *sink_rows_create(const struct graph *graph, const char *direct
     ensure(pthread_mutex_init(&rows->lock, NULL) == 0);
     for (uint32_t i = 0; i < rows->count; i++) {
         if (graph->nodes[i].kind == GRAPH_SINK) {
-            open_sink(&rows->sinks[i], directory, graph->nodes[i].name);
+            open_sink(&rows->sinks[i], graph->config, graph->nodes[i].name);
         }
     }
     return rows;

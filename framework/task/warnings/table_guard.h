@@ -18,5 +18,9 @@ enum status table_guard_check(struct instance *instance, const struct graph_edge
 /** The same for an edge to a sink. */
 enum status table_guard_check_sink(struct task *task, const struct graph_edge *edge,
                                    const leat_record *row);
+/** The same for a row that a sink plugin with `is_guarded` has read from its source. */
+enum status table_guard_check_outlet(struct sink_rows *rows, const struct graph *graph,
+                                     const struct graph_outlet *outlet, const leat_record *row,
+                                     struct error *error);
 
 #endif

@@ -8,6 +8,8 @@
 
 #include "record/extensions/notes.h"
 
+#include <string.h>
+
 /* ---- The topic ---- */
 
 /* `over` is the only keyed operator that comes with Leat. */
@@ -100,6 +102,13 @@ static bool keeps_last_row(const struct planning *planning, uint32_t index, uint
            !planning_given(planning, index)->per_partition && !is_by_time;
 }
 
+/* Whether the row that comes last counts. Files keep all rows, as does a copy of each partition. */
+static bool replaces_rows(const struct config_sink *sink)
+{
+    return sink->partition == CONFIG_PARTITION_KEY && !sink->only_shows &&
+           (sink->use == NULL || strcmp(sink->use, "files") != 0);
+}
+
 /* Whether the sink puts the rows of this source's table in the order in which they come. */
 static bool passes_rows(const struct planning *planning, uint32_t index, uint32_t source)
 {
@@ -108,8 +117,7 @@ static bool passes_rows(const struct planning *planning, uint32_t index, uint32_
     enum flow_rows rows = planning->nodes[index].inputs->rows;
     bool has_key = graph->config->sources[graph->nodes[source].config_index].row.key.count > 0;
     return (rows == FLOW_ROWS || (rows == FLOW_NO_ROWS && has_key)) && !sink->sorts_rows &&
-           sink->partition == CONFIG_PARTITION_KEY && !sink->only_shows &&
-           graph->nodes[index].sub_topology != GRAPH_NONE;
+           replaces_rows(sink);
 }
 
 static void plan_guard(const struct planning *planning, struct graph_edge *edge)
@@ -130,6 +138,21 @@ static void plan_guard(const struct planning *planning, struct graph_edge *edge)
     } else {
         (void)follow_rows(graph, edge->node, edge->input, true);
         edge->guarded_source = &graph->nodes[source];
+    }
+}
+
+/* A sink plugin that reads its source directly has no edge. */
+static void plan_outlet_guard(const struct planning *planning, struct graph_outlet *outlet)
+{
+    const struct graph *graph = planning->graph;
+    const struct config_source *source =
+        &graph->config->sources[graph->nodes[outlet->source].config_index];
+    outlet->is_guarded =
+        (source->row.key.count > 0 || source->formats.value.options.unwrap) &&
+        config_source_is_single(source) &&
+        replaces_rows(&graph->config->sinks[graph->nodes[outlet->node].config_index]);
+    if (outlet->is_guarded && source->order == CONFIG_ROWS_BY_TIME) {
+        planning->plan->nodes[outlet->node].lacks_rows_by = planning->plan->is_incomplete = true;
     }
 }
 
@@ -171,6 +194,11 @@ void origins_plan(const struct planning *planning)
             for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
                 plan_guard(planning, &node->outputs[o].edges[e]);
             }
+        }
+    }
+    for (uint32_t i = 0; i < graph->outlet_count; i++) {
+        if (graph->outlets[i].source != GRAPH_NONE) {
+            plan_outlet_guard(planning, &graph->outlets[i]);
         }
     }
 }
