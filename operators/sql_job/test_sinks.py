@@ -90,7 +90,9 @@ class Sinks(harness.TestCase):
     def test_the_view_of_a_sink_may_be_renamed(self):
         self.run_and_compare(["best"], RUNS[0])
         self.job.write_file("job.sql", (self.job.folder / "job.sql").read_text().replace(" best", " other"))
-        self.assertIn("to_best_written  kept", self.job.check("--online"))
+        checked = self.job.check("--online", code=2)  # The view's own state is given up.
+        self.assertIn("to_best_written  kept", checked)
+        self.assertIn("job-best_ranks_by-changelog was removed or renamed", checked)
 
     def test_times_and_decimals_fit_a_schema(self):
         self.job.write_file("avro", json.dumps(AVRO))
