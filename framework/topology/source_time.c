@@ -114,17 +114,22 @@ static enum status check_ahead(const struct config_source *source, int64_t now_m
     double count = (double)ms * (source->timestamp_unit == LEAT_TIME_S    ? 1e-3
                                  : source->timestamp_unit == LEAT_TIME_US ? 1e3
                                                                           : 1);
-    return error_set(
-        error, STATUS_BAD_RECORD, ERROR_OTHER,
-        "timestamp %" PRId64 " ms is %" PRId64 " ms ahead of the clock, which is more than "
-        "max_ahead; if such times are meant, write %s%s%s",
-        ms, ms - now_ms, wording_setting_on(source->name, "max_ahead", "0ms").text,
-        number ? "; if the number counts a finer unit, " : "",
-        !number ? ""
-                : wording_either("set \"timestamp_unit\" of the source to \"ms\", \"us\" or \"ns\"",
+    /* No time that lies thousands of years ahead is meant. */
+    bool is_finer = number && ms / 100 > now_ms;
+    const struct leat_words fix =
+        is_finer
+            ? wording_format(
+                  "if the number counts a finer unit, %s",
+                  wording_either("set \"timestamp_unit\" of the source to \"ms\", \"us\" or \"ns\"",
                                  wording_advise_source(source->name, "timestamp_unit",
                                                        wire_forms_time_unit(count))
-                                     .text));
+                                     .text))
+            : wording_format("if such times are meant, write %s",
+                             wording_setting_on(source->name, "max_ahead", "0ms").text);
+    return error_set(error, STATUS_BAD_RECORD, ERROR_OTHER,
+                     "timestamp %" PRId64 " ms is %" PRId64 " ms ahead of the clock, which is more "
+                     "than max_ahead; %s",
+                     ms, ms - now_ms, fix.text);
 }
 
 /* A small number is more often seconds, or a day like 20240501, than a time in 1970. */

@@ -96,20 +96,20 @@ class Results(Case):
 
     def test_a_rejected_tombstone_does_not_keep_its_key(self):
         self.write(n=aggregate(),
-                   sum={"use": "aggregate", "from": "n", "on_error": "skip", "params": {"function": "sum", "table": False}})
+                   sum={"use": "aggregate", "from": "n", "params": {"function": "sum", "table": False}})
         self.job.create_topics()
-        self.feed([("a", 10), ("b", 100), ("a", 110)])
+        self.feed([("a", 10), ("b", 100), ("a", 110)], "--set", "on_error=skip")
         self.assertEqual(self.results()["a"], [(10, 1), (110, 1)])
 
     def test_a_record_that_is_undone_does_not_extend_its_key(self):
         """Its three parts each touch the key, and the last one fails."""
         statement = "SELECT item.value AS value FROM record, json_each(record.value) AS item"
-        self.write(n=aggregate(keys={"from": "parts", "on_error": "skip"}, function="sum"),
+        self.write(n=aggregate(keys={"from": "parts"}, function="sum"),
                    parts={"use": "sql", "from": "in", "params": {"select": statement}})
         self.job.create_topics()
         self.job.produce("in", [{"key": key, "value": value, "timestamp_ms": time} for key, value, time in (
             ("a", [1], 10), ("a", [1, 1, "x"], 51), ("a", [1], 52), ("b", [1], 200))])
-        self.job.run()
+        self.job.run("--set", "on_error=skip")
         self.assertEqual(self.results()["a"], [(10, 1), (52, 2), (140, None)])
 
     def test_a_lookup_changes_no_row_and_closing_expires_none(self):
@@ -198,13 +198,16 @@ class Changes(Case):
         write(TTL_MS)
         self.assertEqual(keys(), [["b"]] * 4)
 
-    def test_distinct_warns_once_that_it_forgets(self):
+    def test_distinct_forgets_only_with_accept_loss(self):
         stages = (("0ms", False), ("1h", True), ("1h", False), ("2h", True), ("0ms", True), ("0ms", False))
-        for i, (ttl, warns) in enumerate(stages):
+        for i, (ttl, forgets) in enumerate(stages):
             self.write(n={"use": "distinct", "from": "in", "params": {"ttl": ttl}})
             if i == 0:
                 self.job.create_topics()
-            self.assertEqual("`ttl` was changed" in self.feed([(f"k{i}", 1)]), warns, i)
+            if forgets:
+                self.assertRegex(self.job.run(code=2), "ttl.*--accept-loss")
+            self.feed([(f"k{i}", 1)], *["--accept-loss"] * forgets)
+        self.assertEqual(len(self.job.consume("n")), len(stages))
 
 
 class Size(Case):

@@ -327,9 +327,13 @@ Test(sql, keeps_a_table_a_table)
     expect_output(driver, "k", "{\"n\":1}");
     expect_bad_record(driver, "k", "{\"ns\":[1,2]}", "a second row");
     leat_driver_destroy(driver);
-    const char *const keys[] = {"SELECT id AS key FROM record", "SELECT key, id FROM record",
+    driver = open_driver(PARAMS("select", "SELECT key, id FROM record", "table", "true"));
+    send_text(driver, "k", "{\"id\":1}");
+    expect_output(driver, "k", "{\"id\":1}");
+    leat_driver_destroy(driver);
+    const char *const keys[] = {"SELECT id AS key FROM record",
                                 "SELECT * FROM (SELECT id AS key FROM record)"};
-    for (size_t i = 0; i < 3; i++) {
+    for (size_t i = 0; i < 2; i++) {
         expect_refused(PARAMS("select", keys[i], "table", "true"), "leave out the column key");
     }
 }

@@ -17,7 +17,6 @@ FIXES = {
     "SELECT s.k FROM s JOIN u FOR SYSTEM_TIME AS OF PROCTIME() USING (k)": "write FOR SYSTEM_TIME AS OF the stream's time column",
     "SELECT s.k FROM s JOIN u FOR SYSTEM_TIME AS OF s.t USING (k)": "the interval in the table's WATERMARK",
     WINDOWS.format("z", "DAY"): "the last argument time_zone => 'Europe/Berlin'",
-    f"SELECT z.k FROM ({WINDOWS.format('s', 'HOUR')}) w JOIN z ON z.k = w.k AND z.t = w.t": "put one window on a UNION ALL",
 }
 
 

@@ -113,7 +113,7 @@ def check_shape(name, broker, dice):
 def check_warnings(broker):
     """Newest first: the warning counts the late records, and its grace keeps them all."""
     times, right = [[START + hour * HOUR + 5 for hour in range(29, -1, -1)], [], []], collections.Counter()
-    with application_of(({"hours": window("events")}, {}), broker) as application:
+    with application_of(({"hours": window("events", grace="0ms")}, {}), broker) as application:
         send_events(application, times, right)
         said = "\n".join(run(application))
         grace = re.search(r'29 late records were dropped; .*"grace": "(\w+)"', said)
