@@ -230,8 +230,8 @@ class Lines(Case):
         for pattern, warns in (("^(.*?) x", True), ("^([*?]\\*?) x", False)):
             self.create({"format": {"type": "regex", "pattern": pattern, "columns": ["word"]}})
             done = subprocess.run(self.app.argv("check", str(self.app.file), "--strict"),
-                                  capture_output=True, text=True, check=True)
-            self.assertEqual("as much as they can" in done.stderr, warns)
+                                  capture_output=True, text=True, check=False)
+            self.assertEqual(("as much as they can" in done.stderr, done.returncode), (warns, 2 if warns else 0))
 
     def test_debezium(self):
         self.create({"format": {"unwrap": "debezium"}}, on_error="dead_letter")

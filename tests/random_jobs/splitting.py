@@ -40,7 +40,10 @@ def with_partitions(file, part, count):
               for step in node.get("parts", []) if step["kind"] == "repartition"}
     for read in part["inputs"]:
         name = read["node"]
-        (file["operators"][owners[name]] if name in owners else file["repartitions"][name])["partitions"] = count
+        if name in owners:  # The file may have left that `by` to the plan.
+            file["operators"][owners[name]] = {"by": "key"} | file["operators"][owners[name]] | {"partitions": count}
+        else:
+            file["repartitions"][name]["partitions"] = count
     return file
 
 

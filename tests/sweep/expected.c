@@ -129,8 +129,11 @@ static void expect_state(const struct partition *partition)
 {
     /* "chains" has format 0: no row. In the changelog's fold the partitions share one. */
     facts_add(partition->facts, "store .formats tally/rows: 1234");
+    /* The key guard's mark is a time, which begins with the byte 0 and so reads as empty. */
+    facts_add(partition->facts, "store .formats =keys/tally: ");
     if (partition->number == 0) {
         facts_add(partition->facts, "changelog .formats tally/rows: 1234");
+        facts_add(partition->facts, "changelog .formats =keys/tally: ");
     }
     for (int i = 0; i < partition->key_count; i++) {
         const struct sequence *of = &partition->keys[i];

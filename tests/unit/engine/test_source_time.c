@@ -183,9 +183,10 @@ Test(source_time, may_not_be_too_far_ahead)
     cr_expect_eq(date(&source, "{\"at\":1714564801001}"), STATUS_BAD_RECORD);
     cr_expect_str_eq(error.text,
                      "timestamp 1714564801001 ms is 1001 ms ahead of the clock, which is more than "
-                     "max_ahead; if such times are meant, write \"max_ahead\": \"0ms\" on \"in\"; "
-                     "if the number counts a finer unit, set "
-                     "\"timestamp_unit\" of the source to \"ms\", \"us\" or \"ns\"");
+                     "max_ahead; if such times are meant, write \"max_ahead\": \"0ms\" on \"in\"");
+    cr_expect_eq(date(&source, "{\"at\":1714564801001000}"), STATUS_BAD_RECORD);
+    cr_expect_not_null(strstr(error.text, "max_ahead; if the number counts a finer unit, set "
+                                          "\"timestamp_unit\" of the source"));
     cr_expect_eq(record.timestamp_ms, OWN_MS);
     source.timestamp = NULL;
     cr_expect_eq(date(&source, "no JSON"), STATUS_OK, "its own time is good");
