@@ -113,7 +113,7 @@ Test(engine_formats, of_a_node_that_is_gone_stay_with_its_data)
     run_all(&run, NULL);
     use("script");
     say(200, "on never");
-    run_all(&run, "--accept-loss");
+    run_all(&run, "--continue-from empty --accept-loss");
     run_topology(&run, both);
     say(200, "get a x");
     run_all(&run, "--accept-loss");

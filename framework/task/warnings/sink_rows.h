@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Samples the source partitions of the rows that only pass through to a sink, for table_guard.h. No
- * task keeps such rows, so the tasks and writers of a process share one sample for each sink. Any thread.
+ * task keeps such rows, so the tasks and writers of a process share one sample for each sink.
+ * Any thread may call these functions.
  *
  * A sample lasts for one run: a row that an earlier run has written cannot come last. Only the
  * record that has stopped a run is saved, in the instance's file `.rows-SINK`, so that it stops the
