@@ -113,7 +113,7 @@ enum status online_check(const struct program *program, struct error_list *mista
         status = compatibility_refuse_losses(&topics.compatibility, error);
     }
     if (status == STATUS_OK && !topics.begun) {
-        status = output_keys_check(program->graph, broker, error);
+        status = output_keys_check(program->graph, broker, false, error);
     }
     *compatibility = topics.compatibility;
     topics.compatibility = (struct compatibility){0};

@@ -116,6 +116,16 @@ class Order(Job):
             self.assertEqual(len({partition for _, partition in self.placed(node, lambda id_, _: str(id_))}), 1)
 
 
+class Outputs(Job):
+    def test_a_reset_before_the_first_start_does_not_move_the_keys_of_another_writer(self):
+        self.begin({"n": TOPIC}, {"topic": "a"}, partitions=3)
+        self.job.call("produce", "out", "--key", "n", "--partitioner", "crc32",
+                      str(self.job.write_file("old.jsonl", "".join(f'{{"n":{n}}}\n' for n in range(30)))))
+        self.job.call("reset", "--to", "end", "--execute")
+        self.assertIn('write "partitioner": "crc32"', self.job.run(code=2))
+        self.job.run("--set", "sinks.out.partitioner=crc32")
+
+
 class Tables(Job):
     SUM = {"use": "aggregate", "from": "all", "table": True, "by": "'all'", "params": {"columns": ["sum(n) AS n"]}}
     STOP = r'key "\w+" is in partition \d and in partition \d of source "s"'

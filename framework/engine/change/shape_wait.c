@@ -217,8 +217,9 @@ static enum status try_start(struct wait_state *waiting, struct error *error)
     if (changed || waiting->waited) {
         TRY(survey(wait, topics, error));
     }
-    if (wait->checks_outputs && !topics->begun) {
-        TRY(output_keys_check(wait->program->graph, wait->broker, error));
+    /* A reset may have chosen where the first start begins. */
+    if (wait->checks_outputs && (!topics->begun || (wait->is_new_instance && !topics->has_run))) {
+        TRY(output_keys_check(wait->program->graph, wait->broker, topics->begun, error));
     }
     return prepare_create(wait->program, wait->broker, wait->until_end, topics, error);
 }

@@ -25,7 +25,8 @@ struct shape_wait {
     bool (*pause)(void *self, int64_t ms);
     void *self;
     struct continuation *continuation; /* It tells of --accept-loss, and may be NULL. */
-    bool checks_outputs; /* The first start of a job makes the check of output_keys.h. */
+    bool checks_outputs;  /* The first start of a job makes the check of output_keys.h. */
+    bool is_new_instance; /* Its directory shows no earlier start. */
 };
 
 /** Waits until the workers may join the consumer group, and prepares the topics. No worker of this

@@ -105,6 +105,15 @@ static enum status take_sample(struct sample *sample, struct broker *broker, con
     return status;
 }
 
+static bool fits_some_partitioner(const struct sample *sample)
+{
+    bool fits = false;
+    for (int p = 0; p < PARTITIONERS; p++) {
+        fits |= sample->moved[p] == 0;
+    }
+    return fits;
+}
+
 static char *describe_fix(const struct sample *sample, const char *sink)
 {
     for (int p = 0; p < PARTITIONERS; p++) {
@@ -122,7 +131,7 @@ static char *describe_fix(const struct sample *sample, const char *sink)
 
 /* Returns NULL unless the topic is that of a sink which would move keys. */
 static char *describe_move(const struct graph *graph, struct broker *broker,
-                           const struct graph_topic *topic)
+                           const struct graph_topic *topic, bool may_be_own)
 {
     struct sample sample = {0};
     struct error error = {0};
@@ -133,7 +142,7 @@ static char *describe_move(const struct graph *graph, struct broker *broker,
         log_debug("check", "the keys of topic %s are not checked: %s", topic->name, error.text);
         return NULL;
     }
-    if (sample.moved[topic->partitioner] == 0) {
+    if (sample.moved[topic->partitioner] == 0 || (may_be_own && !fits_some_partitioner(&sample))) {
         return NULL;
     }
     const char *sink = graph->nodes[topic->node].name;
@@ -147,14 +156,15 @@ static char *describe_move(const struct graph *graph, struct broker *broker,
 void output_keys_find(const struct graph *graph, struct broker *broker, struct text_list *findings)
 {
     for (uint32_t t = 0; t < graph->topic_count; t++) {
-        char *text = describe_move(graph, broker, &graph->topics[t]);
+        char *text = describe_move(graph, broker, &graph->topics[t], false);
         if (text != NULL) {
             text_list_add(findings, text);
         }
     }
 }
 
-enum status output_keys_check(const struct graph *graph, struct broker *broker, struct error *error)
+enum status output_keys_check(const struct graph *graph, struct broker *broker, bool may_be_own,
+                              struct error *error)
 {
     for (uint32_t t = 0; t < graph->topic_count; t++) {
         const struct graph_topic *topic = &graph->topics[t];
@@ -162,7 +172,7 @@ enum status output_keys_check(const struct graph *graph, struct broker *broker, 
             graph->config->sinks[graph->nodes[topic->node].config_index].states_partitioner) {
             continue;
         }
-        AUTO_FREE char *text = describe_move(graph, broker, topic);
+        AUTO_FREE char *text = describe_move(graph, broker, topic, may_be_own);
         if (text != NULL) {
             return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
                              "%s. To move the keys, write %s. Nothing was processed.", text,

@@ -14,8 +14,10 @@
 
 /** Adds a text to `findings` for each sink that would move keys. */
 void output_keys_find(const struct graph *graph, struct broker *broker, struct text_list *findings);
-/** For the first start of a job. Refuses the first such sink that does not state `partitioner`. */
-enum status output_keys_check(const struct graph *graph, struct broker *broker,
+/** For the first start of a job. Refuses the first such sink that does not state `partitioner`.
+ *  With `may_be_own` the job may have written the keys before its topic grew, so they count only
+ *  if another partitioner fits them all. */
+enum status output_keys_check(const struct graph *graph, struct broker *broker, bool may_be_own,
                               struct error *error);
 
 #endif

@@ -53,6 +53,11 @@ void past_sources_close(struct past_sources *sources)
     free(sources);
 }
 
+bool past_sources_are_empty(const struct past_sources *sources)
+{
+    return memchr(sources->listed, true, sources->graph->topic_count) == NULL;
+}
+
 static bool is_unlisted(const struct past_sources *sources, uint32_t topic)
 {
     return sources->graph->topics[topic].role == TOPIC_SOURCE && !sources->listed[topic];

@@ -15,6 +15,8 @@
 /** Reads the list. The caller holds the lock of `directory` until past_sources_close. */
 struct past_sources *past_sources_open(const struct graph *graph, const char *directory);
 void past_sources_close(struct past_sources *sources);
+/** Returns whether the list has none of the job's topics. */
+bool past_sources_are_empty(const struct past_sources *sources);
 
 /** Compares the list with the offsets that prepare_survey has found, and adds their topics to it.
  *  Fails with ERROR_OFFSET_LOST, unless `continuation` or the file accepts the loss. */

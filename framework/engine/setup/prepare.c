@@ -544,6 +544,7 @@ static enum status read_offsets(const struct survey *survey, bool *foreign, stru
         TRY(metadata.importing ? metadata_refuse_import(error) : STATUS_OK);
         topics->items[topic].committed = true;
         topics->begun = topics->begun || metadata.known || metadata.reset;
+        topics->has_run |= metadata.known;
         *foreign = *foreign || !(metadata.known || metadata.reset);
         if (metadata.known && partitioners_check(survey->graph, &survey->graph->topics[topic],
                                                  &offsets[i], survey->broker, error) != STATUS_OK) {

@@ -14,6 +14,7 @@ struct prepared_topics {
     struct topic_facts *items; /* by index of graph->topics */
     size_t count;
     bool begun, offsets_lost; /* see worker_options */
+    bool has_run;             /* Some offset is that of a run, and not of a reset. */
     bool created_placement;   /* prepare_create has found no placement topic. */
     struct compatibility compatibility;
 };
