@@ -78,7 +78,8 @@ static void find_sources(const struct graph *graph, struct graph_node *node)
     for (uint32_t i = 0; i < node->follow_count; i++) {
         uint32_t topic = graph_followed_topic(graph, node, i);
         const struct graph_node *read = &graph->nodes[graph->topics[topic].node];
-        node->holds.is_stopped |= read->holds.holder_count > 0 && !node->follows[i].awaited;
+        node->holds.is_stopped |=
+            read->holds.holder_count > 0 && graph_follow_stops(&node->follows[i]);
         if (advances(&node->follows[i]) && read->kind == GRAPH_SOURCE) {
             add_source(&node->holds,
                        (struct graph_source_clock){topic, node->follows[i].clock, true});
@@ -141,7 +142,8 @@ bool graph_hold_stops(const struct graph *graph, uint32_t holder, uint32_t index
     bool stops = has_holder(node, holder);
     for (uint32_t i = 0; i < node->follow_count; i++) {
         const struct graph_topic *read = &graph->topics[graph_followed_topic(graph, node, i)];
-        stops |= !node->follows[i].awaited && has_holder(&graph->nodes[read->node], holder);
+        stops |=
+            graph_follow_stops(&node->follows[i]) && has_holder(&graph->nodes[read->node], holder);
     }
     return stops;
 }

@@ -86,6 +86,28 @@ class Runs(IdleCase):
         self.assertEqual(self.totals(), [1])
 
 
+class Lookups(IdleCase):
+    JOIN = {"use": "join_table", "from": {"left": "other", "right": "each"}, "by": {"left": "key", "right": "key"},
+            "params": {"history": "1h"}, "select": "right.n AS n"}
+
+    def look_up(self, **keys):
+        """The row of device 1 is still in its window when a record of the time of that row asks for it."""
+        each = EACH | {"params": EACH["params"] | {"grace": "5s"}}
+        self.begin(topology(("in", "other"), each=each, total=self.JOIN) | keys, readings(0, 10, 70, 130) + readings(1, 20, 30))
+        self.job.produce("other", [readings(1, 0)[0] | {"timestamp_ms": 59_999}, *readings(0, 100)])
+        return self.job.run()
+
+    def test_a_join_waits_for_the_row_of_an_idle_partition(self):
+        self.assertRegex(self.look_up(), r'topic in partition 1 is idle.*node "total" waits')
+        self.assertEqual(self.totals(), [])
+        self.job.run("--close-windows")
+        self.assertEqual(sorted(self.totals()), [1, 2])
+
+    def test_with_idle_advance_it_gets_that_row_by_the_jump(self):
+        self.look_up(idle_advance="1h")
+        self.assertEqual(sorted(self.totals()), [1, 2])
+
+
 class TestCases(harness.TestCase):
     FILE = topology(("in", "other"), once={"use": "distinct", "from": "each", "by": "key"},
                     total=TOTAL | {"from": ["once", "other"]})

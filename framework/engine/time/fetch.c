@@ -618,8 +618,10 @@ static int64_t find_stop(struct fetch *fetch, const struct graph_node *node, int
     int64_t stop_ms = INT64_MAX;
     for (uint32_t i = 0; i < node->follow_count; i++) {
         uint32_t topic = graph_followed_topic(graph, node, i);
-        if (!node->follows[i].awaited && partition < fetch_partitions(fetch, topic)) {
-            stop_ms = smaller(stop_ms, fetch_stop(fetch, graph->topics[topic].node, published));
+        if (graph_follow_stops(&node->follows[i]) && partition < fetch_partitions(fetch, topic)) {
+            int64_t lead_ms = graph_stop_lead(&node->follows[i]);
+            int64_t hold_ms = fetch_stop(fetch, graph->topics[topic].node, published + lead_ms);
+            stop_ms = hold_ms == INT64_MAX ? stop_ms : smaller(stop_ms, hold_ms - lead_ms);
         }
     }
     for (uint32_t i = 0; node->kind == GRAPH_OPERATOR && i < node->holds.holder_count; i++) {

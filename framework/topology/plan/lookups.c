@@ -165,8 +165,7 @@ struct graph_table_wait flow_table_wait(const struct planning *planning, uint32_
             wait.waits |= fires || node->waiting.sorter;
             from_windows |= at_close;
             from_lagging_join |= node->waiting.table.while_idle && node->waiting.table.lag_ms > 0;
-            wait.while_idle |=
-                history && graph_releases(node) && graph->config->idle_advance_ms == 0;
+            wait.for_holds |= history && graph_releases(node);
         }
         if (history && (sides & FLOW_TO_STREAM) != 0) {
             fires |= graph_orders_timers(node) && !node->time_use.expires;
@@ -179,6 +178,7 @@ struct graph_table_wait flow_table_wait(const struct planning *planning, uint32_
             wait.lag_ms = larger(wait.lag_ms, planning->nodes[index].inputs[i].delay_ms);
         }
     }
+    wait.while_idle = wait.for_holds && graph->config->idle_advance_ms == 0;
     wait.delayed = wait.lag_ms > 0;
     if (wait.while_idle && (from_windows || from_lagging_join || wait.lag_ms > 0)) {
         wait.lag_ms += 1; /* Idle inputs release records at the watermark, but not such rows. */
