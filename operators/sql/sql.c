@@ -62,7 +62,8 @@ static void declare_ports(const struct sql *sql, leat_context *ctx)
     }
     if (!leat_param_given(ctx, "table")) {
         uint32_t no_rows = tombstones_are_tested(&sql->select) ? LEAT_PARTS_NO_ROWS : 0;
-        leat_declare_parts(ctx, LEAT_PARTS_ASKS_TABLE | no_rows, 0);
+        uint32_t deletes = tombstones_may_be_made(&sql->select) ? LEAT_PARTS_MAY_DELETE : 0;
+        leat_declare_parts(ctx, LEAT_PARTS_ASKS_TABLE | no_rows | deletes, 0);
     }
 }
 

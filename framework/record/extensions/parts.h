@@ -55,6 +55,8 @@ enum {
     LEAT_PARTS_MAKES_TOMBSTONES = 1 << 15,
     /* The file leaves `history` open, which it must not if the rows of the table have a time. */
     LEAT_PARTS_ASKS_HISTORY = 1 << 16,
+    /* With "table": true, it may turn a row into a tombstone. */
+    LEAT_PARTS_MAY_DELETE = 1 << 17,
     /* Its key is an identity, so a record fails if `by` gives NULL. That holds for each keyed
      * operator. */
     LEAT_PARTS_NEEDS_KEY = 1 << 24

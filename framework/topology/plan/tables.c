@@ -5,6 +5,7 @@
  */
 #include "base/bytes.h"
 #include "base/try.h"
+#include "record/extensions/notes.h"
 #include "topology/plan/descriptors.h"
 #include "topology/plan/findings.h"
 
@@ -131,36 +132,127 @@ static void mark_added_sources(struct planning *planning)
 
 /* ---- Nodes that pass rows on ---- */
 
+static bool is_open_sql(const struct planning *planning, uint32_t index)
+{
+    return planning_has_part_flag(planning, index, LEAT_PARTS_ASKS_TABLE) &&
+           !planning->graph->nodes[index].has_store;
+}
+
+/* What the nodes downstream would make of a tombstone. */
+struct readers {
+    bool take_rows;     /* One of them deletes a row. */
+    uint32_t of_events; /* This one takes it for one more event, or is GRAPH_NONE. */
+};
+
+/* Whether the node hands a tombstone on as it is, so that its own readers decide. */
+static bool hands_on(const struct planning *planning, uint32_t index)
+{
+    const struct graph_node *node = &planning->graph->nodes[index];
+    if (node->kind == GRAPH_REPARTITION || graph_is_part(planning->graph, index)) {
+        return true;
+    }
+    if (node->kind != GRAPH_OPERATOR || node->has_store ||
+        (flow_output_flags(planning, index, 0) & LEAT_PORT_KEEPS_KEY) == 0 ||
+        planning_has_part_flag(planning, index, LEAT_PARTS_DROPS_ROWS)) {
+        return false;
+    }
+    const struct config_operator *given = planning_given(planning, index);
+    bool passes = is_open_sql(planning, index) || (node->flags & NODE_FILTERS) != 0 ||
+                  node->passes_rows_to != NULL;
+    return given->implies_table || (passes && config_find_param(given, "table") == NULL);
+}
+
+/* A node that adds up and does not state `table` gets it, or is refused. */
+static bool takes_rows(const struct planning *planning, const struct graph_edge *edge)
+{
+    const struct graph_node *node = &planning->graph->nodes[edge->node];
+    uint32_t flags = flow_input_flags(planning, edge->node, edge->input);
+    return node->kind == GRAPH_SINK || (flags & LEAT_PORT_TABLE) != 0 ||
+           (node->flags & NODE_MIRRORS_SINK) != 0 || planning_given(planning, edge->node)->routes ||
+           ((flags & LEAT_PORT_ADDS_UP) != 0 &&
+            planning_has_part_flag(planning, edge->node, LEAT_PARTS_ASKS_TABLE));
+}
+
+static struct readers find_readers(const struct planning *planning, uint32_t index)
+{
+    const struct graph *graph = planning->graph;
+    struct readers found = {.of_events = GRAPH_NONE};
+    AUTO_FREE bool *passes = memory_allocate(graph->node_count * sizeof *passes);
+    passes[index] = true;
+    for (uint32_t i = 0; i < graph->node_count; i++) {
+        const struct graph_node *node = &graph->nodes[graph->order[i]];
+        for (uint32_t o = 0; passes[graph->order[i]] && o < node->output_count; o++) {
+            for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
+                const struct graph_edge *edge = &node->outputs[o].edges[e];
+                const struct graph_node *reader = &graph->nodes[edge->node];
+                if (hands_on(planning, edge->node)) {
+                    passes[edge->node] = true;
+                } else if (!takes_rows(planning, edge)) {
+                    found.of_events = edge->node;
+                } else if (reader->kind != GRAPH_SINK ||
+                           !graph->config->sinks[reader->config_index].only_shows) {
+                    found.take_rows = true;
+                }
+            }
+        }
+    }
+    return found;
+}
+
 /* Returns why "table": true may not be meant for a node of sql, or NULL. */
 static const char *doubt_about_sql(const struct planning *planning, uint32_t index)
 {
     const struct graph_node *node = &planning->graph->nodes[index];
+    enum flow_rows rows = entry_of(planning, index)->rows;
     if (planning_has_part_flag(planning, index, LEAT_PARTS_NO_ROWS)) {
         return "tests for tombstones itself";
     }
-    if (node->output_count > 1 && node->outputs[1].to_table) {
+    if (node->output_count > 1 && node->outputs[1].edge_count > 0 &&
+        (node->outputs[1].to_table || rows >= FLOW_MERGED_ROWS)) {
         return "sends no tombstones to its output \"rest\", which a second node with the opposite "
                "condition would";
     }
-    return NULL;
+    return rows == FLOW_MERGED_ROWS
+               ? "also those of other topics or nodes, which may share their keys"
+               : NULL;
 }
 
-/* `subject` says how the node is concerned with a table. */
-static void settle_sql(struct planning *planning, uint32_t index, const char *subject,
-                       const char *doubt)
+/* `subject` says how the node is concerned with a table. If only readers of events follow, its
+   condition is one of events too, as that of an alarm. */
+static void settle_sql(struct planning *planning, uint32_t index, const char *subject)
 {
     const struct config_operator *given = planning_given(planning, index);
     const struct leat_words as_events = wording_setting_on(given->name, "table", "false");
-    if ((flow_output_flags(planning, index, 0) & LEAT_PORT_KEEPS_KEY) == 0) {
+    bool has_new_key = (flow_output_flags(planning, index, 0) & LEAT_PORT_KEEPS_KEY) == 0;
+    bool has_new_by = entry_of(planning, index)->rows >= FLOW_MERGED_ROWS &&
+                      planning->nodes[index].inputs->rows == FLOW_NO_ROWS;
+    if (has_new_key || has_new_by) {
         findings_add(planning, PLAN_ERROR, index, "drops_rows",
                      "it %s and sets a new key, so old rows would stay under their keys; group the "
                      "rows by an aggregate with %s, or write %s to take each update as an event",
                      subject, wording_key("by"), as_events.text);
-    } else if (doubt != NULL) {
+        return;
+    }
+    const char *doubt = doubt_about_sql(planning, index);
+    const struct readers readers = find_readers(planning, index);
+    bool deletes = given->where.count > 0 || given->having.count > 0 ||
+                   planning_has_part_flag(planning, index, LEAT_PARTS_MAY_DELETE);
+    if (readers.of_events != GRAPH_NONE && !readers.take_rows && (deletes || doubt != NULL)) {
+        planning->graph->nodes[index].passes_rows_to = NULL;
+        return;
+    }
+    if (doubt != NULL) {
         findings_add(planning, PLAN_ERROR, index, "drops_rows",
                      "it %s, but %s; write %s to take each update as an event, or true to pass "
                      "tombstones, and to delete the rows that no longer pass",
                      subject, doubt, as_events.text);
+    } else if (readers.of_events != GRAPH_NONE && deletes) {
+        findings_add(planning, PLAN_ERROR, index, "drops_rows",
+                     "it %s, and %s would take the tombstone of a row that does not pass for an "
+                     "event; let that node read a copy of this one with %s, or write %s to send no "
+                     "reader such tombstones",
+                     subject, findings_words(planning, readers.of_events).text,
+                     wording_setting("table", "false").text, as_events.text);
     } else {
         ask_for_table(planning, index);
     }
@@ -173,12 +265,6 @@ static void refuse_filter(struct planning *planning, uint32_t index, const char 
                  "no longer pass; replace it by %s on the node that reads it, or by a node of sql "
                  "with WHERE. With %s, that takes each update as an event",
                  subject, wording_key("where"), wording_setting("table", "false").text);
-}
-
-static bool is_open_sql(const struct planning *planning, uint32_t index)
-{
-    return planning_has_part_flag(planning, index, LEAT_PARTS_ASKS_TABLE) &&
-           !planning->graph->nodes[index].has_store;
 }
 
 /* A `filter` of the updates that the job computes is one of events, such as an alarm. */
@@ -197,16 +283,10 @@ static void check_passing(struct planning *planning, uint32_t index)
     if (!is_open_sql(planning, index)) {
         return;
     }
-    const char *doubt = doubt_about_sql(planning, index);
-    if (planning->nodes[index].inputs->rows == FLOW_NO_ROWS) {
-        doubt = "gives them a new key with \"by\"";
-    } else if (flow->rows == FLOW_MERGED_ROWS) {
-        doubt = "also those of other topics or nodes, which may share their keys";
-    }
     bool changes_nothing = !planning_has_part_flag(planning, index, LEAT_PARTS_ENDS_TOMBSTONES) &&
                            (flow_output_flags(planning, index, 0) & LEAT_PORT_KEEPS_KEY) != 0;
     if (flow->rows == FLOW_ROWS || !changes_nothing) {
-        settle_sql(planning, index, subject.text, doubt);
+        settle_sql(planning, index, subject.text);
     }
 }
 
@@ -358,7 +438,7 @@ static void follow_rows(struct planning *planning)
         if (planning_has_part_flag(planning, index, LEAT_PARTS_DROPS_ROWS)) {
             refuse_filter(planning, index, subject.text);
         } else if (is_open_sql(planning, index)) {
-            settle_sql(planning, index, subject.text, doubt_about_sql(planning, index));
+            settle_sql(planning, index, subject.text);
         }
     }
     free(readers);

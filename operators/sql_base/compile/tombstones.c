@@ -123,6 +123,13 @@ bool tombstones_are_tested(const struct statement *statement)
     return tests;
 }
 
+bool tombstones_may_be_made(const struct statement *statement)
+{
+    const struct node *where = node_clause(statement->tree->select, CLAUSE_WHERE);
+    return statement->filter != NULL || (where != NULL && where->count > 0) ||
+           !statement_maps_rows(statement);
+}
+
 uint32_t tombstones_parts(const struct statement *statement)
 {
     bool passes = statement->member_count == 0 && !tombstones_are_dropped(statement);

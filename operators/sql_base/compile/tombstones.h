@@ -12,6 +12,8 @@
 bool tombstones_are_dropped(const struct statement *statement);
 /** Returns whether the statement looks for tombstones, other than to let them pass. */
 bool tombstones_are_tested(const struct statement *statement);
+/** Returns whether the statement may give no row for a record, and so a tombstone for a table. */
+bool tombstones_may_be_made(const struct statement *statement);
 /** Returns the flags of record/extensions/parts.h that tell the plan what a prepared SELECT does to
  *  tombstones. */
 uint32_t tombstones_parts(const struct statement *statement);
