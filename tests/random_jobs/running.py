@@ -37,7 +37,7 @@ def stops_readers(name, topology):
     """Timers make a hold even if they give no results, unless their plugin declares that."""
     params = topology["operators"][name]["params"]
     feeds = json.dumps([node["from"] for kind in ("operators", "repartitions") for node in topology[kind].values()])
-    return "timeout" in params and params["time"] != "expires" and f'"{name}"' in feeds
+    return "timeout" in params and params.get("time") != "expires" and f'"{name}"' in feeds
 
 
 def holds_results(topology):

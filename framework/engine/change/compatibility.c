@@ -373,8 +373,8 @@ static void check_move(const struct check *check, const struct committed_offset 
         raise_verdict(
             change, VERDICT_REFUSED,
             "its state is in %s-%s-changelog, but Leat repartitions after a new key. To go "
-            "on as before, write %s. To correct the results, run topology reset FILE --to "
-            "beginning --execute",
+            "on as before, write %s. To correct the results, empty the outputs and run topology "
+            "reset FILE --to beginning --execute",
             graph->config->application, old, buffer_text(&keys));
     } else if (added) {
         raise_verdict(change, VERDICT_REFUSED,

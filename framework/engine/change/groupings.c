@@ -292,7 +292,7 @@ static enum status refuse_state(const struct graph *graph, const struct graph_no
             "%s has state of other groups in %s: Leat sets %s for the updates of a "
             "table, and %s after a new key. Nothing was processed. To go on as before, "
             "write %s, and undo any change of these two keys. To correct the results, "
-            "run topology reset FILE --to beginning --execute",
+            "empty the outputs and run topology reset FILE --to beginning --execute",
             wording_node(node->name).text, topic, wording_key("table"), wording_key("by"),
             buffer_text(&keys));
     }

@@ -111,6 +111,7 @@ static leat_bytes encode(struct task *task, const char *topic, int32_t partition
         partition /= 10;
     } while (partition > 0);
     *--at = ':';
+    /* NOLINTNEXTLINE(bugprone-not-null-terminated-result): the colon follows the name. */
     at = memcpy(at - size, topic, size);
     return (leat_bytes){at, (size_t)(end - at)};
 }

@@ -101,9 +101,9 @@ static void fail(struct instance *instance, uint32_t output, enum limit limit, i
         reader = wording_format(", or else read the output \"%s\"", node->outputs[output].name);
     }
     (void)task_fail(instance->task, instance->node, STATUS_BAD_RECORD, ERROR_OPERATOR,
-                    "the record is late%s. To wait for such records, %s%s. The results so far lack "
-                    "this one; to correct them, then run topology reset FILE --to beginning "
-                    "--execute",
+                    "the record is late%s. To wait for such records, %s%s; any beyond that limit "
+                    "are then dropped. Results that are out stay wrong, unless you empty the "
+                    "outputs and run topology reset FILE --to beginning --execute",
                     output == LEAT_LATE_IN_PART ? " for some of its results"
                     : limit == LIMIT_ORDER      ? ", since a newer row of its key came first"
                                                 : "",
