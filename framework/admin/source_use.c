@@ -49,6 +49,9 @@ static void follow_to_operator(struct walk *walk, const struct graph_edge *edge,
                                                          : 0;
     walk->table |= as_rows != 0;
     walk->other_table |= as_rows != 0 && !is_lookup(walk->program, edge);
+    walk->use.passes_rows |=
+        (ways & AS_RECORDS) != 0 && !graph_is_part(graph, edge->node) && !reader->has_store &&
+        walk->program->plan->nodes[edge->node].inputs[edge->input].is_table_port;
     if ((as_rows & AS_RECORDS) != 0) {
         walk->use.table_node = walk->use.table_node == NULL ? name : walk->use.table_node;
         walk->use.needs_history |=

@@ -19,6 +19,7 @@ struct source_use {
     bool changes_key;   /* A node that they pass may give the records another key. */
     const char *table_node; /* The first node that has the records themselves as rows, or NULL. */
     const char *state_node; /* The first node that keeps other state of them, or NULL. */
+    bool passes_rows;       /* A node takes the records as rows of a table, and stores none. */
 };
 
 /** `source` is a node of the graph. The names live as long as the program. */

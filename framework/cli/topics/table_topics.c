@@ -34,7 +34,8 @@ static enum need find_need(struct table_topics *tables, const struct config_sour
     const struct source_use use =
         source_use_find(program, graph_find(program->graph, source->name));
     bool has_primary_key = source->row.key.count > 0;
-    if (!has_primary_key && use.table_node == NULL && !source->formats.value.options.unwrap) {
+    if (!has_primary_key && use.table_node == NULL && !use.passes_rows &&
+        !source->formats.value.options.unwrap) {
         return NEEDS_NEW_RECORDS;
     }
     bool is_keyed = has_primary_key || (use.only_tables && !use.changes_key);
