@@ -133,6 +133,34 @@ class Tables(PlanCase):
         self.go_on(a=[record("ann", n=2)])
         self.assertEqual(self.rows("out"), [("all", {"n": 1}), ("all", {"n": 3})])
 
+    def test_sql_that_looks_for_tombstones_goes_on_with_events(self):
+        gone = node("sql", "a", {"select": "SELECT 1 AS n FROM record WHERE value IS NULL"})
+        self.begin(job({"a": DEBEZIUM}, s=gone), {"a": [change("ann", n=1), change("ann")]})
+        self.refused('"table": false on "s"')
+        self.edit("operators.s.table", False)
+        self.go_on(a=[change("bob", n=1), change("bob")])
+        self.assertEqual(self.rows("out"), [("ann", {"n": 1}), ("bob", {"n": 1})])
+
+    def test_a_reader_of_rest_goes_on_with_events(self):
+        large = node("sql", "a", {"select": "SELECT n FROM record WHERE n > 5"})
+        self.begin(job({"a": DEBEZIUM}, s=large, n=node("aggregate", "s.rest", SUM, by="'all'")), {"a": [change("ann", n=1)]})
+        self.refused('"rest".*"table": false on "s"')
+        self.edit("operators.s.table", False)
+        self.edit("operators.n.table", False)
+        self.go_on(a=[change("bob", n=2), change("cy", n=9)])
+        self.assertEqual(self.table("out"), {"all": {"n": 3}})
+
+    def test_a_copy_of_sql_serves_the_reader_of_events(self):
+        kept = node("sql", "a", {"select": "SELECT n FROM record WHERE n > 0"})
+        self.begin(job({"a": DEBEZIUM}, s=kept, once=node("distinct", "s"),
+                       j=node("join_table", {"left": "once", "right": "s"}, {"type": "left"}, select="left.n AS n")),
+                   {"a": [change("ann", n=1)]})
+        self.refused('a copy of this one with "table": false')
+        self.edit("operators.copy", kept | {"table": False})
+        self.edit("operators.once.from", "copy")
+        self.go_on(a=[change("ann", n=2), change("bob", n=3)])
+        self.assertEqual(self.values(), [{"n": 1}, {"n": 3}])
+
     def begin_with_rows(self, between):
         self.begin(job(between=between, n=node("aggregate", "between", SUM, table=True, by="'all'")),
                    {"a": [record("ann", n=1, active=True), record("bob", n=2, active=True), record("bob", n=2, active=False)]})

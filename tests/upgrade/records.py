@@ -181,7 +181,7 @@ class LateRecords(Case):
         hopping = WINDOW | {"params": WINDOW["params"] | {"window": "hopping", "advance": "5s"}}
         self.begin(job(hopping), {"in": [record("k", 1, 1), record("k", 2, 6)]})
         self.job.produce("in", [record("k", 4, 4)])
-        self.stops('late for some of its results.*set "grace": "1001ms" on this node. The results')
+        self.stops('late for some of its results.*set "grace": "1001ms" on this node; any beyond')
         self.edit("operators.n.params.grace", "1001ms")
         self.job.run("--close-windows")
         self.assertEqual(self.numbers(), [1, 7, 2])
