@@ -194,6 +194,10 @@ static void set_up(struct drawn_job *job, struct job_world_options options)
     AUTO_FREE char *text = json_dumps(topology, 0);
     sim_note(job->base.world->sim, "==== %s", text);
     create_topics(job);
+    /* If all tasks of the first stage have one time, the entries 'd' must suffice. */
+    if (job->plan.stages[0].modulus > 0 && (job->has_old_writers || options.seed / 10 % 3 > 0)) {
+        sim_hide_node_holds(job->base.world->cluster);
+    }
     if (job->has_old_writers) {
         uint64_t all = (UINT64_C(1) << job->partition_count) - 1;
         sim_hide_holds(job->base.world->cluster, (uint32_t)(1 + random_below(&random, all)));

@@ -211,6 +211,9 @@ static void set_up(struct job *job, uint64_t seed, const char *directory, bool v
         world_heal(job->base.world);
     }
     job_case_create_topics(&job->test, job->base.world->cluster, partition_count);
+    if (job->test.has_old_writers) {
+        sim_hide_node_holds(job->base.world->cluster);
+    }
 }
 
 void job_run(uint64_t seed, const char *directory, bool verbose, struct verdict *verdict)

@@ -32,13 +32,14 @@ void job_case_init(struct job_case *job, const char *folder, uint64_t number)
     const char *about = NULL;
     int key_count = DEFAULT_KEY_COUNT;
     int optional_by = 0;
-    job->partition_count = job->workers = job->record_ms = 0;
+    job->partition_count = job->workers = job->record_ms = job->has_old_writers = 0;
     job->file = json_load_file(path, JSON_REJECT_DUPLICATES, &error);
     if (job->file == NULL ||
-        json_unpack_ex(job->file, &error, JSON_STRICT, "{s:s, s?i, s?i, s?i, s?i, s?b, s:o, s:o}",
-                       "about", &about, "keys", &key_count, "partitions", &job->partition_count,
-                       "workers", &job->workers, "record_ms", &job->record_ms, "optional_by",
-                       &optional_by, "topology", &job->topology, "runs", &job->runs) != 0) {
+        json_unpack_ex(
+            job->file, &error, JSON_STRICT, "{s:s, s?i, s?i, s?i, s?i, s?b, s?b, s:o, s:o}",
+            "about", &about, "keys", &key_count, "partitions", &job->partition_count, "workers",
+            &job->workers, "record_ms", &job->record_ms, "optional_by", &optional_by, "old_writers",
+            &job->has_old_writers, "topology", &job->topology, "runs", &job->runs) != 0) {
         (void)fprintf(stderr, "%s: %s\n", path, error.text);
         abort();
     }

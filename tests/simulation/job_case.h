@@ -18,6 +18,7 @@ struct job_case {
     int partition_count; /* It is 0 if the case holds for any number. */
     int workers;         /* Each instance has so many. It is 0 if the seed decides. */
     int record_ms;       /* The first operator takes so long for each record. */
+    int has_old_writers; /* The broker hides the entries 'D'. */
 };
 
 /** Reads the case of a folder at `number` in order of name, modulo the number of cases. A case with

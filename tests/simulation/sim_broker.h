@@ -130,6 +130,8 @@ void sim_group_set_offset(struct sim_cluster *cluster, const char *group, const 
 /** From now on, the tasks of these partitions (one bit each) seem to be of a release that publishes
  *  no holds: a fetch of watermarks gets their offsets without the entries `d`. */
 void sim_hide_holds(struct sim_cluster *cluster, uint32_t partitions);
+/** Hides all entries 'D' likewise, as if the writers were instances of 0.6.0. */
+void sim_hide_node_holds(struct sim_cluster *cluster);
 /** Deletes an empty group, and commits the offsets of its inputs again, as a tool would. */
 void sim_group_recreate(struct sim_cluster *cluster, const char *group);
 /** All members must rejoin. */

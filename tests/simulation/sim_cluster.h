@@ -319,6 +319,7 @@ struct sim_cluster {
     size_t client_count;
     uint64_t client_number, serial;
     uint32_t without_holds; /* See sim_hide_holds. */
+    bool without_node_holds;
     bool votes_late;    /* As on Kafka 2.5.0, a static member that returns causes no new vote. */
     size_t table_limit; /* Longer metadata of the placement topic are refused, unless it is 0. */
     /* May be NULL. It sees each offset that a group accepts in a transaction. */
