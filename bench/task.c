@@ -101,7 +101,6 @@ static void open_task(struct bench *bench, const char *file, const char *directo
     for (uint32_t i = 0; i < graph->topic_count; i++) {
         bench->partitions[i] = 1;
     }
-    random_init(1);
     meters_init(&bench->meters, bench->program->graph->node_count);
     bench->task = task_create(bench->program, 0, 0, bench->partitions, &bench->meters);
     if (bench->task->stateful) {
