@@ -46,7 +46,7 @@ set(leat_pc_files leat.pc)
 if(TARGET leat_testing_bundle)
     list(APPEND leat_pc_files leat-testing.pc)
 endif()
-if(LEAT_RUNTIME) # The portable archive brings LMDB and jansson.
+if(LEAT_RUNTIME) # The portable archive brings LMDB, jansson and PCRE2.
     set(leat_pc_runtime "-L\${libdir}/leat/runtime/lib -Wl,-rpath,\${libdir}/leat/runtime/lib")
 endif()
 # The system looks in its own folder of libraries, such as lib64, and the manual names lib/pkgconfig.

@@ -35,7 +35,7 @@ set(CPACK_COMPONENT_DEVELOPMENT_DESCRIPTION
 "Headers, CMake files, testing library, manual and examples for operators of
 one's own.")
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_DEPENDS
-    "leat (= ${leat_package_version}), liblmdb-dev, libjansson-dev")
+    "leat (= ${leat_package_version}), liblmdb-dev, libjansson-dev, libpcre2-dev")
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_RECOMMENDS "cmake, gcc, libc6-dev, make, pkgconf")
 
 # What Debian wants to find in /usr/share/doc. No other way of installing brings it.

@@ -5,4 +5,4 @@ leat_room(codec
         format_java.c format_json.c format_protobuf.c format_regex.c numbers.c protobuf_decode.c
         protobuf_descriptor.c protobuf_encode.c protobuf_json.c protobuf_packages.c protobuf_schema.c protobuf_text.c
         strings.c times.c type.c walk.c
-    LINK leat_base leat_json m)
+    LINK leat_base leat_json leat_regex m)

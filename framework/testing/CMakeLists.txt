@@ -10,7 +10,7 @@ target_compile_definitions(leat_testing
 # What is installed as leat::testing: the rooms that the driver needs, in one archive.
 if(NOT LEAT_SANITIZE AND NOT LEAT_COVERAGE)
     set(archives)
-    foreach(room outlet task policy metrics state plugin topology codec base)
+    foreach(room outlet task policy metrics state plugin topology codec regex base)
         list(APPEND archives $<TARGET_FILE:leat_${room}>)
     endforeach()
     # They are linked into one object, so that all names without leat_ can be made local and leave a user's own
@@ -24,7 +24,7 @@ if(NOT LEAT_SANITIZE AND NOT LEAT_COVERAGE)
         COMMAND_EXPAND_LISTS VERBATIM)
     add_library(leat_testing_bundle STATIC "${bundle}" $<TARGET_OBJECTS:leat_json>)
     target_link_libraries(leat_testing_bundle
-        INTERFACE leat_operator LMDB::LMDB Jansson::Jansson Threads::Threads ${CMAKE_DL_LIBS} m)
+        INTERFACE leat_operator LMDB::LMDB Jansson::Jansson PCRE2::PCRE2 Threads::Threads ${CMAKE_DL_LIBS} m)
     set(operators "$<INSTALL_PREFIX>")
     cmake_path(APPEND operators "${CMAKE_INSTALL_LIBDIR}" leat/operators)
     target_compile_definitions(leat_testing_bundle
@@ -37,6 +37,6 @@ if(NOT LEAT_SANITIZE AND NOT LEAT_COVERAGE)
     install(EXPORT leat-testing-targets NAMESPACE leat::
         DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/leat)
     install(FILES "${PROJECT_SOURCE_DIR}/cmake/FindLMDB.cmake"
-        "${PROJECT_SOURCE_DIR}/cmake/FindJansson.cmake"
+        "${PROJECT_SOURCE_DIR}/cmake/FindJansson.cmake" "${PROJECT_SOURCE_DIR}/cmake/FindPCRE2.cmake"
         DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/leat)
 endif()

@@ -161,7 +161,7 @@ Test(filter, refuses_a_record_without_the_field)
 
 Test(filter, refuses_a_bad_pattern_and_parameters_without_effect)
 {
-    expect_refused(PARAMS("match", "regex", "pattern", "a(b"), "pattern \"a(b\" is not a POSIX");
+    expect_refused(PARAMS("match", "regex", "pattern", "a(b"), "pattern \"a(b\" is not a regular");
     const char *either = "expected either \"field\", perhaps with \"equals\", or \"pattern\"";
     expect_refused(NULL, either);
     expect_refused(PARAMS("pattern", "a", "equals", "b"), either);
@@ -189,16 +189,16 @@ Test(filter, matches_all_but_null_with_an_empty_pattern)
     leat_driver_destroy(driver);
 }
 
-Test(filter, an_addition_of_perl_warns_with_the_spelling_of_posix)
+Test(filter, a_regular_expression_has_the_syntax_of_perl)
 {
-    static const char *const cases[][2] = {
-        {"BUG-\\d+", "write [0-9]"}, {"[\\w.]+@", "[[:alnum:]_]"}, {"a\\tb", "character itself"},
-        {"<.+?>", "[^ ]*"},          {"[a\\-z]", "- last"},        {"\\Aa", "write ^ and $"},
-        {"\\p{1}", "plain letter"},  {"\\w+\\s\\\\d[*?]", NULL},   {"[/\\]a\\.b", NULL}};
+    static const char *const cases[][3] = {{"5\\d\\d", "503", "5dd"},
+                                           {"(?i)^error", "Error", "no error"},
+                                           {"^K.ln$", "Köln", "Koeln"},
+                                           {"^K.ln$", "K\xf6ln", "K\xf6ln\n"}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         leat_driver *driver = open_driver(PARAMS("match", "regex", "pattern", cases[i][0]));
-        expect_warning(driver, "perl_pattern", cases[i][1]);
+        expect_pass(driver, "k", cases[i][1], true);
+        expect_pass(driver, "k", cases[i][2], false);
         leat_driver_destroy(driver);
     }
-    expect_refused(PARAMS("match", "regex", "pattern", "(?i)error"), "[Aa] for (?i)a");
 }

@@ -158,7 +158,7 @@ Test(sql, has_the_functions_that_sqlite_lacks)
                "", "a,b");
     expect_bad("SELECT split_part('a', ',', 0) AS key", "", "from 1 on");
     expect_bad("SELECT regexp_extract('a', 'a', 1) AS key", "", "no group of that number");
-    expect_bad("SELECT 'a' REGEXP '[' AS key", "", "\"[\" is not a POSIX extended regular");
+    expect_bad("SELECT 'a' REGEXP '[' AS key", "", "\"[\" is not a regular");
 }
 
 Test(sql, takes_patterns_from_the_record)

@@ -76,11 +76,9 @@ class Warnings(harness.TestCase):
 
     def test_check_gives_the_warnings_of_spellings(self):
         nodes = {"in_sql": places("a || b + 1")["in_sql"]}
-        nodes["in_pattern"] = {"use": "filter", "params": {"match": "regex", "pattern": r"BUG-\d+"}}
         self.job.write(job_of(**nodes))
         log = self.job.check()
         self.expect_once_each(log, ["in_sql"], "add brackets")
-        self.expect_once_each(log, ["in_pattern"], "write [0-9]")
 
     def test_a_whole_mean_divides_with_its_fraction(self):
         self.job.write(job_of(means=aggregate("avg(a) AS mean", select="mean / 1000 AS seconds")))

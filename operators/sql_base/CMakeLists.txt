@@ -9,8 +9,8 @@ add_library(operators_sql STATIC
     functions/aggregates.c functions/arguments.c functions/arithmetic.c functions/cache.c functions/call.c
     functions/canonical.c functions/array_operations.c functions/arrows.c functions/number_pattern.c
     functions/casts.c functions/compare.c functions/conditional.c functions/json.c functions/numbers.c
-    functions/operators.c functions/others.c functions/patterns.c functions/regexp.c functions/regexp_outline.c
-    functions/regexp_perl.c functions/sqlite_dates.c
+    functions/operators.c functions/others.c functions/patterns.c functions/regexp.c
+    functions/sqlite_dates.c
     functions/table.c functions/texts.c functions/time_formats.c functions/time_pattern.c functions/times.c
     functions/maps.c functions/similar_to.c functions/user.c functions/zones.c
     aggregate_table.c syntax/parse_constants.c
@@ -19,4 +19,4 @@ add_library(operators_sql STATIC
     values/carried.c values/long_decimals.c values/times.c)
 set_target_properties(operators_sql PROPERTIES POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden)
 target_link_libraries(operators_sql PUBLIC operators_base SQLite::SQLite3
-    PRIVATE leat_flags PCRE2::PCRE2 Utf8proc::Utf8proc OpenSSL::Crypto m)
+    PRIVATE leat_flags leat_regex Utf8proc::Utf8proc OpenSSL::Crypto m)

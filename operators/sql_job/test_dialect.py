@@ -25,7 +25,6 @@ DIFFERENCES = {
     "lower('ÄB')": ("Äb", "äb", "lcase", "lcase('ÄB')"),
     "2 * ((price + 1) % 5)": (6, 7, "mod(", "2 * mod(price + 1, 5)"),
     "substring(city FROM -2)": ("Köln", "ln", "substr(", "substr(city, -2)"),
-    "regexp_extract('ln', 'l|ln')": ("ln", "l", "(?-s)", "regexp_extract('ln', '(?-s)l|ln')"),
     "regexp_replace(chr(10), '.', 'x')": ("x", "\n", "(?-s)", "regexp_replace(chr(10), '(?-s).', 'x')"),
     "CAST(t AS TEXT)": ("2024-01-31T10:00:00", "2024-01-31 10:00:00", "date_format(", "date_format(t, 'yyyy-MM-dd HH:mm:ss')"),
     "'T' || t": ("T2024-01-31T10:00:00", "T2024-01-31 10:00:00", "date_format(", "'T' || date_format(t, 'yyyy-MM-dd HH:mm:ss')"),

@@ -28,10 +28,11 @@ GLIBC = re.compile(r"ld-linux.*|lib(c|dl|m|pthread|resolv|rt|util)\.so\.\d")
 # CMake leaves a plugin out if it misses a library, and the archive must have all.
 OPTIONAL_PLUGINS = ["elasticsearch", "files", "hbase", "http", "http_batch", "mysql", "postgresql",
                     "python", "python_keyed", "redis"]
-# What no library names as needed. The tests of a user's plugin link LMDB and jansson.
+# What no library names as needed. The tests of a user's plugin link LMDB, jansson and PCRE2.
 WANTED = [f"bin/{PYTHON}", f"lib/{PYTHON}/**/*", "ssl/cacert.pem", "share/zoneinfo/**/*",
           "lib/sasl2/libgssapiv2.so", "lib/mariadb/plugin/*.so",
-          "include/lmdb.h", "include/jansson.h", "include/jansson_config.h", "lib/libjansson.so"]
+          "include/lmdb.h", "include/jansson.h", "include/jansson_config.h", "lib/libjansson.so",
+          "include/pcre2.h", "lib/libpcre2-8.so"]
 # Python's own tests, windows and terminals are of no use to an operator, and readline is under the GPL.
 UNWANTED = ["*/__pycache__/*", "*/remote_io.so", "share/zoneinfo/right/*", "share/zoneinfo/posix/*", "share/zoneinfo/build/*",
             *(f"lib/{PYTHON}/{name}" for name in ("site-packages/*", "config-*", "test/*", "idlelib/*", "tkinter/*", "turtle*",

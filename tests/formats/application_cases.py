@@ -226,12 +226,11 @@ class Lines(Case):
         self.assertEqual(self.values(), ['{"word":"ab","number":12}', f'{{"word":"{"a" * 5000}","number":null}}'])
         self.assertIn("does not match", self.errors()[0]["leat.error.text"])
 
-    def test_regex_warns_of_a_lazy_quantifier(self):
-        for pattern, warns in (("^(.*?) x", True), ("^([*?]\\*?) x", False)):
-            self.create({"format": {"type": "regex", "pattern": pattern, "columns": ["word"]}})
-            done = subprocess.run(self.app.argv("check", str(self.app.file), "--strict"),
-                                  capture_output=True, text=True, check=False)
-            self.assertEqual(("as much as they can" in done.stderr, done.returncode), (warns, 2 if warns else 0))
+    def test_regex_has_the_syntax_of_perl(self):
+        self.create({"format": {"type": "regex", "pattern": r"^(.*?) (?:id=)?(\d+)(.)", "columns": ["word", "n", "next"]}})
+        self.send("a b id=12ö 3 4".encode())
+        self.drain()
+        self.assertEqual(self.values(), ['{"word":"a b","n":12,"next":"ö"}'])
 
     def test_debezium(self):
         self.create({"format": {"unwrap": "debezium"}}, on_error="dead_letter")
@@ -462,8 +461,8 @@ class Mistakes(Case):
             (source + '{"type":"csv","columns":["a","a"]}', "twice"),
             ('sources.in.key_format={"unwrap":"debezium"}', '"format"'),
             (source + '{"type":"regex","pattern":"(a)(b)","columns":["a"]}', "2 groups"),
-            (source + '{"type":"regex","pattern":"(a{999}){999}","columns":["a"]}', "10,000"),
-            (source + '{"type":"regex","pattern":"(a","columns":["a"]}', "POSIX"),
+            (source + '{"type":"regex","pattern":"(ab){60000}","columns":["a"]}', "too large"),
+            (source + '{"type":"regex","pattern":"(a","columns":["a"]}', "not a regular expression"),
             (sink + "regex", "only on a source"),
             (sink + "connect_json", 'the key "schema"'),
             (sink + '{"type":"avro","register":true}', 'beside "schema"'),

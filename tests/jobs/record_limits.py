@@ -194,16 +194,16 @@ def condition(test):
     return {"many": sql(f"SELECT length(line) AS size FROM record WHERE {test}")}
 
 
+# The second alternative is slow in PCRE2, and the first in the automaton, which reads a text from its end.
+MANY_STATES = "c[ab]{300}a|[ab]*[cd]"
 # Each has the nodes, the settings of the source, and a short line that matches. Random letters a and b cost too much.
 COSTLY = {
-    "posix": (condition("line REGEXP '[ab]*a[ab]{300}c'"), None, "a" * 301 + "c"),
-    "groups": (condition("regexp_extract(line, '([ab]*a[ab]{24})', 1) IS NOT NULL"), None, "a" * 25),
+    "states": (condition(f"line REGEXP '{MANY_STATES}'"), None, "c" + "a" * 301),
     "reference": (condition(r"line REGEXP '^(.*)(.*)(.*)\3\2\1[^ab]'"), None, "c"),
     "perl": (condition(r"line ~ '^(\w+)+\1$'"), None, "aa"),
     "lookahead": (condition(r"regexp_count(line, '([ab])(?=.*!\1)') > 0"), None, "a!a"),
-    "filter": ({"many": {"use": "filter", "from": "in", "params": {"match": "regex", "pattern": "[ab]*a[ab]{300}c"}}}, None,
-               "a" * 301 + "c"),
-    "format": ({}, {"format": {"type": "regex", "pattern": "([ab]*a[ab]{300}c)", "columns": ["line"]}}, "a" * 301 + "c"),
+    "filter": ({"many": {"use": "filter", "from": "in", "params": {"match": "regex", "pattern": MANY_STATES}}}, None, "c" + "a" * 301),
+    "format": ({}, {"format": {"type": "regex", "pattern": f"({MANY_STATES})", "columns": ["line"]}}, "c" + "a" * 301),
     **{name: (condition(test.format("_" * 9000, "?" * 9000)), None, "a" * 9000 + "c") for name, test in {
         "like": "line LIKE '%{0}c%'", "ilike": "line ILIKE '%{0}c%'", "escape": "line LIKE '%{0}c%' ESCAPE 'ä'",
         "classes": "line GLOB '*" + "[a-b]" * 2000 + "c*'", "glob": "line GLOB '*{1}c*'",
@@ -242,20 +242,20 @@ class Patterns(Case):
         self.assertEqual(self.values(), [{"size": len(lines[1])}])
 
     def test_all_rows_of_a_record_share_its_steps_and_the_next_record_has_its_own(self):
-        rows = sql("SELECT i.value AS v FROM record, json_each(items) i WHERE (line || i.value) REGEXP '^.*1$'")
-        self.prepare({"many": rows}, [{"line": "a" * 100000, "items": [1] * n} for n in (15, 15, 30)], **SMALL)
+        rows = sql("SELECT i.value AS v FROM record, json_each(items) i WHERE (line || i.value) REGEXP '^a*1$'")
+        self.prepare({"many": rows}, [{"line": "a" * 100000, "items": [1] * n} for n in (20, 20, 40)], **SMALL)
         self.assertRegex(self.job.run(code=1), r"offset[ =]2\b.*" + TOO_COSTLY)
         self.job.run("--set", "limits.pattern_steps=2000000")
-        self.assertEqual(self.count(), 60)
+        self.assertEqual(self.count(), 80)
 
-    def test_a_large_count_is_allowed_in_a_pattern_without_groups(self):
+    def test_a_large_count_is_allowed(self):
         self.prepare(condition("line REGEXP '^.{1,20000}$'"), [{"line": "a" * size} for size in (0, 20000, 20001)])
         self.job.run()
         self.assertEqual(self.values(), [{"size": 20000}])
 
     def test_a_huge_pattern_in_a_field_fails_its_record(self):
         self.prepare(condition("line REGEXP pattern"), [{"line": "a", "pattern": p} for p in ("((a{999}){999}){999}", "a")])
-        self.assertIn("too large with its counts written out", self.job.run("--set", "on_error=skip"))
+        self.assertIn("regular expression is too large", self.job.run("--set", "on_error=skip"))
         self.assertEqual(self.count(), 1)
 
 

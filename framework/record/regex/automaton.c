@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  *   thread  an instruction at which a partial match goes on
- *   state   a set of threads, with the kind of byte that lies behind them. In a *fresh* state, a
- *           new match may also begin.
+ *   state   a set of threads, with the kind of byte that lies behind them. In each state, a new
+ *           match may also begin.
  *   class   a set of bytes that the pattern does not tell apart. The last class is the text's end.
  *   round   a part of one search. States are kept from search to search, but a round counts the
  *           steps for each move that it uses as if it had made that move itself. So the count does
  *           not depend on earlier texts. A round ends when its states fill the cache.
  *
- * A reversed automaton has read the text that a lookahead looks at. So it runs the threads of all
+ * The automaton has read the text that a lookahead looks at. So it runs the threads of all
  * lookaheads along with the others, and knows at each position which of them match there.
  */
 #include "record/regex/automaton.h"
@@ -23,9 +23,7 @@ enum {
     STEPS_PER_MOVE = 16, /* Each instruction that a new move visits adds STEPS_PER_VISIT. */
     STEPS_PER_VISIT = 3,
     SKIPPED_THREADS_PER_VISIT = 8,
-    STEPS_PER_RUN = 2,
-    BYTES_PER_STEP = 2,
-    SKIPPED_BYTES_PER_STEP = 8
+    BYTES_PER_STEP = 2
 };
 
 struct move {
@@ -42,7 +40,6 @@ struct state {
     int32_t thread_count;
     uint32_t hash, round;
     enum regex_side behind;
-    bool is_fresh;
     struct move moves[];
 };
 
@@ -51,14 +48,12 @@ struct regex_automaton {
     uint8_t class_of[256];
     uint8_t byte_of[256]; /* This holds one byte of each class. */
     int class_count;
-    bool may_begin[256];
 
     struct state **buckets;
     size_t bucket_count, state_count, cache_size;
-    struct state *fresh[SIDE_BREAK_OUTSIDE + 1]; /* These have no threads. */
 
     struct pattern_steps *steps;
-    int64_t free_steps, search_state_count;
+    int64_t free_steps;
     uint32_t round;
     size_t round_size;
     enum regex_outcome failure;
@@ -91,7 +86,7 @@ static void take(struct regex_automaton *automaton, int32_t thread, uint64_t mov
 /* One pass over the instructions that threads reach without a byte. */
 struct pass {
     enum regex_side behind, ahead;
-    int byte;            /* The threads that take it are collected. It is -1 for none. */
+    int byte;            /* The threads that take it are collected. It is -1 at the end. */
     uint64_t move_stamp; /* This is the same in all passes of a move. */
     uint64_t matched;    /* Each lookahead that matches here has a bit. */
     int32_t first, end;  /* Only the threads at these instructions are followed. */
@@ -104,22 +99,22 @@ static bool anchor_holds(int32_t anchor, const struct pass *pass)
                       : (int32_t)(pass->matched >> number / 2 & 1) != number % 2;
 }
 
-/* Returns whether a thread reaches the end of the program. */
-static bool follow(struct regex_automaton *automaton, const int32_t *threads, int32_t count,
+/* Returns whether a thread of the state, or a new one at `entry`, reaches the end of the program. */
+static bool follow(struct regex_automaton *automaton, const struct state *state, int32_t entry,
                    struct pass pass)
 {
     const struct regex_program *program = &automaton->program;
     int32_t depth = 0;
     bool accepts = false;
     automaton->stamp++;
-    for (int32_t i = 0; i < count; i++) {
-        if (threads[i] >= pass.first && threads[i] < pass.end) {
-            push(automaton, &depth, threads[i]);
+    push(automaton, &depth, entry);
+    for (int32_t i = 0; i < state->thread_count; i++) {
+        if (state->threads[i] >= pass.first && state->threads[i] < pass.end) {
+            push(automaton, &depth, state->threads[i]);
         }
     }
     while (depth > 0) {
-        int32_t index = automaton->stack[--depth];
-        const struct regex_instruction *at = &program->instructions[index];
+        const struct regex_instruction *at = &program->instructions[automaton->stack[--depth]];
         automaton->visit_count++;
         if (at->operation == OPERATION_ACCEPT) {
             accepts = true;
@@ -133,19 +128,9 @@ static bool follow(struct regex_automaton *automaton, const int32_t *threads, in
         }
         if (at->operation == OPERATION_SPLIT) {
             push(automaton, &depth, at->other);
-        } else if (at->operation == OPERATION_BACK_REFERENCE && pass.byte >= 0) {
-            take(automaton, index, pass.move_stamp);
         }
     }
     return accepts;
-}
-
-static bool follow_state(struct regex_automaton *automaton, const struct state *state,
-                         int32_t entry, struct pass pass)
-{
-    bool accepts = follow(automaton, state->threads, state->thread_count, pass);
-    pass.behind = pass.behind == SIDE_BREAK ? SIDE_BREAK_OUTSIDE : pass.behind;
-    return (state->is_fresh && follow(automaton, &entry, 1, pass)) || accepts;
 }
 
 /* Notes in the pass which lookaheads match, and leaves it with the instructions of the root. */
@@ -155,7 +140,7 @@ static void follow_lookaheads(struct regex_automaton *automaton, const struct st
     const struct regex_program *program = &automaton->program;
     for (int32_t i = 0; i < program->tree->lookahead_count; i++) {
         pass->end = program->lookaheads[i].end;
-        if (follow_state(automaton, state, program->lookaheads[i].entry, *pass)) {
+        if (follow(automaton, state, program->lookaheads[i].entry, *pass)) {
             pass->matched |= UINT64_C(1) << i;
         }
         pass->first = pass->end;
@@ -181,7 +166,6 @@ static void clear_cache(struct regex_automaton *automaton)
             free(state);
         }
     }
-    memset((void *)automaton->fresh, 0, sizeof automaton->fresh);
     automaton->state_count = automaton->cache_size = automaton->round_size = 0;
     automaton->round = 1;
 }
@@ -237,7 +221,7 @@ static bool has_taken_threads(const struct regex_automaton *automaton, const str
 /* Returns the state with the threads that were taken under this stamp, or NULL if memory is
    short. */
 static struct state *find_state(struct regex_automaton *automaton, enum regex_side behind,
-                                bool is_fresh, uint64_t matched, uint64_t move_stamp)
+                                uint64_t matched, uint64_t move_stamp)
 {
     if (automaton->state_count >= automaton->bucket_count && !grow_buckets(automaton)) {
         return NULL;
@@ -246,8 +230,8 @@ static struct state *find_state(struct regex_automaton *automaton, enum regex_si
         hash_threads(automaton) + (uint32_t)(matched * UINT64_C(0x9e3779b97f4a7c15) >> 32);
     struct state *state = automaton->buckets[hash % automaton->bucket_count];
     for (; state != NULL; state = state->next_in_bucket) {
-        if (state->hash == hash && state->behind == behind && state->is_fresh == is_fresh &&
-            state->matched == matched && has_taken_threads(automaton, state, move_stamp)) {
+        if (state->hash == hash && state->behind == behind && state->matched == matched &&
+            has_taken_threads(automaton, state, move_stamp)) {
             return state;
         }
     }
@@ -260,8 +244,7 @@ static struct state *find_state(struct regex_automaton *automaton, enum regex_si
                             .thread_count = automaton->thread_count,
                             .matched = matched,
                             .hash = hash,
-                            .behind = behind,
-                            .is_fresh = is_fresh};
+                            .behind = behind};
     memcpy(state->threads, automaton->threads, (size_t)state->thread_count * sizeof(int32_t));
     link_state(automaton->buckets, automaton->bucket_count, state);
     automaton->state_count++;
@@ -269,49 +252,31 @@ static struct state *find_state(struct regex_automaton *automaton, enum regex_si
     return state;
 }
 
-static struct state *fresh_state(struct regex_automaton *automaton, enum regex_side behind)
-{
-    if (automaton->fresh[behind] == NULL) {
-        automaton->thread_count = 0;
-        automaton->fresh[behind] = find_state(automaton, behind, true, 0, 0);
-    }
-    return automaton->fresh[behind];
-}
-
 /* Empties the cache but for one state, and returns that state. */
 static struct state *begin_round(struct regex_automaton *automaton, const struct state *kept)
 {
     uint64_t move_stamp = ++automaton->stamp;
     enum regex_side behind = kept->behind;
-    bool is_fresh = kept->is_fresh;
     automaton->thread_count = 0;
     for (int32_t i = 0; i < kept->thread_count; i++) {
         take(automaton, kept->threads[i], move_stamp);
     }
     clear_cache(automaton);
-    return find_state(automaton, behind, is_fresh, 0, move_stamp);
+    return find_state(automaton, behind, 0, move_stamp);
 }
 
-/* A reversed automaton looks for matches at all positions at once, so all its states are fresh. */
 static void make_move(struct regex_automaton *automaton, struct state *state, int class)
 {
     struct move *move = &state->moves[class];
     int byte = class == automaton->class_count ? -1 : automaton->byte_of[class];
-    enum regex_side ahead = byte < 0 ? SIDE_EDGE : regex_side_of((unsigned)byte, true);
+    enum regex_side ahead = byte < 0 ? SIDE_EDGE : regex_side_of((unsigned)byte);
     uint64_t move_stamp = ++automaton->stamp;
     automaton->thread_count = automaton->visit_count = 0;
     struct pass pass = {state->behind, ahead, byte, move_stamp};
     follow_lookaheads(automaton, state, &pass);
-    bool accepts = follow_state(automaton, state, automaton->program.entry, pass);
-    if (accepts && ahead == SIDE_BREAK) {
-        pass.ahead = SIDE_BREAK_OUTSIDE;
-        pass.byte = -1;
-        accepts = follow_state(automaton, state, automaton->program.entry, pass);
-    }
-    move->accepts = accepts;
+    move->accepts = follow(automaton, state, automaton->program.entry, pass);
     move->steps = (STEPS_PER_MOVE + STEPS_PER_VISIT * (uint32_t)automaton->visit_count) & INT32_MAX;
-    move->target =
-        find_state(automaton, ahead, automaton->program.reversed, pass.matched, move_stamp);
+    move->target = find_state(automaton, ahead, pass.matched, move_stamp);
 }
 
 /* Prepares a move that this round has not used. Returns NULL after setting `failure`. */
@@ -333,7 +298,6 @@ __attribute__((noinline)) static const struct move *use_move(struct regex_automa
     if (move->target->round != automaton->round) {
         move->target->round = automaton->round;
         automaton->round_size += state_size(automaton, move->target->thread_count);
-        automaton->search_state_count++;
     }
     automaton->free_steps -= move->steps;
     automaton->failure = REGEX_PAST_LIMIT;
@@ -384,51 +348,7 @@ static void find_classes(struct regex_automaton *automaton, const struct regex_t
     }
 }
 
-/* Finds the bytes before which a match may begin inside a text. */
-static void find_beginnings(struct regex_automaton *automaton)
-{
-    static const enum regex_side sides[] = {SIDE_WORD, SIDE_OTHER, SIDE_BREAK_OUTSIDE};
-    bool begins[256] = {0};
-    for (int class = 0; class < automaton->class_count; class ++) {
-        int byte = automaton->byte_of[class];
-        for (size_t i = 0; i < sizeof sides / sizeof *sides && !begins[class]; i++) {
-            const struct pass pass = {sides[i], regex_side_of((unsigned)byte, true), byte,
-                                      ++automaton->stamp, .end = automaton->program.count};
-            automaton->thread_count = automaton->visit_count = 0;
-            begins[class] = follow(automaton, &automaton->program.entry, 1, pass) ||
-                            automaton->thread_count > 0;
-        }
-    }
-    for (unsigned byte = 0; byte < 256; byte++) {
-        automaton->may_begin[byte] = begins[automaton->class_of[byte]];
-    }
-}
-
-struct regex_automaton *leat_regex_automaton_create(const struct regex_tree *tree, bool reversed)
-{
-    struct regex_automaton *automaton = calloc(1, sizeof *automaton);
-    if (automaton == NULL || !leat_regex_program_init(&automaton->program, tree, reversed)) {
-        free(automaton);
-        return NULL;
-    }
-    size_t count = (size_t)automaton->program.count;
-    automaton->stack = calloc(count, sizeof *automaton->stack);
-    automaton->threads = calloc(count, sizeof *automaton->threads);
-    automaton->visited = calloc(count, sizeof *automaton->visited);
-    automaton->taken = calloc(count, sizeof *automaton->taken);
-    if (automaton->stack == NULL || automaton->threads == NULL || automaton->visited == NULL ||
-        automaton->taken == NULL) {
-        leat_regex_automaton_destroy(automaton);
-        return NULL;
-    }
-    find_classes(automaton, tree);
-    if (!reversed) {
-        find_beginnings(automaton);
-    }
-    return automaton;
-}
-
-void leat_regex_automaton_destroy(struct regex_automaton *automaton)
+static void destroy_automaton(struct regex_automaton *automaton)
 {
     if (automaton == NULL) {
         return;
@@ -443,70 +363,40 @@ void leat_regex_automaton_destroy(struct regex_automaton *automaton)
     free(automaton);
 }
 
-const struct regex_program *leat_regex_automaton_program(const struct regex_automaton *automaton)
+/* Returns NULL if memory is short. */
+static struct regex_automaton *create_automaton(const struct regex_tree *tree)
 {
-    return &automaton->program;
+    struct regex_automaton *automaton = calloc(1, sizeof *automaton);
+    if (automaton == NULL || !leat_regex_program_init(&automaton->program, tree)) {
+        free(automaton);
+        return NULL;
+    }
+    size_t count = (size_t)automaton->program.count;
+    automaton->stack = calloc(count, sizeof *automaton->stack);
+    automaton->threads = calloc(count, sizeof *automaton->threads);
+    automaton->visited = calloc(count, sizeof *automaton->visited);
+    automaton->taken = calloc(count, sizeof *automaton->taken);
+    if (automaton->stack == NULL || automaton->threads == NULL || automaton->visited == NULL ||
+        automaton->taken == NULL) {
+        destroy_automaton(automaton);
+        return NULL;
+    }
+    find_classes(automaton, tree);
+    return automaton;
 }
 
-/* ---- Running ---- */
-
-void leat_regex_automaton_begin(struct regex_automaton *automaton, struct pattern_steps *steps)
+/* Returns the first state of a search, or NULL if memory is short. */
+static struct state *begin_search(struct regex_automaton *automaton, struct pattern_steps *steps)
 {
     if (automaton->cache_size > CACHE_SIZE || automaton->round == UINT32_MAX) {
         clear_cache(automaton);
     }
     automaton->steps = steps;
     automaton->free_steps = FREE_STEPS;
-    automaton->search_state_count = 0;
     automaton->round++;
     automaton->round_size = 0;
-}
-
-int64_t leat_regex_automaton_state_count(const struct regex_automaton *automaton)
-{
-    return automaton->search_state_count;
-}
-
-size_t leat_regex_automaton_skip(struct regex_automaton *automaton, leat_bytes text, size_t at)
-{
-    const unsigned char *bytes = text.data;
-    size_t next = at;
-    while (at > 0 && next < text.size && !automaton->may_begin[bytes[next]]) {
-        next++;
-    }
-    automaton->steps->used += (int64_t)(next - at) / SKIPPED_BYTES_PER_STEP;
-    return next;
-}
-
-enum regex_outcome leat_regex_automaton_run(struct regex_automaton *automaton, leat_bytes text,
-                                            struct regex_run *run)
-{
-    const unsigned char *bytes = text.data;
-    size_t at = run->start;
-    struct state *state =
-        fresh_state(automaton, at == 0 ? SIDE_EDGE : regex_side_of(bytes[at - 1], false));
-    if (state == NULL) {
-        return REGEX_NO_MEMORY;
-    }
-    size_t end = SIZE_MAX;
-    for (bool longest = run->longest;; at++) {
-        int class = at == text.size ? automaton->class_count : automaton->class_of[bytes[at]];
-        const struct move *move = find_move(automaton, state, class);
-        if (move == NULL) {
-            return automaton->failure;
-        }
-        end = move->accepts ? at : end;
-        state = move->target;
-        if (state->thread_count == 0 || (move->accepts && !longest)) {
-            break;
-        }
-    }
-    run->end = end;
-    run->reach = at;
-    int64_t count = STEPS_PER_RUN + (int64_t)(at - run->start) / BYTES_PER_STEP;
-    return !pattern_steps_take(automaton->steps, count) ? REGEX_PAST_LIMIT
-           : end != SIZE_MAX                            ? REGEX_FOUND
-                                                        : REGEX_NOT_FOUND;
+    automaton->thread_count = 0;
+    return find_state(automaton, SIDE_EDGE, 0, 0);
 }
 
 /* ---- All starts. The bits have a row for the root, and then one for each lookahead. ---- */
@@ -517,10 +407,10 @@ static size_t word_count(size_t text_size)
 }
 
 static enum regex_outcome run_reversed(struct regex_automaton *automaton, leat_bytes text,
-                                       uint64_t *bits)
+                                       struct pattern_steps *steps, uint64_t *bits)
 {
     const unsigned char *bytes = text.data;
-    struct state *state = fresh_state(automaton, SIDE_EDGE);
+    struct state *state = begin_search(automaton, steps);
     if (state == NULL) {
         return REGEX_NO_MEMORY;
     }
@@ -549,7 +439,7 @@ enum regex_outcome leat_regex_starts_find(struct regex_starts *starts,
         return REGEX_PAST_LIMIT;
     }
     if (starts->reversed == NULL) {
-        starts->reversed = leat_regex_automaton_create(tree, true);
+        starts->reversed = create_automaton(tree);
     }
     free(starts->bits);
     starts->bits = calloc(row_count * word_count(text.size), sizeof *starts->bits);
@@ -557,8 +447,7 @@ enum regex_outcome leat_regex_starts_find(struct regex_starts *starts,
     if (starts->reversed == NULL || starts->bits == NULL) {
         return REGEX_NO_MEMORY;
     }
-    leat_regex_automaton_begin(starts->reversed, steps);
-    return run_reversed(starts->reversed, text, starts->bits);
+    return run_reversed(starts->reversed, text, steps, starts->bits);
 }
 
 size_t leat_regex_starts_next(const struct regex_starts *starts, size_t at)
@@ -579,7 +468,7 @@ bool leat_regex_starts_lookahead(const struct regex_starts *starts, size_t numbe
 
 void leat_regex_starts_finish(struct regex_starts *starts)
 {
-    leat_regex_automaton_destroy(starts->reversed);
+    destroy_automaton(starts->reversed);
     free(starts->bits);
     *starts = (struct regex_starts){0};
 }

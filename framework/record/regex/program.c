@@ -21,28 +21,14 @@ static int32_t add_split(struct regex_program *program, int32_t next, int32_t ot
     return add(program, (struct regex_instruction){OPERATION_SPLIT, 0, next, other});
 }
 
-static int32_t add_save(struct regex_program *program, int32_t number, int32_t next)
-{
-    return program->tree->has_back_reference
-               ? add(program, (struct regex_instruction){OPERATION_SAVE, number, next, 0})
-               : next;
-}
-
 /* The depth of the recursion is limited by that of the tree. */
 /* NOLINTBEGIN(misc-no-recursion) */
 static int32_t translate(struct regex_program *program, int32_t index, int32_t next);
 
-/* A round that takes no byte leaves the loop, or else backtracking would never end. */
 static int32_t translate_loop(struct regex_program *program, int32_t body, int32_t next)
 {
     int32_t split = add_split(program, 0, next);
-    int32_t again = split;
-    int32_t number = program->register_count;
-    if (program->tree->has_back_reference) {
-        program->register_count++;
-        again = add(program, (struct regex_instruction){OPERATION_LOOP, number, split, next});
-    }
-    program->instructions[split].next = add_save(program, number, translate(program, body, again));
+    program->instructions[split].next = translate(program, body, split);
     return split;
 }
 
@@ -64,28 +50,24 @@ static int32_t translate_choice(struct regex_program *program, const struct rege
                                 int32_t next)
 {
     const struct regex_node *nodes = program->tree->nodes;
-    int32_t end = add_save(program, 2 * node->number + 1, next);
-    int32_t entry = translate(program, node->last, end);
+    int32_t entry = translate(program, node->last, next);
     for (int32_t child = nodes[node->last].previous; child != 0; child = nodes[child].previous) {
-        entry = add_split(program, translate(program, child, end), entry);
+        entry = add_split(program, translate(program, child, next), entry);
     }
-    return add_save(program, 2 * node->number, entry);
+    return entry;
 }
 
 static int32_t translate(struct regex_program *program, int32_t index, int32_t next)
 {
     const struct regex_node *nodes = program->tree->nodes;
     const struct regex_node *node = &nodes[index];
-    bool reversed = program->reversed;
     int32_t number = node->number;
     switch (node->kind) {
     case REGEX_SET:
         return add(program, (struct regex_instruction){OPERATION_SET, index, next, 0});
     case REGEX_ANCHOR:
-        number ^= reversed && number < ANCHOR_BOUNDARY;
+        number ^= number < ANCHOR_BOUNDARY;
         return add(program, (struct regex_instruction){OPERATION_ANCHOR, number, next, 0});
-    case REGEX_BACK_REFERENCE:
-        return add(program, (struct regex_instruction){OPERATION_BACK_REFERENCE, number, next, 0});
     case REGEX_CHOICE:
         return translate_choice(program, node, next);
     case REGEX_REPEAT:
@@ -93,20 +75,17 @@ static int32_t translate(struct regex_program *program, int32_t index, int32_t n
     case REGEX_SEQUENCE:
         break;
     }
-    for (int32_t child = reversed ? node->first : node->last; child != 0;
-         child = reversed ? nodes[child].next : nodes[child].previous) {
+    for (int32_t child = node->first; child != 0; child = nodes[child].next) {
         next = translate(program, child, next);
     }
     return next;
 }
 /* NOLINTEND(misc-no-recursion) */
 
-bool leat_regex_program_init(struct regex_program *program, const struct regex_tree *tree,
-                             bool reversed)
+bool leat_regex_program_init(struct regex_program *program, const struct regex_tree *tree)
 {
     double most = 1 + INSTRUCTIONS_PER_NODE * regex_tree_size(tree);
-    *program = (struct regex_program){
-        .tree = tree, .register_count = 2 * (tree->group_count + 1), .reversed = reversed};
+    *program = (struct regex_program){.tree = tree};
     if (most < INSTRUCTION_LIMIT) {
         program->instructions = malloc((size_t)most * sizeof *program->instructions);
     }
@@ -135,15 +114,5 @@ bool leat_regex_anchor_holds(int32_t anchor, enum regex_side behind, enum regex_
         return ((behind == SIDE_WORD) != (ahead == SIDE_WORD)) == (anchor == ANCHOR_BOUNDARY);
     }
     enum regex_side outer = anchor % 2 == 0 ? behind : ahead;
-    enum regex_side inner = anchor % 2 == 0 ? ahead : behind;
-    switch (anchor - anchor % 2) {
-    case ANCHOR_TEXT_BEGIN:
-        return outer == SIDE_EDGE;
-    case ANCHOR_LINE_BEGIN:
-        return outer == SIDE_EDGE || outer == SIDE_BREAK || outer == SIDE_BREAK_OUTSIDE;
-    case ANCHOR_CARET:
-        return outer == SIDE_EDGE || outer == SIDE_BREAK;
-    default:
-        return outer != SIDE_WORD && inner == SIDE_WORD;
-    }
+    return outer == SIDE_EDGE || (anchor >= ANCHOR_LINE_BEGIN && outer == SIDE_BREAK);
 }

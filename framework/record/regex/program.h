@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A regular expression as a nondeterministic automaton, by Thompson's construction. */
+/* A regular expression as a nondeterministic automaton, by Thompson's construction. It reads a
+ * match from its end to its beginning. */
 #ifndef LEAT_RECORD_REGEX_PROGRAM_H
 #define LEAT_RECORD_REGEX_PROGRAM_H
 
@@ -7,12 +8,9 @@
 
 enum regex_operation {
     OPERATION_ACCEPT,
-    OPERATION_SET,            /* It takes a byte of the set of the node `argument`. */
-    OPERATION_ANCHOR,         /* The anchor `argument` must hold. */
-    OPERATION_BACK_REFERENCE, /* It takes the text of the group `argument`. */
-    OPERATION_SPLIT,          /* It goes on at `next`, or else at `other`. */
-    OPERATION_SAVE,           /* It notes the position in the register `argument`. */
-    OPERATION_LOOP            /* It goes on at `other` if the position is in that register. */
+    OPERATION_SET,    /* It takes a byte of the set of the node `argument`. */
+    OPERATION_ANCHOR, /* The anchor `argument` must hold. */
+    OPERATION_SPLIT   /* It goes on at both `next` and `other`. */
 };
 
 struct regex_instruction {
@@ -20,43 +18,29 @@ struct regex_instruction {
     int32_t argument, next, other;
 };
 
-/** Group N has the registers 2N and 2N + 1. Only a tree with back references gets registers. */
 struct regex_program {
     const struct regex_tree *tree;
     struct regex_instruction *instructions;
-    int32_t count, entry, register_count;
+    int32_t count, entry;
     /* Each lookahead has the instructions before its `end`, and those of the root come last. */
     struct {
         int32_t entry, end;
     } lookaheads[REGEX_LOOKAHEAD_LIMIT];
-    bool reversed; /* It reads a match from its end to its beginning. */
 };
 
 /** The tree must outlive the program. Returns false if memory is short. */
-bool leat_regex_program_init(struct regex_program *program, const struct regex_tree *tree,
-                             bool reversed);
+bool leat_regex_program_init(struct regex_program *program, const struct regex_tree *tree);
 void leat_regex_program_finish(struct regex_program *program);
 
 /** What lies on one side of a position in the text. */
-enum regex_side {
-    SIDE_EDGE,
-    SIDE_WORD,
-    SIDE_OTHER,
-    SIDE_BREAK,        /* a line break that is part of the match */
-    SIDE_BREAK_OUTSIDE /* a line break before or after the match */
-};
+enum regex_side { SIDE_EDGE, SIDE_WORD, SIDE_OTHER, SIDE_BREAK };
 
-static inline enum regex_side regex_side_of(unsigned byte, bool in_match)
+static inline enum regex_side regex_side_of(unsigned byte)
 {
-    return byte == '\n'          ? (in_match ? SIDE_BREAK : SIDE_BREAK_OUTSIDE)
-           : regex_is_word(byte) ? SIDE_WORD
-                                 : SIDE_OTHER;
+    return byte == '\n' ? SIDE_BREAK : regex_is_word(byte) ? SIDE_WORD : SIDE_OTHER;
 }
 
 /** `behind` and `ahead` are in the direction in which the program reads. */
 bool leat_regex_anchor_holds(int32_t anchor, enum regex_side behind, enum regex_side ahead);
-
-/** The outcomes of all searches. */
-enum regex_outcome { REGEX_FOUND, REGEX_NOT_FOUND, REGEX_PAST_LIMIT, REGEX_NO_MEMORY };
 
 #endif

@@ -35,7 +35,6 @@ int32_t leat_regex_tree_add(struct regex_tree *tree, enum regex_kind kind, int32
         return 0;
     }
     tree->nodes[tree->count] = (struct regex_node){.kind = kind, .number = number, .size = 1};
-    tree->has_back_reference |= kind == REGEX_BACK_REFERENCE;
     return tree->count++;
 }
 
@@ -66,7 +65,6 @@ void leat_regex_tree_append(struct regex_tree *tree, int32_t parent, int32_t chi
     *(above->last == 0 ? &above->first : &tree->nodes[above->last].next) = child;
     above->last = child;
     above->size += below->size;
-    above->ambiguity += below->ambiguity;
     above->height = below->height < above->height ? above->height : below->height + 1;
     tree->too_deep = above->height > 3 * REGEX_DEPTH_LIMIT; /* A level may have three nodes. */
 }
@@ -85,6 +83,5 @@ int32_t leat_regex_tree_add_repeat(struct regex_tree *tree, int32_t child, int32
     node->least = least;
     node->most = most;
     node->size = (node->size - 1) * copies + optional;
-    node->ambiguity = node->ambiguity * copies + optional * optional;
     return index;
 }

@@ -95,7 +95,7 @@ const struct config_key config_format_keys[] = {
     {.name = "pattern",
      .type = KEY_STRING,
      IN_FORMAT(options.pattern),
-     .summary = "of regex: a POSIX extended expression"},
+     .summary = "of regex: a regular expression with a group for each column"},
     {0}};
 
 const struct config_key config_registry_keys[] = {

@@ -1,21 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * Regular expressions. PCRE2 matches them, with one exception: REGEXP and regexp_extract read a
- * pattern without Perl's syntax by POSIX. POSIX picks another match for `a|ab`, and stored keys may
- * hold that match. All patterns of a record share one limit of steps
- * (record/regex/pattern_steps.h).
- */
+/* The regular expressions of a call. All patterns of a record share one limit of steps. */
 #ifndef LEAT_SQL_REGEXP_H
 #define LEAT_SQL_REGEXP_H
 
 #include "call.h"
-
-enum regexp_option {
-    REGEXP_PREFER_POSIX = 1,
-    REGEXP_IGNORE_CASE = 2,
-    REGEXP_BY_LINES = 4, /* A dot matches no line break, and ^ and $ match at each one. */
-    REGEXP_WHOLE = 8     /* The match is all of the text. */
-};
+#include "record/regex/search.h"
 
 enum { REGEXP_GROUP_LIMIT = 100 };
 
@@ -26,7 +15,8 @@ struct sql_match {
     leat_bytes groups[REGEXP_GROUP_LIMIT]; /* A group that took no part in the match is null. */
 };
 
-/** Returns the compiled pattern from the site's cache, or NULL after an error. */
+/** Returns the compiled pattern from the site's cache, or NULL after an error. The options are
+ *  those of `enum regex_option`. */
 struct sql_regexp *sql_regexp_get(struct sql_call *call, leat_bytes pattern, unsigned options);
 /** Counts the groups, with group 0, which is the whole match. */
 size_t sql_regexp_group_count(const struct sql_regexp *regexp);

@@ -69,8 +69,7 @@ static struct sql_regexp *compile(struct sql_call *call, leat_bytes pattern, int
             return NULL;
         }
     }
-    return sql_regexp_get(call, (leat_bytes){translation, (size_t)(to - translation)},
-                          REGEXP_WHOLE);
+    return sql_regexp_get(call, (leat_bytes){translation, (size_t)(to - translation)}, REGEX_WHOLE);
 }
 
 bool sql_call_similar_to(struct sql_call *call)

@@ -153,6 +153,6 @@ Test(program, finds_in_a_check_what_only_init_refuses)
     cr_assert_eq(error.status, STATUS_BAD_CONFIG);
     cr_assert_not_null(strstr(error.text,
                               "t.json:3: $.operators.last: init of node \"last\" "
-                              "(operator filter) failed: pattern \"a(b\" is not a POSIX"),
+                              "(operator filter) failed: pattern \"a(b\" is not a regular"),
                        "%s", error.text);
 }

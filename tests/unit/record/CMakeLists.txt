@@ -10,4 +10,4 @@ leat_add_script_test(time_properties LABEL unit
 leat_add_script_test(time_properties_all LABEL prove
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_time_properties.py" $<TARGET_FILE:test_time_lines> 1)
 leat_add_test(spellings LINK leat_json)
-leat_add_test(regex LINK leat_base leat_json)
+leat_add_test(regex LINK leat_base leat_regex PCRE2::PCRE2)

@@ -1,153 +1,237 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* POSIX expressions give the results of the C library, in steps that grow with the text. */
+/* The outline of a pattern misses none of its matches, so counted searches give PCRE2's results. */
 #include "base/random.h"
-#include "record/regex/posix.h"
+#include "record/regex/automaton.h"
+#include "record/regex/outline.h"
+#include "record/regex/search.h"
 
+#define PCRE2_CODE_UNIT_WIDTH 8
 #include <criterion/criterion.h>
-#include <regex.h>
+#include <pcre2.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { GROUP_LIMIT = 16, PATTERN_SIZE = 512, TEXT_SIZE = 400, LONG_TEXT = 100000 };
+enum { SIZE = 512, LONG_TEXT = 20000 };
+static const uint32_t usual = PCRE2_UTF | PCRE2_DOLLAR_ENDONLY | PCRE2_DOTALL;
 
 #define PICK(random, list) ((list)[random_below(random, sizeof(list) / sizeof *(list))])
 
-static void append(char *pattern, const char *piece)
+static pcre2_code *compile(const char *pattern, uint32_t options)
 {
-    size_t size = strlen(pattern);
-    (void)snprintf(pattern + size, PATTERN_SIZE - size, "%s", piece);
+    return pcre2_compile((PCRE2_SPTR)pattern, strlen(pattern), options, &(int){0}, &(size_t){0},
+                         NULL);
 }
 
-static void draw_items(struct random *random, char *pattern)
-{
-    static const char *const items[] = {
-        "a",    "a",           "b",       "c",     " ",     ".",           ".",
-        "[ab]", "[^a]",        "[]a]",    "[a-]",  "[^-c]", "[[:alpha:]]", "[[.-.]b]",
-        "\\w",  "\\W",         "\\s",     "\\S",   "\\.",   "}",           "[\\w]",
-        "\xc3", "[[:cntrl:]]", "[[=a=]]", "[ -a]", "[[]",   "\n",          "[[:punct:][:digit:]]"};
-    static const char *const repeats[] = {"",    "",      "",     "*",    "*",   "+", "?",
-                                          "{2}", "{1,3}", "{,2}", "{2,}", "{0}", "+?"};
-    for (uint64_t count = random_below(random, 3); count > 0; count--) {
-        append(pattern, PICK(random, items));
-        append(pattern, PICK(random, repeats));
-    }
-}
-
-/* The C library may lose anchors in repeats, and word anchors after counts, so neither is drawn. */
+/* Most of these sequences are not valid, and PCRE2 refuses those. */
 static void draw_pattern(struct random *random, char *pattern)
 {
-    static const char *const first[] = {"", "", "", "", "^", "\\b", "\\<", "\\`", "\\B", "(^|c)"};
-    static const char *const last[] = {"", "", "", "", "$", "\\b", "\\>", "\\'", "|", "($|b)"};
-    static const char *const ends[] = {")", ")", ")*", ")+", ")?", "){2}", "){0,2}"};
+    static const char *const pieces[] = {
+        "a",     "a",       "b",     "K",        "s",           "ä",
+        "Ä",     " ",       ".",     ".",        "\\d",         "\\w",
+        "\\W",   "\\s",     "\\S",   "\\h",      "\\pL",        "\\p{Lu}",
+        "\\x61", "\\x{e4}", "\\n",   "\\.",      "[ab]",        "[^a]",
+        "[]a]",  "[a-z]",   "[ä-ü]", "[\\]\\w]", "[[:upper:]]", "[[:^alpha:]]",
+        "[",     "]",       "^",     "$",        "\\b",         "\\B",
+        "\\A",   "\\z",     "\\Z",   "(",        "(",           "(?:",
+        "(?=",   "(?!",     "(?<=",  "(?<!",     "(?>",         "(?<n>",
+        "(?i:",  "(?-i:",   ")",     ")",        ")",           ")",
+        "(?i)",  "(?-i)",   "(?m)",  "(?s)",     "(?-s)",       "|",
+        "|",     "*",       "*",     "+",        "+",           "?",
+        "{2}",   "{1,2}",   "{2,}",  "{,2}",     "{",           "}",
+        "\\1",   "\\Q",     "\\E",   "\\K",      "(?x)",        "(?#"};
     pattern[0] = 0;
-    append(pattern, PICK(random, first));
-    for (uint64_t count = random_below(random, 3); count > 0; count--) {
-        draw_items(random, pattern);
-        append(pattern, "(");
-        draw_items(random, pattern);
-        append(pattern, random_below(random, 2) == 0 ? "|" : "");
-        draw_items(random, pattern);
-        append(pattern, PICK(random, ends));
+    for (uint64_t count = 1 + random_below(random, 8); count > 0; count--) {
+        size_t size = strlen(pattern);
+        (void)snprintf(pattern + size, SIZE - size, "%s", PICK(random, pieces));
     }
-    draw_items(random, pattern);
-    const char *end = PICK(random, last);
-    append(pattern, *end == '\\' && strchr(pattern, '{') != NULL ? "" : end);
+}
+
+/* Joins valid pieces, so that most patterns have lookaheads with something in them. */
+static void draw_lookaheads(struct random *random, char *pattern)
+{
+    static const char *const forms[] = {"(?=", "(?!", "(?=.*", "(?!.*", "(", "(?:"};
+    char *end = pattern;
+    int depth = 0;
+    for (int i = 0; i < 3; i++) {
+        char piece[SIZE];
+        pcre2_code *code = NULL;
+        while (code == NULL) {
+            draw_pattern(random, piece);
+            code = strlen(piece) < 8 ? compile(piece, usual) : NULL;
+        }
+        pcre2_code_free(code);
+        end = stpcpy(stpcpy(end, PICK(random, forms)), piece);
+        for (depth++; depth > 0 && (i == 2 || random_below(random, 3) > 0); depth--) {
+            end = stpcpy(end, ")");
+        }
+    }
 }
 
 static leat_bytes draw_text(struct random *random, char *text)
 {
-    static const char bytes[] = "aaaabbc  \n-.]1_\xc3\xa4";
-    size_t size = random_below(random, random_below(random, 4) == 0 ? TEXT_SIZE : 12);
-    size_t kinds = 1 + random_below(random, sizeof bytes);
-    for (size_t i = 0; i < size; i++) {
-        text[i] = bytes[random_below(random, random_below(random, 30) == 0 ? sizeof bytes : kinds)];
+    static const char *const pieces[] = {"a",      "a",      "a", "b",  "A", "k", "S", "ä", "Ä",
+                                         "\u212a", "\u017f", " ", "\n", "1", "]", "{", "."};
+    char *end = text;
+    for (uint64_t count = random_below(random, 12); count > 0; count--) {
+        end = stpcpy(end, PICK(random, pieces));
     }
-    text[size] = 0;
-    return (leat_bytes){text, size};
+    return (leat_bytes){text, (size_t)(end - text)};
 }
 
-static void compare(struct regex_posix *own, const regex_t *library, const char *pattern,
-                    leat_bytes text, size_t count)
+static void check_starts(struct random *random, const char *pattern, const pcre2_code *code,
+                         const struct regex_tree *outline)
 {
-    regmatch_t expected[GROUP_LIMIT] = {{0, (regoff_t)text.size}};
-    leat_bytes groups[GROUP_LIMIT];
-    struct pattern_steps steps = {0, PATTERN_STEPS_DEFAULT};
-    bool found = regexec(library, text.data, count, expected, REG_STARTEND) == 0;
-    bool same = leat_regex_posix_search(own, text, &steps, groups, count) ==
-                (found ? REGEX_FOUND : REGEX_NOT_FOUND);
-    for (size_t i = 0; same && found && i < count; i++) {
-        same = expected[i].rm_so < 0
-                   ? groups[i].data == NULL
-                   : groups[i].data == (const char *)text.data + expected[i].rm_so &&
-                         groups[i].size == (size_t)(expected[i].rm_eo - expected[i].rm_so);
+    struct regex_starts starts = {0};
+    pcre2_match_data *found = pcre2_match_data_create(1, NULL);
+    static const char *const inexact[] = {"<=", "<!", "?>", "*+", "++", "?+", "}+", " +", "E+"};
+    bool is_exact = true;
+    for (size_t i = 0; i < sizeof inexact / sizeof *inexact; i++) {
+        is_exact &= strstr(pattern, inexact[i]) == NULL;
     }
-    if (!same) {
-        cr_expect_fail("/%s/ with %zu groups in \"%s\"", pattern, count, (const char *)text.data);
+    for (int i = 0; i < 20; i++) {
+        char bytes[SIZE] = "";
+        leat_bytes text = draw_text(random, bytes);
+        struct pattern_steps steps = {0, PATTERN_STEPS_DEFAULT};
+        bool right = leat_regex_starts_find(&starts, outline, text, &steps) == REGEX_FOUND;
+        for (size_t at = 0; right && at <= text.size; at++) {
+            int count = pcre2_match(code, text.data, text.size, at, PCRE2_ANCHORED, found, NULL);
+            right = leat_regex_starts_next(&starts, at) == at
+                        ? count != PCRE2_ERROR_NOMATCH || !is_exact
+                        : count < 0;
+        }
+        if (!right) {
+            cr_expect_fail("/%s/ in \"%s\"", pattern, bytes);
+        }
     }
+    pcre2_match_data_free(found);
+    leat_regex_starts_finish(&starts);
 }
 
-static struct regex_posix *create(const char *pattern)
+Test(regex, the_outline_has_a_start_wherever_the_pattern_matches)
+{
+    const uint32_t options[] = {usual, usual, usual | PCRE2_CASELESS, usual | PCRE2_ENDANCHORED,
+                                (usual & ~PCRE2_DOTALL) | PCRE2_MULTILINE};
+    const char *given = getenv("LEAT_PATTERNS");
+    long count = given == NULL ? 5000 : strtol(given, NULL, 10);
+    long outlined = 0;
+    struct random random;
+    random_init(&random, 1);
+    for (long i = 0; i < count; i++) {
+        char pattern[SIZE];
+        static const char wide[] = "äÄ\u212a\u017f";
+        struct pattern_steps steps = {0, PATTERN_STEPS_DEFAULT};
+        struct regex_outline outline = {0};
+        (i % 4 == 0 ? draw_lookaheads : draw_pattern)(&random, pattern);
+        uint32_t drawn = PICK(&random, options);
+        pcre2_code *code = compile(pattern, drawn);
+        if (code != NULL && leat_regex_outline(&outline, pattern, drawn,
+                                               (leat_bytes){wide, strlen(wide)}, &steps)) {
+            check_starts(&random, pattern, code, &outline.tree);
+            outlined++;
+        }
+        leat_regex_tree_finish(&outline.tree);
+        pcre2_code_free(code);
+    }
+    cr_expect_gt(outlined, count / 5);
+}
+
+static struct regex *create(const char *pattern)
 {
     struct regex_error error;
-    struct regex_posix *regex = leat_regex_posix_create(pattern, PATTERN_STEPS_DEFAULT, &error);
-    if (regex == NULL) {
-        cr_assert_fail("/%s/: %s", pattern, error.text);
-    }
+    struct regex *regex = leat_regex_create((leat_bytes){pattern, strlen(pattern)}, 0, &error);
+    cr_assert_not_null(regex, "%s", error.text);
     return regex;
 }
 
-static void compare_on_texts(struct random *random, const char *pattern, int text_count)
+/* Returns the steps that all matches have taken. */
+static int64_t compare_matches(const char *pattern, leat_bytes text)
 {
-    regex_t library;
-    char text[TEXT_SIZE];
-    struct regex_posix *own = create(pattern);
-    cr_assert_eq(regcomp(&library, pattern, REG_EXTENDED), 0);
-    for (int i = 0; i < text_count; i++) {
-        leat_bytes drawn = draw_text(random, text);
-        compare(own, &library, pattern, drawn, 0);
-        compare(own, &library, pattern, drawn, 1);
-        compare(own, &library, pattern, drawn, library.re_nsub + 1);
+    struct pattern_steps steps = {0, PATTERN_STEPS_DEFAULT};
+    struct regex *regex = create(pattern);
+    pcre2_code *code = compile(pattern, usual);
+    pcre2_match_data *plain = pcre2_match_data_create(4, NULL);
+    const size_t *bounds = pcre2_get_ovector_pointer(plain);
+    leat_bytes groups[4];
+    bool found = true;
+    for (size_t at = 0; found; at = bounds[1]) {
+        int count = pcre2_match(code, text.data, text.size, at, 0, plain, NULL);
+        const struct regex_search search = {text, at, &steps, groups, 4};
+        cr_assert(leat_regex_search(regex, &search, &found, &(struct regex_error){0}), "%s",
+                  pattern);
+        cr_assert_eq(found, count > 0, "%s", pattern);
+        for (size_t i = 0; i < 4; i++) {
+            bool is_set = (int)i < count && bounds[2 * i] != PCRE2_UNSET;
+            cr_assert_eq(groups[i].data, is_set ? (const char *)text.data + bounds[2 * i] : NULL,
+                         "%s", pattern);
+            cr_assert_eq(groups[i].size, is_set ? bounds[2 * i + 1] - bounds[2 * i] : 0, "%s",
+                         pattern);
+        }
     }
-    regfree(&library);
-    leat_regex_posix_destroy(own);
+    pcre2_match_data_free(plain);
+    pcre2_code_free(code);
+    leat_regex_destroy(regex);
+    return steps.used;
 }
 
-Test(regex, random_patterns_give_the_results_of_the_c_library)
+Test(regex, gives_all_matches_of_a_long_text_in_few_steps)
 {
-    const char *given = getenv("LEAT_PATTERNS");
-    struct random random;
-    random_init(&random, 1);
-    for (long i = given == NULL ? 1000 : strtol(given, NULL, 10); i > 0; i--) {
-        char pattern[PATTERN_SIZE];
-        draw_pattern(&random, pattern);
-        compare_on_texts(&random, pattern, 12);
+    static const char *const patterns[] = {"[^;]*[0-9]{4}", "([^;]*?) (\\d+)",
+                                           "(?i)([a-zä ]+)(?<!x)\\d\\b"};
+    static char text[LONG_TEXT];
+    char *end = text;
+    for (int i = 1; end < text + LONG_TEXT - SIZE; i++) {
+        end = stpcpy(end, i % 300 == 0 ? ";Bär 2024;b 7;" : "ä b");
     }
-}
-
-Test(regex, back_references_and_rare_syntax_give_the_results_of_the_c_library)
-{
-    static const char *const patterns[] = {"(.)\\1",
-                                           "(\\w+) \\1",
-                                           "^(a*)b\\1",
-                                           "([ab])(c|b)\\2\\1",
-                                           "\\b(\\w+)\\s+\\1\\b",
-                                           "(a|b)\\1{2,}",
-                                           "a)",
-                                           "a{1\\,2}",
-                                           "()",
-                                           "\n^a",
-                                           "a$\n",
-                                           "a{,}"};
-    struct random random;
-    random_init(&random, 2);
     for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++) {
-        compare_on_texts(&random, patterns[i], 60);
+        cr_expect_lt(compare_matches(patterns[i], (leat_bytes){text, strlen(text)}), 30 * LONG_TEXT,
+                     "%s", patterns[i]);
     }
 }
+
+Test(regex, answers_for_lookaheads_in_few_steps)
+{
+    static const char *const patterns[] = {"(?=.*2024)(?=.*timeout).",
+                                           "(?i)(?!.*BÄR)(\\w)",
+                                           "(.+?)(?=timeout)",
+                                           "(?=.*(Bär|x))(?=.*(y|z)).",
+                                           "(?!.*(7))(b)",
+                                           "\\S+(?=.*ä.*7;)",
+                                           " (?=(?:[^;]*;[^;]*;)*[^;]*$)",
+                                           "(?<= )b(?=.*\\d(?!.*B))",
+                                           "(?x) (?=.*\\Q2.\\E) # none\n (?=.*7) . \\K",
+                                           "(?m)[^;]+(?=ä b;|^)"};
+    static char text[LONG_TEXT];
+    char *end = text;
+    for (int i = 1; i < 800; i++) {
+        end = stpcpy(end, i % 300 == 0 ? ";Bär 2024;b 7;" : "ä b");
+    }
+    for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++) {
+        cr_expect_lt(compare_matches(patterns[i], (leat_bytes){text, strlen(text)}), 300000, "%s",
+                     patterns[i]);
+    }
+}
+
+Test(regex, a_pattern_that_is_too_large_for_callbacks_still_matches)
+{
+    static char pattern[LONG_TEXT], text[4 * SIZE];
+    char *end = pattern;
+    for (int i = 0; i < 2500; i++) {
+        end += snprintf(end, 16, "%sw%dx", i == 0 ? "" : "|", i);
+    }
+    memset(text, 'w', sizeof text - 1);
+    *stpcpy(text + SIZE, "2499x") = 'w';
+    cr_expect_gt(compare_matches(pattern, (leat_bytes){text, strlen(text)}), 0);
+}
+
+struct outcome {
+    bool ended, found;
+    int64_t steps;
+    size_t size; /* This is the size of the match. */
+};
 
 /* The text is `size` random bytes out of `bytes`, and then `end`. */
-static int64_t count_steps(struct regex_posix *regex, const char *bytes, size_t size,
-                           const char *end, enum regex_outcome expected)
+static struct outcome search_in(struct regex *regex, const char *bytes, size_t size,
+                                const char *end)
 {
     struct random random;
     random_init(&random, 3);
@@ -156,73 +240,62 @@ static int64_t count_steps(struct regex_posix *regex, const char *bytes, size_t 
         text[i] = bytes[random_below(&random, strlen(bytes))];
     }
     memcpy(text + size, end, strlen(end) + 1);
-    struct pattern_steps steps = {0, PATTERN_STEPS_DEFAULT / 10};
-    leat_bytes groups[GROUP_LIMIT];
-    cr_expect_eq(leat_regex_posix_search(regex, (leat_bytes){text, strlen(text)}, &steps, groups,
-                                         leat_regex_posix_group_count(regex)),
-                 expected);
+    struct pattern_steps steps = {0, PATTERN_STEPS_DEFAULT / 20};
+    leat_bytes match = {0};
+    const struct regex_search search = {{text, strlen(text)}, 0, &steps, &match, 1};
+    struct regex_error error;
+    struct outcome outcome = {0};
+    outcome.ended = leat_regex_search(regex, &search, &outcome.found, &error);
+    cr_expect(outcome.ended || strstr(error.text, "limits.pattern_steps") != NULL, "%s",
+              error.text);
     free(text);
-    return steps.used;
+    return (struct outcome){outcome.ended, outcome.found, steps.used, match.size};
 }
 
-Test(regex, a_long_text_takes_few_steps_for_each_byte)
+Test(regex, a_text_without_a_match_takes_few_steps_for_each_byte)
 {
-    static const char *const patterns[] = {"(.*) timeout", "[^;]*[0-9]{4}", "(a|b| )+c",
-                                           "((a*)*b*)*c"};
+    static const char *const patterns[] = {"(.*) timeout", "[^;]*[0-9]{4}", "(a|b| )+[cd]",
+                                           "((a*)*b*)*[cd]"};
     for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++) {
-        struct regex_posix *regex = create(patterns[i]);
-        cr_expect_lt(count_steps(regex, "ab ", LONG_TEXT, "", REGEX_NOT_FOUND), 4 * LONG_TEXT);
-        cr_expect_lt(count_steps(regex, "ab ", LONG_TEXT, ";ac 2024 timeout", REGEX_FOUND),
-                     16 * LONG_TEXT);
-        leat_regex_posix_destroy(regex);
+        struct regex *regex = create(patterns[i]);
+        for (size_t size = 100; size <= LONG_TEXT; size *= 10) {
+            struct outcome outcome = search_in(regex, "ab \xff", size, "");
+            cr_expect(outcome.ended && !outcome.found, "%s", patterns[i]);
+            cr_expect_lt(outcome.steps, 200000 + 30 * (int64_t)size, "%s", patterns[i]);
+        }
+        leat_regex_destroy(regex);
     }
 }
 
 Test(regex, steps_do_not_depend_on_earlier_texts)
 {
-    struct regex_posix *regex = create("[ab]*a[ab]{14}c");
-    int64_t first = count_steps(regex, "ab", LONG_TEXT / 4, "", REGEX_NOT_FOUND);
-    (void)count_steps(regex, "abb", LONG_TEXT / 20, "", REGEX_NOT_FOUND);
-    cr_expect_eq(count_steps(regex, "ab", LONG_TEXT / 4, "", REGEX_NOT_FOUND), first);
-    leat_regex_posix_destroy(regex);
+    struct regex *regex = create("[cd][ab]{12}a[ab]*|[ab]*[cd]");
+    int64_t first = search_in(regex, "ab", LONG_TEXT, "").steps;
+    (void)search_in(regex, "abb", LONG_TEXT / 5, "");
+    cr_expect_eq(search_in(regex, "ab", LONG_TEXT, "").steps, first);
+    leat_regex_destroy(regex);
 }
 
-Test(regex, costly_searches_end_at_the_limit)
+Test(regex, a_costly_search_ends_at_the_limit)
 {
-    static const char *const patterns[] = {"[ab]*a[ab]{300}c", "([ab]*a[ab]{20})"};
-    for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++) {
-        struct regex_posix *regex = create(patterns[i]);
-        (void)count_steps(regex, "ab", LONG_TEXT, "", REGEX_PAST_LIMIT);
-        leat_regex_posix_destroy(regex);
-    }
-    struct regex_posix *regex = create("^(.*)(.*)(.*)\\3\\2\\1c");
-    (void)count_steps(regex, "ab", LONG_TEXT, "c", REGEX_PAST_LIMIT);
-    leat_regex_posix_destroy(regex);
+    struct regex *regex = create("^(.*)(.*)(.*)\\3\\2\\1[^ab]");
+    cr_expect_not(search_in(regex, "ab", LONG_TEXT, "c").ended);
+    leat_regex_destroy(regex);
 }
 
-Test(regex, a_pattern_that_would_take_all_memory_is_refused)
+Test(regex, a_malformed_byte_is_one_character)
 {
-    char deep[2 * REGEX_DEPTH_LIMIT] = {0};
-    const char *const patterns[] = {"((a{1000}){1000}){1000}", "(.{0,32000})",
-                                    memset(deep, '(', sizeof deep - 1)};
-    for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++) {
-        struct regex_error error;
-        cr_expect_null(leat_regex_posix_create(patterns[i], PATTERN_STEPS_DEFAULT, &error));
-        cr_expect(error.too_large, "%s", error.text);
+    struct regex *regex = create("K.ln ä[^ ]{2}$");
+    for (size_t size = 0; size <= LONG_TEXT; size += LONG_TEXT) {
+        cr_expect_eq(search_in(regex, "\x80K", size, "K\xf6ln ä\xe2\x82").size, 9);
+        cr_expect_eq(search_in(regex, "\x80K", size, "Köln äöü").size, 12);
     }
+    leat_regex_destroy(regex);
 }
 
-Test(regex, large_counts_without_groups_are_only_checked_for_errors)
+Test(regex, a_short_text_may_need_more_stack_than_machine_code_has)
 {
-    static const char *const wrong[] = {".{0,32000}[", ".{0,32000}a{9,1}", ".{0,32000}a{900,100}",
-                                        ".{,40000}", ".{0,32000}\\1"};
-    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
-        cr_expect_null(
-            leat_regex_posix_create(wrong[i], PATTERN_STEPS_DEFAULT, &(struct regex_error){0}),
-            "%s", wrong[i]);
-    }
-    struct regex_posix *regex = create("^[ab]{,32000}c{2,100}$");
-    (void)count_steps(regex, "ab", 32000, "cc", REGEX_FOUND);
-    (void)count_steps(regex, "ab", 32001, "cc", REGEX_NOT_FOUND);
-    leat_regex_posix_destroy(regex);
+    struct regex *regex = create("^(((((a)|(b)))))*$");
+    cr_expect_eq(search_in(regex, "ab", 1000, "").size, 1000);
+    leat_regex_destroy(regex);
 }

@@ -4,7 +4,7 @@
  * parser only finds where an item ends, and asks PCRE2 which characters it takes. It asks for all
  * of ASCII, and for the *wide* characters of one text, which are those of several bytes.
  */
-#include "regexp_outline.h"
+#include "record/regex/outline.h"
 
 #include "record/ascii.h"
 #include "record/utf8.h"
@@ -23,7 +23,7 @@ enum {
 static const char digits[] = "0123456789";
 
 struct parser {
-    struct regexp_outline *outline;
+    struct regex_outline *outline;
     struct regex_tree *tree;
     const char *pattern, *at;
     uint32_t options; /* These apply at the parser's position. */
@@ -316,10 +316,10 @@ static int32_t parse_body(struct parser *parser, uint32_t outer_options)
 
 static int32_t parse_lookahead(struct parser *parser)
 {
-    struct regexp_outline *outline = parser->outline;
-    struct regexp_lookahead made = {.begin = (size_t)(parser->at - parser->pattern),
-                                    .first_group = parser->group_count + 1,
-                                    .is_negative = parser->at[2] == '!'};
+    struct regex_outline *outline = parser->outline;
+    struct regex_lookahead made = {.begin = (size_t)(parser->at - parser->pattern),
+                                   .first_group = parser->group_count + 1,
+                                   .is_negative = parser->at[2] == '!'};
     size_t inexact_before = parser->inexact_count, exact_before = outline->exact_count;
     parser->at += strlen("(?=");
     int32_t body = parse_body(parser, parser->options);
@@ -446,12 +446,12 @@ static int32_t parse_choice(struct parser *parser)
 }
 /* NOLINTEND(misc-no-recursion) */
 
-bool regexp_outline(struct regexp_outline *outline, const char *pattern, uint32_t options,
-                    leat_bytes text, struct pattern_steps *steps)
+bool leat_regex_outline(struct regex_outline *outline, const char *pattern, uint32_t options,
+                        leat_bytes text, struct pattern_steps *steps)
 {
     uint32_t newline = 0;
     (void)pcre2_config(PCRE2_CONFIG_NEWLINE, &newline);
-    *outline = (struct regexp_outline){0};
+    *outline = (struct regex_outline){0};
     struct regex_tree *tree = &outline->tree;
     struct parser parser = {outline, tree, pattern, pattern, options, .steps = steps};
     parser.has_failed = newline != PCRE2_NEWLINE_LF || !find_wide_characters(&parser, text);
