@@ -108,7 +108,8 @@ enum status online_check(const struct program *program, struct error_list *mista
     struct broker *broker = NULL;
     struct prepared_topics topics = {0};
     TRY(settings_open_broker(program->config, SETTINGS_READ, &broker, error));
-    enum status status = prepare_survey(program, broker, CONTINUE_NOTHING, &topics, error);
+    enum status status =
+        prepare_survey(program, broker, (struct change_options){0}, &topics, error);
     if (status == STATUS_OK) {
         status = compatibility_refuse_losses(&topics.compatibility, error);
     }

@@ -21,7 +21,7 @@ struct companion {
 struct runtime_options {
     bool until_end, close_windows;
     enum continue_from continue_from;
-    bool accepts_loss;                 /* The caller passes this on to `continuation`. */
+    bool accepts_loss, keeps_state;    /* The caller passes these on to `continuation`. */
     struct continuation *continuation; /* policy/continuation.h; may be NULL */
     int64_t stats_interval_ms;         /* 0 = never */
     struct metrics *metrics;           /* of the same program */

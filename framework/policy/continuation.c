@@ -14,12 +14,12 @@ struct continuation {
     atomic_uint_least64_t unchecked; /* One bit for each worker. */
     atomic_uint starting;            /* So many threads have not started yet. */
     atomic_bool settled;             /* `choice` was used, or the warning was given. */
-    bool accepts_loss;
+    bool accepts_loss, keeps_state;
     atomic_bool has_lost;
 };
 
-struct continuation *continuation_create(const char *choice, bool accepts_loss, uint32_t workers,
-                                         uint32_t threads)
+struct continuation *continuation_create(const char *choice, bool accepts_loss, bool keeps_state,
+                                         uint32_t workers, uint32_t threads)
 {
     ensure(workers <= MOST_WORKERS && workers <= threads);
     struct continuation *continuation = memory_allocate(sizeof *continuation);
@@ -29,6 +29,7 @@ struct continuation *continuation_create(const char *choice, bool accepts_loss, 
     atomic_init(&continuation->starting, threads);
     atomic_init(&continuation->settled, choice == NULL);
     continuation->accepts_loss = accepts_loss;
+    continuation->keeps_state = keeps_state;
     atomic_init(&continuation->has_lost, false);
     return continuation;
 }
@@ -56,6 +57,11 @@ void continuation_note_use(struct continuation *continuation)
 bool continuation_accepts_loss(const struct continuation *continuation)
 {
     return continuation != NULL && continuation->accepts_loss;
+}
+
+bool continuation_keeps_state(const struct continuation *continuation)
+{
+    return continuation != NULL && continuation->keeps_state;
 }
 
 void continuation_note_loss(struct continuation *continuation, const char *loss)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Continuation: what the threads of one process share about the options --continue-from and
- * --accept-loss.
+ * Continuation: what the threads of one process share about the options --continue-from,
+ * --accept-loss and --keep-state.
  *
  * No task acts on --continue-from before all workers have checked their tasks, so a refusal finds
  * nothing changed. When all workers and sink writers have started and none has used an option, a
@@ -19,8 +19,8 @@ struct continuation;
 
 /** `choice` is the value of --continue-from or NULL, and outlives the continuation. `threads`
  *  counts the workers and the sink writers. Release it with free. */
-struct continuation *continuation_create(const char *choice, bool accepts_loss, uint32_t workers,
-                                         uint32_t threads);
+struct continuation *continuation_create(const char *choice, bool accepts_loss, bool keeps_state,
+                                         uint32_t workers, uint32_t threads);
 
 /** Notes that this worker has no task left to check. It may be called again. */
 void continuation_note_checked(struct continuation *continuation, uint32_t worker);
@@ -29,6 +29,7 @@ bool continuation_is_checked(const struct continuation *continuation);
 /** Notes that --continue-from has decided something. */
 void continuation_note_use(struct continuation *continuation);
 bool continuation_accepts_loss(const struct continuation *continuation);
+bool continuation_keeps_state(const struct continuation *continuation);
 /** Logs what --accept-loss gives up, and notes that the option was needed. */
 void continuation_note_loss(struct continuation *continuation, const char *loss);
 /** Gives the warning of any command whose --accept-loss was not needed. */

@@ -6,6 +6,7 @@
 #ifndef LEAT_TOPOLOGY_DECLARED_H
 #define LEAT_TOPOLOGY_DECLARED_H
 
+#include "base/text_list.h"
 #include "record/extensions/fields.h"
 #include "record/extensions/parts.h"
 #include "topology/graph.h"
@@ -42,8 +43,9 @@ struct declared {
     int64_t order_ms; /* It goes with LEAT_PARTS_SORTER. */
     struct declared_field *fields;
     size_t field_count;
-    char *note;   /* The first text of leat_declare_note, or NULL. */
-    char *demand; /* The first text of leat_demand, or NULL. */
+    char *note;                        /* The first text of leat_declare_note, or NULL. */
+    char *demand;                      /* The first text of leat_demand, or NULL. */
+    struct text_list changed_meanings; /* These are from leat_declare_changed_meaning. */
 };
 
 #endif

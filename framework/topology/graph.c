@@ -430,6 +430,7 @@ void graph_destroy(struct graph *graph)
         }
         free(graph->nodes[i].outputs);
         free(graph->nodes[i].signature.older);
+        free(graph->nodes[i].signature.former);
     }
     for (uint32_t i = 0; i < graph->sub_topology_count; i++) {
         free(graph->sub_topologies[i].changelog);

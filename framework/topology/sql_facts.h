@@ -33,6 +33,7 @@ struct sql_facts {
     const struct sql_dependent *dependents;
     const struct sql_spelling *spellings;
     struct sql_message *messages;
+    struct sql_message *changed_meanings;      /* These meant something else in 0.6.0. */
     struct leat_sql_final_select final_select; /* Its node is NULL if the file has none. */
 };
 

@@ -46,7 +46,7 @@ leat_status arrivals_open(struct arrivals *arrivals, leat_context *ctx, const le
     (void)stored_take(&arrivals->items, &written, HASH_SIZE);
     written = hash_for(arrivals->kind, (uint32_t)written);
     arrivals->width =
-        written == hash ? columns->count : columns_of_hash(columns, (uint32_t)written);
+        written == hash ? columns->count : columns_of_hash(columns, ctx, (uint32_t)written);
     if (written != hash && arrivals->width == 0) {
         return leat_fail(ctx, LEAT_ERR_FATAL,
                          "its parameters changed while records were in its repartition; restore "

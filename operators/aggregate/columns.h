@@ -36,7 +36,7 @@ leat_status columns_open(leat_context *ctx, struct columns *columns);
 void columns_close(struct columns *columns);
 /** How many of the columns a stored value or partials with this older hash have. It is less than
  *  their count if columns were appended since, and 0 if other parameters wrote it. */
-size_t columns_of_hash(const struct columns *columns, uint32_t hash);
+size_t columns_of_hash(const struct columns *columns, leat_context *ctx, uint32_t hash);
 /** LEAT_ERR_FATAL, for a row that leaves a group which does not have it. */
 leat_status columns_refuse_loss(leat_context *ctx);
 

@@ -217,7 +217,7 @@ void over_column_finish(struct over_column *column)
 }
 
 /* Stored state depends on this formula. Blanks and comments in the argument do not count. */
-uint32_t over_column_hash(uint32_t hash, const struct over_column *column)
+uint32_t over_column_hash(uint32_t hash, const struct over_column *column, struct outline *outline)
 {
     char text[64];
     bool adds = over_column_adds(column);
@@ -228,7 +228,9 @@ uint32_t over_column_hash(uint32_t hash, const struct over_column *column)
         (void)snprintf(text, sizeof text, "range %" PRId64, column->range_us);
         hash = stored_hash(hash, text);
     }
-    for (struct sql_token token = {.text = column->argument == NULL ? "" : column->argument};
+    for (struct sql_token token = {.text = column->argument == NULL
+                                               ? ""
+                                               : outline_text(outline, column->argument)};
          (token = leat_sql_next(token.text + token.size, SQL_SQLITE)).kind != SQL_END;) {
         for (size_t i = 0; i < token.size; i++) {
             hash = stored_hash(hash, (char[]){token.text[i], 0});

@@ -10,6 +10,7 @@
 #define LEAT_OVER_COLUMNS_H
 
 #include "aggregate/exact.h"
+#include "base/outline.h"
 
 enum { OVER_COLUMN_LIMIT = 100, OVER_ROW_LIMIT = 100000, OVER_UNBOUNDED = -1 };
 /** A RANGE with an interval has this in place of n, so it has a slot for each of its rows. */
@@ -48,6 +49,6 @@ static inline bool over_column_adds(const struct over_column *column)
 leat_status over_column_read(leat_context *ctx, const char *text, struct over_column *column);
 void over_column_finish(struct over_column *column);
 /** Adds to a hash all that the column's stored state depends on. */
-uint32_t over_column_hash(uint32_t hash, const struct over_column *column);
+uint32_t over_column_hash(uint32_t hash, const struct over_column *column, struct outline *outline);
 
 #endif

@@ -113,6 +113,17 @@ static leat_status compile_columns(struct over *over, leat_context *ctx)
     return expressions_compile(ctx, list, count, &over->expressions);
 }
 
+static uint32_t hash_outline(leat_context *ctx, const void *self, struct outline *outline)
+{
+    (void)ctx;
+    const struct over *over = self;
+    uint32_t hash = STORED_HASH_START;
+    for (size_t i = 0; i < over->count; i++) {
+        hash = over_column_hash(hash, &over->columns[i], outline);
+    }
+    return hash;
+}
+
 /* The state of the first columns alone can be read too, so a column may be appended. */
 static void declare(const struct over *over, leat_context *ctx)
 {
@@ -120,12 +131,13 @@ static void declare(const struct over *over, leat_context *ctx)
     bool has_only_ranges = true;
     for (size_t i = 0; i < over->count; i++) {
         has_only_ranges &= over->columns[i].is_range;
-        signatures[i] = hash = over_column_hash(hash, &over->columns[i]);
+        signatures[i] = hash = over_column_hash(hash, &over->columns[i], NULL);
         leat_declare_field(ctx, LEAT_FIELD_GIVEN, over->columns[i].name, "");
     }
     leat_declare_flags(ctx, NODE_IS_STRICT | NODE_FINDS_LATE_ROWS |
                                 (has_only_ranges ? NODE_IGNORES_TIES : 0));
     leat_declare_state(ctx, hash, signatures, (uint32_t)over->count - 1);
+    outline_declare(ctx, hash_outline, over);
     if (!over->has_range) {
         leat_declare_time(ctx, over->ttl_ms > 0 ? LEAT_TIME_EXPIRES : LEAT_TIME_UNUSED, 0);
     }

@@ -4,6 +4,7 @@
 #include "dialect.h"
 
 #include "messages.h"
+#include "sql_base/compile/changed_meanings.h"
 #include "sql_base/functions/user.h"
 
 #include <string.h>
@@ -379,32 +380,41 @@ static const char *print_second(const struct scope *scope, const struct node *no
 static const struct rule {
     enum difference (*find)(const struct scope *, const struct node *);
     const char *(*print)(const struct scope *, const struct node *);
+    enum changed_meaning change;
     const char *meaning, *fix;
 } rules[] = {
-    {find_number_as_key, print_index, "a number finds no key of a MAP", "item_at(map, n)"},
-    {find_index, print_index, "the index counts from 0", "item_at(array, n) to count from 1"},
-    {find_json_boolean, print_json_boolean, "a computed boolean becomes 1 or 0",
-     "json_build_array or json_build_object"},
-    {find_like, print_like, "LIKE ignores case",
+    {find_number_as_key, print_index, CHANGED_KEY_OF_MAP, "a number finds no key of a MAP",
+     "item_at(map, n)"},
+    {find_index, print_index, CHANGED_INDEX, "the index counts from 0",
+     "item_at(array, n) to count from 1"},
+    {find_json_boolean, print_json_boolean, CHANGED_JSON_BOOLEAN,
+     "a computed boolean becomes 1 or 0", "json_build_array or json_build_object"},
+    {find_like, print_like, CHANGED_LIKE, "LIKE ignores case",
      "ILIKE to ignore case, GLOB or like_with_case(text, pattern) to respect it"},
-    {find_case, print_case, "only the letters of ASCII change their case", "ucase or lcase"},
-    {find_substring, print_substring, "a negative start does not count from the end",
-     "substr(text, start, count)"},
-    {find_pattern, print_pattern,
+    {find_case, print_case, CHANGED_CASE, "only the letters of ASCII change their case",
+     "ucase or lcase"},
+    {find_substring, print_substring, CHANGED_SUBSTRING,
+     "a negative start does not count from the end", "substr(text, start, count)"},
+    {find_pattern, print_pattern, CHANGED_PATTERN,
      "a dot matches a line break or may take one byte, and | may take the longest match",
      "(?-s) at the start of the pattern"},
-    {find_time_as_text, print_as_text, "the text of a TIMESTAMP has a T in place of the space",
+    {find_time_as_text, print_as_text, CHANGED_TIME_AS_TEXT,
+     "the text of a TIMESTAMP has a T in place of the space",
      "date_format(time, 'yyyy-MM-dd HH:mm:ss')"},
-    {find_boolean_as_text, print_as_text, "the text of a BOOLEAN is 1 or 0", "x::text"},
-    {find_double_as_text, print_as_text, "the text of a rounded DOUBLE lacks .0",
-     "x::double::text"},
-    {find_array_as_text, print_array_as_text, "an ARRAY stays JSON",
+    {find_boolean_as_text, print_as_text, CHANGED_BOOLEAN_AS_TEXT,
+     "the text of a BOOLEAN is 1 or 0", "x::text"},
+    {find_double_as_text, print_as_text, CHANGED_DOUBLE_AS_TEXT,
+     "the text of a rounded DOUBLE lacks .0", "x::double::text"},
+    {find_array_as_text, print_array_as_text, CHANGED_ARRAY_AS_TEXT, "an ARRAY stays JSON",
      "array_join(array, ', '), x::text for its JSON"},
-    {find_cast_of_text, print_cast_of_text, "a text that does not convert gives a value such as 0",
+    {find_cast_of_text, print_cast_of_text, CHANGED_CAST_OF_TEXT,
+     "a text that does not convert gives a value such as 0",
      "x::type to fail the record, TRY_CAST for NULL"},
-    {find_remainder, print_remainder, "% drops the fractions of its operands", "mod(x, y)"},
-    {find_hex, print_hex, "hex encodes the decimal digits of a number", "printf('%X', n)"},
-    {find_second, print_second, "the second has its fraction", "second(time)"},
+    {find_remainder, print_remainder, CHANGED_REMAINDER, "% drops the fractions of its operands",
+     "mod(x, y)"},
+    {find_hex, print_hex, CHANGED_HEX, "hex encodes the decimal digits of a number",
+     "printf('%X', n)"},
+    {find_second, print_second, CHANGED_SECOND, "the second has its fraction", "second(time)"},
 };
 
 static bool calls_plugin(const struct scope *scope, const struct node *node)
@@ -446,6 +456,18 @@ bool dialect_rewrites(const struct scope *scope, const struct node *node)
     return scope->job->is_standard && find_rule(scope, node, UNLIKELY) != NULL;
 }
 
+/* 0.6.0 made these rewrites only in a file that sets the dialect. */
+static void tell_changed_meaning(const struct scope *scope, const struct node *node)
+{
+    struct job *job = scope->job;
+    const struct rule *rule = job->is_standard ? NULL : find_rule(scope, node, UNLIKELY);
+    if (rule != NULL) {
+        job->host->tell_changed_meaning(
+            job->host, (size_t)((const char *)node->text.data - job->tree->begin),
+            changed_meaning_describe(job->tree, rule->change, sql_quote(node->text).text));
+    }
+}
+
 const char *dialect_print(const struct scope *scope, const struct node *node)
 {
     struct job *job = scope->job;
@@ -455,6 +477,7 @@ const char *dialect_print(const struct scope *scope, const struct node *node)
                  "EXTRACT(DOW FROM time) + 1 if that is meant");
         return tree_format(job->tree, "(extract(dow from %s) + 1)", sql_of(scope, node, 0));
     }
+    tell_changed_meaning(scope, node);
     if (job->has_dialect && !job->is_standard) {
         return NULL;
     }

@@ -58,9 +58,9 @@ leat_status term_read(leat_context *ctx, const char *text, struct term *term)
     return LEAT_OK;
 }
 
-uint32_t term_hash(uint32_t hash, const struct term *term)
+uint32_t term_hash(uint32_t hash, const struct term *term, struct outline *outline)
 {
-    for (struct sql_token token = {.text = term->expression};
+    for (struct sql_token token = {.text = outline_text(outline, term->expression)};
          (token = leat_sql_next(token.text + token.size, SQL_SQLITE)).kind != SQL_END;) {
         hash = stored_hash(stored_hash_bytes(hash, token.text, token.size), "");
     }

@@ -8,6 +8,7 @@
 #ifndef LEAT_TOP_N_ORDERS_H
 #define LEAT_TOP_N_ORDERS_H
 
+#include "base/outline.h"
 #include "leat/operator.h"
 
 struct term {
@@ -19,7 +20,7 @@ struct term {
 /** In init. The caller frees the expression. */
 leat_status term_read(leat_context *ctx, const char *text, struct term *term);
 /** Adds to a hash all that orders depend on. Blanks and comments do not count. */
-uint32_t term_hash(uint32_t hash, const struct term *term);
+uint32_t term_hash(uint32_t hash, const struct term *term, struct outline *outline);
 
 /* The results below are in scratch memory. */
 

@@ -43,7 +43,7 @@ static leat_status rows_init(leat_context *ctx, void **self)
         rows_close(rows);
         return status;
     }
-    leat_declare_state(ctx, rows->ranking.signature, NULL, 0);
+    ranking_declare_state(&rows->ranking, ctx);
     *self = rows;
     return LEAT_OK;
 }

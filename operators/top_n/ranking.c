@@ -100,13 +100,15 @@ static leat_status name_groups(struct ranking *ranking, leat_context *ctx)
 }
 
 /* The names and the limit count, since only changed ranks are sent. */
-static uint32_t hash_parameters(const struct ranking *ranking, const char *window_end)
+static uint32_t hash_parameters(leat_context *ctx, const void *self, struct outline *outline)
 {
+    const struct ranking *ranking = self;
+    const char *window_end = leat_param_string(ctx, "window_end");
     char text[32];
     (void)snprintf(text, sizeof text, "%u %d", ranking->limit, ranking->is_table);
     uint32_t hash = stored_hash(stored_hash(STORED_HASH_START, text), window_end);
     for (size_t i = 0; i < ranking->term_count; i++) {
-        hash = term_hash(hash, &ranking->terms[i]);
+        hash = term_hash(hash, &ranking->terms[i], outline);
     }
     return stored_hash(stored_hash(hash, ranking->rank), ranking->rank_in_key);
 }
@@ -136,8 +138,13 @@ leat_status ranking_init(struct ranking *ranking, leat_context *ctx)
                                             .has_all_digits = true};
     }
     list[count] = (struct expression){"window_end", window_end, EXPRESSION_JSON};
-    ranking->signature = hash_parameters(ranking, window_end);
     return expressions_compile(ctx, list, count + ranking->has_windows, &ranking->expressions);
+}
+
+void ranking_declare_state(const struct ranking *ranking, leat_context *ctx)
+{
+    leat_declare_state(ctx, hash_parameters(ctx, ranking, NULL), NULL, 0);
+    outline_declare(ctx, hash_parameters, ranking);
 }
 
 void ranking_finish(struct ranking *ranking)

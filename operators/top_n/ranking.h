@@ -25,7 +25,6 @@ struct ranking {
     bool is_table, has_windows, emits_at_commit;
     const struct leat_held_results *held; /* It is NULL unless results are held. */
     int64_t grace_ms, ttl_ms;
-    uint32_t signature;
     struct expressions *expressions;
 };
 
@@ -33,6 +32,7 @@ extern const leat_param ranking_parameters[];
 
 /** In init. `*ranking` is zero at first, and must be finished also after an error. */
 leat_status ranking_init(struct ranking *ranking, leat_context *ctx);
+void ranking_declare_state(const struct ranking *ranking, leat_context *ctx);
 void ranking_finish(struct ranking *ranking);
 
 /* The bytes that these functions give are in scratch memory. */

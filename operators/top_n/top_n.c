@@ -288,7 +288,7 @@ static leat_status top_n_init(leat_context *ctx, void **self)
         top_n_close(top);
         return status;
     }
-    leat_declare_state(ctx, top->ranking.signature, NULL, 0);
+    ranking_declare_state(&top->ranking, ctx);
     leat_name_state_parameters(ctx, "order_by, limit, table, rank, rank_in_key, window_end");
     leat_declare_keys(ctx, top->ranking.ttl_ms);
     leat_declare_reader(ctx, top_n_read);

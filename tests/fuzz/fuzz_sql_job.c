@@ -53,6 +53,11 @@ static void tell(struct leat_sql_job *job, size_t offset, bool is_warning, const
     ensure(offset <= ((struct host *)job)->size && statement != NULL && text[0] != 0);
 }
 
+static void tell_changed_meaning(struct leat_sql_job *job, size_t offset, const char *text)
+{
+    tell(job, offset, false, "", text);
+}
+
 static void add_dependencies(struct leat_sql_job *job, const char *node,
                              const struct leat_sql_dependency *items, size_t count)
 {
@@ -75,7 +80,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     ensure(text != NULL);
     struct host host = {{text, "job", add_directory, load_functions, .refuse = refuse,
                          .add_line = add_line, .expand = expand,
-                         .add_dependencies = add_dependencies, .spell = spell, .tell = tell},
+                         .add_dependencies = add_dependencies, .spell = spell, .tell = tell,
+                         .tell_changed_meaning = tell_changed_meaning},
                         strlen(text)};
     leat_sql_job_compile_1(&host.job);
     ensure(host.has_error != host.has_line);

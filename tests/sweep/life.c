@@ -50,7 +50,7 @@ static enum status prepare(const struct life *life, const struct program *progra
                            struct broker *broker, struct prepared_topics *topics,
                            struct error *error)
 {
-    TRY(prepare_survey(program, broker, CONTINUE_NOTHING, topics, error));
+    TRY(prepare_survey(program, broker, (struct change_options){0}, topics, error));
     return prepare_create(program, broker, life->until_end, topics, error);
 }
 

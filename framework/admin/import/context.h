@@ -89,6 +89,7 @@ struct import {
 
     /* job_change.c writes these. The arrays are indexed like graph->topics. */
     struct import_input *inputs;
+    bool has_old_meanings;   /* The export is of 0.6.0 or older (engine/change/meanings.h). */
     int32_t *default_counts; /* See prepare_check_import. */
     struct prepared_topics topics;
     struct transfer_rename *renames;

@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/wording.h"
 #include "engine/change/groupings.h"
+#include "engine/change/meanings.h"
 #include "engine/setup/partitioners.h"
 #include "record/topic_name.h"
 
@@ -196,6 +197,12 @@ static enum status check_same_job(const struct import *import, struct error *err
 
 /* ---- The file as a change of the job ---- */
 
+/* The first run then needs --keep-state, so what that option accepts is left to it. */
+static bool awaits_keep_state(const struct import *import)
+{
+    return import->has_old_meanings && import->admin.program->plan->changed_meanings.count > 0;
+}
+
 static enum status check_signatures(struct import *import, struct error *error)
 {
     const struct graph *graph = import->admin.program->graph;
@@ -225,6 +232,7 @@ static enum status check_signatures(struct import *import, struct error *error)
         }
     }
     group.offsets = offsets;
+    group.keeps_state = awaits_keep_state(import);
     AUTO(compatibility_finish) struct compatibility compatibility = {0};
     TRY(compatibility_check_export(&compatibility, import->admin.program, &group, error));
     for (size_t i = 0; i < compatibility.change_count; i++) {
@@ -280,10 +288,12 @@ static enum status check_keys(const struct import *import, struct error *error)
     const struct graph *graph = import->admin.program->graph;
     for (uint32_t n = 0; n < graph->node_count; n++) {
         const struct graph_node *node = &graph->nodes[n];
+        int64_t grouping = exported_grouping(&import->manifest, node);
         if (node->has_store && !graph_is_part(graph, n) &&
             (has_exported_entries(&import->manifest, node->name) ||
              has_unread_records(import, n)) &&
-            exported_grouping(&import->manifest, node) != node->grouping) {
+            grouping != node->grouping &&
+            !(awaits_keep_state(import) && groupings_may_keep(node, grouping))) {
             return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
                              "%s does not fit the export: " GROUPINGS_CHANGED,
                              wording_node(node->name).text);
@@ -304,12 +314,30 @@ static enum status check_keys(const struct import *import, struct error *error)
     return STATUS_OK;
 }
 
+static bool has_old_meanings(const struct manifest *manifest)
+{
+    bool has_run = false;
+    for (size_t i = 0; i < manifest->input_count; i++) {
+        const struct exported_input *input = &manifest->inputs[i];
+        for (int32_t p = 0; p < input->partition_count && input->sink == NULL; p++) {
+            struct offset_metadata metadata;
+            metadata_read(&metadata, input->offsets[p].metadata, manifest->application);
+            if (meanings_are_marked(input->offsets[p].metadata)) {
+                return false;
+            }
+            has_run |= metadata.known;
+        }
+    }
+    return has_run;
+}
+
 enum status job_change_check(struct import *import, struct error *error)
 {
     TRY(program_check(import->admin.program, error));
     TRY(online_check_parameters(import->admin.program, error));
     match_inputs(import);
     find_lost_topics(import);
+    import->has_old_meanings = has_old_meanings(&import->manifest);
     TRY(check_same_job(import, error));
     TRY(check_signatures(import, error));
     return check_keys(import, error);

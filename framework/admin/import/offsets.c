@@ -8,25 +8,20 @@
 
 #include "engine/change/groupings.h"
 #include "engine/change/later_import.h"
+#include "engine/change/meanings.h"
 #include "engine/setup/partitioners.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 /* The entries that describe the file, the task's state or the log, and not event time. */
-static const char untimed_entries[] = {METADATA_DONE,
-                                       METADATA_CHOSEN,
-                                       METADATA_EXPORT,
-                                       METADATA_SHAPE,
-                                       METADATA_TASK,
-                                       METADATA_STATE,
-                                       METADATA_GROUPING,
-                                       METADATA_REMOVED,
-                                       METADATA_DELETIONS,
-                                       METADATA_AWAITED,
-                                       METADATA_CLAIMED,
-                                       METADATA_UNUSED,
-                                       0};
+static const char untimed_entries[] = {METADATA_DONE,      METADATA_CHOSEN,
+                                       METADATA_EXPORT,    METADATA_SHAPE,
+                                       METADATA_TASK,      METADATA_STATE,
+                                       METADATA_GROUPING,  METADATA_REMOVED,
+                                       METADATA_DELETIONS, METADATA_AWAITED,
+                                       METADATA_CLAIMED,   METADATA_UNUSED,
+                                       METADATA_MEANINGS,  0};
 
 struct offset_list {
     struct broker_offset *items;
@@ -329,6 +324,9 @@ static enum status add_input(const struct import *import, uint32_t index, struct
                 "the metadata of an offset of topic %s would exceed %d bytes; give the "
                 "application a shorter name",
                 topic->name, BROKER_METADATA_SIZE - 1);
+        }
+        if (!import->has_old_meanings) {
+            meanings_mark(offset->metadata);
         }
         if (state != NULL && import->goes_back) {
             (void)metadata_add(offset->metadata, METADATA_REWRITE, 0, 1);

@@ -29,6 +29,10 @@ static const struct option_spec run_options[] = {
      "after a stop because state and offsets differ: go on with the local state and its offsets, "
      "with the committed offsets and the newest state, or with these and an empty state",
      "state,offsets,empty"},
+    {"keep-state", NULL,
+     "go on with the stored state after an upgrade has changed the meaning of an expression, or "
+     "after an edit that keeps the meaning of one. It counts for this start alone",
+     NULL},
     {"accept-loss", NULL,
      "after a refusal that names this option: give up the state or position that it names. It "
      "counts for this start alone",
@@ -72,9 +76,9 @@ static enum status run_program(const struct program *program, struct broker *bro
                              ? NULL
                              : continue_from_name(options->continue_from);
     AUTO_FREE struct continuation *continuation =
-        choice == NULL && !options->accepts_loss
+        choice == NULL && !options->accepts_loss && !options->keeps_state
             ? NULL
-            : continuation_create(choice, options->accepts_loss,
+            : continuation_create(choice, options->accepts_loss, options->keeps_state,
                                   metrics_worker_count(options->metrics),
                                   metrics_thread_count(options->metrics));
     options->continuation = continuation;
@@ -86,6 +90,7 @@ static enum status run_program(const struct program *program, struct broker *bro
     }
     /* The workers may start again with the new topics of a pattern. */
     options->accepts_loss &= !continuation_has_started(continuation);
+    options->keeps_state &= !continuation_has_started(continuation);
     options->continuation = NULL;
     return status;
 }
@@ -179,6 +184,7 @@ static int run_main(const struct command_line *line)
         .close_windows = command_flag(line, "close-windows"),
         .continue_from = continue_option(line),
         .accepts_loss = command_flag(line, "accept-loss"),
+        .keeps_state = command_flag(line, "keep-state"),
         .stats_interval_ms = 60000,
     };
     struct serve_options shown = {.block = command_choice(line, "log-format") == 0,

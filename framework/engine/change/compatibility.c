@@ -21,6 +21,7 @@
 #include "engine/change/dependencies.h"
 #include "engine/change/growth.h"
 #include "engine/change/keyed_build.h"
+#include "engine/change/meanings.h"
 #include "engine/recovery/lost_state.h"
 #include "policy/continuation.h"
 #include "topology/plan.h"
@@ -47,6 +48,7 @@ struct check {
     enum continue_from from;
     const struct plan *plan;
     struct plugin *const *plugins;
+    bool keeps_state;
     struct arena arena;
     struct committed_offset *offsets;
     size_t count;
@@ -407,9 +409,10 @@ static void check_build(const struct graph_node *node, const char *metadata,
 }
 
 /* Gives the verdict that follows from the signature of a node's stored state. */
-static void check_signature(const struct graph_node *node, const struct graph_signature *signature,
-                            uint32_t stored, struct node_change *change)
+static void check_signature(const struct check *check, const struct graph_node *node,
+                            uint32_t stored, const char *metadata, struct node_change *change)
 {
+    const struct graph_signature *signature = shape_signature(check->graph, node);
     if (signature->keyed) {
         return; /* check_build covers this signature. */
     }
@@ -423,6 +426,16 @@ static void check_signature(const struct graph_node *node, const struct graph_si
             "new columns count from now on; the old file cannot read this state afterwards");
         break;
     case SIGNATURE_OTHER:
+        if (shape_may_keep(check->graph, node, stored, metadata)) {
+            check->compatibility->uses_keep_state |= check->keeps_state;
+            raise_verdict(change, check->keeps_state ? VERDICT_KEPT : VERDICT_REFUSED, "%s",
+                          check->keeps_state
+                              ? ""
+                              : "an expression of its state has changed; undo that, or run once "
+                                "with --keep-state if it still means the same. To compute all "
+                                "results again, " RECOMPUTE);
+            break;
+        }
         if (node->place->view != NULL) {
             raise_verdict(change, VERDICT_REFUSED,
                           "its aggregates, their types, its window or its ranks changed, which its "
@@ -485,7 +498,7 @@ static enum status check_state(struct check *check, const struct committed_offse
         sub == NULL ? NULL : shape_find_node(graph, sub, entry.name_hash);
     const char *old = NULL;
     if (node != NULL) {
-        check_signature(node, shape_signature(graph, node), entry.signature,
+        check_signature(check, node, entry.signature, committed->offset->metadata,
                         find_change(check->compatibility, entry.name_hash));
         if (node->signature.plugin != NULL) {
             check_build(node, committed->offset->metadata,
@@ -720,8 +733,13 @@ static enum staleness compare_query(const struct check *check, const struct sql_
             buffer_append(&texts, (const void *)&metadata, sizeof metadata);
         }
     }
-    return dependencies_compare(node, (const char *const *)(void *)texts.data,
-                                texts.size / sizeof(const char *), has_state, text);
+    enum staleness staleness =
+        dependencies_compare(node, (const char *const *)(void *)texts.data,
+                             texts.size / sizeof(const char *), has_state, text);
+    bool is_accepted =
+        check->keeps_state && (staleness == STALE_CHANGED || staleness == STALE_EARLIER);
+    check->compatibility->uses_keep_state |= is_accepted;
+    return is_accepted ? STALE_NOT : staleness;
 }
 
 static bool is_query_recorded(const struct check *check, const struct sql_dependent *node)
@@ -902,16 +920,32 @@ static enum status check_lost_state(const struct check *check, const struct topi
     return STATUS_OK;
 }
 
+/* One marked offset is enough, since the run that wrote it has passed the check. */
+static bool has_old_meanings(const struct check *check)
+{
+    bool has_run = false;
+    FOR_EACH_COMMITTED (committed, check) {
+        if (committed->metadata.known && !is_outdated(check, committed)) {
+            if (meanings_are_marked(committed->offset->metadata)) {
+                return false;
+            }
+            has_run = true;
+        }
+    }
+    return has_run;
+}
+
 enum status compatibility_check(struct compatibility *compatibility, const struct program *program,
                                 struct broker *broker, const struct topic_facts *topics,
-                                enum continue_from from, struct error *error)
+                                struct change_options options, struct error *error)
 {
     AUTO(check_finish)
-    struct check check = {compatibility, program->graph, broker,
-                          from,          program->plan,  program->plugins};
+    struct check check = {compatibility,    program->graph,     broker, options.from, program->plan,
+                          program->plugins, options.keeps_state};
     compatibility_finish(compatibility);
     TRY(read_offsets(&check, error));
     mark_valid_offsets(&check);
+    compatibility->has_old_meanings = has_old_meanings(&check);
     TRY(find_unread(&check, error));
     TRY(check_lost_state(&check, topics, error));
     return check_nodes(&check, topics, error);
@@ -923,7 +957,11 @@ enum status compatibility_check_export(struct compatibility *compatibility,
 {
     const struct graph *graph = program->graph;
     AUTO(check_finish)
-    struct check check = {compatibility, graph, .plan = program->plan, .plugins = program->plugins,
+    struct check check = {compatibility,
+                          graph,
+                          .plan = program->plan,
+                          .plugins = program->plugins,
+                          .keeps_state = group->keeps_state,
                           .listed = true};
     compatibility_finish(compatibility);
     arena_init(&check.arena, 0);

@@ -36,16 +36,23 @@ struct compatibility {
     bool same_shape;    /* The shape is unchanged, so the process may join running members. */
     bool uses_continue_from; /* Without that option a node would be refused. */
     bool state_lost;         /* The broker has lost a state of which this instance has a store. */
+    bool has_old_meanings;   /* Only 0.6.0 or older has committed the offsets (meanings.h). */
+    bool uses_keep_state;    /* That option has accepted a signature or a query. */
     int64_t version; /* This is committed with the shape, and rises when the shape changes. */
     struct error lost_input; /* A state is lost, or its task reads none of its topics. */
 };
 
-/** Checks the file, and fills `compatibility` anew. `topics` is indexed like graph->topics, and
- *  `from` is the value of --continue-from. A refusal is not an error until
+/** The options of `run` with which a user goes on after a refusal. */
+struct change_options {
+    enum continue_from from;
+    bool keeps_state;
+};
+
+/** Checks the file, and fills `compatibility` anew. `topics` is indexed like graph->topics. A refusal is not an error until
  *  compatibility_enforce. */
 enum status compatibility_check(struct compatibility *compatibility, const struct program *program,
                                 struct broker *broker, const struct topic_facts *topics,
-                                enum continue_from from, struct error *error);
+                                struct change_options options, struct error *error);
 
 /** The offsets of an export. Their topics have the names that the importing file gives them. */
 struct exported_group {
@@ -56,6 +63,7 @@ struct exported_group {
     size_t state_count;
     const char *const *unread_topics; /* The export has unread records of these. */
     size_t unread_count;
+    bool keeps_state; /* What --keep-state would accept is left to the first run. */
 };
 
 /** Checks the file against the state of an export, in place of the job's own. */

@@ -361,8 +361,30 @@ int64_t groupings_find(const char *metadata, const struct graph_node *node)
     return metadata_find(metadata, METADATA_GROUPING, node->name_hash, removed);
 }
 
+/* `table` adds 1 to the hash of `by`. With another `table`, or with a `by` on one side alone, the
+   state lies in other stores or tasks. */
+bool groupings_may_keep(const struct graph_node *node, int64_t stored)
+{
+    return stored > 1 && node->grouping > 1 && llabs(stored - node->grouping) != 1;
+}
+
+static bool may_keep(const struct graph *graph, uint32_t index, const struct broker_offset *offsets,
+                     size_t count)
+{
+    bool found = false;
+    for (size_t i = 0; i < count; i++) {
+        int64_t stored = groupings_find(offsets[i].metadata, &graph->nodes[index]);
+        if (stored != 0 && !groupings_may_keep(&graph->nodes[index], stored)) {
+            return false;
+        }
+        found |= stored != 0;
+    }
+    return found;
+}
+
 enum status groupings_check(const struct graph *graph, const struct broker_offset *offsets,
-                            size_t count, struct broker *broker, bool *refused, struct error *error)
+                            size_t count, struct broker *broker, bool *refused, bool *kept,
+                            struct error *error)
 {
     enum status status = STATUS_OK;
     struct error later;
@@ -375,6 +397,11 @@ enum status groupings_check(const struct graph *graph, const struct broker_offse
             !has_read_a_source(graph, n, offsets, count)) {
             TRY(compare_with_last_file(graph, &graph->nodes[n], broker, &changed, error));
         }
+        bool is_keepable = changed && may_keep(graph, n, offsets, count);
+        if (is_keepable && kept != NULL) {
+            *kept = true;
+            continue;
+        }
         struct error *own = status == STATUS_OK ? error : &later;
         if (changed && !is_reset(graph, &graph->nodes[n], offsets, count) &&
             check_node(graph, &graph->nodes[n], broker, own) != STATUS_OK) {
@@ -383,6 +410,12 @@ enum status groupings_check(const struct graph *graph, const struct broker_offse
                 break;
             }
             refused[n] = true;
+            if (is_keepable) {
+                log_info("topics",
+                         "if the keys of %s are the same as before, byte for byte, run once with "
+                         "--keep-state",
+                         wording_node(graph->nodes[n].name).text);
+            }
         }
     }
     return status;

@@ -42,11 +42,15 @@ void groupings_write_removed(const struct removed_groupings *removed,
 /** Returns the grouping that the metadata of a source's offset have for the node, or 0. */
 int64_t groupings_find(const char *metadata, const struct graph_node *node);
 
+/** Returns whether --keep-state may accept state of this other grouping. */
+bool groupings_may_keep(const struct graph_node *node, int64_t stored);
+
 /** Compares the file's groupings with the group's offsets of all inputs. Fails with
  *  STATUS_FATAL/ERROR_MISMATCH, and marks each such node in `refused`, if a node's grouping has
- *  changed and a changelog has state of that node. */
+ *  changed and a changelog has state of that node. `kept` is NULL without --keep-state, and else is
+ *  set if that option has accepted another `by`. */
 enum status groupings_check(const struct graph *graph, const struct broker_offset *offsets,
-                            size_t count, struct broker *broker, bool *refused,
+                            size_t count, struct broker *broker, bool *refused, bool *kept,
                             struct error *error);
 
 #define GROUPINGS_CHANGED                                                                          \

@@ -97,3 +97,15 @@ enum signature_match shape_match(const struct graph_signature *signature, uint32
     }
     return SIGNATURE_OTHER;
 }
+
+bool shape_may_keep(const struct graph *graph, const struct graph_node *node, uint32_t stored,
+                    const char *metadata)
+{
+    const struct graph_signature *signature = shape_signature(graph, node);
+    bool may_keep =
+        metadata_find(metadata, METADATA_OUTLINE, node->name_hash, -1) == signature->outline;
+    for (uint32_t i = 0; i < signature->former_count; i++) {
+        may_keep |= signature->former[i] == stored;
+    }
+    return may_keep;
+}

@@ -65,5 +65,9 @@ enum signature_match { SIGNATURE_SAME, SIGNATURE_OLDER, SIGNATURE_OTHER };
  *  with SIGNATURE_OLDER, but not with SIGNATURE_OTHER. State that was written without a signature
  *  (0) gives SIGNATURE_SAME. keyed_build.h compares a signature that has `keyed`. */
 enum signature_match shape_match(const struct graph_signature *signature, uint32_t stored);
+/** Returns whether --keep-state may accept the node's state of this other signature, since only the
+ *  texts of expressions differ. `metadata` is of the offset that has the signature. */
+bool shape_may_keep(const struct graph *graph, const struct graph_node *node, uint32_t stored,
+                    const char *metadata);
 
 #endif

@@ -168,6 +168,16 @@ static enum status poll_group(struct wait_state *waiting, bool *may_join, struct
         waiting->removed_own = waiting->waited = true;
         TRY(list_members(wait, &group, error));
     }
+    if (continuation_keeps_state(wait->continuation) && group.count > group.own) {
+        AUTO(buffer_finish) struct buffer names = {0};
+        (void)name_instances(wait, &group, &names);
+        return error_set(
+            error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+            "--keep-state needs the job to itself, but its group has %s. Stop the "
+            "others, and wait until their sessions have ended; if one has started with "
+            "this file, leave the option out. Nothing was processed.",
+            buffer_text(&names));
+    }
     *may_join = group.count == 0 || compatibility->same_shape;
     if (*may_join) {
         return STATUS_OK;
@@ -198,7 +208,9 @@ static enum status wait_to_join(struct wait_state *waiting, struct error *error)
 static enum status survey(const struct shape_wait *wait, struct prepared_topics *topics,
                           struct error *error)
 {
-    TRY(prepare_survey(wait->program, wait->broker, wait->continue_from, topics, error));
+    const struct change_options options = {wait->continue_from,
+                                           continuation_keeps_state(wait->continuation)};
+    TRY(prepare_survey(wait->program, wait->broker, options, topics, error));
     return continuation_accepts_loss(wait->continuation)
                ? STATUS_OK
                : compatibility_refuse_losses(&topics->compatibility, error);
@@ -249,6 +261,11 @@ enum status shape_wait_and_prepare(const struct shape_wait *wait, struct prepare
     }
     if (status == STATUS_OK) {
         compatibility_warn(&topics->compatibility, wait->continuation);
+        if (continuation_keeps_state(wait->continuation) && !topics->uses_keep_state) {
+            log_warn("recovery",
+                     "--keep-state has had no effect, since there is nothing to accept. "
+                     "Remove the option, or it will accept a later edit unnoticed");
+        }
         const struct former_members former = former_of(wait, topics);
         former_members_remove_stale(&former);
     }

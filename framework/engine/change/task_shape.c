@@ -18,12 +18,14 @@
 #include "engine/change/growth.h"
 #include "engine/change/keyed_build.h"
 #include "engine/change/later_import.h"
+#include "engine/change/meanings.h"
 #include "engine/change/shape.h"
 #include "engine/setup/sink_order.h"
 #include "engine/stores/checkpoint.h"
 #include "policy/continuation.h"
 #include "task/continuation.h"
 #include "task/keyed/layouts.h"
+#include "task/stores/kept_signatures.h"
 #include "task/time/timer.h"
 
 #include <stdlib.h>
@@ -142,6 +144,11 @@ static enum status check_shape(const struct assigned_task *assigned, struct erro
     return STATUS_OK;
 }
 
+static bool keeps_state(const struct task_shape *own)
+{
+    return continuation_keeps_state(own->env->options.continuation);
+}
+
 static void set_dependencies(const struct assigned_task *assigned, const char *committed)
 {
     struct task_shape *own = assigned->shape;
@@ -168,7 +175,7 @@ static void read_entries(const struct assigned_task *assigned, const struct brok
     own->had_state = latest != NULL && !inputs_were_reset(assigned);
     own->entry_count = 0;
     const char *text = own->had_state ? offsets[latest - assigned->inputs].metadata : "";
-    set_dependencies(assigned, text);
+    set_dependencies(assigned, keeps_state(own) ? "" : text);
     free(own->metadata);
     own->metadata = memory_text(text);
     for (struct node_entry entry; shape_next_entry(&text, &entry);) {
@@ -177,12 +184,22 @@ static void read_entries(const struct assigned_task *assigned, const struct brok
     }
 }
 
+/* Returns whether the node reads state of this signature only because of --keep-state. */
+static bool is_kept(const struct task_shape *own, const struct graph_node *node, uint32_t stored)
+{
+    const struct graph *graph = own->env->graph;
+    return keeps_state(own) &&
+           shape_match(shape_signature(graph, node), stored) == SIGNATURE_OTHER &&
+           shape_may_keep(graph, node, stored, own->metadata);
+}
+
 static bool can_read(const struct task_shape *own, const struct graph_node *node, uint32_t stored)
 {
     const struct graph_signature *signature = shape_signature(own->env->graph, node);
     AUTO(buffer_finish) struct buffer unused = {0};
-    return signature->keyed ? keyed_build_compare(node, own->metadata, &unused) != VERDICT_REFUSED
-                            : shape_match(signature, stored) != SIGNATURE_OTHER;
+    return signature->keyed
+               ? keyed_build_compare(node, own->metadata, &unused) != VERDICT_REFUSED
+               : shape_match(signature, stored) != SIGNATURE_OTHER || is_kept(own, node, stored);
 }
 
 /* Fails if a node has state with a signature that it cannot read. Another instance may have given
@@ -342,6 +359,22 @@ enum status task_shape_store_rewrites(struct assigned_task *assigned, struct err
                                         time_ms < 0 ? env_wall_ms(own->env) : time_ms, error);
 }
 
+enum status task_shape_store_kept(struct assigned_task *assigned, struct error *error)
+{
+    const struct task_shape *own = assigned->shape;
+    const struct graph *graph = own->env->graph;
+    for (const struct node_entry *entry = own->entries; entry < own->entries + own->entry_count;
+         entry++) {
+        const struct graph_node *node =
+            shape_find_node(graph, assigned->task->sub, entry->name_hash);
+        if (node != NULL && is_kept(own, node, entry->signature)) {
+            TRY(kept_signatures_add(assigned->task, graph->nodes[node->owner].name,
+                                    entry->signature, error));
+        }
+    }
+    return STATUS_OK;
+}
+
 enum status task_shape_store_layouts(struct assigned_task *assigned, struct error *error)
 {
     const char *metadata = assigned->shape->metadata;
@@ -397,6 +430,7 @@ enum status task_shape_write(struct assigned_task *assigned, char metadata[BROKE
     if (task->stateful && checkpoint_sequence(assigned->checkpoint) == 0) {
         own->entry_count = 0; /* The changelog is new, so removed nodes have nothing in it. */
     }
+    meanings_mark(metadata);
     bool fits = metadata_add(metadata, METADATA_SHAPE, own->shape.hash, own->shape.version) &&
                 (task->stateful || own->had_state) &&
                 metadata_add(metadata, METADATA_TASK, shape_name_hash(task->sub->name), 1);
@@ -425,6 +459,13 @@ bool task_shape_write_details(struct assigned_task *assigned, char metadata[BROK
         keyed_build_write(&task->instances[i], metadata);
         if (premise != 0 && strlen(metadata) < BROKER_METADATA_SIZE / 2) {
             (void)metadata_add(metadata, METADATA_PREMISE, node->name_hash, premise);
+        }
+    }
+    for (size_t i = 0; i < task->instance_count; i++) {
+        const struct graph_node *node = task->instances[i].graph_node;
+        uint32_t outline = shape_signature(task->program->graph, node)->outline;
+        if (outline != 0 && gets_entry(task, node) && strlen(metadata) < BROKER_METADATA_SIZE / 2) {
+            (void)metadata_add(metadata, METADATA_OUTLINE, node->name_hash, outline);
         }
     }
     /* A missing mark costs only an --accept-loss, so marks leave room for later entries. */

@@ -5,6 +5,7 @@
 #include "base/wording.h"
 #include "engine/change/groupings.h"
 #include "engine/change/growth.h"
+#include "engine/change/meanings.h"
 #include "engine/offset_metadata.h"
 #include "engine/placement/topic.h"
 #include "engine/recovery/lost_state.h"
@@ -51,6 +52,7 @@ struct survey {
     bool *deleted;           /* If set, it marks the topics that the survey takes as deleted. */
     const int32_t *counts;   /* If set, a count above 0 replaces the default of a new topic. */
     uint32_t *refused_topic; /* If set, it gets the first topic that does not fit the state. */
+    bool keeps_state;
 };
 
 /* ---- Partition counts ---- */
@@ -552,7 +554,8 @@ static enum status read_offsets(const struct survey *survey, bool *foreign, stru
             return error->status;
         }
     }
-    return groupings_check(survey->graph, offsets, count, survey->broker, survey->regrouped, error);
+    return groupings_check(survey->graph, offsets, count, survey->broker, survey->regrouped,
+                           survey->keeps_state ? &topics->uses_keep_state : NULL, error);
 }
 
 /* What the group had committed before any member of this process claims, so that all of its tasks
@@ -801,27 +804,44 @@ static enum status check_all(const struct survey *survey, enum continue_from fro
     return from == CONTINUE_NOTHING ? check_resets(survey, error) : STATUS_OK;
 }
 
+static enum status check_meanings(const struct survey *survey, struct error *error)
+{
+    const struct plan *plan = survey->program->plan;
+    if (!survey->topics->compatibility.has_old_meanings) {
+        return STATUS_OK;
+    }
+    survey->topics->uses_keep_state |= plan->changed_meanings.count > 0;
+    return survey->keeps_state ? STATUS_OK : meanings_refuse(plan, error);
+}
+
 /* The file is judged after a mismatch too, so that `check --online` can show all verdicts. */
 enum status prepare_survey(const struct program *program, struct broker *broker,
-                           enum continue_from from, struct prepared_topics *topics,
+                           struct change_options options, struct prepared_topics *topics,
                            struct error *error)
 {
     ensure(program->graph != NULL && broker != NULL);
     AUTO_FREE bool *regrouped = memory_allocate(program->graph->node_count * sizeof *regrouped);
     uint32_t refused_topic = GRAPH_NONE;
-    const struct survey survey = {program, program->graph, broker,
-                                  topics,  regrouped,      .refused_topic = &refused_topic};
+    const struct survey survey = {program,
+                                  program->graph,
+                                  broker,
+                                  topics,
+                                  regrouped,
+                                  .refused_topic = &refused_topic,
+                                  .keeps_state = options.keeps_state};
     struct compatibility *compatibility = &topics->compatibility;
     prepare_finish(topics);
     TRY(stand_ins_check_offsets(survey.graph, broker, error));
-    enum status status = check_all(&survey, from, error);
+    enum status status = check_all(&survey, options.from, error);
     if (status == STATUS_OK) {
-        TRY(compatibility_check(compatibility, program, broker, topics->items, from, error));
+        TRY(compatibility_check(compatibility, program, broker, topics->items, options, error));
+        TRY(check_meanings(&survey, error));
+        topics->uses_keep_state |= compatibility->uses_keep_state;
         return compatibility_enforce(compatibility, error);
     }
     struct error ignored;
     if (error->code != ERROR_MISMATCH ||
-        compatibility_check(compatibility, program, broker, topics->items, from, &ignored) !=
+        compatibility_check(compatibility, program, broker, topics->items, options, &ignored) !=
             STATUS_OK) {
         return status;
     }
@@ -837,7 +857,9 @@ enum status prepare_survey(const struct program *program, struct broker *broker,
                     : "its groups, its keys or their names changed; see the error");
         }
     }
-    if (!has_cause) {
+    if (has_cause) {
+        TRY(check_meanings(&survey, error)); /* The compiler of SQL may have changed a `by`. */
+    } else {
         compatibility_refuse_readers(compatibility, survey.graph, refused_topic);
     }
     return status;

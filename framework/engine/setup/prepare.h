@@ -16,15 +16,16 @@ struct prepared_topics {
     bool begun, offsets_lost; /* see worker_options */
     bool has_run;             /* Some offset is that of a run, and not of a reset. */
     bool created_placement;   /* prepare_create has found no placement topic. */
+    bool uses_keep_state;     /* Without that option the survey would refuse the file, or warn. */
     struct compatibility compatibility;
 };
 
 /** Checks the topics and the file. STATUS_FATAL with ERROR_NO_TOPIC (and the command that
- *  creates it) or ERROR_MISMATCH, or the refusal of compatibility_enforce. The caller decides on
+ *  creates it) or ERROR_MISMATCH, or the refusal of meanings_refuse or compatibility_enforce. The caller decides on
  *  the losses (compatibility_refuse_losses). `topics` begins as {0} or as an earlier call has left
  *  it, and is to be finished in any case. */
 enum status prepare_survey(const struct program *program, struct broker *broker,
-                           enum continue_from from, struct prepared_topics *topics,
+                           struct change_options options, struct prepared_topics *topics,
                            struct error *error);
 /** After prepare_survey: creates the missing topics. With `ends` it notes where the sources end. */
 enum status prepare_create(const struct program *program, struct broker *broker, bool ends,

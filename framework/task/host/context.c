@@ -737,6 +737,7 @@ static const void *host_extension(leat_context *context, const char *id)
         {LEAT_CALL_LIMIT, &call_limit_extension},
         {LEAT_FIELDS, &declare_fields},
         {LEAT_PARTS, &declare_parts},
+        {LEAT_UPGRADE, &declare_upgrade},
         {LEAT_TIMER_ROLES, &declare_timer_roles},
         {LEAT_CONTINUATIONS, &continuations_extension},
         {LEAT_RECORD_LIMITS, &record_limits_extension},

@@ -14,6 +14,7 @@
 #include "base/hash.h"
 #include "base/log.h"
 #include "record/extensions/notes.h"
+#include "task/stores/kept_signatures.h"
 #include "task/task.h"
 #include "task/time/late_records.h"
 #include "task/warnings/guards.h"
@@ -163,6 +164,7 @@ static void keep_signature(const struct instance *instance, struct graph_signatu
                            uint32_t signature, const uint32_t *older, uint32_t older_count)
 {
     free(kept->older);
+    free(kept->former);
     *kept = (struct graph_signature){
         host_signature(instance->plugin, signature),
         memory_allocate(((size_t)older_count + 1) * sizeof *kept->older), older_count,
@@ -343,6 +345,49 @@ static void keep_premise(leat_context *context, int64_t premise, bool differs, c
 const struct leat_parts declare_parts = {
     ask_for_parts, keep_demand, is_mixed,   count_filtered, keep_state_parameters,
     keep_id_field, has_by,      fails_late, is_strict,      keep_premise};
+
+static void keep_changed_meaning(leat_context *context, const char *text)
+{
+    struct declared *declared = declared_of(context, "leat_declare_changed_meaning");
+    if (declared != NULL) {
+        text_list_add(&declared->changed_meanings, memory_text(text));
+    }
+}
+
+static void keep_outline(leat_context *context, uint32_t outline, const uint32_t *former,
+                         uint32_t count)
+{
+    const struct plugin *plugin = context->instance->plugin;
+    struct declared *declared = declared_of(context, "leat_declare_outline");
+    if (declared == NULL) {
+        return;
+    }
+    struct graph_signature *signature = &declared->signature;
+    signature->outline = host_signature(plugin, outline);
+    signature->former = memory_resize(signature->former, ((size_t)count + 1) * sizeof *former);
+    signature->former_count = count;
+    for (uint32_t i = 0; i < count; i++) {
+        signature->former[i] = host_signature(plugin, former[i]);
+    }
+}
+
+static bool wants_outline(leat_context *context)
+{
+    return declared_of(context, "leat_wants_outline") != NULL;
+}
+
+/* A part has the signature of its node. */
+static bool has_kept(leat_context *context, uint32_t signature)
+{
+    struct task *task = context->instance->task;
+    const struct graph_node *owner =
+        &task->program->graph->nodes[context->instance->graph_node->owner];
+    return kept_signatures_have(
+        task, owner->name, host_signature(task->program->plugins[owner->config_index], signature));
+}
+
+const struct leat_upgrade declare_upgrade = {keep_changed_meaning, keep_outline, wants_outline,
+                                             has_kept};
 
 /* Records which of the operator's timer ids Leat treats specially, such as those that expire
    state. */

@@ -9,6 +9,7 @@
 #define LEAT_TASK_PROGRAM_DECLARE_H
 
 #include "record/extensions/fields.h"
+#include "record/extensions/upgrade.h"
 #include "topology/declared.h"
 
 void declare_time(leat_context *context, leat_time_use use, uint32_t port);
@@ -28,6 +29,7 @@ uint32_t declare_keyed_signature(const struct plugin *plugin, uint32_t format, u
 
 /** These offer further declarations to the operators that come with Leat (record/extensions/). */
 extern const struct leat_parts declare_parts;
+extern const struct leat_upgrade declare_upgrade;
 extern const struct leat_fields declare_fields;
 extern const struct leat_timer_roles_extension declare_timer_roles;
 

@@ -112,6 +112,8 @@ void dry_run_forget(struct declared *declared)
     free(declared->inputs);
     free(declared->outputs);
     free(declared->signature.older);
+    free(declared->signature.former);
+    text_list_finish(&declared->changed_meanings);
     free(declared->note);
     free(declared->demand);
     for (size_t i = 0; i < declared->field_count; i++) {

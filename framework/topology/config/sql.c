@@ -161,15 +161,13 @@ static void spell(struct leat_sql_job *job, const char *view, const char *genera
     compilation->facts->spellings = arena_copy(arena, &spelling, sizeof spelling);
 }
 
-static void tell(struct leat_sql_job *job, size_t offset, bool is_warning, const char *statement,
-                 const char *text)
+static void add_message(const struct compilation *compilation, struct sql_message **link,
+                        size_t offset, bool is_warning, const char *statement, const char *text)
 {
-    const struct compilation *compilation = (struct compilation *)job;
     struct arena *arena = compilation->reader->arena;
     struct position position = compilation->positions[offset];
     AUTO_FREE char *line = memory_format("%s:%d:%d: %s", compilation->reader->file, position.line,
                                          position.column, text);
-    struct sql_message **link = &compilation->facts->messages;
     for (; *link != NULL && (*link)->offset <= offset; link = &(*link)->next) {
         if ((*link)->offset == offset && strcmp((*link)->text, line) == 0) {
             return;
@@ -180,6 +178,19 @@ static void tell(struct leat_sql_job *job, size_t offset, bool is_warning, const
                                     config_copy(arena, statement, strlen(statement)),
                                     config_copy(arena, line, strlen(line))};
     *link = message;
+}
+
+static void tell(struct leat_sql_job *job, size_t offset, bool is_warning, const char *statement,
+                 const char *text)
+{
+    const struct compilation *compilation = (struct compilation *)job;
+    add_message(compilation, &compilation->facts->messages, offset, is_warning, statement, text);
+}
+
+static void tell_changed_meaning(struct leat_sql_job *job, size_t offset, const char *text)
+{
+    const struct compilation *compilation = (struct compilation *)job;
+    add_message(compilation, &compilation->facts->changed_meanings, offset, false, "", text);
 }
 
 static void add_dependencies(struct leat_sql_job *job, const char *node,
@@ -361,7 +372,7 @@ enum status config_read_sql(const struct config_reader *reader, struct bytes sql
         {text + skipped, config_copy(reader->arena, name, strlen(name) - strlen(ending)),
          add_directory, load_functions, .refuse = refuse, .add_line = add_line, .expand = expand,
          .add_dependencies = add_dependencies, .spell = spell, .tell = tell,
-         .show = is_try ? show : NULL},
+         .show = is_try ? show : NULL, .tell_changed_meaning = tell_changed_meaning},
         reader,
         .facts = *facts,
         .positions = list_positions(text + skipped, sql.size - skipped)};

@@ -99,7 +99,8 @@ static enum status prepare(const char *properties, const char *parameters)
     cr_assert_eq(program_load(config, &program, &error), STATUS_OK, "%s", error.text);
     struct prepared_topics topics = {0};
     struct broker broker = {&ops};
-    enum status status = prepare_survey(program, &broker, CONTINUE_NOTHING, &topics, &error);
+    enum status status =
+        prepare_survey(program, &broker, (struct change_options){0}, &topics, &error);
     status =
         status == STATUS_OK ? prepare_create(program, &broker, false, &topics, &error) : status;
     prepare_finish(&topics);

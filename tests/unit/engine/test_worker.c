@@ -374,7 +374,7 @@ static void produce(const char *topic, int count, int64_t timestamp_ms)
 static enum status run(void)
 {
     struct prepared_topics topics = {0};
-    must(prepare_survey(program, broker, CONTINUE_NOTHING, &topics, &error));
+    must(prepare_survey(program, broker, (struct change_options){0}, &topics, &error));
     must(prepare_create(program, broker, true, &topics, &error));
     options.topics = topics.items;
     options.begun = topics.begun;

@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "base/outline.h"
+
+#include "record/extensions/upgrade.h"
+#include "record/sql_lexer.h"
+
+#include <string.h>
+
+/* The limit on steps keeps a start quick. What it cuts off is refused, and never misread. */
+enum { TEXT_SIZE = 4096, FORMER_LIMIT = 1023, OPERAND_LIMIT = 2, STEP_LIMIT = 1000000 };
+
+/* $1 and $2 stand for operands. A row is undone in all expressions of a node, or in none. */
+static const struct spelling {
+    const char *now, *former;
+} spellings[] = {
+    /* These are the edits with which a user keeps an old meaning. */
+    {"ILIKE", "LIKE"},
+    {"ilike", "like"},
+    {"//", "/"},
+    {"::int", ""},
+    {"::bigint", ""},
+    {"::double", ""},
+    {"($1)::int", "$1"},
+    {"($1 || $2)", "$1 || $2"},
+    {"[1]", "[0]"},
+    {"[2]", "[1]"},
+    {"[3]", "[2]"},
+    {"div($1, $2)", "$1 / $2"},
+    /* These are what the compiler of a job in SQL now prints (sql_job/dialect.c). */
+    {"(not like_with_case($1, $2))", "$1 not like $2"},
+    {"like_with_case($1, $2)", "$1 like $2"},
+    {"ucase($1)", "upper($1)"},
+    {"lcase($1)", "lower($1)"},
+    {"mod($1, $2)", "$1 % $2"},
+    {"item_at($1, $2)", "$1[$2]"},
+    {"item_at($1, 1)", "$1[0]"},
+    {"item_at($1, 2)", "$1[1]"},
+    {"'(?-s)' || ($1)", "$1"},
+    {"($1::text)::double", "cast($1::text as double)"},
+    {"($1::text)::bigint", "cast($1::text as bigint)"},
+    {"($1::text)::bigint", "cast($1::text as int)"},
+    {"($1::text)::bigint", "cast($1::text as integer)"},
+    {"($1::text)::decimal($2)", "cast($1::text as decimal($2))"},
+    {"($1::text)::timestamp", "cast($1::text as timestamp)"},
+    {"($1::text)::date", "cast($1::text as date)"},
+};
+
+enum { SPELLING_COUNT = sizeof spellings / sizeof *spellings };
+_Static_assert(SPELLING_COUNT <= 32, "a set of rows has 32 bits");
+
+struct outline {
+    bool omits;      /* The outline itself is asked for. */
+    uint32_t undone; /* These rows are undone. */
+    uint32_t found;  /* These rows have matched some text. */
+    int steps;
+    char text[TEXT_SIZE];
+    size_t size;
+};
+
+static const char *after_token(const char *at)
+{
+    return at + leat_sql_token(at, SQL_SQLITE).size;
+}
+
+/* Returns the end of the match of a form at `at`, or NULL. An operand is as short as it can be, and
+ * has balanced brackets. */
+static const char *match(struct outline *outline, const char *form, const char *at,
+                         leat_bytes *operands)
+{
+    for (; *form != 0 && *form != '$'; form++, at++) {
+        if (*at != *form) {
+            return NULL;
+        }
+    }
+    if (*form == 0) {
+        return leat_sql_is_name(form[-1]) && leat_sql_is_name(*at) ? NULL : at;
+    }
+    int depth = 0;
+    for (const char *end = at; *end != 0 && outline->steps < STEP_LIMIT; outline->steps++) {
+        depth += (*end == '(') - (*end == ')');
+        if (depth < 0) {
+            break;
+        }
+        end = after_token(end);
+        const char *rest = depth == 0 ? match(outline, form + 2, end, operands) : NULL;
+        if (rest != NULL) {
+            operands[form[1] - '1'] = (leat_bytes){at, (size_t)(end - at)};
+            return rest;
+        }
+    }
+    return NULL;
+}
+
+/* A text that is cut gives a signature that no state has. */
+static void append(struct outline *outline, const char *text, size_t size)
+{
+    size_t room = TEXT_SIZE - 1 - outline->size;
+    memcpy(outline->text + outline->size, text, size < room ? size : room);
+    outline->size += size < room ? size : room;
+}
+
+static void respell(struct outline *outline, const char *at, const char *end);
+
+/* Returns the end of what a row has replaced, or NULL. */
+static const char *undo_row(struct outline *outline, int row, const char *at, const char *end)
+{
+    leat_bytes operands[OPERAND_LIMIT] = {{0}};
+    const char *after = match(outline, spellings[row].now, at, operands);
+    if (after == NULL || after > end) {
+        return NULL;
+    }
+    outline->found |= UINT32_C(1) << row;
+    if ((outline->undone >> row & 1) == 0) {
+        return NULL;
+    }
+    for (const char *form = spellings[row].former; *form != 0; form++) {
+        if (*form == '$') {
+            const leat_bytes operand = operands[*++form - '1'];
+            respell(outline, operand.data, (const char *)operand.data + operand.size);
+        } else {
+            append(outline, form, 1);
+        }
+    }
+    return after;
+}
+
+static void respell(struct outline *outline, const char *at, const char *end)
+{
+    while (at < end) {
+        const char *after = NULL;
+        outline->steps++;
+        for (int row = 0; after == NULL && row < SPELLING_COUNT; row++) {
+            after = undo_row(outline, row, at, end);
+        }
+        if (after == NULL) {
+            after = *at == '[' ? at + 1 : after_token(at);
+            append(outline, at, (size_t)(after - at));
+        }
+        at = after;
+    }
+}
+
+const char *outline_text(struct outline *outline, const char *expression)
+{
+    if (outline == NULL) {
+        return expression;
+    }
+    outline->size = 0;
+    if (!outline->omits && strlen(expression) < TEXT_SIZE) {
+        respell(outline, expression, expression + strlen(expression));
+    } else if (!outline->omits) {
+        return expression;
+    }
+    outline->text[outline->size] = 0;
+    return outline->text;
+}
+
+void outline_declare(leat_context *ctx, outline_hash *hash, const void *self)
+{
+    if (!leat_wants_outline(ctx)) {
+        return;
+    }
+    struct outline outline = {0};
+    uint32_t former[FORMER_LIMIT];
+    uint32_t count = 0;
+    (void)hash(ctx, self, &outline);
+    const uint32_t found = outline.found;
+    /* This steps through the subsets of `found`, from the whole set downwards. */
+    for (uint32_t rows = found; rows != 0 && count < FORMER_LIMIT && outline.steps < STEP_LIMIT;
+         rows = (rows - 1) & found) {
+        outline.undone = rows;
+        former[count++] = hash(ctx, self, &outline);
+    }
+    outline.omits = true;
+    leat_declare_outline(ctx, hash(ctx, self, &outline), former, count);
+}
