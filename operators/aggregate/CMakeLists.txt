@@ -11,7 +11,7 @@ add_library(operators_aggregate STATIC
     windows/long_lists.c windows/old_panes.c windows/pane_closing.c windows/pane_merge.c windows/pane_reading.c windows/panes.c
     windows/cumulating.c windows/sessions.c windows/short_rows.c windows/sliding.c windows/windows.c)
 set_target_properties(operators_aggregate PROPERTIES POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden)
-target_link_libraries(operators_aggregate PUBLIC operators_sql PRIVATE leat_flags)
+target_link_libraries(operators_aggregate PUBLIC operators_sql PRIVATE leat_flags m)
 
 foreach(plugin aggregate part_combine part_rows)
     leat_add_operator(${plugin} ${plugin}.c)

@@ -20,8 +20,7 @@ struct argument {
     size_t name, expression; /* These are indexes into `expressions`. */
     bool known;              /* The argument has been read from the current record. */
     enum argument_use use;
-    bool computed; /* The record lacks the field, so the expression gave the value. */
-    bool had_member, had_result, warned_of_mix, warned_of_failure;
+    bool had_field, had_result; /* These say where an expression has got its values in this task. */
     struct field_watch watch;
 };
 
@@ -34,13 +33,6 @@ struct arguments {
     leat_bytes value;
     bool object; /* The value begins like an object. */
 };
-
-static void warn(leat_context *ctx, const char *kind, const char *text, const char *why)
-{
-    char id[256];
-    (void)snprintf(id, sizeof id, "%s:%s", kind, text);
-    leat_warn_once(ctx, id, "columns: the argument \"%.200s\" %s", text, why);
-}
 
 /* ---- In init ---- */
 
@@ -71,42 +63,31 @@ static bool looks_computed(const char *text)
     bool may_be_sql = false;
     for (struct sql_token token = {.text = text};
          (token = syntax_token(token.text + token.size)).kind != SQL_END;) {
-        if (leat_sql_is_one_of(token.text, token.size, "* -> ->>")) {
+        if (leat_sql_is_one_of(token.text, token.size, "* -> ->> :: ||")) {
             return true;
         }
         const char *end = token.text + token.size;
         bool calls = token.kind == SQL_WORD && *end == '(' && isalnum((unsigned char)end[-1]);
         may_be_sql = may_be_sql || calls || *token.text == '"';
     }
-    return may_be_sql && expressions_is_sql(text);
+    return (may_be_sql || strchr(text, '(') == NULL) && expressions_is_sql(text);
 }
 
 /* A text that does not compile is a field, since names need no quotes. But one that looks like a
-   call or a computation stays an expression, so that its error is reported. In a column that a
-   release accepted, that error is only a warning. */
-enum argument_kind arguments_kind_of(leat_context *ctx, const char *text, bool released)
+   call or a computation stays an expression, so that its error is reported. */
+enum argument_kind arguments_kind_of(leat_context *ctx, const char *text)
 {
     if (syntax_is_name(text) && !reads_column(text)) {
         return ARGUMENT_FIELD;
     }
-    bool computed = looks_computed(text);
-    if (!released) {
-        return computed || compiles(ctx, text) ? ARGUMENT_EXPRESSION : ARGUMENT_FIELD;
-    }
-    bool distinct = syntax_keyword(text, "distinct", "") > 0;
-    if (!distinct && compiles(ctx, text)) {
-        return ARGUMENT_AMBIGUOUS;
-    }
-    if (distinct || strcasestr(text, " order by ") != NULL) {
-        warn(ctx, "argument", text,
-             "is read as the field of that name, since DISTINCT or ORDER BY does not work here. If "
-             "the keyword is meant, write it in capitals to see the error");
-    } else if (computed) {
-        warn(ctx, "argument", text,
-             "is not a valid expression, so it is read as the field of that name. If it is meant "
-             "as SQL, put it in a second pair of brackets to see the error");
-    }
-    return ARGUMENT_FIELD;
+    return looks_computed(text) || compiles(ctx, text) ? ARGUMENT_EXPRESSION : ARGUMENT_FIELD;
+}
+
+bool arguments_need_quotes(const char *name)
+{
+    return !syntax_is_name(name) &&
+           (looks_computed(name) || syntax_keyword(name, "distinct", "") > 0 ||
+            strcasestr(name, " order by ") != NULL);
 }
 
 struct arguments *arguments_create(size_t most)
@@ -146,8 +127,12 @@ static size_t add(struct arguments *arguments, enum argument_kind kind, const ch
     struct argument *argument = &arguments->list[arguments->count];
     argument->kind = kind;
     argument->use = use;
+    bool may_be_name =
+        kind == ARGUMENT_EXPRESSION && strchr(text, ')') == NULL && !expressions_is_sql(text);
     (void)snprintf(argument->label, sizeof argument->label, "columns: \"%.200s\"%s", column,
-                   kind == ARGUMENT_CONDITION ? ", in its FILTER" : "");
+                   kind == ARGUMENT_CONDITION ? ", in its FILTER"
+                   : may_be_name              ? " (such a field needs double quotes)"
+                                              : "");
     arguments->fields[arguments->count].name = text;
     arguments->field_count += kind == ARGUMENT_FIELD;
     return arguments->count++;
@@ -253,53 +238,12 @@ static void take_json(leat_json_field *field, leat_bytes json)
     }
 }
 
-static void warn_of_failure(struct arguments *arguments, leat_context *ctx, size_t index)
-{
-    if (!arguments->list[index].warned_of_failure) {
-        arguments->list[index].warned_of_failure = true;
-        warn(
-            ctx, "argument", arguments->fields[index].name,
-            "is not a field of a record, and gives no value for it as an expression, as when the "
-            "key is not JSON. Such records do not count for the column. To make them fail, put the "
-            "argument in a second pair of brackets");
-    }
-}
-
-static void watch_for_mix(struct arguments *arguments, leat_context *ctx, size_t index)
-{
-    struct argument *argument = &arguments->list[index];
-    argument->had_member |= !argument->computed;
-    argument->had_result |= argument->computed && arguments->fields[index].kind != LEAT_JSON_NULL;
-    if (argument->had_member && argument->had_result && !argument->warned_of_mix) {
-        argument->warned_of_mix = true;
-        warn(ctx, "mixed", arguments->fields[index].name,
-             "is a field of some records, and was computed as an expression for others. To read "
-             "the field alone, write it in double quotes and give the node a new name");
-    }
-}
-
-static bool ignores_value(const struct arguments *arguments, size_t index)
-{
-    const char *text = arguments->fields[index].name;
-    return expressions_read_key_only(arguments->expressions, arguments->list[index].expression) ||
-           (strncmp(text, "record.", strlen("record.")) == 0 && syntax_is_name(text));
-}
-
-static leat_status evaluate(struct arguments *arguments, leat_context *ctx, size_t index)
+static leat_status evaluate(struct arguments *arguments, size_t index)
 {
     const struct argument *argument = &arguments->list[index];
     leat_json_field *field = &arguments->fields[index];
     leat_bytes result = {0};
     leat_status status = expressions_get(arguments->expressions, argument->expression, &result);
-    /* Releases accepted only these values. */
-    bool accepted = arguments->object || arguments->value.data == NULL;
-    if (status == LEAT_ERR_RECORD && argument->kind == ARGUMENT_AMBIGUOUS && accepted &&
-        ((result.data == NULL && unchanged_note(arguments->record).data == NULL) ||
-         ignores_value(arguments, index))) {
-        warn_of_failure(arguments, ctx, index);
-        result = (leat_bytes){0};
-        status = LEAT_OK;
-    }
     if (argument->kind == ARGUMENT_CONDITION) {
         field->kind = result.data == NULL ? LEAT_JSON_ABSENT : LEAT_JSON_TRUE;
     } else if (status == LEAT_OK) {
@@ -320,12 +264,22 @@ static leat_status compute(struct arguments *arguments, leat_context *ctx, size_
         field->text = found->text;
         field->escaped = found->escaped;
     }
-    argument->computed = argument->kind != ARGUMENT_FIELD && field->kind == LEAT_JSON_ABSENT;
-    leat_status status = argument->computed ? evaluate(arguments, ctx, index) : LEAT_OK;
-    if (status == LEAT_OK && argument->kind == ARGUMENT_AMBIGUOUS) {
-        watch_for_mix(arguments, ctx, index);
+    if (argument->kind == ARGUMENT_FIELD) {
+        return LEAT_OK;
     }
-    return status;
+    bool is_field = field->kind != LEAT_JSON_ABSENT;
+    TRY(is_field ? LEAT_OK : evaluate(arguments, index));
+    bool has_result = !is_field && field->kind != LEAT_JSON_NULL;
+    if (is_field ? argument->had_result : has_result && argument->had_field) {
+        return leat_fail(
+            ctx, LEAT_ERR_RECORD,
+            "%s: its argument is a field of some records, and an expression for the others; put it "
+            "in double quotes if the field is meant. Only a reset takes back what was computed",
+            argument->label);
+    }
+    argument->had_field |= is_field;
+    argument->had_result |= has_result;
+    return LEAT_OK;
 }
 
 static leat_status bind_expressions(struct arguments *arguments, leat_context *ctx,
@@ -403,15 +357,4 @@ int arguments_count_unchanged(const struct arguments *arguments, size_t index)
     }
     const char *name = arguments->fields[index].name;
     return unchanged_find(arguments->record, name).kind == LEAT_JSON_TRUE ? 1 : -1;
-}
-
-bool arguments_excuse(struct arguments *arguments, leat_context *ctx, size_t index)
-{
-    const struct argument *argument = &arguments->list[index];
-    bool excused = argument->kind == ARGUMENT_AMBIGUOUS && argument->computed &&
-                   ignores_value(arguments, index);
-    if (excused) {
-        warn_of_failure(arguments, ctx, index);
-    }
-    return excused;
 }

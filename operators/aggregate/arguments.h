@@ -11,17 +11,15 @@
 enum argument_kind {
     ARGUMENT_FIELD,
     ARGUMENT_EXPRESSION, /* A field of exactly that name is read in its place. */
-    /* An expression that a release took as the name of a field, as in `sum(a + b)`. Where it cannot
-       be computed, it is absent with a warning, and the record does not fail. */
-    ARGUMENT_AMBIGUOUS,
-    ARGUMENT_CONDITION /* It is absent unless the condition is true. */
+    ARGUMENT_CONDITION   /* It is absent unless the condition is true. */
 };
 
 struct arguments;
 
-/** Returns whether the text in the brackets of a column is a field or an expression. `released`
- *  says that a release accepted the column, so no text may be refused. */
-enum argument_kind arguments_kind_of(leat_context *ctx, const char *text, bool released);
+/** Returns whether the text in the brackets of a column is a field or an expression. */
+enum argument_kind arguments_kind_of(leat_context *ctx, const char *text);
+/** Whether a field of this name needs double quotes, which 0.6.0 did not ask for. */
+bool arguments_need_quotes(const char *name);
 
 /** Has room for `most` arguments. NULL if memory is short. */
 struct arguments *arguments_create(size_t most);
@@ -55,9 +53,6 @@ bool arguments_has(const struct arguments *arguments, size_t index);
 /** How many unchanged columns (base/unchanged.h) the argument reads, or -1 if it reads more than
  *  those and the key. */
 int arguments_count_unchanged(const struct arguments *arguments, size_t index);
-/** Whether the argument counts as absent, with a warning, since what it gave is no number. That
- *  holds for an ambiguous one that was computed without the value, such as `key.id`. */
-bool arguments_excuse(struct arguments *arguments, leat_context *ctx, size_t index);
 
 /** In init. As arguments_add, for an argument whose doubles keep up to 17 digits. */
 size_t arguments_add_exact(struct arguments *arguments, enum argument_kind kind, const char *text,

@@ -42,8 +42,8 @@ leat_status arrivals_open(struct arrivals *arrivals, leat_context *ctx, const le
 leat_status arrivals_take(struct arrivals *arrivals, leat_context *ctx,
                           const struct columns *columns, struct total *totals);
 
-/** Returns the status of adding combined or merged partials. Only an overflow makes them fail as a
- *  record, and the message then says that they stand for many records. */
+/** Returns the status of adding combined or merged partials. If an overflow has failed them, the
+ *  message says that they stand for many records. */
 static inline leat_status arrivals_explain_overflow(leat_context *ctx, leat_status status)
 {
     if (status != LEAT_ERR_RECORD) {

@@ -40,10 +40,18 @@ leat_status exact_read_summand(struct numbers *numbers, leat_context *ctx, leat_
                                struct exact_sum *summand)
 {
     struct long_decimal read;
+    bool is_small = false;
     summand->rest = 0;
-    if (!numbers->is_exact || !leat_json_is_number(text) || !long_decimal_read(text, &read) ||
-        read.scale <= numbers->places) {
-        return numbers_read(numbers, ctx, text, &summand->number);
+    TRY(numbers_read_small(numbers, ctx, text, &summand->number, &is_small));
+    if (!is_small && (!numbers->is_exact || !leat_json_is_number(text))) {
+        return LEAT_OK;
+    }
+    if (is_small && leat_number_round(text, numbers->places + REST_PLACES, &(decimal){0}) ==
+                        LEAT_NUMBER_COARSE) {
+        return numbers_refuse_small(numbers, ctx, text);
+    }
+    if (!long_decimal_read(text, &read) || read.scale <= numbers->places) {
+        return LEAT_OK;
     }
     int more = read.scale - numbers->places;
     decimal unit = decimal_power(more);
@@ -57,7 +65,11 @@ leat_status exact_read_compared(struct numbers *numbers, leat_context *ctx, leat
 {
     *digits = (leat_bytes){"", 0};
     if (!numbers->is_exact || !leat_json_is_number(text)) {
-        return numbers_read(numbers, ctx, text, number);
+        bool is_small = false;
+        leat_status status = numbers_read_small(numbers, ctx, text, number, &is_small);
+        if (!is_small) {
+            return status;
+        }
     }
     enum leat_number_result result = leat_number_round(text, numbers->places, number);
     if (result == LEAT_NUMBER_EXACT) {
@@ -98,16 +110,20 @@ static struct exact_sum negate(struct exact_sum sum)
     return carry((struct exact_sum){-sum.number, -sum.rest});
 }
 
-struct exact_sum exact_mean(const struct numbers *numbers, struct exact_sum sum, uint64_t count)
+struct exact_sum exact_round(const struct numbers *numbers, struct exact_sum precise)
+{
+    const decimal unit = decimal_power(REST_PLACES);
+    precise = carry(precise);
+    decimal rounded = precise.number + (2 * precise.rest + (precise.number & 1) > unit);
+    long double units = (long double)precise.number + (long double)precise.rest / (long double)unit;
+    return numbers_is_small(numbers, units, rounded) ? precise : (struct exact_sum){rounded};
+}
+
+/* The sum is not negative. */
+static struct exact_sum precise_mean(const struct numbers *numbers, struct exact_sum sum,
+                                     uint64_t count)
 {
     enum { MEAN_DIGITS = 16 };
-    sum = carry(sum);
-    if (!numbers->is_exact) {
-        return (struct exact_sum){decimal_divide(sum.number, count)};
-    }
-    if (sum.number < 0) {
-        return negate(exact_mean(numbers, negate(sum), count));
-    }
     /* The rest is divided in two halves, so that no step exceeds 128 bits. */
     const decimal half = decimal_power(REST_PLACES / 2);
     decimal high = sum.number % count * half + sum.rest / half;
@@ -121,6 +137,20 @@ struct exact_sum exact_mean(const struct numbers *numbers, struct exact_sum sum,
     mean.rest =
         decimal_divide(mean.rest, (uint64_t)decimal_power(dropped)) * decimal_power(dropped);
     return mean;
+}
+
+struct exact_sum exact_mean(const struct numbers *numbers, struct exact_sum sum, uint64_t count)
+{
+    if (!numbers->is_exact && sum.rest == 0) {
+        decimal mean = decimal_divide(sum.number, count);
+        if (numbers->rounds_all || mean >= NUMBERS_NEVER_SMALL || mean <= -NUMBERS_NEVER_SMALL) {
+            return (struct exact_sum){mean};
+        }
+    }
+    sum = carry(sum);
+    struct exact_sum mean = sum.number < 0 ? negate(precise_mean(numbers, negate(sum), count))
+                                           : precise_mean(numbers, sum, count);
+    return numbers->is_exact ? mean : exact_round(numbers, mean);
 }
 
 size_t exact_write(const struct numbers *numbers, struct exact_sum sum, char text[EXACT_SIZE])

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The columns in the parameter `exact` keep the digits beyond `places`. Their number is rounded
+ * The columns in the parameter `exact` keep the digits beyond `places`, and all columns that could be
+ * there do so for small numbers (numbers.h). Such a number is rounded
  * down to `places`, and what that loses is kept beside it. Nothing is kept if nothing is lost, so
  * state that was stored without the parameter stays valid.
  *
@@ -35,7 +36,9 @@ int exact_compare(leat_bytes one, leat_bytes other);
 /** Works as numbers_add. `more` may have a negative rest. */
 leat_status exact_add(const struct numbers *numbers, leat_context *ctx, struct exact_sum *sum,
                       struct exact_sum more);
-/** A mean of an exact column has 18 places, or more if it needs them for 16 digits. */
+/** Rounds a result half to even, unless it is small. */
+struct exact_sum exact_round(const struct numbers *numbers, struct exact_sum precise);
+/** A mean that is small, or of an exact column, has 18 places, or more if it needs them for 16 digits. */
 struct exact_sum exact_mean(const struct numbers *numbers, struct exact_sum sum, uint64_t count);
 size_t exact_write(const struct numbers *numbers, struct exact_sum sum, char text[EXACT_SIZE]);
 

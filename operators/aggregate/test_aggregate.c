@@ -67,7 +67,7 @@ Test(aggregate, sums_every_json_number)
         send_text(driver, "a", steps[i][0]);
         expect_output(driver, "a", steps[i][1]);
     }
-    expect_warning(driver, "places", NULL);
+    expect_bad_record(driver, "a", "4e-10", "cannot keep");
     leat_driver_destroy(driver);
 }
 

@@ -92,9 +92,26 @@ Test(numbers, are_read_as_any_language_writes_them)
     for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
         expect_result(driver, steps[i][0], steps[i][1]);
     }
-    expect_warning(driver, "places", NULL);
-    expect_result(driver, "{\"v\":1e-12}", "{\"s\":10000047.833383333}");
-    expect_warning(driver, "places", "is 1e-12, which counts as 0");
+    expect_result(driver, "{\"v\":1e-12}", "{\"s\":10000047.833383333001}");
+    leat_driver_destroy(driver);
+}
+
+Test(numbers, that_are_small_keep_their_digits_or_fail)
+{
+    leat_driver *driver = open_driver(PARAMS("columns", "sum(v) AS s,avg(v) AS a,min(v) AS m"));
+    expect_result(driver, "{\"v\":4e-10}", "{\"s\":0.0000000004,\"a\":0.0000000004,\"m\":4e-10}");
+    expect_result(driver, "{\"v\":\"-3e-10\"}",
+                  "{\"s\":0.0000000001,\"a\":0.00000000005,\"m\":-3e-10}");
+    expect_result(driver, "{\"v\":1}", "{\"s\":1.0000000001,\"a\":0.333333333,\"m\":-3e-10}");
+    expect_bad_record(driver, "a", "{\"v\":1e-40}", "\"places\": 9");
+    leat_driver_destroy(driver);
+    driver = open_driver(PARAMS("columns", "avg(v) AS a,var_pop(v) AS w,stddev_pop(v) AS d"));
+    expect_result(driver, "{\"v\":1e-9}", "{\"a\":0.000000001,\"w\":0,\"d\":0}");
+    expect_result(driver, "{\"v\":0}", "{\"a\":0.0000000005,\"w\":2.5e-19,\"d\":5e-10}");
+    expect_bad_record(driver, "a", "{\"v\":4e-10}", "var_pop cannot keep");
+    leat_driver_destroy(driver);
+    driver = open_driver(PARAMS("columns", "sum(v) AS s,var_pop(v) AS w", "places", "9"));
+    expect_result(driver, "{\"v\":4e-10}", "{\"s\":0,\"w\":0}");
     leat_driver_destroy(driver);
 }
 

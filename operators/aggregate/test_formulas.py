@@ -142,13 +142,14 @@ class Columns(harness.TestCase):
         self.run_with(["max(x) AS most", "count(*) AS n"], values, "--close-windows", node={"on_error": "skip"}, **WINDOW)
         self.assertEqual([list(json.loads(value).values())[2:] for value in self.results()], [[7, 2]])
 
-    def test_a_text_before_a_number_gives_way_with_a_warning(self):
-        for params in {}, {"window": "sliding", "size": "1h"}:
-            with self.subTest(**params), harness.Job() as self.job:
-                log = self.run_with(["max(x) AS most", "min(x) AS least"], [{"shop": 1, "x": x} for x in ("oops", 5)],
-                                    "--close-windows", **params)
-                self.assertEqual(self.results(), ['{"most":"oops","least":"oops"}', '{"most":5,"least":5}'])
-                self.assertIn("both numbers and texts", log)
+    def test_a_group_with_texts_and_numbers_fails(self):
+        for params in {}, {"window": "sliding", "size": "1h"}, {"window": "tumbling", "size": "1h"}:
+            for values in ("oops", 5), (5, 6, "oops"):
+                with self.subTest(values, **params), harness.Job() as self.job:
+                    rows = [{"shop": 2, "x": "fine"}, *({"shop": 1, "x": x} for x in values)]
+                    log = self.run_with(["max(x) AS most"], rows, "--close-windows", "--set", "on_error=skip", **params)
+                    self.assertIn('has both numbers and the text "oops"', log.replace("\\", ""))
+                    self.assertIn("skipped=1 ", log)
 
 
 if __name__ == "__main__":

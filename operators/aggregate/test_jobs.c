@@ -138,63 +138,33 @@ Test(arguments, are_expressions_unless_they_are_one_name_or_no_sql)
 }
 
 /* In a release each of these texts named a member, and a record without it did not count. */
-Test(arguments, that_named_a_member_in_a_release_stop_nothing)
+Test(arguments, that_cannot_be_computed_fail_their_record)
 {
     static const char *const cases[][3] = {
-        {"key.id", "plain", "argument:key.id"},
-        {"key[0]", "plain", "argument:key[0]"},
-        {"key.id", "{'id':'x'}", "argument:key.id"},
-        {"record.topic", "a", "argument:record.topic"},
-        {"`x`", "a", "argument:'x'"},
-        {"x`00`", "a", "argument:x'00'"},
-        {"src->dst", "a", "argument:src->dst"},
-        {"src match dst", "a", "argument:src match dst"},
-        {"from->to", "a", "argument:from->to"},
-        {"rating*", "a", "argument:rating*"},
-        {"Rating - \\'Food\\'", "a", "argument:Rating - \"Food\""},
-        {"sort order by day", "a", "argument:sort order by day"},
+        {"key.id", "plain", "the key is not JSON"},     {"key[0]", "plain", "the key is not JSON"},
+        {"key.id", "{'id':'x'}", "sum needs a number"}, {"record.topic", "a", "sum needs a number"},
+        {"src::double * 2", "a", "is not a number"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         char text[128], result[128];
         (void)snprintf(text, sizeof text, "'columns':['sum(%s) AS x','count() AS n']", cases[i][0]);
-        leat_driver *driver = open_node("'table':false,", text);
-        (void)snprintf(result, sizeof result, "%s {'x':null,'n':1};", cases[i][1]);
-        step(driver, cases[i][1], "{'src':'A','dst':'B'}", 1, result);
-        (void)snprintf(result, sizeof result, "%s {'x':null,'n':2};", cases[i][1]);
-        step(driver, cases[i][1], NULL, 1, result);
+        leat_driver *driver = open_node("", text);
         (void)snprintf(text, sizeof text, "{'%s':5}", cases[i][0]);
-        (void)snprintf(result, sizeof result, "%s {'x':5,'n':3};", cases[i][1]);
+        (void)snprintf(result, sizeof result, "%s {'x':5,'n':1};", cases[i][1]);
         step(driver, cases[i][1], text, 1, result);
-        expect_warning(driver, cases[i][2], "field");
+        leat_driver_destroy(driver);
+        (void)snprintf(text, sizeof text, "'columns':['sum(%s) AS x']", cases[i][0]);
+        driver = open_node("", text);
+        bad(driver, cases[i][1], "{'src':'A'}", cases[i][2]);
         leat_driver_destroy(driver);
     }
 }
 
-Test(arguments, that_can_only_be_expressions_refuse_what_they_cannot_compute)
-{
-    static const char *const cases[][3] = {
-        {"sum((key.id))", "{}", "JSON"},
-        {"stddev(key.id)", "{}", "JSON"},
-        {"sum(a * a)", "{'a':1e300}", "JSON cannot hold"},
-        {"sum(value.a)", "{'a':'n/a'}", "needs a number"},
-        {"sum(a * 2)", "plain", "JSON"},
-    };
-    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        char params[128];
-        (void)snprintf(params, sizeof params, "'columns':['%s AS x']", cases[i][0]);
-        leat_driver *driver = open_node("", params);
-        bad(driver, "plain", cases[i][1], cases[i][2]);
-        leat_driver_destroy(driver);
-    }
-}
-
-Test(arguments, warn_when_they_are_a_member_of_one_record_and_computed_for_another)
+Test(arguments, fail_when_they_are_a_member_of_one_record_and_computed_for_another)
 {
     leat_driver *driver = open_node("", "'columns':['sum(18 - 24) AS x']");
     step(driver, "a", "{'18 - 24':7}", 1, "a {'x':7};");
-    expect_warning(driver, "mixed:18 - 24", NULL);
-    step(driver, "a", "{}", 1, "a {'x':1};");
-    expect_warning(driver, "mixed:18 - 24", "double quotes");
+    bad(driver, "a", "{}", "double quotes");
     leat_driver_destroy(driver);
 }
 
@@ -220,7 +190,8 @@ Test(arguments, count_only_where_the_filter_holds)
 #define SHOP "a {'zone':'n','name':'x','shop':1.0,"
     step(driver, "a", "{'zone':'n','shop':{'name':'x','id':1.0},'s':')','v':'n/a'}", 1,
          SHOP "'n':1,'t':null,'l':[['n/a',')']]};");
-    step(driver, "a", "{'zone':'s','v':2}", 2, SHOP "'n':1,'t':2,'l':[['n/a',')'],[2,null]]};");
+    bad(driver, "a", "{'zone':'s','v':2}", "differs within a group");
+    step(driver, "a", "{'v':2}", 2, SHOP "'n':1,'t':2,'l':[['n/a',')'],[2,null]]};");
     bad(driver, "a", "{'v':'n/a'}", "sum needs a number");
     bad(driver, "a", "[1]", "not a JSON object");
     bad(driver, "a", "{'v':", "JSON");
@@ -542,11 +513,12 @@ Test(windows, of_each_kind_survive_failures_with_every_column_and_leave_nothing_
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         char text[512];
-        (void)snprintf(text, sizeof text,
-                       "'columns':['w','sum(v * 2) FILTER (WHERE v > 1) AS f','set(v) AS s',"
-                       "'min_text(w) AS a','max_text(w) AS z','top(v, 2, w) AS t','stddev(v) AS d'"
-                       "%s],'grace':'15ms','window':%s",
-                       cases[i][0], cases[i][1]);
+        (void)snprintf(
+            text, sizeof text,
+            "'columns':['first(w) AS w','sum(v * 2) FILTER (WHERE v > 1) AS f','set(v) AS s',"
+            "'min_text(w) AS a','max_text(w) AS z','top(v, 2, w) AS t','stddev(v) AS d'"
+            "%s],'grace':'15ms','window':%s",
+            cases[i][0], cases[i][1]);
         leat_driver *driver = open_node("'by':'v % 2','having':'ifnull(f, 1) % 3',", text);
         for (int n = 0; n < 40; n++) {
             (void)snprintf(text, sizeof text, "{'v':%d,'w':'%d'}", n * n % 7, n % 5);
@@ -760,7 +732,8 @@ Test(partials, of_several_records_give_their_sessions)
         "'each':{'use':'sql','from':'in','params':{'select':"
         "'SELECT j.value AS t, j.value AS timestamp FROM record, json_each(record.value) j'}},"
         "'test':{'use':'aggregate','from':'each','by':'key','order':'arrival','params':"
-        "{'window':'session','gap':'10ms','grace':'100ms','columns':['list(t) AS ts']}}");
+        "{'window':'session','gap':'10ms','grace':'100ms','list_limit':9,'columns':['list(t) AS "
+        "ts']}}");
     cr_assert_str_empty(leat_driver_error(driver));
     step(driver, "k", "[30,60,25,5,32]", 60, "");
     leat_record record;

@@ -42,13 +42,23 @@ class Keywords(harness.TestCase):
                 self.assertNotIn("level=warn", self.feed(VALUES, "--close-windows"))
                 self.assertEqual(self.last(), [CALLS[call] for call in calls])
 
-    def test_a_field_of_that_name_wins_and_no_other_field_stops_the_job(self):
+    def test_a_field_of_that_name_wins(self):
         self.define(["sum(distinct x)", "list(x order by y)"])
         self.job.create_topics()
         self.assertNotIn("level=warn", self.feed([{"distinct x": 5, "x order by y": None, "x": "a"}] * 2))
         self.assertEqual(self.last(), [10, None])
-        self.assertIn('its "x" does not fit', self.feed([{"x": 1}, {"x": "a"}, {"x order by y": 3}]))
+        log = self.feed([{"x": 1}, {"x": "a"}, {"x order by y": 3}], "--set", "on_error=skip")
+        self.assertIn("sum(DISTINCT) needs a number", log)
         self.assertEqual(self.last(), [10, [3]])
+
+    def test_an_argument_that_looks_like_sql_is_refused_unless_it_is_valid_or_quoted(self):
+        for function, name in [("sum", "v*"), ("sum", "from->to"), ("max", "v::dubble"), ("sum", "sort order by day"),
+                               ("first", "distinct x")]:
+            with self.subTest(name):
+                self.define([f"{function}({name})"])
+                self.assertRegex(self.job.check(code=2), "double quotes|dubble")
+                self.define([f'{function}("{name}")'])
+                self.job.check()
 
     def test_columns_can_be_appended(self):
         self.define(["sum(distinct x)"])

@@ -48,7 +48,11 @@ def present(values, name):
 
 
 def rounded(number):
-    return None if number is None else float(round(Fraction(number), 9))
+    """A number that 9 places would change by more than a millionth stays."""
+    if number is None:
+        return None
+    near = round(Fraction(number), 9)
+    return float(number if abs(near - Fraction(number)) * 10**6 > abs(number) else near)
 
 
 def percentile(numbers, fraction):

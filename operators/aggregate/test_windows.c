@@ -89,7 +89,7 @@ Test(columns, first_and_last_of_one_time_are_as_they_came)
     leat_driver_destroy(driver);
 }
 
-Test(columns, list_takes_a_thousand)
+Test(columns, list_takes_a_thousand_and_fails_further_records)
 {
     leat_driver *driver =
         open_driver(PARAMS("columns", "list(v) AS l", "window", "tumbling", "size", "10ms"));
@@ -98,8 +98,11 @@ Test(columns, list_takes_a_thousand)
     for (int i = 0; i < 1100; i++) {
         const char *more = i % 2 == 0 ? "[0,1]" : "\"],\\\",\"";
         (void)snprintf(value, sizeof value, "{\"v\":[%d,%s]}", i, more);
-        send_at(driver, "a", value, 5);
-        if (i < 1000) {
+        if (i >= 1000) {
+            cr_assert_eq(leat_driver_send_text(driver, NULL, "a", value, 5), LEAT_ERR_RECORD);
+            cr_assert_not_null(strstr(leat_driver_error(driver), "list_limit"));
+        } else {
+            send_at(driver, "a", value, 5);
             int json = (int)strlen(value) - 6; /* what is behind {"v": and before } */
             size += (size_t)snprintf(wanted + size, sizeof wanted - size, "%s%.*s",
                                      i == 0 ? "" : ",", json, value + 5);

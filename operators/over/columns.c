@@ -204,8 +204,8 @@ leat_status over_column_read(leat_context *ctx, const char *text, struct over_co
     TRY(read_name(&reader, column));
     TRY(numbers_open(&column->numbers, ctx, function_names[function], column->argument));
     column->numbers.computed = true;
-    column->numbers.is_exact =
-        function >= OVER_SUM && function != OVER_STDDEV && exact_is_listed(ctx, column->name);
+    column->numbers.has_rest = function >= OVER_SUM && function != OVER_STDDEV;
+    column->numbers.is_exact = column->numbers.has_rest && exact_is_listed(ctx, column->name);
     return LEAT_OK;
 }
 

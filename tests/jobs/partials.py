@@ -24,13 +24,13 @@ MAGIC, LARGEST = b"\xffleat.1", "9" * 29
 ANY_ORDER = ["count(*) AS n", "count(price) FILTER (WHERE qty > 2) AS large", "sum(price * qty) AS total", "avg(price) AS mean",
              "min(price) AS low", "max(price) AS high", "stddev(qty) AS spread", "min_text(tag) AS a", "max_text(tag) AS z",
              "first(note) AS opening", "last(record.timestamp) AS closing", "top(price, 3, id) AS dearest"]
-MERGEABLE = [*ANY_ORDER, "list(id) AS ids", "set(tag) AS tags", "top(qty, 2) AS most", "tag"]
+MERGEABLE = [*ANY_ORDER, "list(id) AS ids", "set(tag) AS tags", "top(qty, 2) AS most", "first(tag) AS tag"]
 ALL = [*MERGEABLE, "earliest(id) AS oldest", "latest(upper(tag)) AS newest"]
 FEW = ["count(*) AS n", "sum(price) AS total", "latest(id) AS newest"]  # smaller than most records
 # Where disorder exceeds the grace of overlapping windows, their results depend on when the watermark comes.
-HOPPING = {"window": "hopping", "size": "12h", "advance": "4h", "grace": "3h"}
-SESSION = {"window": "session", "gap": f"{5 * STEP}ms", "grace": "3h"}
-TUMBLING = {"window": "tumbling", "size": "6h", "grace": "30m"}
+HOPPING = {"window": "hopping", "size": "12h", "advance": "4h", "grace": "3h", "list_limit": 1000}
+SESSION = {"window": "session", "gap": f"{5 * STEP}ms", "grace": "3h", "list_limit": 1000}
+TUMBLING = {"window": "tumbling", "size": "6h", "grace": "30m", "list_limit": 1000}
 
 # The records of `one` have one order. `many` has partitions that are a day apart, and `mixed` is a repartition of it.
 JOBS = {

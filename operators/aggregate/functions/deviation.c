@@ -3,6 +3,8 @@
 
 #include "base/stored.h"
 
+#include <math.h>
+
 /* A square is below 2^253 and a count below 2^64, so a sum of squares has 317 bits. The largest
  * intermediate result is four times that sum times the count, which has 383. */
 enum { LIMBS = 6, STORED_LIMBS = 5, STORED_SIZE = 8 * STORED_LIMBS };
@@ -148,14 +150,18 @@ static uint64_t degrees_of_freedom(const struct call *call)
     return count - (count > 0 && (call->column->function->traits & POPULATION) == 0);
 }
 
+static struct wide spread_of(const struct total *total)
+{
+    return wide_subtract(wide_multiply(load(total->text), total->count),
+                         square_of(magnitude(total->number)));
+}
+
 /* The variance is (n * squares - sum^2) / (n * degrees of freedom), with twice the places. Returns
  * it times `factor` and rounded down, and sets `*exact` to whether nothing was rounded. */
 static struct wide variance_of(const struct call *call, unsigned factor, bool *exact)
 {
     const struct total *total = call->total;
-    struct wide spread = wide_subtract(wide_multiply(load(total->text), total->count),
-                                       square_of(magnitude(total->number)));
-    spread = wide_multiply(spread, factor);
+    struct wide spread = wide_multiply(spread_of(total), factor);
     uint64_t rest = wide_divide(&spread, total->count);
     *exact = (rest | wide_divide(&spread, degrees_of_freedom(call))) == 0;
     return spread;
@@ -177,6 +183,31 @@ static decimal deviation_of(const struct call *call)
     return round_half(twice, exact && wide_compare(square_of(twice), spread) == 0);
 }
 
+static long double real_of(struct wide number)
+{
+    long double real = 0;
+    for (int i = LIMBS - 1; i >= 0; i--) {
+        real = real * 0x1p64L + (long double)number.limb[i];
+    }
+    return real;
+}
+
+/* Writes a variance or its root. One that is small (numbers.h) gets 15 digits. */
+static char *write_rounded(const struct call *call, decimal rounded, bool is_root, char *at)
+{
+    const struct numbers *numbers = &call->column->numbers;
+    if (rounded < NUMBERS_NEVER_SMALL) {
+        long double scale = (long double)decimal_power(numbers->places);
+        long double variance = real_of(spread_of(call->total)) / (long double)call->total->count /
+                               (long double)degrees_of_freedom(call);
+        long double precise = is_root ? sqrtl(variance) : variance / scale;
+        if (numbers_is_small(numbers, precise, rounded)) {
+            return at + snprintf(at, DECIMAL_SIZE, "%.15Lg", precise / scale);
+        }
+    }
+    return at + decimal_write(rounded, numbers->places, at);
+}
+
 /* A variance of more than 37 digits is written with an exponent, and 17 digits. */
 char *deviation_write_variance(const struct call *call, char *at)
 {
@@ -193,13 +224,9 @@ char *deviation_write_variance(const struct call *call, char *at)
     exact &= wide_divide(&twice, scale) == 0;
     if (wide_compare(twice, wide_of((double_limb)1 << 126)) < 0) {
         double_limb low = (double_limb)twice.limb[1] << 64 | twice.limb[0];
-        return at + decimal_write(round_half(low, exact), places, at);
+        return write_rounded(call, round_half(low, exact), false, at);
     }
-    long double large = 0;
-    for (int i = LIMBS - 1; i >= 0; i--) {
-        large = large * 0x1p64L + (long double)twice.limb[i];
-    }
-    return at + snprintf(at, DECIMAL_SIZE, "%.16Le", large / 2 / (long double)scale);
+    return at + snprintf(at, DECIMAL_SIZE, "%.16Le", real_of(twice) / 2 / (long double)scale);
 }
 
 char *deviation_write(const struct call *call, char *at)
@@ -211,7 +238,7 @@ char *deviation_write(const struct call *call, char *at)
     const decimal limit = (decimal)half * half;
     decimal deviation = deviation_of(call);
     if (deviation < limit) {
-        return at + decimal_write(deviation, call->column->numbers.places, at);
+        return write_rounded(call, deviation, true, at);
     }
     /* It is below 1.5 * 10^38, and has one digit more than a decimal. So half the limit is taken
      * off, which leaves 38 digits, and is put back in the text. */

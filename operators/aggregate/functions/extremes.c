@@ -31,15 +31,17 @@ static bool is_marker(leat_bytes text)
            leat_sql_is_one_of(text.data, text.size, "na n/a #n/a nan null none nil \\n");
 }
 
-static void warn_of_mix(const struct call *call)
+static leat_status refuse_mix(const struct call *call, leat_bytes json)
 {
     struct column *column = call->column;
-    column->found_conflict = true;
-    leat_warn_once(call->ctx, "texts_and_numbers",
-                   "the column \"%.100s\" has got both numbers and texts, and a text counts only "
-                   "where its group has no number; write TRY_CAST(%.100s AS DOUBLE) to leave the "
-                   "texts out, or use %s_text to compare all as texts",
-                   column->name, column->argument.text, column->function->name);
+    column->has_refused = true;
+    return leat_fail(call->ctx, LEAT_ERR_RECORD,
+                     "the column %.100s has both numbers and the text %s in a group; write "
+                     "TRY_CAST(%.100s AS DOUBLE) to leave the "
+                     "texts out, or use %s_text to compare all as texts. Both need a reset",
+                     column_words(call->ctx, column).text,
+                     leat_utf8_excerpt(json.data, json.size).text,
+                     leat_spell(call->ctx, column->argument.text, "").text, column->function->name);
 }
 
 /* A code such as "01067" counts as a number, and the result lacks its zero. */
@@ -62,12 +64,6 @@ leat_status extreme_read(const struct call *call, const leat_json_field *field)
     struct column *column = call->column;
     leat_bytes text = column_number_text(call->ctx, field);
     bool is_text = field->kind == LEAT_JSON_STRING && !numbers_is_one(text) && !is_marker(text);
-    column->had_text |= is_text;
-    column->had_number |= !is_text && field->kind == LEAT_JSON_NUMBER;
-    /* A table or a sliding window never compares the text with a stored number, so warn here. */
-    if (column->in_entries && column->had_text && column->had_number && !column->found_conflict) {
-        warn_of_mix(call);
-    }
     call->total->set = true;
     if (!is_text) {
         check_code(call, text);
@@ -94,22 +90,16 @@ static void take_number(const struct call *call, const struct total *later)
     }
 }
 
-/* Only the total of a record that has just been read has a count. */
 static leat_status add_with_text(const struct call *call, const struct total *later)
 {
     struct total *total = call->total;
-    if (total->set && !has_string(total) && later->count > 0) {
-        leat_bytes text = {(const char *)later->text.data + 1, later->text.size - 2};
-        return numbers_refuse_text(&call->column->numbers, call->ctx, text);
-    }
-    bool mixed = total->set && has_string(total) != has_string(later);
-    if (mixed && !call->column->found_conflict) {
-        warn_of_mix(call);
+    if (total->set && has_string(total) != has_string(later)) {
+        return refuse_mix(call, has_string(total) ? total->text : later->text);
     }
     if (!has_string(later)) {
         take_number(call, later);
-    } else if (!total->set || (!mixed && (compare_texts(call->ctx, later->text, total->text) > 0) ==
-                                             column_is_upper(call->column))) {
+    } else if (!total->set || (compare_texts(call->ctx, later->text, total->text) > 0) ==
+                                  column_is_upper(call->column)) {
         total->set = true;
         total->text.size = 0;
         total_append(call->ctx, total, later->text);
@@ -137,13 +127,7 @@ leat_status extreme_add(const struct call *call, const struct total *later)
 char *extreme_write(const struct call *call, char *at)
 {
     leat_bytes text = call->total->text;
-    if (text.size == 0) {
-        return column_write_number(call, at);
-    }
-    if (has_string(call->total) && call->column->had_number && !call->column->found_conflict) {
-        warn_of_mix(call);
-    }
-    return mempcpy(at, text.data, text.size);
+    return text.size == 0 ? column_write_number(call, at) : mempcpy(at, text.data, text.size);
 }
 
 leat_bytes extreme_entry(const struct call *call)
@@ -152,6 +136,7 @@ leat_bytes extreme_entry(const struct call *call)
     if (json.size == 0) {
         return sorted_number(call);
     }
+    call->column->had_text |= has_string(call->total);
     unsigned char first = column_is_upper(call->column) ? BELOW_NUMBERS : ABOVE_NUMBERS;
     struct stored_key order = stored_key_begin(call->ctx, sorted_order(call->ctx, json), 0);
     struct total entry = {.text = has_string(call->total) ? (leat_bytes){&first, 1}
@@ -161,18 +146,54 @@ leat_bytes extreme_entry(const struct call *call)
     return entry.text;
 }
 
+static bool is_text_entry(leat_bytes entry)
+{
+    unsigned char first = *(const unsigned char *)entry.data;
+    return first == BELOW_NUMBERS || first == ABOVE_NUMBERS;
+}
+
+/* Returns nothing for a number without digits. */
+static leat_bytes json_of_entry(leat_context *ctx, leat_bytes entry)
+{
+    leat_bytes json = stored_after(entry, is_text_entry(entry) ? 1 : sizeof(decimal)), order;
+    if (json.size > 0) {
+        (void)stored_key_take(ctx, &json, &order);
+    }
+    return json;
+}
+
+/* Texts come after all numbers. The first text of a group has just joined it, which sets
+ * `had_text`. The first number of a group of texts is alone, and so has a text as its neighbour. */
+static leat_status check_for_text(const struct call *call, struct values *values)
+{
+    struct values last = {values->ctx,
+                          values->store,
+                          values->prefixes,
+                          values->pane_count,
+                          !values->descending,
+                          .listed = values->listed,
+                          .listed_count = values->listed_count};
+    struct values *read = call->column->had_text ? &last : values;
+    if (read == values && (values->listed != NULL || values->count > 1)) {
+        return LEAT_OK;
+    }
+    leat_status status = values_next(read);
+    if (status == LEAT_OK && is_text_entry(read->value)) {
+        status = refuse_mix(call, json_of_entry(call->ctx, read->value));
+    }
+    values_close(&last);
+    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+}
+
 leat_status extreme_finish(const struct call *call, struct values *values)
 {
     TRY(values_next(values));
-    const unsigned char *first = values->value.data;
     call->total->set = true;
-    bool is_number = *first != BELOW_NUMBERS && *first != ABOVE_NUMBERS;
-    leat_bytes json = stored_after(values->value, is_number ? sizeof(decimal) : 1), order;
+    leat_bytes json = json_of_entry(call->ctx, values->value);
     if (json.size == 0) {
         call->total->number = sorted_read_number(values->value);
-        return LEAT_OK;
+    } else {
+        total_append(call->ctx, call->total, json);
     }
-    (void)stored_key_take(call->ctx, &json, &order);
-    total_append(call->ctx, call->total, json);
-    return LEAT_OK;
+    return is_text_entry(values->value) ? LEAT_OK : check_for_text(call, values);
 }

@@ -75,19 +75,26 @@ static bool differ(leat_context *ctx, leat_bytes one, leat_bytes other)
            leat_bytes_compare(equality_canonical(ctx, one), equality_canonical(ctx, other)) != 0;
 }
 
+static leat_status refuse_difference(const struct call *call, const struct total *later)
+{
+    const char *field = call->column->argument.text;
+    leat_bytes one = call->total->text, other = later->text;
+    call->column->has_refused = true;
+    return leat_fail(call->ctx, LEAT_ERR_RECORD,
+                     "the column \"%.40s\" differs within a group, as %.50s and %.50s; write "
+                     "\"first(%.40s) AS %.40s\" to keep the first, or add it to `by`, which needs "
+                     "a reset. For the field of a ranked record, write row_number(x, n, %.40s)",
+                     call->column->name, leat_utf8_excerpt(one.data, one.size).text,
+                     leat_utf8_excerpt(other.data, other.size).text, field, call->column->name,
+                     field);
+}
+
 /* Warns that the column keeps one of two values, and that the file does not say which. */
-static void warn_of_conflict(const struct call *call, const struct total *later)
+static void warn_of_tie(const struct call *call, const struct total *later)
 {
     struct column *column = call->column;
-    const char *field = column->argument.text;
     column->found_conflict = true;
-    if (column->is_field) {
-        leat_warn_once(call->ctx, "field_differs",
-                       "the column \"%.100s\" differs within a group, and each result shows that "
-                       "of the first record; add it to `by`, or write first(%.100s) if that is "
-                       "meant. For the field of a ranked record, write row_number(x, n, %.100s)",
-                       column->name, field, field);
-    } else if (leat_input_is_mixed(call->ctx)) {
+    if (leat_input_is_mixed(call->ctx)) {
         leat_warn_once(
             call->ctx, "equal timestamps",
             "two records of a key have the timestamp %" PRId64
@@ -105,7 +112,10 @@ static leat_status add_by_time(const struct call *call, const struct total *late
     bool must_agree = column->is_field ? !column->names_group : later->time == call->total->time;
     if (must_agree && !column->found_conflict &&
         differ(call->ctx, later->text, call->total->text)) {
-        warn_of_conflict(call, later);
+        if (column->is_field) {
+            return refuse_difference(call, later);
+        }
+        warn_of_tie(call, later);
     }
     return keep_json(call, later, total_time_us(later->time) >= total_time_us(call->total->time));
 }
@@ -182,11 +192,9 @@ static const struct function functions[] = {
     {"count_if", PART_NUMBER | PART_COUNT, RETRACTS | ADDS_UP, truth_read, column_add_sum,
      truth_write_count},
     {"median", PART_COUNT | PART_TIME, IN_ENTRIES | AT_CLOSE | ADDS_UP, column_read_number,
-     percentile_add, column_write_number, sorted_number, percentile_finish,
-     .parse = percentile_parse_median},
+     percentile_add, sum_write, sorted_number, percentile_finish, .parse = percentile_parse_median},
     {"percentile", PART_COUNT | PART_TIME, IN_ENTRIES | AT_CLOSE | ADDS_UP, column_read_number,
-     percentile_add, column_write_number, sorted_number, percentile_finish,
-     .parse = percentile_parse},
+     percentile_add, sum_write, sorted_number, percentile_finish, .parse = percentile_parse},
     {"first", PART_TIME | PART_TEXT, TAKES_ANY_NAME | BY_TIME, read_json, add_by_time, write_json},
     {"last", PART_TIME | PART_TEXT, TAKES_ANY_NAME | BY_TIME | UPPER, read_json, add_by_time,
      write_json},

@@ -13,8 +13,26 @@
 
 /* ---- list ---- */
 
-void list_report_cut(leat_context *ctx, struct column *column, size_t left_out)
+static leat_status refuse_cut(leat_context *ctx, const struct column *column)
 {
+    return leat_fail(ctx, LEAT_ERR_RECORD,
+                     "the column %.150s has more than %zu items in a group; %s, or the most items "
+                     "that it is to keep, and longer lists are then cut%s",
+                     column_words(ctx, column).text, column->limit,
+                     leat_words_advise(ctx, "params.list_limit", "100000",
+                                       "write \"list_limit\": 100000 in \"params\"")
+                         .text,
+                     (column->function->traits & TIES) != 0
+                         ? ". Only a reset brings back the ties that this window has left out"
+                         : "");
+}
+
+leat_status list_cut(leat_context *ctx, struct column *column, size_t left_out)
+{
+    if (!column->may_cut) {
+        column->has_refused = true;
+        return refuse_cut(ctx, column);
+    }
     leat_count(ctx, "truncated", (int64_t)left_out);
     if (!column->warned_of_cut) {
         char larger[24];
@@ -27,6 +45,7 @@ void list_report_cut(leat_context *ctx, struct column *column, size_t left_out)
                        leat_words_advise(ctx, "params.list_limit", larger, "raise it").text);
         column->warned_of_cut = true;
     }
+    return LEAT_OK;
 }
 
 static struct list_items items_of(const struct call *call, leat_bytes list)
@@ -34,21 +53,6 @@ static struct list_items items_of(const struct call *call, leat_bytes list)
     struct column *column = call->column;
     return list_cache_items(&column->list_cache, call->ctx, list,
                             (column->function->traits & DISTINCT) != 0);
-}
-
-/* Returns the part of `later` that fits after a list of `count` items. */
-static leat_bytes cut_list(const struct call *call, size_t count, leat_bytes later)
-{
-    size_t room = call->column->limit - count;
-    if (later.size / 2 < room) {
-        return later;
-    }
-    const struct list_items more = items_of(call, later);
-    if (more.count <= room) {
-        return later;
-    }
-    list_report_cut(call->ctx, call->column, more.count - room);
-    return (leat_bytes){later.data, room == 0 ? 0 : more.ends[room - 1]};
 }
 
 static void append_items(leat_context *ctx, struct total *total, leat_bytes more)
@@ -61,12 +65,27 @@ static void append_items(leat_context *ctx, struct total *total, leat_bytes more
     }
 }
 
+/* Appends the part of `later` that fits after a list of `count` items. */
+static leat_status append_fitting(const struct call *call, size_t count, leat_bytes later)
+{
+    size_t room = call->column->limit > count ? call->column->limit - count : 0;
+    if (later.size / 2 >= room) {
+        const struct list_items more = items_of(call, later);
+        if (more.count > room) {
+            TRY(list_cut(call->ctx, call->column, more.count - room));
+            later.size = room == 0 ? 0 : more.ends[room - 1];
+        }
+    }
+    append_items(call->ctx, call->total, later);
+    return LEAT_OK;
+}
+
 leat_status list_add(const struct call *call, const struct total *later)
 {
     leat_bytes list = call->total->text, more = later->text;
     /* A value and its comma take two bytes at least: short lists need no counting. */
     if (more.size > 0 && (list.size + more.size) / 2 >= call->column->limit) {
-        more = cut_list(call, list.size == 0 ? 0 : items_of(call, list).count, more);
+        return append_fitting(call, list.size == 0 ? 0 : items_of(call, list).count, more);
     }
     append_items(call->ctx, call->total, more);
     return LEAT_OK;
@@ -141,10 +160,7 @@ leat_status set_add(const struct call *call, const struct total *later)
             append_items(call->ctx, &fresh, item);
         }
     }
-    if (fresh.text.size > 0) {
-        append_items(call->ctx, call->total, cut_list(call, known.count, fresh.text));
-    }
-    return LEAT_OK;
+    return fresh.text.size > 0 ? append_fitting(call, known.count, fresh.text) : LEAT_OK;
 }
 
 /* ---- Both, of counted values ---- */
@@ -166,8 +182,7 @@ leat_status list_finish(const struct call *call, struct values *values)
         }
         for (uint64_t count = distinct ? 1 : values->count; count > 0; count--, room--, left--) {
             if (room == 0) {
-                list_report_cut(call->ctx, call->column, left);
-                return LEAT_OK;
+                return list_cut(call->ctx, call->column, left);
             }
             total_append(call->ctx, total, (leat_bytes){",", total->text.size > 0});
             total_append(call->ctx, total, json);

@@ -15,7 +15,8 @@ size_t list_joined_size(const struct column *column, leat_bytes list);
 /** Where rows are taken out again, the list is made of the counted values. */
 leat_status list_finish(const struct call *call, struct values *values);
 
-/** Counts the items that `list_limit` has left out, and warns once. */
-void list_report_cut(leat_context *ctx, struct column *column, size_t left_out);
+/** Counts the items that `list_limit` leaves out, and warns once. LEAT_ERR_RECORD unless the file
+ *  states that limit. */
+leat_status list_cut(leat_context *ctx, struct column *column, size_t left_out);
 
 #endif

@@ -229,14 +229,11 @@ static void begin_items(const struct call *call, size_t room)
         (struct total){.text = {"", 0}, .own = leat_scratch(call->ctx, room), .room = room};
 }
 
-/* Returns the number of items that the limit has left. */
-static size_t report_cut(const struct call *call, size_t count)
+static leat_status check_count(const struct call *call, size_t count)
 {
     size_t limit = call->column->limit;
-    if (count > limit && !keeps_one(call)) {
-        list_report_cut(call->ctx, call->column, count - limit);
-    }
-    return count < limit ? count : limit;
+    return count > limit && !keeps_one(call) ? list_cut(call->ctx, call->column, count - limit)
+                                             : LEAT_OK;
 }
 
 /* Sets the total to the first items of both lists. Returns how many there are without the limit. */
@@ -271,21 +268,24 @@ leat_status ordered_add(const struct call *call, const struct total *later)
     size_t count = merge(call, one.items, other.items);
     bool is_long = one.chains.size + other.chains.size > 0;
     if (!is_long || is_distinct(call)) {
-        (void)report_cut(call, count);
+        TRY(check_count(call, count));
     }
     if (is_long) {
         struct total chains = {.text = one.chains};
         total_append(call->ctx, &chains, other.chains);
-        size_t kept = !is_distinct(call) ? report_cut(call, count_kept(one) + count_kept(other))
-                      : one.kept > other.kept ? one.kept
-                                              : other.kept;
+        size_t kept = one.kept > other.kept ? one.kept : other.kept;
+        if (!is_distinct(call)) {
+            kept = count_kept(one) + count_kept(other);
+            TRY(check_count(call, kept));
+            kept = kept < call->column->limit ? kept : call->column->limit;
+        }
         ordered_join(call, (struct ordered_list){call->total->text, chains.text, kept});
     }
     return LEAT_OK;
 }
 
 /* Only here does a long set find out how many different items it has. */
-void ordered_sort(const struct call *call, leat_bytes items, uint64_t kept)
+leat_status ordered_sort(const struct call *call, leat_bytes items, uint64_t kept)
 {
     size_t count = count_items(items), different = 0;
     size_t limit = is_distinct(call) ? call->column->limit : kept;
@@ -300,9 +300,7 @@ void ordered_sort(const struct call *call, leat_bytes items, uint64_t kept)
             copy_item(call, sorted[i]);
         }
     }
-    if (is_distinct(call)) {
-        (void)report_cut(call, different);
-    }
+    return is_distinct(call) ? check_count(call, different) : LEAT_OK;
 }
 
 char *ordered_write(const struct call *call, char *at)
@@ -344,8 +342,5 @@ leat_status ordered_finish(const struct call *call, struct values *values)
             }
         }
     }
-    if (left > 0 && !keeps_one(call)) {
-        list_report_cut(call->ctx, call->column, left);
-    }
-    return LEAT_OK;
+    return left > 0 && !keeps_one(call) ? list_cut(call->ctx, call->column, left) : LEAT_OK;
 }

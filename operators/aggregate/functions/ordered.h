@@ -28,7 +28,7 @@ void ordered_join(const struct call *call, struct ordered_list list);
 /** Takes items from the front until they have `size` bytes, and returns their number. */
 size_t ordered_skip(leat_bytes *items, size_t size);
 /** Sets the total to the list of these items, which are in any order. */
-void ordered_sort(const struct call *call, leat_bytes items, uint64_t kept);
+leat_status ordered_sort(const struct call *call, leat_bytes items, uint64_t kept);
 
 /** Reads the terms after ORDER BY, and returns NULL or what is wrong. */
 const char *ordered_parse_terms(struct column *column, char *terms);

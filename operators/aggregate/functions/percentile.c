@@ -3,6 +3,7 @@
 
 #include "aggregate/syntax.h"
 #include "sorted.h"
+#include "sums.h"
 
 typedef unsigned __int128 uint128;
 
@@ -38,14 +39,13 @@ leat_status percentile_add(const struct call *call, const struct total *later)
     return LEAT_OK;
 }
 
-/* The number at `part` / `whole` of the way from `low` to `high`, rounded half to even. Their
- * distance times `part` may exceed 128 bits, so it is multiplied in two pieces. */
-static decimal interpolate(decimal low, decimal high, uint64_t part)
+/* The number at `part` / `whole` of the way from `low` to `high`. Their distance times `part` may exceed 128 bits, so it is multiplied in two pieces. */
+static struct exact_sum interpolate(decimal low, decimal high, uint64_t part)
 {
     uint128 distance = (uint128)high - (uint128)low, small = distance % whole * part;
     uint128 below = (uint128)low + distance / whole * part + small / whole;
-    uint128 twice_rest = 2 * (small % whole);
-    return (decimal)(below + (twice_rest > whole || (twice_rest == whole && below % 2 == 1)));
+    return (struct exact_sum){(decimal)below, (decimal)(small % whole) *
+                                                  decimal_power(REST_PLACES - FRACTION_PLACES)};
 }
 
 leat_status percentile_finish(const struct call *call, struct values *values)
@@ -61,7 +61,8 @@ leat_status percentile_finish(const struct call *call, struct values *values)
     if (status == LEAT_OK && part > 0 && seen == index + 1) {
         status = values_next(values);
     }
-    call->total->number = interpolate(low, sorted_read_number(values->value), part);
+    sum_set(call, exact_round(&call->column->numbers,
+                              interpolate(low, sorted_read_number(values->value), part)));
     call->total->set = true;
     return status;
 }

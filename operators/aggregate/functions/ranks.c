@@ -44,7 +44,7 @@ leat_status ranks_forward(const struct columns *columns, const struct results *r
         return results_forward(results, ctx, &record, 0, true);
     }
     if (total->count > 0) {
-        list_report_cut(ctx, column, total->count);
+        TRY(list_cut(ctx, column, total->count));
     }
     leat_status status = LEAT_OK;
     leat_bytes items = total->text;

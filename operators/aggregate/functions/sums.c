@@ -14,7 +14,7 @@ static struct exact_sum sum_of(const struct total *total)
     return (struct exact_sum){total->number, rest_of(total->text)};
 }
 
-static void set_sum(const struct call *call, struct exact_sum sum)
+void sum_set(const struct call *call, struct exact_sum sum)
 {
     call->total->number = sum.number;
     call->total->text.size = 0;
@@ -26,14 +26,11 @@ static void set_sum(const struct call *call, struct exact_sum sum)
 
 leat_status sum_read(const struct call *call, const leat_json_field *field)
 {
-    if (!call->column->numbers.is_exact) {
-        return column_read_number(call, field);
-    }
     struct exact_sum summand;
     TRY(exact_read_summand(&call->column->numbers, call->ctx, column_number_text(call->ctx, field),
                            &summand));
     call->total->set = true;
-    set_sum(call, summand);
+    sum_set(call, summand);
     return LEAT_OK;
 }
 
@@ -46,7 +43,7 @@ leat_status sum_add(const struct call *call, const struct total *later)
     TRY(exact_add(&call->column->numbers, call->ctx, &sum, sum_of(later)));
     call->total->count += later->count;
     call->total->set = true;
-    set_sum(call, sum);
+    sum_set(call, sum);
     return LEAT_OK;
 }
 
@@ -55,7 +52,7 @@ void sum_change(const struct call *call, leat_bytes text, bool adds)
     if (text.size > 0) {
         struct exact_sum sum = sum_of(call->total);
         sum.rest += adds ? rest_of(text) : -rest_of(text);
-        set_sum(call, sum);
+        sum_set(call, sum);
     }
 }
 

@@ -112,7 +112,7 @@ static leat_status load_list(const struct list *list, bool removes)
     if (parts.chains.size > 0) {
         struct total items = {.text = parts.items};
         TRY(read_chains(list, parts.chains, &items, removes));
-        ordered_sort(&list->call, items.text, parts.kept);
+        return ordered_sort(&list->call, items.text, parts.kept);
     }
     return LEAT_OK;
 }
