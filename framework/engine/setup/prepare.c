@@ -810,6 +810,8 @@ static enum status check_meanings(const struct survey *survey, struct error *err
     if (!survey->topics->compatibility.has_old_meanings) {
         return STATUS_OK;
     }
+    /* A task commits the mark of today's meanings before it opens its nodes. */
+    TRY(plan->has_failed_node ? program_check(survey->program, error) : STATUS_OK);
     survey->topics->uses_keep_state |= plan->changed_meanings.count > 0;
     return survey->keeps_state ? STATUS_OK : meanings_refuse(plan, error);
 }

@@ -66,6 +66,7 @@ static enum status run_dry_run(const struct program *program, size_t index,
     enum status status = task_open_instances(task, clock_wall_ms(clock_system()), error);
     if (declared != NULL) {
         declared->time_use = task->instances[0].time_use;
+        declared->has_failed = status != STATUS_OK;
     }
     if (declared != NULL && program->shared != NULL) {
         shared_note_dry_run(program->shared, index, task->instances[0].declarations,
