@@ -51,6 +51,12 @@ enum status admin_count_partitions(const struct admin *admin, const char *topic,
     return STATUS_OK;
 }
 
+enum status admin_delete_topic(const struct admin *admin, const char *topic, struct error *error)
+{
+    enum status status = broker_topic_delete(admin->broker, topic, error);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
 enum status admin_sum_ends(const struct admin *admin, const char *topic, int64_t *sum,
                            struct error *error)
 {

@@ -42,6 +42,8 @@ enum status admin_report(const struct admin *admin, const char *verb, const char
 /** Sets `*count` to the topic's partition count, or to 0 if it does not exist. */
 enum status admin_count_partitions(const struct admin *admin, const char *topic, int32_t *count,
                                    struct error *error);
+/** A topic that does not exist is no error. */
+enum status admin_delete_topic(const struct admin *admin, const char *topic, struct error *error);
 /** Sets `*sum` to the sum of the topic's end offsets, or to 0 if it does not exist. */
 enum status admin_sum_ends(const struct admin *admin, const char *topic, int64_t *sum,
                            struct error *error);

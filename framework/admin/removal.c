@@ -102,12 +102,6 @@ enum status removal_plan(struct removal *removal, struct error *error)
 
 /* ---- The change ---- */
 
-static enum status delete_topic(const struct admin *admin, const char *name, struct error *error)
-{
-    enum status status = broker_topic_delete(admin->broker, name, error);
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-}
-
 enum status removal_execute(const struct removal *removal, struct error *error)
 {
     const struct admin *admin = &removal->admin;
@@ -116,7 +110,7 @@ enum status removal_execute(const struct removal *removal, struct error *error)
     TRY(removal->directory == NULL ? STATUS_OK
                                    : instance_locks_take_all(&locks, removal->directory, error));
     for (size_t i = 0; i < removal->topics.count; i++) {
-        TRY_PATIENTLY(admin, delete_topic(admin, removal->topics.items[i], error));
+        TRY_PATIENTLY(admin, admin_delete_topic(admin, removal->topics.items[i], error));
     }
     for (size_t i = 0; i < removal->groups.count; i++) {
         TRY_PATIENTLY(admin, broker_delete_offsets(admin->broker, removal->groups.items[i], error));

@@ -3,6 +3,7 @@
 
 #include "admin/empty_group.h"
 #include "admin/online_check.h"
+#include "admin/reset_leftovers.h"
 #include "admin/reset_warnings.h"
 #include "base/clock.h"
 #include "base/try.h"
@@ -155,7 +156,11 @@ static enum status commit_offsets(void *self, struct error *error)
         TRY(keep_versions(positions, offsets, count, error));
     }
     log_check_note_offsets(positions->broker, offsets, count);
-    return broker_set_offsets(positions->broker, positions->group, offsets, count, error);
+    const struct admin admin = {positions->program, positions->broker, clock_system()};
+    AUTO(reset_leftovers_finish) struct reset_leftovers leftovers = {0};
+    TRY(reset->to.sink == NULL ? reset_leftovers_find(&leftovers, &admin, error) : STATUS_OK);
+    TRY(broker_set_offsets(positions->broker, positions->group, offsets, count, error));
+    return reset_leftovers_delete(&leftovers, &admin, error);
 }
 
 enum status reset_execute(struct reset *reset, struct error *error)

@@ -676,21 +676,23 @@ static bool has_fed_state(const struct check *check, const struct committed_offs
     return false;
 }
 
-/* Returns whether the last file that ran has read an input of the node without running it. */
+/* Returns whether a file has read an input of the node since the last one that ran the node. */
 static bool was_left_out(const struct check *check, uint32_t node)
 {
     uint32_t hash = check->graph->nodes[node].name_hash;
-    bool has_read = false;
+    struct job_shape last_run = {0};
     FOR_EACH_COMMITTED (committed, check) {
         const char *text = committed->offset->metadata;
-        if (shape_is_later(check->current, committed->metadata.shape)) {
-            continue;
-        }
         if (metadata_find(text, METADATA_STATE, hash, -1) >= 0 &&
-            metadata_find(text, METADATA_UNUSED, hash, 0) == 0) {
-            return false;
+            metadata_find(text, METADATA_UNUSED, hash, 0) == 0 &&
+            shape_is_later(committed->metadata.shape, last_run)) {
+            last_run = committed->metadata.shape;
         }
-        has_read |= has_fed_state(check, committed, node);
+    }
+    bool has_read = false;
+    FOR_EACH_COMMITTED (committed, check) {
+        has_read |= shape_is_later(committed->metadata.shape, last_run) &&
+                    has_fed_state(check, committed, node);
     }
     return has_read && !check->incomplete && !check->compatibility->same_shape;
 }
