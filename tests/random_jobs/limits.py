@@ -12,6 +12,7 @@ from running import Trial
 from verdict import Failure, Judge
 
 STOP = re.compile(r'^topology: .*(the record is late.*set "grace": |(by: .* is NULL|can match nothing).*"where")', re.M)
+LATE = re.compile(r'^topology: .*node "(\w+)": the record is late.*set "grace": "(\w+)"', re.M)
 
 
 class LimitDrawing(Drawing):
@@ -78,6 +79,18 @@ class LimitJudge(Judge):
 
 
 class AdvisedTrial(Trial):
+    def follow_further_advice(self, file):
+        """What a node has sent before it got its `grace` may have moved the time of a later node, which then names its own."""
+        for _ in file["operators"]:
+            self.program.write(file)
+            done = self.program.call("run", "--until-end", code=None)
+            if not (advice := LATE.search(done.stderr)):
+                break
+            params = file["operators"][advice[1]]["params"]
+            assert "grace" not in params, done.stderr
+            params["grace"] = advice[2]
+        assert done.returncode == 0, done.stderr
+
     def stop_and_reset(self, way):
         """The records that each topic gets after the reset."""
         stated, self.topology = self.file(), without_limits(self.job)["topology"]
@@ -85,8 +98,8 @@ class AdvisedTrial(Trial):
         self.program.create_topics("--set", "retention.ms=-1", partitions=way["partitions"])
         self.produce(way, None, None)
         self.program.run(code=None)
+        self.follow_further_advice(copy.deepcopy(stated))
         self.program.write(stated)
-        self.program.run()
         self.program.call("reset", "--to", "beginning", "--execute")
         before = {topic: {(fields["partition"], fields["offset"]) for fields in self.program.consume(self.prefix + topic)}
                   for topic in self.outputs}

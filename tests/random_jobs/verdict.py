@@ -83,7 +83,7 @@ class Judge:
                 return Failure("a command hangs", f"{error}\n{(error.stderr or b'').decode(errors='replace')[-6000:]}", job, way)
             except AssertionError as error:
                 said = [line for line in str(error).splitlines() if "level=info" not in line]
-                return Failure("a command fails", "\n".join(said)[:3000], job, way)
+                return Failure("a command fails", "\n".join(said[:1] + said[1:][-8:]), job, way)
             self.events += trial.events
         lines = [f"{'' if found is written else 'the copy, '}{topic}: {line}" for found in (written, *trial.copies)
                  for topic, records in expected.items()

@@ -23,8 +23,9 @@ def only_lines(pattern):
 
 
 def was_passed(difference):
-    """The last release went on without the results of an idle partition, and said so."""
-    return re.search("late record|out of order|an earlier timestamp than|came too late for|had fired", difference.old_log)
+    """The last release went on without the results of an idle partition, and said so. This build has no such trouble."""
+    trouble = "late record|out of order|an earlier timestamp than|came too late for|had fired"
+    return re.search(trouble, difference.old_log) and not re.search(trouble, difference.new_log)
 
 
 def left_out(pattern):
