@@ -43,8 +43,8 @@ struct declared {
     int64_t order_ms; /* It goes with LEAT_PARTS_SORTER. */
     struct declared_field *fields;
     size_t field_count;
-    char *note;                        /* The first text of leat_declare_note, or NULL. */
-    char *demand;                      /* The first text of leat_demand, or NULL. */
+    char *note;      /* The first text of leat_declare_note, or NULL. */
+    char *demand;    /* The first text of leat_demand, or NULL. */
     bool has_failed; /* Its init has failed, so its declarations may be incomplete. */
     struct text_list changed_meanings; /* These are from leat_declare_changed_meaning. */
 };

@@ -47,6 +47,28 @@ static bool has_further_clock(const struct graph_node *node, const struct graph_
     return false;
 }
 
+static bool has_holder(const struct graph_node *node, uint32_t holder)
+{
+    bool has = false;
+    for (uint32_t i = 0; i < node->holds.holder_count; i++) {
+        has |= node->holds.holders[i] == holder;
+    }
+    return has;
+}
+
+/* Whether the holder stops a sorter that the node waits for in its task, through a lookup table.
+   The clocks of that table go on meanwhile, so they would not hold the node back. */
+static bool stops_table(const struct graph *graph, uint32_t index, uint32_t holder)
+{
+    bool stops = false;
+    for (uint32_t n = 0; graph->nodes[index].waiting.table.for_holds && n < graph->node_count;
+         n++) {
+        stops |= graph->nodes[n].kind == GRAPH_OPERATOR && has_holder(&graph->nodes[n], holder) &&
+                 graph_reaches(graph, n, index, GRAPH_IN_TASK);
+    }
+    return stops;
+}
+
 static bool takes_hold(const struct graph *graph, uint32_t index, uint32_t holder)
 {
     const struct graph_node *node = &graph->nodes[index];
@@ -117,20 +139,12 @@ void graph_find_holders(struct graph *graph)
         }
         find_sources(graph, node);
         for (uint32_t k = 0; k < i; k++) {
-            if (takes_hold(graph, graph->order[i], graph->order[k])) {
+            if (takes_hold(graph, graph->order[i], graph->order[k]) ||
+                stops_table(graph, graph->order[i], graph->order[k])) {
                 add_holder(graph, node, graph->order[k]);
             }
         }
     }
-}
-
-static bool has_holder(const struct graph_node *node, uint32_t holder)
-{
-    bool has = false;
-    for (uint32_t i = 0; i < node->holds.holder_count; i++) {
-        has |= node->holds.holders[i] == holder;
-    }
-    return has;
 }
 
 bool graph_hold_stops(const struct graph *graph, uint32_t holder, uint32_t index)

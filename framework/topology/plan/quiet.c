@@ -12,6 +12,13 @@
 
 #include <stdlib.h>
 
+#define DECLARE_TIME "let the operator say so with leat_declare_time"
+
+static bool has_undeclared_timers(const struct graph_node *node)
+{
+    return graph_closes_to_end(node) && !node->time_use.releases;
+}
+
 static bool reads_source(const struct planning *planning, uint32_t index)
 {
     bool reads = false;
@@ -38,8 +45,9 @@ static void note_own_partition(struct planning *planning, uint32_t index)
 {
     const struct graph_node *node = &planning->graph->nodes[index];
     const struct declared *declared = planning_declared(planning, index);
-    bool keeps = graph_releases(node) || expires_for_state(planning->graph, index);
-    bool schedules = node->time_use.schedules && (node->time_use.declared || declared->has_input);
+    bool schedules = node->time_use.schedules;
+    bool may_expire = has_undeclared_timers(node) && !schedules;
+    bool keeps = graph_releases(node) || may_expire || expires_for_state(planning->graph, index);
     if (!(keeps || schedules) || !reads_source(planning, index)) {
         return;
     }
@@ -50,8 +58,8 @@ static void note_own_partition(struct planning *planning, uint32_t index)
     if (keeps) {
         findings_add(
             planning, PLAN_NOTE, index, "quiet_partition",
-            "an idle partition keeps its results back while other partitions go on; set %s",
-            buffer_text(&fix));
+            "an idle partition keeps its results back while other partitions go on; set %s%s",
+            buffer_text(&fix), may_expire ? ". If its timers give no results, " DECLARE_TIME : "");
     }
     if (schedules) {
         findings_add(planning, PLAN_NOTE, index, "schedule",
@@ -93,6 +101,25 @@ static void note_idle_expiry(struct planning *planning, uint32_t index)
     }
 }
 
+/* --close-windows fires such timers only up to the time at which the input ends. */
+static void note_undeclared_timers(struct planning *planning, uint32_t index)
+{
+    const struct graph *graph = planning->graph;
+    for (uint32_t reader = 0; reader < graph->node_count; reader++) {
+        bool meets =
+            graph->nodes[reader].has_store && graph_reaches(graph, index, reader, GRAPH_AS_STREAM);
+        uint32_t source = meets ? find_other_source(graph, index, reader) : GRAPH_NONE;
+        if (source != GRAPH_NONE) {
+            findings_add(planning, PLAN_NOTE, index, "undeclared_timers",
+                         "which of its timers fire at the end of the input depends on source "
+                         "\"%s\", which its results meet at %s; whether they give results or "
+                         "not, " DECLARE_TIME,
+                         findings_name(planning, source), findings_words(planning, reader).text);
+            return;
+        }
+    }
+}
+
 void findings_on_quiet_partitions(struct planning *planning)
 {
     const struct graph *graph = planning->graph;
@@ -101,6 +128,9 @@ void findings_on_quiet_partitions(struct planning *planning)
             continue;
         }
         note_own_partition(planning, i);
+        if (has_undeclared_timers(&graph->nodes[i])) {
+            note_undeclared_timers(planning, i);
+        }
         if (graph->nodes[i].expires_rows && graph->config->idle_advance_ms == 0) {
             note_idle_expiry(planning, i);
         }
