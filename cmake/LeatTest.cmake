@@ -119,12 +119,22 @@ function(leat_add_test name)
     endif()
 endfunction()
 
+# These tests start hundreds of processes, and each costs four times as much under ASan. They get the label `plain`, so
+# the gate runs them without it. scripts/prove runs them with it.
+set(LEAT_PLAIN_TESTS aggregate_forms engine_advice engine_changes engine_clauses engine_deletions engine_lookups
+    engine_moving_state engine_order engine_plan engine_plugin_timers engine_record_limits engine_reset_losses
+    engine_tombstone_order sql_job_advice sql_job_refusals sql_job_stale release_ea9167e_imported release_ea9167e_killed
+    release_ea9167e_restored release_ea9167e_unread)
+
 # leat_add_script_test(NAME LABEL l COMMAND ... [TIMEOUT s]): a script as a test. One in Python can
 # import tests/support/harness.py.
 function(leat_add_script_test name)
     cmake_parse_arguments(T "" "TIMEOUT" "LABEL;COMMAND" ${ARGN})
     if(NOT T_TIMEOUT GREATER LEAT_TEST_TIMEOUT)
         set(T_TIMEOUT ${LEAT_TEST_TIMEOUT})
+    endif()
+    if(name IN_LIST LEAT_PLAIN_TESTS)
+        list(APPEND T_LABEL plain)
     endif()
     add_test(NAME ${name} COMMAND ${T_COMMAND} WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
     set_tests_properties(${name} PROPERTIES LABELS "${T_LABEL}" TIMEOUT ${T_TIMEOUT}
