@@ -162,7 +162,7 @@ struct leat_words wire_forms_advise(const struct graph *graph, uint32_t node,
         return (struct leat_words){""};
     }
     const struct config_source *source = find_source(graph, node, &column);
-    if (column.is_key && misfit->has_failed) {
+    if (column.is_key) {
         const struct leat_words advice = wire_forms_advise_on_key(source, misfit->text);
         return advice.text[0] != 0
                    ? advice
@@ -172,6 +172,5 @@ struct leat_words wire_forms_advise(const struct graph *graph, uint32_t node,
     if (misfit->text.data == NULL && has_type(&column, "date timestamp timestamptz")) {
         return advise_on_count(source, &column, misfit->number);
     }
-    return misfit->has_failed ? advise_on_value(source, &column, misfit->text)
-                              : (struct leat_words){""};
+    return advise_on_value(source, &column, misfit->text);
 }

@@ -5,7 +5,6 @@
 #include "formulas.h"
 #include "parameters.h"
 #include "record/extensions/fields.h"
-#include "sql_base/compile/meanings.h"
 #include "syntax.h"
 
 #include <stdlib.h>
@@ -85,9 +84,6 @@ void result_fields_declare(leat_context *ctx)
     struct group *group = result_fields_read(ctx);
     for (size_t i = 0; group != NULL && i < group->column_count; i++) {
         leat_declare_field(ctx, LEAT_FIELD_GIVEN, group->columns[i].name, group->columns[i].sql);
-        if (meanings_is_mean(group->columns[i].sql)) {
-            leat_declare_field(ctx, LEAT_FIELD_MEAN, group->columns[i].name, "");
-        }
     }
     if (group != NULL && group->key_suffix != 0) {
         leat_declare_field(ctx, LEAT_FIELD_KEY_SUFFIX, (const char[]){group->key_suffix, 0}, "");

@@ -54,9 +54,9 @@ class Columns(harness.TestCase):
             "2 * sum((SELECT max(value) FROM json_each(json_array(qty, 5))))": 38,
         })
 
-    def test_a_division_by_0_gives_null_and_one_warning(self):
+    def test_a_division_by_0_gives_null(self):
         log = self.run_with(["sum(qty) / 0 AS c"], SALES)
-        self.assertEqual((self.results(), log.count("a division by 0 gives NULL")), (['{"c":null}'] * 3, 1))
+        self.assertEqual((self.results(), log.count("level=warn")), (['{"c":null}'] * 3, 0))
 
     def test_names_of_other_engines(self):
         self.check({
@@ -104,9 +104,6 @@ class Columns(harness.TestCase):
         for column, values, node, warning in [
             ("max_by(shop, x)", quoted, {}, "x::double"),
             ("max(x)", [{"shop": 1, "x": "01067"}], {}, "max_text"),
-            ("array_agg(qty > 5)", SALES, {}, "::boolean"),
-            ("json_object('many', count(*) > 1)", SALES, {}, "::boolean"),
-            ("sum(price)", SALES, {"select": "c / 100 AS euros"}, "without a fraction"),
         ]:
             with self.subTest(column), harness.Job() as self.job:
                 self.assertIn(warning, self.run_with([f"{column} AS c"], values, node=node))
@@ -114,11 +111,11 @@ class Columns(harness.TestCase):
     def test_select_divides_each_kind_of_mean_with_its_fraction(self):
         columns = ["mean(qty) AS a", "sum(qty) / count(*) AS b", "coalesce(avg(qty), 0) AS c", "count(*) AS n"]
         log = self.run_with(columns, SALES[:1], node={"select": "ARRAY[a / 2, b / 2, c / 2, n / 2] AS value"})
-        self.assertEqual(self.results(), ["[3.5,3.5,3.5,0]"])
+        self.assertEqual(self.results(), ["[3.5,3.5,3.5,0.5]"])
         self.assertNotIn("level=warn", log)
 
-    def test_round_warns_where_it_may_lose_a_digit(self):
-        log = self.run_with(["round(sum(x), 2) AS r"], [{"shop": 1, "x": "12345678901234.57"}])
+    def test_round_fails_where_it_would_lose_a_digit(self):
+        log = self.run_with(["round(sum(x), 2) AS r"], [{"shop": 1, "x": "12345678901234.57"}], code=1)
         self.assertIn("15 digits that round keeps", log)
 
     def test_results_show_the_columns_as_written_and_clauses_read_them(self):

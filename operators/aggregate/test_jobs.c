@@ -203,7 +203,7 @@ Test(groups, of_a_list_do_not_merge_ids_that_have_lost_digits)
     leat_driver *driver = open_node("'by':['value->>`a`','b'],", "");
     step(driver, "", "{'a':1.5,'b':12345678901234567890123}", 1,
          "[1.5,12345678901234567890123] 1;");
-    bad(driver, "", "{'a':12345678901234567890123}", "digits were lost");
+    bad(driver, "", "{'a':12345678901234567890123}", "would keep only 15 digits");
     finish(driver);
 }
 

@@ -4,7 +4,7 @@ target_link_libraries(sql PRIVATE operators_sql)
 if(LEAT_TESTS)
     leat_add_test(sql LABEL operator SOURCES sql.c test_expressions.c test_fields.c test_kinds.c test_pitfalls.c
         test_properties.c test_queries.c LINK leat_testing operators_sql)
-    leat_add_script_test(sql_warnings LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_warnings.py")
+    leat_add_script_test(sql_places LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_places.py")
     leat_add_script_test(sql_carried LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_carried.py")
     leat_add_script_test(sql_carried_all LABEL prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_carried.py" 2 0)
     leat_add_script_test(sql_long_lists LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_long_lists.py")

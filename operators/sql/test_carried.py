@@ -45,10 +45,10 @@ PATHS = [
     "(SELECT i# FROM UNNEST(json_build_object('a', @)) AS t#(k#, i#))",
     "(json_set('{}', '$.a', @))['a']",
     "(json_insert('[]', '$[0]', @))[0]",
-    "(ARRAY[to_json(@)])[0]",
+    "(ARRAY[to_json(@)])[1]",
     "(SELECT json_group_array(c#) FROM (SELECT @ AS c#))[0]",
     "(SELECT json_group_object('a', c#) FROM (SELECT @ AS c#, 1 AS d#) GROUP BY d#)['a']",
-    "(SELECT array_agg(c# ORDER BY d# DESC) FROM (SELECT 0 AS c#, 1 AS d# UNION ALL SELECT @, 2))[0]",
+    "(SELECT array_agg(c# ORDER BY d# DESC) FROM (SELECT 0 AS c#, 1 AS d# UNION ALL SELECT @, 2))[1]",
 ]
 # Each of these has the value leave the job in another way.
 ENDS = {
@@ -70,7 +70,7 @@ NUMBERS = ["0", "1", "-0", "1.0", "1.10", "0.1", "-0.0", "1e3", "1E+2", "1.5e-7"
 TEXTS = ["", "a", "1.10", "12", "12e3", "true", "null", "[1]", ' {"a": 1}', '"q"', "2024-05-01", "é\n\\", "\xff", "\0t1"]
 ARROWS = ["record.value->>'v'", "json_extract(record.value, '$.v')"]
 ID = "18446744073709551615"
-# `@` is that id, and `%` the one before it. Each of the first statements gives 2, and each of the others warns.
+# `@` is that id, and `%` the one before it. Each of the first statements gives 2, and each of the others fails.
 BOTH = "(SELECT @ AS x FROM record UNION ALL SELECT % FROM record)"
 COMPARED = [
     *(f"SELECT 2 AS r FROM record WHERE {test}" for test in (
@@ -83,6 +83,11 @@ COMPARED = [
     f"SELECT sum(n) AS r FROM (SELECT count(*) OVER (PARTITION BY x) AS n FROM {BOTH})",
     "SELECT count(*) AS r FROM (SELECT @ AS x FROM record UNION SELECT % FROM record)",
 ]
+# Each of these has the id as its key.
+KEYS = [text for call in ("coalesce", "nullif", "greatest", "least") for text in (
+    f"SELECT x || '' AS key FROM (SELECT {call}(@, NULL) AS x FROM record)",
+    f"SELECT {call}(x, NULL) || '' AS key FROM (SELECT @ AS x FROM record)",
+    f"SELECT (SELECT {call}(@, NULL) FROM (SELECT 1), (SELECT 2)) || '' AS key FROM record")]
 ROUNDED = [
     f"SELECT x FROM {BOTH} a JOIN {BOTH} b USING (x)",
     f"SELECT x FROM {BOTH} a NATURAL JOIN {BOTH} b",
@@ -90,10 +95,6 @@ ROUNDED = [
     "SELECT x FROM (SELECT (@) COLLATE NOCASE AS x FROM record)",
     "SELECT 1 AS r FROM record WHERE (@, 1) = (%, 1)",
     "SELECT 1 AS r FROM record WHERE @ IN (SELECT % UNION SELECT 1)",
-    *(text for call in ("coalesce", "nullif", "greatest", "least") for text in (
-        f"SELECT x || '' AS key FROM (SELECT {call}(@, NULL) AS x FROM record)",
-        f"SELECT {call}(x, NULL) || '' AS key FROM (SELECT @ AS x FROM record)",
-        f"SELECT (SELECT {call}(@, NULL) FROM (SELECT 1), (SELECT 2)) || '' AS key FROM record")),
 ]
 
 
@@ -167,21 +168,20 @@ class Carried(harness.TestCase):
                  for i, origin in enumerate(ARROWS)}
         self.assertEqual(sorted(self.results(nodes, ['{"n": 1, "v": 1.10}\n'])), [("n0", "1.1"), ("n1", "1.10")])
 
-    def test_long_ids_differ_or_a_warning_says_that_they_are_rounded(self):
+    def test_long_ids_keep_their_digits_or_fail_the_record(self):
         record = self.job.write_file("in.jsonl", f'{{"v": {ID}, "w": {int(ID) - 1}}}\n')
         for origin in ["value.v", *ARROWS]:
-            texts = [text.replace("@", origin).replace("%", re.sub(r"\bv\b", "w", origin)) for text in COMPARED + ROUNDED]
+            texts = [text.replace("@", origin).replace("%", re.sub(r"\bv\b", "w", origin)) for text in COMPARED + KEYS + ROUNDED]
             self.job.write({"application": "t", "sources": {"in": {"topic": "in"}},
-                            "operators": {f"n{i}": {"from": "in", "use": "sql", "params": {"select": text}}
+                            "operators": {f"n{i}": {"from": "in", "use": "sql", "on_error": "skip", "params": {"select": text}}
                                           for i, text in enumerate(texts)},
                             "sinks": {f"to_{i}": {"topic": f"n{i}", "from": f"n{i}"} for i in range(len(texts))}})
             done = self.job.call("try", record, "--output", "json")
-            values = {re.search(r"\d+", row["node"])[0]: row["value"] for row in map(json.loads, done.stdout.splitlines())}
-            for i, text in enumerate(texts):
-                with self.subTest(text):
-                    self.assertEqual(bool(re.search(rf"level=warn.*\bn{i}\b.*digits", done.stderr)), i >= len(COMPARED))
-                    if i < len(COMPARED):
-                        self.assertEqual(values.get(str(i)), {"r": 2})
+            rows = {int(re.search(r"\d+", row["node"])[0]): row for row in map(json.loads, done.stdout.splitlines())}
+            self.assertEqual([rows[i]["value"] for i in range(len(COMPARED))], [{"r": 2}] * len(COMPARED))
+            self.assertEqual([rows[len(COMPARED) + i]["key"] for i in range(len(KEYS))], [ID] * len(KEYS))
+            self.assertEqual([texts[i] for i in rows if i >= len(COMPARED + KEYS)], [])
+            self.assertIn("would lose digits", done.stderr)
 
 
 if __name__ == "__main__":

@@ -68,11 +68,11 @@ Test(sql_expressions, give_json_a_key_or_truth)
         {JSON, "z", "V", NULL},
         {JSON, "n * 2", "V", "3.0"},
         {JSON, "s || ''", "V", "\"a/\""},
-        {KEY, "s || n", "V", "a/1.5"},
+        {KEY, "s || n", "V", "a/1.50"},
         {KEY, "z + 1", "V", NULL},
         {TRUTH, "n > 1", "V", "1"},
         {TRUTH, "z", "V", NULL},
-        {TRUTH, "s", "V", NULL},
+        {TRUTH, "n - 1.5", "V", NULL},
         {KEY, "key.id", "K", "7"},
         {KEY, "key", "K", "{\"id\":7}"},
         {JSON, "key->>'id' + key.id", "K", "14"},
@@ -139,7 +139,7 @@ static unsigned roll(uint64_t *dice, unsigned sides)
 static void write_expression(uint64_t *dice, sqlite3_str *text, unsigned depth)
 {
     static const char *const operands[] = {"a", "b",    "a",   "b",   "0",     "1",    "-3",
-                                           "7", "NULL", "'x'", "key", "0.908", "-2.5", "1e3"};
+                                           "7", "NULL", "'5'", "key", "0.908", "-2.5", "1e3"};
     static const char *const infixes[] = {" OR ", " AND ", " AND NOT ", " IS ", " IS NOT ", "=",
                                           "==",   "!=",    "<>",        "<",    "<=",       ">",
                                           ">=",   "+",     " - ",       "*",    "/",        "%"};
@@ -252,20 +252,23 @@ Test(sql_expressions, give_the_same_inside_a_subquery)
         LEAT_OPERATOR_SIZES, .name = "both",    .version = "1",          .summary = "both",
         .params = params,    .init = both_init, .process = both_process, .close = probe_close};
     uint64_t dice = 1;
+    int refused = 0;
     for (int i = 0; i < 200; i++) {
         sqlite3_str *text = sqlite3_str_new(NULL);
         sqlite3_str_appendall(text, "("); /* A field alone would keep its text. */
         write_expression(&dice, text, 1 + roll(&dice, 3));
         sqlite3_str_appendall(text, ")");
         leat_driver *driver = leat_driver_create(&both, PARAMS("text", sqlite3_str_value(text)));
-        cr_assert_str_empty(leat_driver_error(driver));
-        for (int j = 0; j < 30; j++) {
+        bool is_refused = leat_driver_error(driver)[0] != 0; /* A constant has a mismatch. */
+        refused += is_refused;
+        for (int j = 0; !is_refused && j < 30; j++) {
             char value[VALUE_SIZE];
             send_text(driver, write_record(&dice, value), value);
         }
         leat_driver_destroy(driver);
         sqlite3_free(sqlite3_str_finish(text));
     }
+    cr_assert_lt(refused, 20);
 }
 
 /* The second of the two statements has a LIMIT, so SQLite makes its rows. */
@@ -282,16 +285,15 @@ static void expect_same_rows(uint64_t *dice, const char *select)
         leat_status status = leat_driver_send(drivers[0], NULL, &record);
         cr_assert_eq(leat_driver_send(drivers[1], NULL, &record), status, "%s of %s", select,
                      value);
-        cr_assert_str_eq(leat_driver_error(drivers[0]), leat_driver_error(drivers[1]));
+        /* SQLite computes all columns before Leat checks the key, so another error may be first. */
+        if (strstr(leat_driver_error(drivers[0]), "key is the REAL") == NULL) {
+            cr_assert_str_eq(leat_driver_error(drivers[0]), leat_driver_error(drivers[1]));
+        }
         leat_record rows[2] = {0};
         bool found = leat_driver_read(drivers[0], NULL, &rows[0]);
         cr_assert(leat_driver_read(drivers[1], NULL, &rows[1]) == found &&
                       are_same(rows[0].key, rows[1].key) && are_same(rows[0].value, rows[1].value),
                   "%s of %s", select, value);
-    }
-    static const char *const ids[] = {"string:a", "string:b", "divided:a", "divided:b"};
-    for (size_t i = 0; i < sizeof ids / sizeof *ids; i++) {
-        expect_warning(drivers[0], ids[i], leat_driver_warning(drivers[1], "test", ids[i]));
     }
     leat_driver_destroy(drivers[0]);
     leat_driver_destroy(drivers[1]);

@@ -13,12 +13,12 @@
     "\"interval\":3,\"tags\":[\"a\",\"b\"],\"who\":{\"name\":\"Ada\"},\"items\":[{\"sku\":"        \
     "\"pen\",\"n\":2}]}"
 
-static void expect_result(const char *expression, const char *json, int mismatches)
+static const char *const frames[] = {
+    "SELECT %s AS r FROM record", "SELECT (SELECT %s FROM (SELECT 1), (SELECT 2)) AS r FROM record",
+    "WITH t AS MATERIALIZED (SELECT %s AS r FROM record) SELECT r FROM t"};
+
+static void expect_result(const char *expression, const char *json)
 {
-    static const char *const frames[] = {
-        "SELECT %s AS r FROM record",
-        "SELECT (SELECT %s FROM (SELECT 1), (SELECT 2)) AS r FROM record",
-        "WITH t AS MATERIALIZED (SELECT %s AS r FROM record) SELECT r FROM t"};
     char select[512], value[256];
     (void)snprintf(value, sizeof value, "{\"r\":%s}", json);
     for (size_t i = 0; i < COUNT(frames); i++) {
@@ -30,19 +30,17 @@ static void expect_result(const char *expression, const char *json, int mismatch
         cr_expect(row.value.size == strlen(value) &&
                       memcmp(row.value.data, value, row.value.size) == 0,
                   "%s gives %.*s", select, (int)row.value.size, (const char *)row.value.data);
-        cr_expect_eq(leat_driver_counted(driver, "test", "sql_mismatches"), mismatches, "%s",
-                     select);
         leat_driver_destroy(driver);
     }
 }
 
-Test(sql_kinds, values_convert_without_a_warning)
+Test(sql_kinds, values_convert)
 {
     static const char *const cases[][2] = {
         {"(code IN ('200', '404') AND key > 100 AND yes AND paid = 'true')::boolean", "true"},
         {"CAST(at > '2024-05-01 12:00:00' AS BOOLEAN)", "false"},
         {"(zoned = '2024-05-01 10:00:00' AND zoned < at AND ms > '2024-05-01')::int", "1"},
-        {"(CAST(code AS TEXT) > 5)::int", "0"},
+        {"CAST(code AS TEXT) > '5'", "false"},
         {"nullif(code, 'NA')", "404"},
         {"CAST(price * 100 AS BIGINT)", "1999"},
         {"100.10 - 100", "0.1"},
@@ -63,45 +61,82 @@ Test(sql_kinds, values_convert_without_a_warning)
         {"CASE WHEN absent AND na::int THEN 1 ELSE coalesce(code, na::int) END", "404"},
     };
     for (size_t i = 0; i < COUNT(cases); i++) {
-        expect_result(cases[i][0], cases[i][1], 0);
+        expect_result(cases[i][0], cases[i][1]);
     }
 }
 
-Test(sql_kinds, a_mismatch_in_an_operation_of_sqlite_keeps_its_result_and_counts)
+Test(sql_kinds, expressions_have_the_standard_meanings)
 {
     static const char *const cases[][2] = {
-        {"(na > 100)::int", "1"},
-        {"CAST('1,234' AS REAL)", "1.0"},
-        {"na + zip", "1067"},
-        {"code > 10", "1"},
-        {"price % 2", "1.0"},
-        {"CAST(ms AS TIMESTAMP)", "1714550400250"},
-        {"CAST(na AS POINT)", "0"},
-        {"who->name", "null"},
-        {"'is ' || paid", "\"is 1\""},
-        {"(at > 2024-05-02)::int", "1"},
-        {"(code IN (SELECT '404'))::int", "0"},
-        {"(SELECT sum(i.value) FROM json_each('[\"x\"]') i)", "0.0"},
-        {"(SELECT max(i.value) FROM json_each('[2,\"1\"]') i)", "\"1\""},
+        {"code > 10", "true"},
+        {"NOT (na IS NULL) AND na LIKE 'n%'", "false"},
+        {"upper('ö' || na) || lower('Ä')", "\"ÖNAä\""},
+        {"price % 2", "1.99"},
+        {"ARRAY[code / 8, code // 8, code::int / 8, 7 / 2, (length(na) + 1) / 2]",
+         "[50.5,50,50,3,1]"},
+        {"ARRAY[zip / 2, (value->>'code') / 8, split_part('7,', ',', 1) / 2]", "[533.5,50.5,3.5]"},
+        {"ARRAY[code / 0, code % 0, sqrt(-code)]", "[null,null,null]"},
+        {"hex(code) || hex(na)", "\"1944E41\""},
+        {"'n=' || code + 1 || who->>'name'", "\"n=405Ada\""},
+        {"'is ' || paid || CAST(code > 500 AS TEXT)", "\"is truefalse\""},
+        {"json_object('a', code > 1, 'b', json_array(NOT paid))", "{\"a\":true,\"b\":[false]}"},
+        {"(SELECT json_group_array(x) FROM (SELECT 2 > 1 AS x UNION ALL SELECT 1))", "[true,1]"},
+        {"(SELECT group_concat(t > 'a') FROM UNNEST(tags) t)", "\"false,true\""},
+        {"CAST(ms AS TIMESTAMP)", "\"2024-05-01T08:00:00.250\""},
+        {"concat(at::timestamp, '/', CAST(at::timestamp AS TEXT))",
+         "\"2024-05-01 08:15:30/2024-05-01 08:15:30\""},
+        {"CAST(who AS TEXT)", "\"{\\\"name\\\":\\\"Ada\\\"}\""},
+        {"ARRAY[EXTRACT(SECOND FROM ms), substring(zip FROM -2)]", "[0,\"67\"]"},
+        {"ARRAY[tags[1], split('a,b', ',')[1], (ARRAY[[7, 8]])[1][2], json_array(7, 8)[1]]",
+         "[\"b\",\"a\",8,8]"},
+        {"(SELECT (p)[1] FROM (SELECT split('a,b', ',') AS p))", "\"a\""},
+        {"tags || ARRAY[code] || ARRAY[]", "[\"a\",\"b\",404]"},
     };
     for (size_t i = 0; i < COUNT(cases); i++) {
-        expect_result(cases[i][0], cases[i][1], 1);
+        expect_result(cases[i][0], cases[i][1]);
+    }
+}
+
+Test(sql_kinds, a_mismatch_fails_the_record_also_in_sqlite)
+{
+    static const char *const cases[][2] = {
+        {"na > 100", "the text \"NA\" is not a number"},
+        {"CAST(na AS DATE)", "not an ISO 8601 time"},
+        {"na + zip", "concat"},
+        {"zip + zip", "added to another text"},
+        {"zip::text = code", "compared with a text"},
+        {"ms * ms", "does not fit 64 bits"},
+        {"CAST(code AS DECIMAL(4,2))", "too many digits"},
+        {"who->name", "write a.b"},
+        {"length(tags)", "cardinality"},
+        {"tags || code", "array_append"},
+        {"at > 2024-05-02", "milliseconds"},
+        {"code IN (SELECT '404')", "cast them to one type"},
+        {"(na, 1) > (100, 1)", "cast them to one type"},
+        {"(SELECT sum(i.value) FROM json_each('[\"x\"]') i)", "not a number"},
+        {"(SELECT max(i.value) FROM json_each('[2,\"a\"]') i)", "cast them to one type"},
+    };
+    char select[512];
+    for (size_t i = 0; i < COUNT(cases) * COUNT(frames); i++) {
+        const char *const *row = cases[i / COUNT(frames)];
+        expect_bad(sqlite3_snprintf(sizeof select, select, frames[i % COUNT(frames)], row[0]), SALE,
+                   row[1]);
     }
 }
 
 Test(sql_kinds, a_value_of_the_record_keeps_its_kind_in_sqlite)
 {
-    expect_result("value->>'paid'", "1", 1);
-    expect_result("json_extract(value, '$.paid')", "1", 1);
-    expect_result("coalesce(value->>'paid', 0)", "1", 1);
+    expect_result("value->>'paid'", "true");
+    expect_result("json_extract(value, '$.paid')", "true");
+    expect_result("coalesce(value->>'paid', 0)", "true");
     expect_result("json_object('a', value->>'paid', 'b', paid, 'c', value->>'code') || ''",
-                  "\"{\\\"a\\\":1,\\\"b\\\":true,\\\"c\\\":404}\"", 1);
-    expect_result("iif(code = 1, json_array(paid, value->>'paid'), 0)", "0", 0);
-    expect_result("(value->>'paid')::boolean", "true", 0);
-    expect_result("concat(value->>'paid', value->'items'->0->>'n' - 1)", "\"true1\"", 0);
-    expect_result("(value->>'paid' IN ('x', 'true') AND value->>'code' <> 'NA')::int", "1", 0);
+                  "\"{\\\"a\\\":true,\\\"b\\\":true,\\\"c\\\":404}\"");
+    expect_result("iif(code = 1, json_array(paid, value->>'paid'), 0)", "0");
+    expect_result("(value->>'paid')::boolean", "true");
+    expect_result("concat(value->>'paid', value->'items'->0->>'n' - 1)", "\"true1\"");
+    expect_result("(value->>'paid' IN ('x', 'true') AND value->>'code' <> 'NA')::int", "1");
     expect_result("(SELECT ARRAY[paid, tags, count(*) OVER ()] FROM json_each(items))",
-                  "[true,[\"a\",\"b\"],1]", 0);
+                  "[true,[\"a\",\"b\"],1]");
     expect_row("SELECT ARRAY[p, t] AS r FROM (SELECT paid AS p, tags AS t FROM record LIMIT 1), "
                "(SELECT 1)",
                SALE, "k1", "{\"r\":[true,[\"a\",\"b\"]]}");
@@ -110,12 +145,12 @@ Test(sql_kinds, a_value_of_the_record_keeps_its_kind_in_sqlite)
                "{\"r\":[false,0,true]}");
 }
 
-Test(sql_kinds, a_mismatch_in_another_operation_fails_the_record_or_the_job)
+Test(sql_kinds, a_mismatch_fails_the_record_or_the_job)
 {
     expect_bad("SELECT na::int AS r FROM record", SALE,
                "in na::int, the text \"NA\" is not a number");
     expect_bad("SELECT na + INTERVAL '1' DAY AS r FROM record", SALE, "not an ISO 8601 time");
-    expect_bad("SELECT year(ms / 1000) AS r FROM record", SALE, "to_timestamp(x) for seconds");
+    expect_bad("SELECT year(ms // 1000) AS r FROM record", SALE, "to_timestamp(x) for seconds");
     expect_bad("SELECT code::decimal(3,1) AS r FROM record", SALE, "too many digits");
     expect_wrong("SELECT DATE '2024-02-30' AS r", "not an ISO 8601 time");
     expect_wrong("SELECT a::point AS r FROM record",
@@ -150,19 +185,6 @@ Test(sql_kinds, unnest_gives_the_items_of_an_array)
     expect_bad("SELECT x FROM record, UNNEST(na) x", SALE, "is not an array");
 }
 
-Test(sql_kinds, keys_of_two_forms_and_an_index_from_one_warn)
-{
-    leat_driver *driver =
-        open_select("SELECT floor(t) AS key, a[1] AS a, b[0] + b[1] AS b FROM record");
-    send_text(driver, "k", "{\"t\":21}");
-    expect_warning(driver, "sql:select:floor(t) AS key", NULL);
-    send_text(driver, "k", "{\"t\":21.5}");
-    expect_warning(driver, "sql:select:floor(t) AS key", "::int");
-    expect_warning(driver, "index:a", "a[0] for the first item, or a->>1");
-    expect_warning(driver, "index:b", NULL);
-    leat_driver_destroy(driver);
-}
-
 static char *repeated(const char *before, const char *after, int count)
 {
     sqlite3_str *text = sqlite3_str_new(NULL);
@@ -186,17 +208,16 @@ Test(sql_kinds, long_expressions_run_and_deep_ones_are_refused)
     }
 }
 
-/* The table has the keys that release 0.5.0 stored. It refused the casts after it. */
-Test(sql_kinds, a_long_whole_decimal_keeps_its_key)
+Test(sql_kinds, a_long_decimal_keeps_its_digits_in_a_key)
 {
     static const char *const keys[][2] = {
-        {"CAST(a AS NUMERIC)", "1.5e+15"},
-        {"a::decimal", "1.5e+15"},
-        {"CAST(b AS DECIMAL(38,2))", "9.00719925474099e+15"},
+        {"CAST(a AS NUMERIC)", "1500000000000000"},
+        {"a::decimal", "1500000000000000"},
+        {"CAST(b AS DECIMAL(38,2))", "9007199254740993"},
         {"CAST(c AS DECIMAL)", "1234567890123456"},
-        {"TRY_CAST(c AS DECIMAL)", "1.23456789012346e+15"},
-        {"d::decimal(38,2) * 10000000", "9.999999995e+15"},
-        {"e::decimal", "2"},
+        {"TRY_CAST(c AS DECIMAL)", "1234567890123456"},
+        {"d::decimal(38,2) * 10000000", "9999999995000000"},
+        {"e::decimal", "2.00000000000000000001"},
         {"f::decimal", "9007199254740993"},
     };
     static const char record[] =

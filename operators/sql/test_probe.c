@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * test_probe PLUGIN KEY VALUE: runs each line of its input as the `select` of that build of the
- * plugin sql, on one record. It prints one line for each: the count of mismatches, a tab, and then
- * "refused", "failed" or the key and value of each row in hexadecimal.
+ * plugin sql, on one record. It prints one line for each: "refused" or "failed" with a tab and the
+ * error, or the key and value of each row in hexadecimal.
  */
 #include "leat/testing.h"
 
 #include <dlfcn.h>
-#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -26,11 +26,11 @@ static void run(const leat_operator *plugin, const char *select, const char *key
 {
     leat_driver *driver = leat_driver_create(plugin, (const char *const[]){"select", select, NULL});
     if (leat_driver_error(driver)[0] != 0) {
-        printf("0\trefused");
+        printf("refused\t%s", leat_driver_error(driver));
     } else if (leat_driver_send_text(driver, NULL, key, value, TIMESTAMP_MS) != LEAT_OK) {
-        printf("0\tfailed");
+        printf("failed\t%.*s", (int)strcspn(leat_driver_error(driver), "\n"),
+               leat_driver_error(driver));
     } else {
-        printf("%" PRId64 "\t", leat_driver_counted(driver, "test", "sql_mismatches"));
         for (leat_record row; leat_driver_read(driver, NULL, &row);) {
             print_bytes(row.key);
             print_bytes(row.value);

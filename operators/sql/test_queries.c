@@ -21,7 +21,6 @@ static void expect_results(const char *const (*cases)[2], size_t count)
         leat_driver *driver = open_select(select);
         send_text(driver, "k", ORDER);
         expect_output(driver, "k", value);
-        cr_expect_eq(leat_driver_counted(driver, "test", "sql_mismatches"), 0, "%s", select);
         leat_driver_destroy(driver);
     }
 }
@@ -113,40 +112,39 @@ Test(sql_queries, the_value_is_nested_if_it_is_an_object_or_an_array)
                "{\"v\":[1,2]}");
 }
 
-Test(sql_queries, a_key_keeps_its_bytes_and_warns_of_what_it_loses)
+Test(sql_queries, a_key_loses_no_digits_and_has_1_for_true)
 {
     static const char *const cases[][3] = {
         {"coalesce(a, 0)", "{\"a\":1.10}", "1.1"},
         {"a::text", "{\"a\":1.5}", "1.5"},
-        {"a::text", "{\"a\":1.10}", "1.1!"},
-        {"coalesce(a, 0)", "{\"a\":0.12345678901234567}", "0.123456789012346!"},
-        {"json_array(a)", "{\"a\":true}", "[1]!"},
+        {"a::text", "{\"a\":1.10}", "1.10"},
+        {"coalesce(a, 0)", "{\"a\":0.12345678901234567}", NULL},
+        {"'u' || mod(a, 8)", "{\"a\":11}", "u3"},
+        {"a > 1", "{\"a\":11}", "1"},
+        {"json_array(a)", "{\"a\":true}", "[1]"},
     };
     for (size_t i = 0; i < 2 * COUNT(cases); i++) {
         const char *const *row = cases[i / 2];
-        char select[128], key[32];
-        (void)snprintf(key, sizeof key, "%.*s", (int)strcspn(row[2], "!"), row[2]);
+        char select[128];
         leat_driver *driver = open_select(sqlite3_snprintf(
             sizeof select, select,
             i % 2 == 0 ? "SELECT %s AS key FROM record"
                        : "SELECT %s AS key, v AS value FROM (SELECT a, value AS v FROM record)",
             row[0]));
-        send_text(driver, "k", row[1]);
-        expect_output(driver, key, row[1]);
-        cr_expect_eq(leat_driver_counted(driver, "test", "sql_mismatches"),
-                     strchr(row[2], '!') != NULL, "%s", select);
+        if (row[2] == NULL) {
+            expect_bad_record(driver, "k", row[1], "would keep only 15 digits");
+        } else {
+            send_text(driver, "k", row[1]);
+            expect_output(driver, row[2], row[1]);
+        }
         leat_driver_destroy(driver);
     }
 }
 
-Test(sql_queries, a_boolean_that_a_path_gives_warns_in_any_document)
+Test(sql_queries, a_boolean_that_a_path_gives_stays_one_in_any_document)
 {
-    leat_driver *driver =
-        open_select("SELECT json_array(e.value->>'a') AS value FROM record, json_each(l) e");
-    send_text(driver, "k", "{\"l\":[{\"a\":true}]}");
-    expect_output(driver, "k", "[1]");
-    cr_assert_eq(leat_driver_counted(driver, "test", "sql_mismatches"), 1);
-    leat_driver_destroy(driver);
+    expect_row("SELECT json_array(e.value->>'a') AS value FROM record, json_each(l) e",
+               "{\"l\":[{\"a\":true}]}", "k1", "[true]");
 }
 
 /* Leat has its own json_each and json_tree, so SQLite's are the reference. */
@@ -196,9 +194,9 @@ Test(sql_queries, a_join_skips_the_bounds_and_items_that_are_not_needed)
     expect_row("SELECT 0 BETWEEN 1 AND (a AND b::int) AS x, 1 IN (a, coalesce(c, b::int)) AS y, "
                "CASE 1 WHEN a THEN 2 WHEN iif(NOT c IS NULL, 0, b::int) THEN 3 END AS z "
                "FROM record, (SELECT 1)",
-               "{\"a\": 1, \"b\": \"NA\"}", "k1", "{\"x\":0,\"y\":1,\"z\":2}");
+               "{\"a\": 1, \"b\": \"NA\"}", "k1", "{\"x\":false,\"y\":true,\"z\":2}");
     expect_row("SELECT 1 BETWEEN 0 AND iif(key = 'k1', 2, a) AS x FROM record, (SELECT 1)", "{",
-               "k1", "{\"x\":1}");
+               "k1", "{\"x\":true}");
     expect_bad("SELECT 1 BETWEEN 0 AND (a AND b::int) AS x FROM record, (SELECT 1)",
                "{\"a\": 1, \"b\": \"NA\"}", "b::int");
 }
@@ -207,5 +205,5 @@ Test(sql_queries, a_field_in_a_bound_is_null_in_a_row_without_the_record)
 {
     expect_row("SELECT 1 BETWEEN 0 AND a AS x, 1 BETWEEN 0 AND (a IS NULL) AS y, "
                "5 IN (0, coalesce(a, 5)) AS z FROM (SELECT 1) LEFT JOIN record ON 0",
-               "{\"a\": 1}", "k1", "{\"x\":null,\"y\":1,\"z\":1}");
+               "{\"a\": 1}", "k1", "{\"x\":null,\"y\":true,\"z\":true}");
 }

@@ -144,7 +144,7 @@ Test(sql, has_the_functions_that_sqlite_lacks)
     expect_row("SELECT hash('a-little-bit-long-string') AS key, hash(NULL) AS value", "",
                "1161502112", NULL);
     expect_row("SELECT key REGEXP '^k[0-9]+$' AS key, 'ab' REGEXP 'c|d' AS value FROM record", "",
-               "1", "0");
+               "1", "false");
     expect_row("SELECT regexp_extract(value, '([a-z]+)-([0-9]+)', 2) AS key, "
                "regexp_extract(value, '[0-9]', 0) AS value FROM record",
                "ab-12", "12", "1");
@@ -156,9 +156,9 @@ Test(sql, has_the_functions_that_sqlite_lacks)
                "a::b::c", "b", "c");
     expect_row("SELECT split_part('a,b', ',', 3) AS key, split_part('a,b', ';', 1) AS value", "",
                "", "a,b");
-    expect_bad("SELECT split_part('a', ',', 0) AS key", "", "from 1 on");
-    expect_bad("SELECT regexp_extract('a', 'a', 1) AS key", "", "no group of that number");
-    expect_bad("SELECT 'a' REGEXP '[' AS key", "", "\"[\" is not a regular");
+    expect_wrong("SELECT split_part('a', ',', 0) AS key", "from 1 on");
+    expect_wrong("SELECT regexp_extract('a', 'a', 1) AS key", "no group of that number");
+    expect_wrong("SELECT 'a' REGEXP '[' AS key", "\"[\" is not a regular");
 }
 
 Test(sql, takes_patterns_from_the_record)
@@ -169,7 +169,7 @@ Test(sql, takes_patterns_from_the_record)
         for (int letter = 'a'; letter <= 'z'; letter++) {
             pattern[1] = (char)letter;
             send_text(driver, "m", pattern);
-            expect_output(driver, "m", letter == 'm' ? "1" : "0");
+            expect_output(driver, "m", letter == 'm' ? "true" : "false");
         }
     }
     leat_driver_destroy(driver);
@@ -198,7 +198,7 @@ Test(sql, refuses_what_gives_another_result_next_time)
     char select[100];
     for (size_t i = 0; i < sizeof calls / sizeof calls[0]; i++) {
         (void)snprintf(select, sizeof select, "SELECT %s AS key", calls[i]);
-        expect_wrong(select, "not authorized to use function");
+        expect_wrong(select, "no such function");
     }
     expect_wrong("SELECT datetime(1, 'localtime') AS key", "time zone");
     expect_wrong("SELECT datetime(1, 'UTC') AS key", "time zone");
@@ -300,10 +300,11 @@ Test(sql, warns_of_a_field_of_the_record_that_none_has)
 Test(sql, refuses_a_key_that_has_lost_digits_and_writes_reals_with_15)
 {
     const char *select = "SELECT value->>'id' AS key, 0.1 + 0.2 AS value FROM record";
-    expect_bad(select, "{\"id\":9223372036854775808}", "digits were lost; write ->");
-    expect_bad(select, "{\"id\":-89445001021983048200}", "digits were lost");
+    expect_bad(select, "{\"id\":9223372036854775808}", "write x::text to keep all");
+    expect_bad(select, "{\"id\":-89445001021983048200}", "would keep only 15 digits");
     expect_row(select, "{\"id\":9223372036854775807}", "9223372036854775807", "0.3");
-    expect_row(select, "{\"id\":0.33333333333333331}", "0.333333333333333", "0.3");
+    expect_bad(select, "{\"id\":0.33333333333333331}", "would keep only 15 digits");
+    expect_row("SELECT 1 / 3.0 AS key", "", "0.333333333333333", "");
 }
 
 Test(sql, keeps_a_table_a_table)

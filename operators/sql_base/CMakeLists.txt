@@ -5,7 +5,7 @@ add_library(operators_sql STATIC
     kept_fields.c list_index.c lost_kinds.c record_fields.c record_table.c rows.c spread.c statement.c
     compile/carry.c compile/changed_meanings.c compile/nulls.c compile/origins.c
     compile/columns.c compile/constants.c compile/kinds.c compile/meanings.c compile/names.c compile/plan.c compile/prepare.c
-    compile/print.c compile/reads.c compile/resolve.c compile/scopes.c compile/tombstones.c compile/warnings.c
+    compile/print.c compile/reads.c compile/resolve.c compile/scopes.c compile/tombstones.c compile/pitfalls.c
     functions/aggregates.c functions/arguments.c functions/arithmetic.c functions/cache.c functions/call.c
     functions/canonical.c functions/array_operations.c functions/arrows.c functions/number_pattern.c
     functions/casts.c functions/compare.c functions/conditional.c functions/json.c functions/numbers.c

@@ -1,41 +1,26 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Checks: the warnings that depend on a value, other than those of a function's own arguments. */
+/* Checks: the mismatches that only a value shows, other than those of Leat's own functions. */
 #ifndef LEAT_SQL_CHECKS_H
 #define LEAT_SQL_CHECKS_H
 
 #include "database.h"
 #include "syntax/tree.h"
 
-#define BOOLEAN_PROBLEM "is written as 1 or 0; write (x)::boolean for true and false, or (x)::int"
-
-/** What a NODE_CHECK looks for. compile/warnings.c places them. */
+/** What a NODE_CHECK looks for. compile/pitfalls.c places them. */
 enum check {
-    CHECK_ARGUMENT,          /* A function of SQLite gets a kind that it does not take. */
-    CHECK_BOOLEAN_AS_NUMBER, /* SQLite writes a boolean into JSON. */
-    CHECK_BOOLEAN_AS_WORD,   /* The same after a cast, which is then passed as JSON. */
-    CHECK_DIVIDED,           /* A division drops a remainder that may be wanted. */
-    CHECK_FLOORED,           /* The same within floor, where that matters only below 0. */
-    CHECK_MIXED,             /* SQLite sorts, groups or searches both numbers and texts. */
-    CHECK_PATH,              /* The field after an arrow may be meant as a name. */
-    CHECK_INDEX,             /* An index may have been counted from 1. */
-    CHECK_PART_OF_STATE,     /* A missing field makes NULL of a part of a state (nulls.h). */
-    CHECK_UNKNOWN_FUNCTION   /* A function of SQLite has no row. */
+    CHECK_ARGUMENT,     /* A function of SQLite gets a kind that it does not take. */
+    CHECK_ORDERED,      /* SQLite orders both numbers and texts. */
+    CHECK_MATCHED,      /* SQLite groups or searches both numbers and texts that are numbers. */
+    CHECK_PATH,         /* The field after an arrow is meant as a name. */
+    CHECK_PART_OF_STATE /* A missing field makes NULL of a part of a state (nulls.h). */
 };
 
 /** Sets the kinds of values that the check has to examine. */
 void checks_prepare(struct node *check);
-void checks_examine(struct node *check, struct database *database, struct sql_value *value);
-/** Warns that the division at this site drops its remainder. */
-void checks_warn_of_division(leat_context *ctx, const struct sql_site *site);
-/** Warns if a comparison orders the two texts of its operands, of which one is a field, and both
- *  are numbers. */
-void checks_order_of_texts(struct node *comparison, struct database *database, const struct node *a,
-                           const struct node *b);
-/** These two warn if what a NODE_CARRY passes into a key loses its kind, or the digits with which
- *  the number was written. */
-void checks_boolean_in_key(struct node *carry, struct database *database,
-                           const struct sql_value *boolean);
-void checks_numeral_in_key(struct node *carry, struct database *database,
+/** Returns false if the value fails the record, as does the next function. */
+bool checks_examine(struct node *check, struct database *database, struct sql_value *value);
+/** Checks that a number which a NODE_CARRY passes into a key equals its written digits. */
+bool checks_numeral_in_key(struct node *carry, struct database *database,
                            const struct sql_value *number, leat_bytes digits);
 /** Notes that a key was a whole number or a time of this kind, and warns once it has had two
  *  forms. `*seen` is 0 at first, and collects the kinds. */

@@ -146,7 +146,7 @@ static void drop_repeats(struct collection *collection)
 
 /* ---- The result. These functions return false after an error. ---- */
 
-static const struct sql_places any_places = {PLACES_UNKNOWN};
+static const struct sql_places any_places = {0};
 
 /* With `as_text` the value becomes a text, and a number gets these places. */
 static bool read_argument(struct sql_call *call, leat_bytes box, const struct sql_places *as_text,

@@ -148,7 +148,6 @@ static void restore_kind(const struct node *node, sqlite3_value *from, struct sq
     }
 }
 
-/* SQLite may drop its mark from JSON, which lenient SQL then takes as a text. */
 bool evaluate_from_sqlite(struct node *node, struct database *database, sqlite3_value *from,
                           struct sql_value *value)
 {
@@ -175,8 +174,8 @@ bool evaluate_from_sqlite(struct node *node, struct database *database, sqlite3_
             restore_kind(node, from, value);
         }
     }
-    if (node->is_strict && value->kind == KIND_TEXT &&
-        (node->kinds & (KINDS_TEXT | KINDS_JSON)) == KINDS_JSON) {
+    /* SQLite may drop its mark from JSON. */
+    if (value->kind == KIND_TEXT && (node->kinds & (KINDS_TEXT | KINDS_JSON)) == KINDS_JSON) {
         value->kind = KIND_JSON;
     }
     if (lost_kinds_doubt(node, value)) {
@@ -224,9 +223,29 @@ static bool evaluate_digits(struct node *node, struct database *database, struct
     return computed && numeral->kind == KIND_JSON;
 }
 
+static bool may_be_id(const struct sql_value *value)
+{
+    return value->kind == KIND_REAL && value->digits == NULL && fabs(value->real) >= 0x1p63;
+}
+
+/* Fails the record if the operand's value was written as a whole number beyond 64 bits. */
+static bool is_no_id(struct node *user, struct node *operand, struct database *database,
+                     const struct sql_value *value)
+{
+    struct sql_value numeral;
+    if (!may_be_id(value) || database->context.wants_digits) {
+        return true;
+    }
+    struct sql_call call = {&database->context, &user->site};
+    if (evaluate_digits(operand, database, &numeral)) {
+        return !sql_is_long_integer(&numeral) || sql_call_mismatch(&call, value, LONG_ID_PROBLEM);
+    }
+    /* SQLite has read the number, so only its size tells. */
+    return (operand->origins & ORIGIN_PATH) == 0 || sql_argument_require_digits(&call, value);
+}
+
 /* ---- Calls, casts and arithmetic ---- */
 
-/* Copies the given values, so that a mismatch can still pass them to SQLite as they were. */
 static bool convert_and_call(const struct node *node, struct sql_call *call)
 {
     for (int i = 0; i < node->count; i++) {
@@ -242,9 +261,7 @@ static bool convert_and_call(const struct node *node, struct sql_call *call)
             }
         } else if (!sql_argument_convert(call, child->letter, argument)) {
             return !call->context->out_of_memory &&
-                   sql_call_mismatch(call, argument,
-                                     sql_argument_problem(child->letter, argument)) &&
-                   sql_call_sqlite(call, NULL, call->given);
+                   sql_call_mismatch(call, argument, sql_argument_problem(child->letter, argument));
         }
     }
     return node->site.function->compute(call);
@@ -287,28 +304,9 @@ static bool evaluate_cast(struct node *node, struct database *database, struct s
     }
     struct sql_call call = {&database->context, &node->site, 1, NULL, &given, value};
     bool to_text = node->cast->target == CAST_TEXT || node->cast->target == CAST_STRING;
-    if (to_text && node->children[0]->carries != CARRIES_NOTHING && sql_is_json_number(value)) {
-        value->kind = KIND_TEXT; /* CAST would leave the numeral JSON. */
-        return true;
-    }
     return to_text && sql_is(&given, KINDS_NUMBER)
                ? sql_argument_write_number(&call, node->children[0]->places, value)
                : sql_cast(&call, node->cast);
-}
-
-/* Stored keys have 15 digits, unless `::` with a scale asks for more. */
-static bool is_in_short_key(const struct node *node)
-{
-    if (!node->in_key) {
-        return false;
-    }
-    for (const struct node *cast = node; cast != NULL; cast = node_above(cast, NODE_CAST)) {
-        if (cast->type == NODE_CAST && cast->cast->target == CAST_DECIMAL &&
-            cast->cast->precision >= 0 && !cast->site.lenient && !cast->cast->tries) {
-            return false;
-        }
-    }
-    return true;
 }
 
 static bool evaluate_decimal_cast(struct node *node, struct database *database,
@@ -337,6 +335,14 @@ compute_any_kinds(struct node *node, struct database *database, struct sql_value
     const struct sql_value given[] = {node->children[0]->value, node->children[1]->value};
     if (given[0].kind == KIND_NULL || given[1].kind == KIND_NULL) {
         return give_null(value);
+    }
+    /* A quotient, or a product with a fraction, is only expected to be near. */
+    bool is_near = node->operation == ARITHMETIC_EXACT_DIVISION ||
+                   (node->operation == '*' && given[0].kind == given[1].kind);
+    for (int i = 0; !is_near && i < 2; i++) {
+        if (!is_no_id(node, node->children[i], database, &given[i])) {
+            return false;
+        }
     }
     return sql_arithmetic(
         &(struct sql_call){&database->context, &node->site, 2, NULL, given, value},
@@ -373,24 +379,15 @@ static bool evaluate_decimals(struct node *node, struct database *database, stru
         return compute_any_kinds(node, database, value);
     }
     if (!long_decimal_compute(node->operation, &x, y)) {
-        sql_call_warn(&(struct sql_call){&database->context, &node->site}, &a->value,
-                      "gives a result of more than 38 digits, which keeps only 15; round the "
-                      "operands, or cast one to DOUBLE");
-        return compute_any_kinds(node, database, value);
+        return sql_call_fail(
+            &(struct sql_call){&database->context, &node->site},
+            "the result has more than 38 digits; round the operands, or cast one to DOUBLE");
     }
     if (x.digits == 0 || (a->value.kind == KIND_INTEGER && b->value.kind == KIND_INTEGER &&
                           x.digits == (int64_t)x.digits)) {
         return compute_any_kinds(node, database, value);
     }
-    if (!long_decimal_give(&database->context, x, value)) {
-        return false;
-    }
-    if (node->site.in_short_key && long_decimal_was_long(value)) {
-        sql_call_warn(&(struct sql_call){&database->context, &node->site}, value,
-                      SHORT_KEY_PROBLEM);
-        return compute_any_kinds(node, database, value);
-    }
-    return true;
+    return long_decimal_give(&database->context, x, value);
 }
 
 /* ---- Comparisons. The outcome is one of enum outcome, 0 if an operand is NULL, or FAILED. ---- */
@@ -402,29 +399,23 @@ static int outcome_of(int order)
     return order < 0 ? OUTCOME_LESS : order == 0 ? OUTCOME_EQUAL : OUTCOME_GREATER;
 }
 
-static bool may_be_id(const struct sql_value *value)
-{
-    return value->kind == KIND_REAL && value->digits == NULL && fabs(value->real) >= 0x1p63;
-}
-
 /* Whole numbers beyond 64 bits share a REAL with their neighbours, so their digits decide. */
-static int order_of_ids(struct sql_call *call, struct database *database, struct node *a,
-                        struct node *b)
+static int compare_ids(struct sql_call *call, struct database *database, struct node *a,
+                       struct node *b)
 {
     struct sql_value x, y;
     bool has_x = evaluate_digits(a, database, &x), has_y = evaluate_digits(b, database, &y);
     int order = 0;
     if ((has_x && !sql_is_long_integer(&x)) || (has_y && !sql_is_long_integer(&y))) {
-        return 0;
+        return OUTCOME_EQUAL;
     }
     if (has_x && has_y) {
         (void)leat_json_compare(x.text, y.text, &order);
     } else if (((a->origins | b->origins) & ORIGINS_DIGITS) != 0 && !call->context->wants_digits) {
-        sql_call_warn(call, &a->value,
-                      "does not fit 64 bits, and is compared by its first digits only; if it is "
-                      "an id, write x::text on both sides");
+        (void)sql_call_mismatch(call, &a->value, LONG_ID_PROBLEM);
+        return FAILED;
     }
-    return order;
+    return outcome_of(order);
 }
 
 __attribute__((noinline)) static int compare_any_kinds(struct node *node, struct database *database,
@@ -432,16 +423,11 @@ __attribute__((noinline)) static int compare_any_kinds(struct node *node, struct
 {
     struct sql_call call = {&database->context, &node->site};
     int order = 0;
-    if ((b->compare_options & (COMPARE_ORDER | COMPARE_AS_TEXT | COMPARE_AS_NUMBER)) ==
-            COMPARE_ORDER &&
-        !node->site.warned && a->value.kind == KIND_TEXT && b->value.kind == KIND_TEXT) {
-        checks_order_of_texts(node, database, a, b);
-    }
     if (!sql_compare(&call, &a->value, &b->value, b->compare_options, &order)) {
         return FAILED;
     }
     bool may_be_ids = order == 0 && may_be_id(&a->value) && may_be_id(&b->value);
-    return outcome_of(may_be_ids ? order_of_ids(&call, database, a, b) : order);
+    return may_be_ids ? compare_ids(&call, database, a, b) : outcome_of(order);
 }
 
 static bool evaluate_nullif(struct node *node, struct database *database, struct sql_value *value)
@@ -453,14 +439,14 @@ static bool evaluate_nullif(struct node *node, struct database *database, struct
     if (value->kind == KIND_NULL && may_be_id(&given[0]) && may_be_id(&given[1])) {
         struct sql_call call = {&database->context, &node->site};
         node->children[0]->value = given[0];
-        if (order_of_ids(&call, database, node->children[0], node->children[1]) != 0) {
-            *value = given[0];
-        }
+        int outcome = compare_ids(&call, database, node->children[0], node->children[1]);
+        *value = outcome == OUTCOME_EQUAL ? *value : given[0];
+        return outcome != FAILED;
     }
     return true;
 }
 
-/* With these options, even the comparison of a word may warn. */
+/* With these options, even the comparison of a word may fail. */
 enum { COMPARE_BY_KINDS = COMPARE_ORDER | COMPARE_AS_CLOCK };
 
 /* No number and no time begins with a letter, so such a text is compared by its bytes. */
@@ -585,8 +571,7 @@ static bool evaluate_truth(struct node *node, struct database *database, struct 
     }
     struct sql_call call = {&database->context, &node->site, 1, NULL, NULL, value};
     return sql_argument_convert(&call, 'b', value) ||
-           (sql_call_mismatch(&call, value, sql_argument_problem('b', value)) &&
-            sql_call_sqlite(&call, "? IS TRUE", value) && give_boolean(value, value->integer != 0));
+           sql_call_mismatch(&call, value, sql_argument_problem('b', value));
 }
 
 static bool evaluate_is_truth(struct node *node, struct database *database, struct sql_value *value)
@@ -655,31 +640,19 @@ static bool evaluate_coalesce(struct node *node, struct database *database, stru
 
 static bool evaluate_check(struct node *node, struct database *database, struct sql_value *value)
 {
-    if (!evaluate(node->children[0], database, value)) {
-        return false;
-    }
-    if (sql_is(value, node->checked_kinds)) {
-        checks_examine(node, database, value);
-    }
-    return true;
+    return evaluate(node->children[0], database, value) &&
+           (!sql_is(value, node->checked_kinds) || checks_examine(node, database, value));
 }
 
-__attribute__((noinline)) static void check_loss(struct node *node, struct database *database,
+__attribute__((noinline)) static bool check_loss(struct node *node, struct database *database,
                                                  const struct sql_value *value)
 {
     struct sql_value numeral;
     if (node->operation == CARRY_ROUNDED) {
-        if (may_be_id(value) && evaluate_digits(node->children[0], database, &numeral) &&
-            sql_is_long_integer(&numeral)) {
-            sql_call_warn(&(struct sql_call){&database->context, &node->site}, value,
-                          "does not fit 64 bits, and keeps only its first digits here; if it is an "
-                          "id, write x::text");
-        }
-    } else if (value->kind == KIND_BOOLEAN) {
-        checks_boolean_in_key(node, database, value);
-    } else if (evaluate_digits(node->children[0], database, &numeral)) {
-        checks_numeral_in_key(node, database, value, numeral.text);
+        return is_no_id(node, node->children[0], database, value);
     }
+    return !evaluate_digits(node->children[0], database, &numeral) ||
+           checks_numeral_in_key(node, database, value, numeral.text);
 }
 
 static bool evaluate_carry(struct node *node, struct database *database, struct sql_value *value)
@@ -695,12 +668,9 @@ static bool evaluate_carry(struct node *node, struct database *database, struct 
         return sql_box(&database->context, node->site.carries, value);
     }
     if (node->operation != CARRY_TO_JSON) {
-        if (sql_is(value, KINDS_REAL | KINDS_BOOLEAN)) {
-            check_loss(node, database, value);
-        }
-        return true;
+        return value->kind != KIND_REAL || check_loss(node, database, value);
     }
-    if (value->kind == KIND_BOOLEAN && (node->origins & ORIGIN_DATA) != 0) {
+    if (value->kind == KIND_BOOLEAN) {
         *value = (struct sql_value){KIND_JSON, .text = sql_word_of(value).text};
     }
     return value->kind != KIND_DOCUMENT || sql_open_document(&database->context, value);
@@ -719,17 +689,12 @@ static unsigned compare_options_of(const struct node *node, const struct node *a
     options |= node_is_constant(b) ? COMPARE_SECOND_CONSTANT : 0;
     options |= node_is_clock(a) || node_is_clock(b) ? COMPARE_AS_CLOCK : 0;
     bool chooses = node->may_be_state && node_calls(node, "min max greatest least");
-    if (chooses || (orders && (a->may_be_state || b->may_be_state) &&
-                    a->affinity != AFFINITY_TEXT && b->affinity != AFFINITY_TEXT)) {
+    bool has_text = a->is_text || b->is_text;
+    if (chooses || (orders && (a->may_be_state || b->may_be_state) && !has_text)) {
         return options | COMPARE_AS_NUMBER;
     }
-    if (a->affinity == AFFINITY_NUMBER || b->affinity == AFFINITY_NUMBER) {
-        return options | (node->type == NODE_CALL ? 0 : COMPARE_AS_NUMBER);
-    }
-    bool as_text = node->count > 2 && node->type == NODE_CALL
-                       ? false
-                       : a->affinity == AFFINITY_TEXT || b->affinity == AFFINITY_TEXT;
-    return options | (as_text ? COMPARE_AS_TEXT : 0);
+    bool is_pair = node->count == 2 || node->type != NODE_CALL;
+    return options | (has_text && is_pair ? COMPARE_AS_TEXT : 0);
 }
 
 static void prepare_call(struct tree *tree, struct node *node)
@@ -739,10 +704,9 @@ static void prepare_call(struct tree *tree, struct node *node)
     for (int i = 0; i < node->count; i++) {
         struct node *child = node->children[i];
         child->letter = sql_function_argument(node->site.function, i);
-        if (child->places.rule == PLACES_FIXED && node_calls(node, "printf format") &&
-            !node->site.makes_key) {
-            child->letter =
-                't'; /* %s shows these places, and the other conversions read the text. */
+        if (child->places.is_fixed && node_calls(node, "printf format")) {
+            /* %s shows these places, and the other conversions read the text. */
+            child->letter = 't';
         }
         child->taken_kinds = sql_argument_kinds(child->letter) | 1U << KIND_NULL;
     }
@@ -751,8 +715,7 @@ static void prepare_call(struct tree *tree, struct node *node)
 static void keep_digits_of_literal(struct tree *tree, struct node *literal)
 {
     struct long_decimal number;
-    bool is_key = literal->in_key && literal->parent->kinds != KINDS_BOOLEAN;
-    if (literal->type == NODE_LITERAL && literal->value.kind == KIND_REAL && !is_key &&
+    if (literal->type == NODE_LITERAL && literal->value.kind == KIND_REAL &&
         long_decimal_read(literal->digits, &number)) {
         char *text = tree_allocate(tree, DECIMAL_SIZE + 1);
         const leat_bytes digits = {text, decimal_write(number.digits, number.scale, text)};
@@ -768,7 +731,7 @@ static bool prepare_decimals(struct tree *tree, struct node *node)
         node->has_double = node->cast->target == CAST_REAL;
         return node->has_decimal;
     }
-    node->has_double |= node->type == NODE_ARITHMETIC && strchr("+-*", node->operation) == NULL;
+    node->has_double |= node->type == NODE_ARITHMETIC && strchr("+-*%", node->operation) == NULL;
     for (int i = 0; i < node->count; i++) {
         const struct node *child = node->children[i];
         node->has_decimal |= (child->kinds & KINDS_NUMBER) != 0 && child->has_decimal;
@@ -827,8 +790,8 @@ void evaluate_prepare(struct tree *tree, struct node *node)
         node->evaluate = node_calls(node, "nullif") ? evaluate_nullif : evaluate_call;
     } else if (node->type == NODE_CHECK) {
         checks_prepare(node);
-    } else if (is_decimal && (node->type == NODE_CAST || node->type == NODE_ARITHMETIC)) {
+    } else if (is_decimal && (node->type == NODE_CAST ||
+                              (node->type == NODE_ARITHMETIC && node->operation != '%'))) {
         node->evaluate = node->type == NODE_CAST ? evaluate_decimal_cast : evaluate_decimals;
-        node->site.in_short_key = is_in_short_key(node);
     }
 }

@@ -3,7 +3,6 @@
 
 #include "base/decimal.h"
 #include "base/try.h"
-#include "checks.h"
 #include "compile/tombstones.h"
 #include "statement.h"
 #include "syntax/parser.h"
@@ -198,11 +197,7 @@ static bool read_result(struct database *database, struct compiled *item, leat_b
     }
     if (value->kind == KIND_INTEGER ||
         (value->kind == KIND_BOOLEAN && item->form != EXPRESSION_FORMULA &&
-         (item->form != EXPRESSION_COPY || !statement->columns->writes_booleans))) {
-        if (value->kind == KIND_BOOLEAN && item->form == EXPRESSION_COPY) {
-            sql_call_warn(&(struct sql_call){context, &statement->columns->site}, value,
-                          BOOLEAN_PROBLEM);
-        }
+         item->form != EXPRESSION_COPY)) {
         char *digits = leat_scratch(database->row.ctx, DECIMAL_SIZE);
         *result = (leat_bytes){digits, decimal_write(value->integer, 0, digits)};
         return true;

@@ -45,8 +45,9 @@ static void call_evaluator(sqlite3_context *context, int count, sqlite3_value **
         !sql_value_to_sqlite(&database->context, value, context)) {
         sql_error_to_sqlite(&database->context, context);
     } else if (sql_is_long_decimal(value) && !keeps_subtype(node)) {
-        sql_call_warn(&(struct sql_call){&database->context, &node->site}, value,
-                      LONG_DECIMAL_PROBLEM);
+        (void)sql_call_mismatch(&(struct sql_call){&database->context, &node->site}, value,
+                                LONG_DECIMAL_PROBLEM);
+        sql_error_to_sqlite(&database->context, context);
     }
     database_free_values(database);
 }

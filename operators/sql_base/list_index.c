@@ -130,7 +130,7 @@ static enum item_class add_item(struct keys *keys, struct sql_context *context,
         return CLASS_OTHER;
     }
     if ((options & COMPARE_AS_TEXT) != 0) {
-        if (value.kind == KIND_BYTES || !sql_make_text(context, &value)) {
+        if (value.kind != KIND_TEXT) {
             return CLASS_OTHER;
         }
         add_bytes(keys, value.text);
@@ -215,7 +215,7 @@ static unsigned add_value(struct keys *keys, const struct list_index *index,
         return 0;
     }
     if ((index->options & COMPARE_AS_TEXT) != 0) {
-        if (value.kind == KIND_BYTES || !sql_make_text(context, &value)) {
+        if (value.kind != KIND_TEXT) {
             return ALL_CLASSES;
         }
         add_bytes(keys, value.text);

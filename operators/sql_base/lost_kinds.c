@@ -30,8 +30,7 @@ static const struct node *source_of(const struct node *node)
     return passes_on && node->count > 0 ? source_of(node->children[0]) : NULL;
 }
 
-/* Comparisons, conditions and arithmetic take a boolean as 1 or 0 anyway. Lenient SQL has always
- * taken JSON without its subtype as a text. */
+/* Comparisons, conditions and arithmetic take a boolean as 1 or 0 anyway. */
 void lost_kinds_prepare(struct node *node)
 {
     const struct node *user = node->parent, *source = source_of(node);
@@ -46,7 +45,7 @@ void lost_kinds_prepare(struct node *node)
         user->type == NODE_RESULT) {
         node->doubtful_kinds = KINDS_INTEGER;
     }
-    if (calls && !user->site.lenient && node_origin(node)->type == NODE_FIELD) {
+    if (calls && node_origin(node)->type == NODE_FIELD) {
         node->doubtful_kinds |= KINDS_TEXT;
     }
 }

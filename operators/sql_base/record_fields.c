@@ -18,7 +18,7 @@ struct field {
     struct leat_json_pick *path, *member;
 };
 
-enum watch_kind { WATCH_MISSING, WATCH_HIDDEN, WATCH_INDEX };
+enum watch_kind { WATCH_MISSING, WATCH_HIDDEN };
 
 /* A warning that is not settled yet. */
 struct watch {
@@ -190,13 +190,6 @@ bool record_fields_suspect(struct record_fields *fields, const char *table, cons
            add_watch(fields, field, WATCH_HIDDEN, table, quoted);
 }
 
-bool record_fields_watch_index(struct record_fields *fields, const char *name)
-{
-    struct field field = {.source = FIELD_OF_VALUE};
-    return strchr(name, '[') == NULL || (add_path(fields, name, false, &field) &&
-                                         add_watch(fields, field, WATCH_INDEX, NULL, name));
-}
-
 /* ---- Reading ---- */
 
 void record_fields_forget(struct record_fields *fields)
@@ -331,36 +324,6 @@ static bool observe_suspected(struct record_fields *fields, struct source *sourc
     return true;
 }
 
-static bool names_first_item(const struct record_fields *fields, const char *array, size_t size)
-{
-    for (int i = 0; i < fields->count; i++) {
-        leat_bytes name = fields->fields[i].member->name;
-        if (name.size >= size + strlen("[0]") && memcmp(name.data, array, size) == 0 &&
-            memcmp((const char *)name.data + size, "[0]", strlen("[0]")) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool observe_index(const struct record_fields *fields, leat_context *ctx, const char *name)
-{
-    struct leat_path_step step;
-    for (const char *at = name, *end; *at != 0 && (end = leat_path_step(name, at, &step)) != NULL;
-         at = end) {
-        int size = (int)(at - name);
-        if (step.name.data == NULL && size > 0 && !names_first_item(fields, name, (size_t)size)) {
-            char id[256];
-            (void)snprintf(id, sizeof id, "index:%.*s", size, name);
-            leat_warn_once(ctx, id,
-                           "in %s, the index counts from 0; write %.*s[0] for the first item, or "
-                           "%.*s->>%zu to keep this one",
-                           name, size, name, size, name, step.index);
-        }
-    }
-    return true;
-}
-
 static bool observe(struct record_fields *fields, leat_context *ctx, struct watch *watch,
                     const leat_record *record)
 {
@@ -370,9 +333,6 @@ static bool observe(struct record_fields *fields, leat_context *ctx, struct watc
         return false;
     }
     watch->record = fields->record;
-    if (watch->kind == WATCH_INDEX) {
-        return observe_index(fields, ctx, watch->name);
-    }
     return watch->kind == WATCH_MISSING ? observe_expected(fields, source, ctx, watch, text)
                                         : observe_suspected(fields, source, ctx, watch, text);
 }

@@ -48,9 +48,6 @@ bool record_fields_expect(struct record_fields *fields, enum field_source source
 /** Asks for a warning if a value has a member of the name of this column, which belongs to `table`.
  *  The name of the table is static. False if memory is short. */
 bool record_fields_suspect(struct record_fields *fields, const char *table, const char *column);
-/** Asks for a warning if this field of the value has an index above 0, and no field has 0 in its
- *  place, since other engines count from 1. False if memory is short. */
-bool record_fields_watch_index(struct record_fields *fields, const char *name);
 
 /** Forgets the record before. */
 void record_fields_forget(struct record_fields *fields);

@@ -2,7 +2,6 @@
 /* Makes records of the rows of a statement. A function returns false after an error. */
 #include "base/scratch.h"
 #include "base/unchanged.h"
-#include "checks.h"
 #include "functions/arguments.h"
 #include "kept_fields.h"
 #include "spread.h"
@@ -24,7 +23,7 @@ static bool read_bytes(struct statement *statement, int index, leat_bytes *bytes
         !statement_check_key(statement, index, value)) {
         return false;
     }
-    if (value->kind == KIND_BOOLEAN && column->writes_booleans && column->role != COLUMN_KEY) {
+    if (value->kind == KIND_BOOLEAN && column->role != COLUMN_KEY) {
         *value = sql_word_of(value);
     }
     if (value->kind != KIND_NULL && value->kind != KIND_TEXT &&
@@ -107,10 +106,6 @@ static bool add_computed(struct statement *statement, int index)
     struct sql_value *value = &statement->database->result;
     if (!statement_column(statement, index, value)) {
         return false;
-    }
-    if (value->kind == KIND_BOOLEAN && !column->writes_booleans) {
-        sql_call_warn(&(struct sql_call){context, &column->site}, value, BOOLEAN_PROBLEM);
-        value->kind = KIND_INTEGER;
     }
     if (value->kind == KIND_DOCUMENT && !sql_open_document(context, value)) {
         return false;

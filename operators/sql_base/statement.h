@@ -26,11 +26,10 @@ enum column_role {
 
 struct result_column {
     enum column_role role;
-    const char *name;     /* This is the name of the field or header. */
-    leat_bytes before;    /* This stands before a field's value: `,"name":`. */
-    int field;            /* This is the field that the column is alone, or -1. */
-    bool writes_booleans; /* A boolean is written as true or false, and not as 1 or 0. */
-    bool is_boxed;        /* SQLite gives its value in a box. */
+    const char *name;  /* This is the name of the field or header. */
+    leat_bytes before; /* This stands before a field's value: `,"name":`. */
+    int field;         /* This is the field that the column is alone, or -1. */
+    bool is_boxed;     /* SQLite gives its value in a box. */
     enum carries carries;
     unsigned key_forms; /* See checks_form_of_key. */
     struct node *node;

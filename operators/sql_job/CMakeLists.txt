@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # The fuzzer links the same objects as the plugin.
 add_library(operators_sql_job OBJECT compiler.c declared_rows.c document.c dry_run.c from.c groups.c infer.c joins.c memory.c names.c narrow.c
-    over.c parse_queries.c parse_statements.c print.c ranks.c relation.c select.c spellings.c statements.c
+    over.c parse_queries.c parse_statements.c pitfalls.c print.c ranks.c relation.c select.c spellings.c statements.c
     table_joins.c table_keys.c types.c window_joins.c)
 target_sources(operators_sql_job PRIVATE dependencies.c dialect.c foreign_syntax.c keys.c lineage.c messages.c nested.c precision.c
     row_fields.c sinks.c updates.c zones.c)

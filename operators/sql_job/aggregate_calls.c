@@ -293,7 +293,7 @@ static const struct type *type_of_result(const struct call *call)
                                                           : TYPE_DECIMAL);
     case AGGREGATE_GIVES_LIST: {
         struct type *list = tree_allocate(call->tree, sizeof *list);
-        *list = (struct type){TYPE_JSON, "JSON", "", shown};
+        *list = (struct type){TYPE_JSON, "JSON", "", shown, .counts_from_one = true};
         return list;
     }
     default:

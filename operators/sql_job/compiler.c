@@ -173,7 +173,7 @@ static void begin_file(struct tree *tree, void *argument)
             dialect_set(&compiler->job, option);
         }
     }
-    foreign_syntax_warn_of_hints(&compiler->job);
+    foreign_syntax_refuse_hints(&compiler->job);
 }
 
 static void create_one(struct tree *tree, void *argument)

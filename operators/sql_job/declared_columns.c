@@ -39,7 +39,7 @@ static void read_timestamp(struct job *job, struct column *column)
 /* Returns the scope of an expression over the records. It lacks columns that have no type yet. */
 static struct scope scope_of_records(struct job *job, struct columns columns)
 {
-    struct scope scope = {job, .is_stateless = true, .is_declaration = true};
+    struct scope scope = {job, .is_declaration = true};
     for (int i = 0; i < columns.count; i++) {
         struct column column = columns.items[i];
         if (column.derivation != NULL) {

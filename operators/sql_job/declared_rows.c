@@ -91,10 +91,8 @@ static void write_not_null(struct job *job, struct entry *node, const struct col
     if (declared->is_not_null && is_field(column) && column->meaning.key_part == 0) {
         add_item(job, node, "not_null", column->name);
     }
-    if (declared->inner_not_null_at != NULL ||
-        (declared->is_not_null && column->derivation != NULL)) {
-        job_note(job,
-                 declared->inner_not_null_at != NULL ? declared->inner_not_null_at : declared->at,
+    if (declared->is_not_null && column->derivation != NULL) {
+        job_note(job, declared->at,
                  "NOT NULL is checked only for whole columns of the value, so queries may get NULL "
                  "here; drop such rows with WHERE");
     }

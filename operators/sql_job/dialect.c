@@ -1,17 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Each difference has a function that finds it by the types, and one that prints the standard
- * meaning. That SQL is a stored format, like all that print.c gives. */
+/* Each rewrite has a function that finds its expression by the types, and one that prints it. That
+ * SQL is a stored format, like all that print.c gives. */
 #include "dialect.h"
 
-#include "messages.h"
-#include "sql_base/compile/changed_meanings.h"
 #include "sql_base/functions/user.h"
 
 #include <string.h>
 #include <strings.h>
-
-/* An UNLIKELY difference is rewritten, but gives no warning. */
-enum difference { NONE, UNLIKELY, LIKELY };
 
 bool dialect_is_option(const struct option *option)
 {
@@ -25,13 +20,14 @@ void dialect_set(struct job *job, const struct option *option)
     if (wrong != NULL) {
         refuse(job->tree, option->at, "%s", wrong);
     }
-    job->has_dialect = true;
-    job->is_standard = strcasecmp(name, "standard") == 0;
-    if (!job->is_standard && strcasecmp(name, "leat") != 0) {
-        refuse(job->tree, option->at,
-               "there is no such dialect; write 'standard' for the meanings that Flink and DuckDB "
-               "share, or 'leat'");
+    if (strcasecmp(name, "standard") != 0) {
+        refuse(job->tree, option->at, "%s",
+               strcasecmp(name, "leat") == 0
+                   ? "the dialect 'leat' is gone; remove this SET, and see the upgrade to 0.7.0 in "
+                     "CHANGELOG.md for the expressions that change"
+                   : "there is only the dialect 'standard'; remove this SET");
     }
+    job->is_standard = true;
 }
 
 /* ---- Operands ---- */
@@ -71,8 +67,7 @@ static const char *print_call(const struct scope *scope, const char *name, const
     struct job *job = scope->job;
     if (sql_user_find(job->functions, name, -1) != NULL) {
         refuse(job->tree, node->text.data,
-               "a plugin has a function %s, and the standard dialect needs the shipped one here; "
-               "rename it",
+               "a plugin has a function %s, and this expression needs the shipped one; rename it",
                name);
     }
     struct text sql = {0};
@@ -89,49 +84,36 @@ static bool is_path(const struct scope *scope, const struct node *node)
     return node->type == NODE_NAME && node->token.kind == TOKEN_PATH && scope->ungrouped == NULL;
 }
 
-static enum difference find_number_as_key(const struct scope *scope, const struct node *node)
-{
-    bool found = is_path(scope, node)
-                     ? names_require(scope->job, scope->columns, node).has_index_of_map
-                     : node_calls(node, "#subscript") && kind_of(scope, node, 1) == TYPE_INTEGER &&
-                           infer_type(scope, node->children[0])->is_map;
-    return found ? LIKELY : NONE;
-}
-
-/* An index of 0 and a difference show that the author counts from 0. */
-static enum difference find_index(const struct scope *scope, const struct node *node)
+/* The index of JSON stays as it is written. */
+static bool is_index(const struct scope *scope, const struct node *node)
 {
     if (is_path(scope, node)) {
-        const struct reference field = names_require(scope->job, scope->columns, node);
-        return field.has_positive_index ? LIKELY : field.from_one != NULL ? UNLIKELY : NONE;
+        return names_require(scope->job, scope->columns, node).from_one != NULL;
     }
-    if (!node_calls(node, "#subscript") || kind_of(scope, node, 1) == TYPE_TEXT) {
-        return NONE;
-    }
-    const struct node *index = node->children[1];
-    bool counts_from_zero =
-        is_literal(index, TOKEN_NUMBER)
-            ? index->negated || token_is(index->token, "0")
-            : index->type == NODE_ARITHMETIC && strchr("-%", index->operation) != NULL;
-    return counts_from_zero ? UNLIKELY : LIKELY;
+    return node_calls(node, "#subscript") && kind_of(scope, node, 1) != TYPE_TEXT &&
+           infer_type(scope, node->children[0])->counts_from_one;
 }
 
 static const char *print_index(const struct scope *scope, const struct node *node)
 {
+    if (node->type != NODE_NAME && !infer_type(scope, node->children[0])->is_map &&
+        token_is(node->children[1]->token, "0") && node_is_constant(node->children[1])) {
+        refuse(scope->job->tree, node->children[1]->text.data, ZERO_INDEX_PROBLEM);
+    }
     const char *item = node->type == NODE_NAME
                            ? names_require(scope->job, scope->columns, node).from_one
                            : print_call(scope, "item_at", node, sql_of);
     return tree_format(scope->job->tree, "%s%s", item, infer_type(scope, node)->cast);
 }
 
-static enum difference find_json_boolean(const struct scope *scope, const struct node *node)
+static bool is_json_boolean(const struct scope *scope, const struct node *node)
 {
     for (int i = 0; node_calls(node, "json_array json_object") && i < node->count; i++) {
         if (node->children[i]->type != NODE_NAME && kind_of(scope, node, i) == TYPE_BOOLEAN) {
-            return LIKELY;
+            return true;
         }
     }
-    return NONE;
+    return false;
 }
 
 static const char *print_json_boolean(const struct scope *scope, const struct node *node)
@@ -143,13 +125,13 @@ static const char *print_json_boolean(const struct scope *scope, const struct no
 
 /* ---- Texts ---- */
 
-static enum difference find_like(const struct scope *scope, const struct node *node)
+static bool is_like(const struct scope *scope, const struct node *node)
 {
     const char *pattern = node_calls(node, "#like") ? constant_text(scope, node->children[1]) : "";
     while (pattern != NULL && *pattern != 0 && (unsigned)((*pattern | 0x20) - 'a') >= 26) {
         pattern++;
     }
-    return pattern == NULL || *pattern != 0 ? LIKELY : NONE;
+    return pattern == NULL || *pattern != 0;
 }
 
 /* The parser has put a NOT around a negated call, but the word lies within the call's text. */
@@ -159,10 +141,10 @@ static const char *print_like(const struct scope *scope, const struct node *node
                        print_call(scope, "like_with_case", node, sql_of));
 }
 
-static enum difference find_case(const struct scope *scope, const struct node *node)
+static bool is_case(const struct scope *scope, const struct node *node)
 {
     (void)scope;
-    return node_calls(node, "upper lower") ? LIKELY : NONE;
+    return node_calls(node, "upper lower");
 }
 
 static const char *print_case(const struct scope *scope, const struct node *node)
@@ -170,15 +152,13 @@ static const char *print_case(const struct scope *scope, const struct node *node
     return print_call(scope, node_calls(node, "upper") ? "ucase" : "lcase", node, sql_of);
 }
 
-static enum difference find_substring(const struct scope *scope, const struct node *node)
+static bool is_substring(const struct scope *scope, const struct node *node)
 {
     if (!node_calls(node, "#substring") || kind_of(scope, node, 1) != TYPE_INTEGER) {
-        return NONE;
+        return false;
     }
     const struct node *start = node->children[1];
-    return start->negated || node_calls(start, "-") ? LIKELY
-           : node_is_constant(start)                ? NONE
-                                                    : UNLIKELY;
+    return start->negated || !node_is_constant(start);
 }
 
 static const char *print_substring(const struct scope *scope, const struct node *node)
@@ -187,23 +167,23 @@ static const char *print_substring(const struct scope *scope, const struct node 
 }
 
 /* Flink has these functions too, but without flags. */
-static enum difference find_pattern(const struct scope *scope, const struct node *node)
+static bool is_pattern(const struct scope *scope, const struct node *node)
 {
     if (!node_calls(node, "regexp_extract regexp_extract_all regexp_replace") || node->count < 2 ||
         node->count > 3) {
-        return NONE;
+        return false;
     }
     const char *at = constant_text(scope, node->children[1]);
     if (at == NULL || strncmp(at, "(?-s)", 5) == 0 || strncmp(at, "(?s)", 4) == 0) {
-        return at == NULL ? UNLIKELY : NONE;
+        return at == NULL;
     }
     for (bool in_class = false; *at != 0; at += 1 + (*at == '\\' && at[1] != 0)) {
         in_class = *at == '[' || (in_class && *at != ']');
-        if (!in_class && (*at == '.' || (*at == '|' && node_calls(node, "regexp_extract")))) {
-            return LIKELY;
+        if (!in_class && *at == '.') {
+            return true;
         }
     }
-    return node_calls(node, "regexp_extract") ? UNLIKELY : NONE;
+    return node_calls(node, "regexp_extract");
 }
 
 static const char *sql_with_perl_pattern(const struct scope *scope, const struct node *node,
@@ -226,30 +206,27 @@ static bool is_cast_to_text(const struct node *node)
            (node->cast->target == CAST_TEXT || node->cast->target == CAST_STRING);
 }
 
-static enum difference find_operand(const struct scope *scope, const struct node *node,
-                                    enum type_kind kind)
+static bool has_operand(const struct scope *scope, const struct node *node, enum type_kind kind)
 {
     for (int i = 0; i < node->count; i++) {
         if (kind_of(scope, node, i) == kind) {
-            return LIKELY;
+            return true;
         }
     }
-    return NONE;
+    return false;
 }
 
-static enum difference find_time_as_text(const struct scope *scope, const struct node *node)
+static bool is_time_as_text(const struct scope *scope, const struct node *node)
 {
-    return is_cast_to_text(node) || node_calls(node, "|| concat concat_ws")
-               ? find_operand(scope, node, TYPE_TIMESTAMP)
-               : NONE;
+    return (is_cast_to_text(node) || node_calls(node, "|| concat concat_ws")) &&
+           has_operand(scope, node, TYPE_TIMESTAMP);
 }
 
-static enum difference find_boolean_as_text(const struct scope *scope, const struct node *node)
+static bool is_boolean_as_text(const struct scope *scope, const struct node *node)
 {
-    bool is_lenient_cast =
-        node->type == NODE_CAST && node->cast->target == CAST_TEXT && node->site.lenient;
-    return is_lenient_cast || node_calls(node, "||") ? find_operand(scope, node, TYPE_BOOLEAN)
-                                                     : NONE;
+    bool is_plain_cast =
+        node->type == NODE_CAST && node->cast->target == CAST_TEXT && node->cast->is_plain;
+    return (is_plain_cast || node_calls(node, "||")) && has_operand(scope, node, TYPE_BOOLEAN);
 }
 
 static bool makes_whole(const struct node *node)
@@ -257,11 +234,10 @@ static bool makes_whole(const struct node *node)
     return node_calls(node, "round floor ceil ceiling trunc") && node->count == 1;
 }
 
-static enum difference find_double_as_text(const struct scope *scope, const struct node *node)
+static bool is_double_as_text(const struct scope *scope, const struct node *node)
 {
-    return is_cast_to_text(node) && makes_whole(node->children[0])
-               ? find_operand(scope, node, TYPE_DOUBLE)
-               : NONE;
+    return is_cast_to_text(node) && makes_whole(node->children[0]) &&
+           has_operand(scope, node, TYPE_DOUBLE);
 }
 
 static const char *sql_as_text(const struct scope *scope, const struct node *node, int child)
@@ -286,15 +262,14 @@ static const char *print_as_text(const struct scope *scope, const struct node *n
 }
 
 /* The two engines write other items differently. */
-static enum difference find_array_as_text(const struct scope *scope, const struct node *node)
+static bool is_array_as_text(const struct scope *scope, const struct node *node)
 {
-    if (!is_cast_to_text(node) || !node->site.lenient) {
-        return NONE;
+    if (!is_cast_to_text(node) || !node->cast->is_plain) {
+        return false;
     }
     const struct type *array = infer_type(scope, node->children[0]), *item = array->element;
-    return item != NULL && !array->is_map && (item->kind == TYPE_TEXT || item->kind == TYPE_INTEGER)
-               ? LIKELY
-               : NONE;
+    return item != NULL && !array->is_map &&
+           (item->kind == TYPE_TEXT || item->kind == TYPE_INTEGER);
 }
 
 static const char *print_array_as_text(const struct scope *scope, const struct node *node)
@@ -303,16 +278,13 @@ static const char *print_array_as_text(const struct scope *scope, const struct n
                        sql_of(scope, node, 0));
 }
 
-static enum difference find_cast_of_text(const struct scope *scope, const struct node *node)
+static bool is_cast_of_text(const struct scope *scope, const struct node *node)
 {
-    if (node->type != NODE_CAST || !node->site.lenient || kind_of(scope, node, 0) != TYPE_TEXT) {
-        return NONE;
+    if (node->type != NODE_CAST || !node->cast->is_plain || kind_of(scope, node, 0) != TYPE_TEXT) {
+        return false;
     }
     const struct type *type = type_of_cast(node->cast);
-    if (!type_is_number(type) && !type_is_time(type) && type->kind != TYPE_BOOLEAN) {
-        return NONE;
-    }
-    return node_is_constant(node->children[0]) ? UNLIKELY : LIKELY;
+    return type_is_number(type) || type_is_time(type) || type->kind == TYPE_BOOLEAN;
 }
 
 static const char *print_cast_of_text(const struct scope *scope, const struct node *node)
@@ -329,17 +301,16 @@ static const char *print_cast_of_text(const struct scope *scope, const struct no
 
 /* ---- Numbers and times ---- */
 
-static enum difference find_remainder(const struct scope *scope, const struct node *node)
+static bool is_remainder(const struct scope *scope, const struct node *node)
 {
-    enum difference difference = NONE;
     for (int i = 0; node->type == NODE_ARITHMETIC && node->operation == '%' && i < 2; i++) {
         enum type_kind kind = kind_of(scope, node, i);
-        if ((kind == TYPE_DECIMAL || kind == TYPE_DOUBLE) && !makes_whole(node->children[i])) {
-            return LIKELY;
+        if (kind == TYPE_UNKNOWN ||
+            ((kind == TYPE_DECIMAL || kind == TYPE_DOUBLE) && !makes_whole(node->children[i]))) {
+            return true;
         }
-        difference = kind == TYPE_UNKNOWN ? UNLIKELY : difference;
     }
-    return difference;
+    return false;
 }
 
 static const char *print_remainder(const struct scope *scope, const struct node *node)
@@ -347,9 +318,9 @@ static const char *print_remainder(const struct scope *scope, const struct node 
     return print_call(scope, "mod", node, sql_of);
 }
 
-static enum difference find_hex(const struct scope *scope, const struct node *node)
+static bool is_hex(const struct scope *scope, const struct node *node)
 {
-    return node_calls(node, "hex") ? find_operand(scope, node, TYPE_INTEGER) : NONE;
+    return node_calls(node, "hex") && has_operand(scope, node, TYPE_INTEGER);
 }
 
 static const char *print_hex(const struct scope *scope, const struct node *node)
@@ -359,14 +330,12 @@ static const char *print_hex(const struct scope *scope, const struct node *node)
                        sql, sql);
 }
 
-static enum difference find_second(const struct scope *scope, const struct node *node)
+static bool is_second(const struct scope *scope, const struct node *node)
 {
     const char *unit = node_calls(node, "date_part datepart") && node->count == 2
                            ? constant_text(scope, node->children[0])
                            : NULL;
-    return unit != NULL && (strcasecmp(unit, "second") == 0 || strcasecmp(unit, "seconds") == 0)
-               ? LIKELY
-               : NONE;
+    return unit != NULL && (strcasecmp(unit, "second") == 0 || strcasecmp(unit, "seconds") == 0);
 }
 
 static const char *print_second(const struct scope *scope, const struct node *node)
@@ -375,46 +344,27 @@ static const char *print_second(const struct scope *scope, const struct node *no
                        sql_of(scope, node, 1));
 }
 
-/* ---- All differences ---- */
+/* ---- All rewrites ---- */
 
 static const struct rule {
-    enum difference (*find)(const struct scope *, const struct node *);
+    bool (*applies)(const struct scope *, const struct node *);
     const char *(*print)(const struct scope *, const struct node *);
     enum changed_meaning change;
-    const char *meaning, *fix;
 } rules[] = {
-    {find_number_as_key, print_index, CHANGED_KEY_OF_MAP, "a number finds no key of a MAP",
-     "item_at(map, n)"},
-    {find_index, print_index, CHANGED_INDEX, "the index counts from 0",
-     "item_at(array, n) to count from 1"},
-    {find_json_boolean, print_json_boolean, CHANGED_JSON_BOOLEAN,
-     "a computed boolean becomes 1 or 0", "json_build_array or json_build_object"},
-    {find_like, print_like, CHANGED_LIKE, "LIKE ignores case",
-     "ILIKE to ignore case, GLOB or like_with_case(text, pattern) to respect it"},
-    {find_case, print_case, CHANGED_CASE, "only the letters of ASCII change their case",
-     "ucase or lcase"},
-    {find_substring, print_substring, CHANGED_SUBSTRING,
-     "a negative start does not count from the end", "substr(text, start, count)"},
-    {find_pattern, print_pattern, CHANGED_PATTERN,
-     "a dot matches a line break or may take one byte, and | may take the longest match",
-     "(?-s) at the start of the pattern"},
-    {find_time_as_text, print_as_text, CHANGED_TIME_AS_TEXT,
-     "the text of a TIMESTAMP has a T in place of the space",
-     "date_format(time, 'yyyy-MM-dd HH:mm:ss')"},
-    {find_boolean_as_text, print_as_text, CHANGED_BOOLEAN_AS_TEXT,
-     "the text of a BOOLEAN is 1 or 0", "x::text"},
-    {find_double_as_text, print_as_text, CHANGED_DOUBLE_AS_TEXT,
-     "the text of a rounded DOUBLE lacks .0", "x::double::text"},
-    {find_array_as_text, print_array_as_text, CHANGED_ARRAY_AS_TEXT, "an ARRAY stays JSON",
-     "array_join(array, ', '), x::text for its JSON"},
-    {find_cast_of_text, print_cast_of_text, CHANGED_CAST_OF_TEXT,
-     "a text that does not convert gives a value such as 0",
-     "x::type to fail the record, TRY_CAST for NULL"},
-    {find_remainder, print_remainder, CHANGED_REMAINDER, "% drops the fractions of its operands",
-     "mod(x, y)"},
-    {find_hex, print_hex, CHANGED_HEX, "hex encodes the decimal digits of a number",
-     "printf('%X', n)"},
-    {find_second, print_second, CHANGED_SECOND, "the second has its fraction", "second(time)"},
+    {is_index, print_index, CHANGED_INDEX},
+    {is_json_boolean, print_json_boolean, CHANGED_JSON_BOOLEAN},
+    {is_like, print_like, CHANGED_LIKE},
+    {is_case, print_case, CHANGED_CASE},
+    {is_substring, print_substring, CHANGED_SUBSTRING},
+    {is_pattern, print_pattern, CHANGED_PATTERN},
+    {is_time_as_text, print_as_text, CHANGED_TIME_AS_TEXT},
+    {is_boolean_as_text, print_as_text, CHANGED_BOOLEAN_AS_TEXT},
+    {is_double_as_text, print_as_text, CHANGED_DOUBLE_AS_TEXT},
+    {is_array_as_text, print_array_as_text, CHANGED_ARRAY_AS_TEXT},
+    {is_cast_of_text, print_cast_of_text, CHANGED_CAST_OF_TEXT},
+    {is_remainder, print_remainder, CHANGED_REMAINDER},
+    {is_hex, print_hex, CHANGED_HEX},
+    {is_second, print_second, CHANGED_SECOND},
 };
 
 static bool calls_plugin(const struct scope *scope, const struct node *node)
@@ -422,11 +372,10 @@ static bool calls_plugin(const struct scope *scope, const struct node *node)
     return node->type == NODE_CALL && sql_user_find(scope->job->functions, node->name, -1) != NULL;
 }
 
-static const struct rule *find_rule(const struct scope *scope, const struct node *node,
-                                    enum difference least)
+static const struct rule *find_rule(const struct scope *scope, const struct node *node)
 {
     for (size_t i = 0; !calls_plugin(scope, node) && i < sizeof rules / sizeof *rules; i++) {
-        if (rules[i].find(scope, node) >= least) {
+        if (rules[i].applies(scope, node)) {
             return &rules[i];
         }
     }
@@ -445,67 +394,58 @@ bool dialect_reads_now(const struct scope *scope, const struct node *node)
     return text != NULL && strcasecmp(text, "now") == 0;
 }
 
-bool dialect_is_dayofweek(const struct scope *scope, const struct node *node)
-{
-    return node_calls(node, "dayofweek") && node->count == 1 && !node->is_window &&
-           !calls_plugin(scope, node);
-}
-
 bool dialect_rewrites(const struct scope *scope, const struct node *node)
 {
-    return scope->job->is_standard && find_rule(scope, node, UNLIKELY) != NULL;
+    return find_rule(scope, node) != NULL;
 }
 
-/* 0.6.0 made these rewrites only in a file that sets the dialect. */
-static void tell_changed_meaning(const struct scope *scope, const struct node *node)
+void dialect_tell(struct job *job, const char *at, enum changed_meaning change, const char *sql)
 {
-    struct job *job = scope->job;
-    const struct rule *rule = job->is_standard ? NULL : find_rule(scope, node, UNLIKELY);
-    if (rule != NULL) {
-        job->host->tell_changed_meaning(
-            job->host, (size_t)((const char *)node->text.data - job->tree->begin),
-            changed_meaning_describe(job->tree, rule->change, sql_quote(node->text).text));
+    job->host->tell_changed_meaning(job->host, (size_t)(at - job->tree->begin),
+                                    changed_meaning_describe(job->tree, change, sql));
+}
+
+/* Returns what has changed for a node without a rewrite since 0.6.0, or else CHANGED_COUNT. */
+static enum changed_meaning find_other_change(const struct scope *scope, const struct node *node)
+{
+    bool is_json_index = is_path(scope, node)
+                             ? names_require(scope->job, scope->columns, node).has_json_index
+                             : node_calls(node, "#subscript") &&
+                                   kind_of(scope, node, 1) != TYPE_TEXT && !is_index(scope, node);
+    if (is_json_index && scope->job->is_standard) {
+        return CHANGED_JSON_INDEX;
     }
+    if (is_cast_to_text(node) && node->cast->target == CAST_TEXT && node->cast->is_plain &&
+        !is_array_as_text(scope, node) &&
+        (kind_of(scope, node, 0) == TYPE_JSON || kind_of(scope, node, 0) == TYPE_UNKNOWN)) {
+        return CHANGED_JSON_AS_TEXT;
+    }
+    bool is_converted =
+        node->parent != NULL && node->parent->type >= NODE_CAST && node->parent->type <= NODE_OR;
+    return node_calls(node, "->> json_extract") && !is_converted && !calls_plugin(scope, node)
+               ? CHANGED_JSON_BOOLEAN
+               : CHANGED_COUNT;
 }
 
 const char *dialect_print(const struct scope *scope, const struct node *node)
 {
-    struct job *job = scope->job;
-    if (dialect_is_dayofweek(scope, node)) {
-        job_warn(job, node->text.data,
-                 "DAYOFWEEK gives 1 for Sunday as in Flink, and not 0 as in DuckDB; write "
-                 "EXTRACT(DOW FROM time) + 1 if that is meant");
-        return tree_format(job->tree, "(extract(dow from %s) + 1)", sql_of(scope, node, 0));
+    const struct rule *rule = find_rule(scope, node);
+    /* 0.6.0 made the rewrites only in a file that sets the dialect. */
+    enum changed_meaning change =
+        rule != NULL && !scope->job->is_standard ? rule->change : find_other_change(scope, node);
+    if (change != CHANGED_COUNT) {
+        dialect_tell(scope->job, node->text.data, change, sql_quote(node->text).text);
     }
-    tell_changed_meaning(scope, node);
-    if (job->has_dialect && !job->is_standard) {
-        return NULL;
-    }
-    if (dialect_reads_now(scope,
-                          node)) { /* No dialect reads the clock, since a replay must agree. */
-        job_warn(job, node->text.data,
-                 "%s%s is the time of the row itself and not of the clock, so no row is older than "
-                 "it; write a constant time, "
-                 "a window such as HOP for recent rows, or the time column if you mean that",
-                 sql_quote(node->text).text, node_calls(node, "now") ? "" : ", like now(),");
-    }
-    const struct rule *rule = find_rule(scope, node, job->is_standard ? UNLIKELY : LIKELY);
-    if (rule != NULL && !job->is_standard) {
-        job_warn(job, node->text.data,
-                 "in %s, %s, unlike in Flink and DuckDB; write %s, or SET dialect = 'standard'",
-                 sql_quote(node->text).text, rule->meaning, rule->fix);
-    }
-    return rule != NULL && job->is_standard ? rule->print(scope, node) : NULL;
+    return rule != NULL ? rule->print(scope, node) : NULL;
 }
 
 const struct type *dialect_type(const struct scope *scope, const struct node *call)
 {
-    bool is_standard = scope->job->is_standard;
-    if (node_calls(call, "item_at") || (is_standard && find_index(scope, call) != NONE)) {
+    if (node_calls(call, "item_at") || is_index(scope, call)) {
         const struct node *array = call->children[0];
         return node_calls(array, "split") && !calls_plugin(scope, array)
                    ? type_of_kind(TYPE_TEXT)
                    : infer_type(scope, array)->element;
     }
-    return is_standard && find_second(scope, call) != NONE ? type_of_kind(TYPE_INTEGER) : NULL;
+    return is_second(scope, call) ? type_of_kind(TYPE_INTEGER) : NULL;
 }

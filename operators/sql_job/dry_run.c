@@ -82,7 +82,7 @@ _Noreturn static void explain(const struct scope *scope, const struct node *node
     struct tree *tree = scope->job->tree;
     const struct nodes operands = print_operands(tree, node);
     const char *whole = tree_format(tree, "in %s, ", quote(print_unchecked(scope, node)).text);
-    const char *message = replace(tree, error, whole, "");
+    const char *message = replace(tree, replace(tree, error, whole, ""), "\"(?-s)", "\"");
     for (int i = 0; i < operands.count; i++) {
         const struct node *operand = operands.items[i];
         if (operand->type != NODE_LITERAL) {

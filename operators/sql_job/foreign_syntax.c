@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "foreign_syntax.h"
 
-#include "messages.h"
-
 #include <string.h>
 
 enum { WORD_LIMIT = 3 };
@@ -143,25 +141,25 @@ const char *foreign_syntax_aggregate_fix(const struct node *call)
 
 /* ---- Hints ---- */
 
-static void warn_of_hint(struct job *job, const char *at)
+static void refuse_hint(struct job *job, const char *at)
 {
     struct token name = token_read(at + strlen("/*+"), true);
     if (name.kind == TOKEN_NAME) {
-        job_warn(
-            job, at, "the hint %.*s is ignored; %s", name.size, name.at,
-            token_is(name, "state_ttl") ? "remove it, and bound a join by its time columns, or "
-                                          "other state with SET operators.NODE.params.ttl = '1d'"
-            : token_is(name, "options") ? "remove it, and put options into the WITH of the source"
-                                        : "remove it");
+        refuse(job->tree, at, "the hint %.*s is not supported; %s", name.size, name.at,
+               token_is(name, "state_ttl") ? "remove it, and bound a join by its time columns, or "
+                                             "other state with SET operators.NODE.params.ttl = '1d'"
+               : token_is(name, "options")
+                   ? "remove it, and put options into the WITH of the source"
+                   : "remove it");
     }
 }
 
 /* Only space and comments lie between two tokens. */
-static void warn_within_gap(struct job *job, const char *at, const char *end)
+static void refuse_within_gap(struct job *job, const char *at, const char *end)
 {
     while (at != NULL && at < end) {
         if (strncmp(at, "/*+", 3) == 0) {
-            warn_of_hint(job, at);
+            refuse_hint(job, at);
         }
         if (strncmp(at, "/*", 2) == 0) {
             at = strstr(at + 2, "*/");
@@ -172,11 +170,11 @@ static void warn_within_gap(struct job *job, const char *at, const char *end)
     }
 }
 
-void foreign_syntax_warn_of_hints(struct job *job)
+void foreign_syntax_refuse_hints(struct job *job)
 {
     for (struct token token = token_read(job->tree->begin, true); token.kind != TOKEN_END;) {
         struct token next = job_next_token(token);
-        warn_within_gap(job, token.at + token.size, next.at);
+        refuse_within_gap(job, token.at + token.size, next.at);
         token = next;
     }
 }

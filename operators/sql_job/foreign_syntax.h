@@ -12,8 +12,8 @@ void foreign_syntax_explain(struct tree *tree, struct token first);
 bool foreign_syntax_is_join(const struct parser *parser);
 /** For a call of an unknown function: refuses a later argument of the form `x -> ...`. */
 void foreign_syntax_refuse_lambda(struct tree *tree, const struct node *call);
-/** Warns of each hint in the file, which is a comment to Leat. */
-void foreign_syntax_warn_of_hints(struct job *job);
+/** Refuses the first hint in the file, which would pass for a comment. */
+void foreign_syntax_refuse_hints(struct job *job);
 /** Returns the next token. The lexer takes a square bracket for a quote, which could hide
  *  others. */
 struct token job_next_token(struct token token);

@@ -176,6 +176,10 @@ static const struct type *type_of_call(const struct scope *scope, const struct n
         type->is_canonical = true;
         return type;
     }
+    if (node_calls(call, "||")) {
+        const struct type *joined = common_type(scope, call, 0, 1);
+        return joined->kind == TYPE_JSON ? joined : type_of_kind(TYPE_TEXT);
+    }
     if (node_calls(call, "if iif")) {
         return type_of_case(scope, call);
     }
@@ -214,6 +218,22 @@ static const struct type *type_of_call(const struct scope *scope, const struct n
     return type != NULL ? type : type_of_kinds(function->result);
 }
 
+/* Notes that a call gives an array of SQL, or something that may hold one. */
+static const struct type *with_indexes(const struct scope *scope, const struct node *call,
+                                       const struct type *type)
+{
+    if ((type->kind != TYPE_JSON && type->kind != TYPE_UNKNOWN) || type->counts_from_one ||
+        sql_user_find(scope->job->functions, call->name, -1) != NULL) {
+        return type;
+    }
+    bool from_one = node_gives_array(call) || token_is(call->token, "struct struct_pack map {");
+    if (node_calls(call, "#subscript item_at")) {
+        const struct type *outer = infer_type(scope, call->children[0]);
+        from_one = outer->counts_from_one && outer->element == NULL;
+    }
+    return from_one ? type_from_one(type->kind) : type;
+}
+
 const struct type *infer_type(const struct scope *scope, const struct node *node)
 {
     const struct column *column = scope_column(scope, node);
@@ -235,8 +255,7 @@ const struct type *infer_type(const struct scope *scope, const struct node *node
     case NODE_CAST:
         return type_of_cast(node->cast);
     case NODE_CALL:
-        return dialect_is_dayofweek(scope, node) ? type_of_kind(TYPE_INTEGER)
-                                                 : type_of_call(scope, node);
+        return with_indexes(scope, node, type_of_call(scope, node));
     case NODE_ARITHMETIC:
         return type_of_arithmetic(scope, node);
     case NODE_CASE:

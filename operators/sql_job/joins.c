@@ -12,7 +12,7 @@
 
 static struct scope scope_of(const struct join *join, const struct relation *relation)
 {
-    return (struct scope){join->job, relation->columns, .is_stateless = true};
+    return (struct scope){join->job, relation->columns};
 }
 
 struct entry *join_add_node(struct join *join, const char *use)

@@ -34,18 +34,18 @@ static const struct column *find_column(struct job *job, struct columns columns,
 }
 
 static void add_step_from_one(struct job *job, struct reference *reference, const char *name,
-                              bool is_index)
+                              bool is_index, bool counts_from_one)
 {
     struct tree *tree = job->tree;
     const char *outer = reference->from_one;
-    if (is_index && reference->column->path != NULL) {
+    if (is_index && counts_from_one && reference->column->path != NULL) {
         outer = outer != NULL
                     ? outer
                     : tree_format(tree, "%s%s", reference->column->path, reference->steps);
         reference->from_one = tree_format(tree, "item_at(%s, %s)", outer, name);
-        reference->has_positive_index |= *name != '-' && name[strspn(name, "0")] != 0;
     } else if (outer != NULL) {
-        reference->from_one = tree_format(tree, "%s[%s]", outer, text_quoted(tree, name, '\''));
+        reference->from_one =
+            tree_format(tree, "%s[%s]", outer, is_index ? name : text_quoted(tree, name, '\''));
     }
 }
 
@@ -59,7 +59,7 @@ static void add_step(struct job *job, struct reference *reference, struct step s
                "ARRAY, MAP or JSON",
                reference->name, outer->name);
     }
-    reference->type = outer->element != NULL ? outer->element : type_of_kind(TYPE_UNKNOWN);
+    reference->type = type_of_item(outer);
     bool is_declared = outer->fields.count == 0;
     for (int i = 0; i < outer->fields.count; i++) {
         if (strcasecmp(outer->fields.items[i].name, name) == 0) {
@@ -72,8 +72,11 @@ static void add_step(struct job *job, struct reference *reference, struct step s
         refuse(job->tree, step.at, "no column \"%s\" in the ROW \"%s\"; declare it there", name,
                reference->name);
     }
-    reference->has_index_of_map |= step.is_index && outer->is_map;
-    add_step_from_one(job, reference, name, step.is_index);
+    if (step.is_index && outer->counts_from_one && !outer->is_map && strcmp(name, "0") == 0) {
+        refuse(job->tree, step.at, ZERO_INDEX_PROBLEM);
+    }
+    reference->has_json_index |= step.is_index && !outer->counts_from_one;
+    add_step_from_one(job, reference, name, step.is_index, outer->counts_from_one);
     reference->steps = step.is_index
                            ? tree_format(job->tree, "%s[%s]", reference->steps, name)
                            : tree_format(job->tree, "%s%s", reference->steps, path_step(job, name));

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "nested.h"
 
-#include "messages.h"
+#include "dialect.h"
 #include "record/json/json_escape.h"
 #include "sql_base/functions/user.h"
 
@@ -58,35 +58,28 @@ const char *nested_canonical_sql(struct job *job, const char *sql, const struct 
                        text_quoted(job->tree, text_string(&shape), '\''));
 }
 
-/* A function in C of that name hides the shipped one. */
-static bool may_add_call(struct job *job, bool is_stateless)
+/* Returns false if a function in C hides `canonical`, and the type does not need it. */
+static bool may_add_call(struct job *job, const struct type *type, const char *at)
 {
-    return (is_stateless || job->is_standard) &&
-           sql_user_find(job->functions, "canonical", -1) == NULL;
-}
-
-static void warn_of_text(struct job *job, const struct type *type, const char *at)
-{
-    if (at != NULL && !job->has_dialect && !type->is_canonical && has_many_texts(type)) {
-        job_warn(job, at,
-                 "%s is compared by its text here, so another order of fields or another form of a "
-                 "number makes another value; "
-                 "write canonical(x) for it, or SET dialect = 'standard'. Both need empty state",
-                 kind_name(type));
+    bool is_hidden = sql_user_find(job->functions, "canonical", -1) != NULL;
+    if (is_hidden && has_many_texts(type)) {
+        refuse(job->tree, at,
+               "a plugin has a function canonical, and %s needs the shipped one to be compared; "
+               "rename it",
+               kind_name(type));
     }
+    if (!is_hidden && !job->is_standard && at != NULL) {
+        dialect_tell(job, at, CHANGED_NESTED_VALUE, kind_name(type));
+    }
+    return !is_hidden;
 }
 
 const char *nested_key_sql(struct job *job, const char *sql, const struct type *type,
                            const char *at)
 {
-    if (!type_is_container(type)) {
-        return sql;
-    }
-    if (may_add_call(job, false)) {
-        return nested_canonical_sql(job, sql, type);
-    }
-    warn_of_text(job, type, at);
-    return sql;
+    return type_is_container(type) && may_add_call(job, type, at)
+               ? nested_canonical_sql(job, sql, type)
+               : sql;
 }
 
 const struct type *nested_compared_type(const struct scope *scope, const struct node *comparison)
@@ -107,14 +100,8 @@ const struct type *nested_compared_type(const struct scope *scope, const struct 
     int outcomes = comparison->type == NODE_COMPARE ? comparison->operation : 0;
     if (type != NULL && (comparison->type == NODE_BETWEEN ||
                          ((outcomes & OUTCOME_LESS) == 0) != ((outcomes & OUTCOME_GREATER) == 0))) {
-        job_warn(scope->job, comparison->text.data,
-                 "%s is ordered by its text; compare its fields or items", kind_name(type));
-        return NULL;
+        refuse(scope->job->tree, comparison->text.data,
+               "%s has no order; compare its fields or items", kind_name(type));
     }
-    if (type != NULL &&
-        !may_add_call(scope->job, scope->is_stateless && comparison->type != NODE_CALL)) {
-        warn_of_text(scope->job, type, comparison->text.data);
-        return NULL;
-    }
-    return type;
+    return type != NULL && may_add_call(scope->job, type, comparison->text.data) ? type : NULL;
 }

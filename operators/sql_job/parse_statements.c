@@ -258,7 +258,6 @@ static void parse_column(struct parser *parser, struct job_statement *statement)
         refuse(parser->tree, remarks.bytes_at,
                "a column of JSON cannot be a BLOB; declare it as TEXT, and decode it in a query");
     }
-    column.inner_not_null_at = remarks.not_null_at;
     *list_add(parser->tree, statement->columns) = column;
 }
 

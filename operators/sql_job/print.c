@@ -9,6 +9,7 @@
 #include "foreign_syntax.h"
 #include "nested.h"
 #include "parse_windows.h"
+#include "pitfalls.h"
 #include "sql_base/functions/table.h"
 #include "sql_base/functions/user.h"
 
@@ -92,9 +93,10 @@ static void check_node(const struct printer *printer, const struct node *node)
     if (node->type == NODE_CAST && node->cast->target == CAST_UNKNOWN) {
         refuse(printer->tree, at, "this cast has an unknown type; the types are " CAST_TYPES);
     }
-    if (node->type == NODE_CALL && !dialect_is_dayofweek(printer->scope, node)) {
+    if (node->type == NODE_CALL) {
         check_function(printer, node);
     }
+    pitfalls_refuse(printer->scope, node);
 }
 
 /* ---- Tokens ---- */

@@ -163,9 +163,9 @@ struct job {
     struct leat_sql_job *host;
     bool emits_at_commit; /* The job has SET emit = 'commit'. */
     bool has_dead_letters;
-    bool reads_port_of_view;       /* A sink or an operator reads an output such as VIEW.late. */
-    bool has_dialect, is_standard; /* SET dialect gives these. */
-    bool follows_error; /* The refusal comes from an earlier one, so it is not reported. */
+    bool reads_port_of_view; /* A sink or an operator reads an output such as VIEW.late. */
+    bool is_standard;        /* The file states SET dialect = 'standard'. */
+    bool follows_error;      /* The refusal comes from an earlier one, so it is not reported. */
 };
 
 static inline int64_t larger(int64_t one, int64_t other)

@@ -11,15 +11,8 @@ struct scope {
     /* After GROUP BY these are the columns before it, in which names are looked up. */
     const struct columns *ungrouped;
     bool groups_table;   /* Those columns are of a table. */
-    bool is_stateless;   /* No state is checked by the SQL, so that may differ between releases. */
     bool is_declaration; /* The expression is a computed column. */
 };
-
-static inline struct scope scope_stateless(struct scope scope)
-{
-    scope.is_stateless = true;
-    return scope;
-}
 
 /* names.c */
 
@@ -29,9 +22,9 @@ struct reference {
     const char *steps; /* It is empty for the column itself. */
     const char *name;
     const struct type *type;
-    /* If a step is an index, this is the SQL of the field with indexes from 1 on, and else NULL. */
+    /* If a step is the index of an ARRAY or a MAP, this is the SQL of the field, and else NULL. */
     const char *from_one;
-    bool has_positive_index, has_index_of_map;
+    bool has_json_index;
 };
 
 /** Looks a name up. The column is NULL if there is none. An ambiguous name is refused. */

@@ -178,7 +178,7 @@ static bool is_later_time(const struct scope *scope, const struct node *node)
 static void project(struct selection *selection, const char *name)
 {
     struct job *job = selection->job;
-    const struct scope scope = scope_stateless(selection_scope(selection));
+    const struct scope scope = selection_scope(selection);
     struct text sql = {0};
     struct columns columns = {0};
     for (int i = 0; i < selection->results.count; i++) {
@@ -257,7 +257,7 @@ static void remove_duplicates(struct selection *selection)
 
 static void add_condition(struct selection *selection, const struct node *condition)
 {
-    const struct scope scope = scope_stateless(selection_scope(selection));
+    const struct scope scope = selection_scope(selection);
     if (condition != NULL) {
         relation_add_filter(selection->job, &selection->relation,
                             print_expression(&scope, condition));

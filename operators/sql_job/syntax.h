@@ -126,7 +126,6 @@ struct declared_column {
     struct node *expression;            /* The expression of a computed column. */
     const char *metadata, *metadata_at; /* This is what METADATA reads, or NULL. */
     bool is_not_null;
-    const char *inner_not_null_at; /* A field or item of its type is declared NOT NULL here. */
 };
 
 /** PATH = VALUE, after SET or in WITH. */

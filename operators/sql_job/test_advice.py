@@ -54,13 +54,15 @@ class Advice(unittest.TestCase):
         self.assertEqual(self.tried(sql, values), rows)
         self.assertNotIn("level=warn", self.log)
 
-    def test_a_key_that_loses_digits(self):
-        sql = "CREATE SOURCE s (x DECIMAL); CREATE VIEW v AS SELECT count(*) AS n FROM s GROUP BY {};"
-        values = [{"x": "1.0000000000000001"}, {"x": "1.0000000000000002"}]
-        self.job.write_file("job.sql", sql.format("x") + SINK)
-        log = self.job.call("try", self.job.write_file("s.jsonl", harness.json_lines(values))).stderr
-        fix = re.search(r"write (x::.*\)), .* A change of the key needs a reset", log)[1]
-        self.expect(sql.format(fix), values, [[1], [1]])
+    def test_a_key_loses_no_digits(self):
+        self.expect("CREATE SOURCE s (x DECIMAL); CREATE VIEW v AS SELECT count(*) AS n FROM s GROUP BY x;",
+                    [{"x": "1.0000000000000001"}, {"x": "1.0000000000000002"}], [[1], [1]])
+
+    def test_a_text_beside_a_number(self):
+        sql, values = "CREATE SOURCE s (qty TEXT); CREATE VIEW v AS SELECT qty FROM s WHERE {} > 8;", [{"qty": "7"},
+                                                                                                       {"qty": "10"}]
+        self.job.write_file("job.sql", sql.format("qty") + SINK)
+        self.expect(sql.format(re.search(r"write (\S+) or", self.job.check(code=2))[1]), values, [["10"]])
 
     def test_a_value_that_does_not_fit_its_column(self):
         values = [{"n": "NA", "t": "2024-05-01"}, {"n": 2, "t": "2024-05-02"}]
@@ -167,7 +169,7 @@ class Advice(unittest.TestCase):
             log = self.job.call("try", self.job.write_file("s.jsonl", harness.json_lines([{"n": text}])), code=1).stderr
             self.assertIn(f'view "v": in the column n, the text "{text}" is not a number', log)
         sql = "CREATE SOURCE s (k TEXT); CREATE VIEW v AS SELECT sqrt(k || 'a-key.txt') AS x FROM s;"
-        self.assertEqual(self.advice("in (sqrt.*), the text", sql, [{"k": "x"}]), "sqrt(k || 'a-key.txt')")
+        self.assertEqual(self.advice("in (sqrt.*), the text", sql, [{"k": "x"}], 1), "sqrt(k || 'a-key.txt')")
 
     def test_a_decimal_in_base64_gets_the_settings_of_its_writer(self):
         sql = DEBEZIUM.format("price DECIMAL(9,2)", "{}", "sum(price) AS total FROM s")
@@ -182,8 +184,8 @@ class Advice(unittest.TestCase):
         event = {"schema": {"type": "struct", "fields": [{"field": "op", "type": "string"}, row]},
                  "payload": inserted(price="B9A=")[0]}
         self.assertEqual(self.produced(sql.format(", " + option), [("1", event)]), [[20]])
-        self.advice(r"in the column (prices\[1\]), .* base64", "SET dialect = 'standard';"
-                    + DEBEZIUM.format("prices ARRAY<DECIMAL(9,2)>", "", "prices[1] AS p FROM s"), inserted(prices=["B9A="]), 1)
+        self.advice(r"in the column (prices\[1\]), .* base64",
+                    DEBEZIUM.format("prices ARRAY<DECIMAL(9,2)>", "", "prices[1] AS p FROM s"), inserted(prices=["B9A="]), 1)
 
     def test_the_counts_of_debezium_get_their_units(self):
         for factor in 10**6, 10**9:
@@ -193,7 +195,7 @@ class Advice(unittest.TestCase):
                 option = self.advice(r'write (\S+ = \S+) in the WITH of source "s"', sql.format(""), values, 1)
                 self.expect(sql.format(", " + option), values, [["2024-05-01T09:00:00", "2024-05-01"]])
         values = inserted(d=19844)
-        day = self.advice("declare that column as INT, and write (.*)", DEBEZIUM.format("d DATE", "", "d FROM s"), values)
+        day = self.advice("declare that column as INT, and write (.*?);", DEBEZIUM.format("d DATE", "", "d FROM s"), values, 1)
         self.expect(DEBEZIUM.format("d INT", "", f"{day} AS d FROM s"), values, [["2024-05-01"]])
         values = inserted(i=90 * 10**6)
         unit = self.advice("as BIGINT, .* (INTERVAL '.*?')", DEBEZIUM.format("i INTERVAL", "", "i FROM s"), values, 1)

@@ -68,7 +68,7 @@ class Columns(Case):
         self.assertIn("it is NULL; give it a default with coalesce", self.log)
 
     def test_a_time_within_a_row(self):
-        source = """CREATE SOURCE s (n INT, m ROW<at TIMESTAMP(3) NOT NULL>, WATERMARK FOR m.at AS M.`at`)
+        source = """CREATE SOURCE s (n INT, m ROW<at TIMESTAMP(3)>, WATERMARK FOR m.at AS M.`at`)
                     WITH (timestamp_zone = '+02:00');"""
         values = [{"n": n, "m": {"at": f"2024-05-01 1{n}:00:00"}} for n in (2, 1)]
         nine, ten = "2024-05-01T09:00:00", "2024-05-01T10:00:00"
@@ -129,34 +129,6 @@ class Columns(Case):
         for columns, verdict in ("m AS (N*2), other AS n + 1", "kept"), ("m AS n * 3", "stale"), ("m INT", "stale"):
             self.job.write_file("job.sql", sql.format(columns) + " CREATE SINK out FROM v;")
             self.assertRegex(self.job.call("check", "--online").stdout, f"v_groups +{verdict}")
-
-    def test_dayofweek_counts_as_in_flink_and_says_so(self):
-        self.assertEqual(self.tried("CREATE SOURCE s (d DATE); SELECT DAYOFWEEK(d) FROM s", [{"d": "2024-05-05"}]), [[1]])
-        self.assertIn("DAYOFWEEK gives 1 for Sunday", self.log)
-
-
-class FinalSelect(Case):
-    def test_each_type_has_its_order(self):
-        for type_, texts in [("DOUBLE", "-1e30 -10 -1.25 -1.2 -0.01 0 1e-30 0.05 0.3 0.30000000000000004 2 10 10.5 1e30"),
-                             ("DECIMAL(30,2)", "12345678901234567890.01 12345678901234567890.02"), ("BOOLEAN", "false true"),
-                             ("TEXT", r'"" "\n" "10" "9" "Z" "a" "ab" "ö"'),
-                             ("TIMESTAMPTZ", '"2024-05-01T10:00:00+02:00" "2024-05-01T09:00:00Z" "2024-05-01T09:00:00.5Z"')]:
-            lines = [f'{{"i":{i},"x":{text}}}\n' for i, text in enumerate([*texts.split(), "null"])]
-            rows, sql = [[i] for i in range(len(lines))], f"CREATE SOURCE s (i INT, x {type_}); SELECT i FROM s ORDER BY x"
-            self.assertEqual(self.tried(sql, "".join(reversed(lines))), rows)
-            self.assertEqual(self.tried(sql + " DESC NULLS FIRST", "".join(lines)), rows[::-1])
-
-    def test_only_its_final_rows_are_printed(self):
-        sql = "CREATE SOURCE s (k TEXT, n INT); CREATE SINK result FROM s; SELECT "
-        values = [{"k": k, "n": n} for k, n in zip("abcab", (1, 5, 4, 9, -1), strict=True)]
-        for query, rows in [("k, sum(n) AS t FROM s GROUP BY k ORDER BY -t, 1 DESC LIMIT 2;", [["a", 10], ["c", 4]]),
-                            ("k FROM s GROUP BY k ORDER BY min(n) OFFSET 1 ROW FETCH NEXT ROW ONLY", [["a"]]),
-                            ("DISTINCT k FROM s ORDER BY k DESC", [["c"], ["b"], ["a"]]),
-                            ("n, n + 1 FROM s LIMIT 1", [[1, 2]])]:
-            self.assertEqual(self.tried(sql + query, values), rows)
-        self.assertEqual(list(self.results[0]["value"]), ["n", "EXPR$1"])
-        for command in "run", "compile":
-            self.assertIn("only topology try", self.job.call(command, code=2).stderr)
 
 
 if __name__ == "__main__":

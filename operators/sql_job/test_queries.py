@@ -47,9 +47,9 @@ BY_SHOP = "(SELECT shop, sum(qty) AS n FROM sales GROUP BY shop)"
 VIEWS = {
     "divisions": ("SELECT qty / 2 AS whole, price / 2 AS half, qty / 2.0 AS exact, coalesce(price, 1) / 2 AS other FROM sales",
                   [(3, 1.5, 3.5, 1.5), (1, 0.75, 1, 0.75), (0, 1.5, 0.5, 1.5), (2, None, 2, 0.5)]),
-    "syntax": ("SELECT CASE qty WHEN 7 THEN 'many' ELSE item END AS a, EXTRACT(HOUR FROM sold) AS b, item LIKE 't%' AS c, "
+    "syntax": ("SELECT CASE qty WHEN 7 THEN 'many' ELSE item END AS a, EXTRACT(HOUR FROM sold) AS b, item ILIKE 't%' AS c, "
                "qty NOT BETWEEN 1 AND 2 AS d, sold + INTERVAL '1' DAY AS e, ARRAY[qty, -1] AS f, STRUCT(Big := qty) AS g, "
-               "`buyer`.name, tags[0] AS h, CAST(sold AS DATE) AS i, (buyer).age + 1 AS j FROM sales s WHERE s.qty IN (7, 8)",
+               "`buyer`.name, tags[1] AS h, CAST(sold AS DATE) AS i, (buyer).age + 1 AS j FROM sales s WHERE s.qty IN (7, 8)",
                [("many", 9, True, True, "2024-05-02T09:00:00", [7, -1], {"Big": 7}, "Ann", "hot", "2024-05-01", 42)]),
     "other_times": ('SELECT * FROM logs WHERE "the text" = \'${up}\'', [(at(0), "${up}")]),
     "zoned": ("SELECT window_start AT TIME ZONE 'Europe/Berlin' AS local, max(strptime('1.5.2024', '%d.%m.%Y')) AS day "
@@ -146,7 +146,7 @@ class Queries(harness.TestCase):
         self.job.write_file("job.sql", JOB)
 
     def test_each_view_has_the_rows_of_its_query(self):
-        self.job.write_file("job.sql", JOB + "SET dialect = 'leat';")
+        self.job.write_file("job.sql", JOB)
         inputs = [f"--input={name}=" + self.job.write_file(f"{name}.jsonl", harness.json_lines(
             {"key": key, "value": harness.text_of(value)} for key, value in records)) for name, records in INPUTS.items()]
         done = self.job.call("try", *inputs, "--format", "json", "--output", "json")

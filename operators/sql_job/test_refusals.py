@@ -117,7 +117,7 @@ QUERIES = [
     ("SELECT §* FROM sales s JOIN returns r ON s.item = r.item", "two columns have the name"),
     ("SELECT §item, count(*) AS n FROM sales GROUP BY shop", "neither in GROUP BY nor"),
     (f"§SELECT count(*) AS n FROM {BY_SHOP}", "give the subquery an alias"),
-    ("SELECT qty FROM sales s JOIN returns r ON §qty = r.item", "add a CAST"),
+    ("SELECT qty FROM sales s JOIN returns r ON qty = §r.item", "r.item::int"),
     ("SELECT qty + §item AS n FROM sales", "add a CAST"),
     ("SELECT max(§tags->>0) AS n FROM sales", "add a CAST"),
     ("SELECT §uper(item) AS n FROM sales", "the most similar name is upper"),

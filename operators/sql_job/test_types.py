@@ -135,13 +135,13 @@ class Types(harness.TestCase):
         one, same = {"n": 1, "m": {"x": 1, "y": 2.5}, "l": None}, {"more": 0, "m": {"y": 2.5, "x": 1.0}, "n": "1"}
         rows = [{"a": value, "b": one} for value in (one, same, one | {"l": []})]
         grouped = "SELECT count(*) AS n FROM s GROUP BY a"
-        self.expect(head, {grouped: [1, 1, 1]}, "a ROW is compared by its text", s=rows)
         self.expect(head, {"SELECT a = b AS e, a.m IN (b.m) AS i FROM s": [[True, True], [True, True], [False, True]],
                            "SELECT count(*) AS n FROM s WHERE a <> b": [1],
                            "SELECT count(*) AS n FROM s GROUP BY canonical(a)": [2, 1],
                            "SELECT count(*) FILTER (WHERE canonical(a) = canonical(b)) AS n FROM s": [2]}, s=rows)
-        self.expect(f"SET dialect = 'standard'; {head}", {grouped: [2, 1], "SELECT count(DISTINCT a) AS n FROM s": [2],
-                                                          "SELECT DISTINCT a.m FROM s": [one["m"]]}, s=rows)
+        self.expect(head,
+                    {grouped: [2, 1], "SELECT count(DISTINCT a) AS n FROM s": [2], "SELECT DISTINCT a.m FROM s": [one["m"]]},
+                    s=rows)
 
     def test_unnest_gives_the_fields_of_rows(self):
         self.expect("CREATE SOURCE s (parts ARRAY<ROW<name TEXT, size INT>>);", {

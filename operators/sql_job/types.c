@@ -61,6 +61,21 @@ const struct type *type_of_kinds(unsigned kinds)
     return type_of_kind(TYPE_UNKNOWN);
 }
 
+const struct type *type_from_one(enum type_kind kind)
+{
+    static const struct type types[] = {
+        {TYPE_UNKNOWN, "a value of an unknown type", "", .counts_from_one = true},
+        {TYPE_JSON, "JSON", "", .counts_from_one = true}};
+    return &types[kind == TYPE_JSON];
+}
+
+const struct type *type_of_item(const struct type *outer)
+{
+    return outer->element != NULL   ? outer->element
+           : outer->counts_from_one ? type_from_one(TYPE_UNKNOWN)
+                                    : type_of_kind(TYPE_UNKNOWN);
+}
+
 const struct type *type_common(const struct type *one, const struct type *other)
 {
     if (one == other || other->kind == TYPE_NULL) {
@@ -69,8 +84,12 @@ const struct type *type_common(const struct type *one, const struct type *other)
     if (one->kind == TYPE_NULL) {
         return other;
     }
+    bool from_one = one->counts_from_one || other->counts_from_one;
     if (one->kind == TYPE_UNKNOWN || other->kind == TYPE_UNKNOWN) {
-        return type_of_kind(TYPE_UNKNOWN);
+        return (from_one ? type_from_one : type_of_kind)(TYPE_UNKNOWN);
+    }
+    if (from_one && one->kind == other->kind) {
+        return type_from_one(TYPE_JSON);
     }
     bool related = one->kind == other->kind || (type_is_number(one) && type_is_number(other)) ||
                    (type_is_time(one) && type_is_time(other));
@@ -93,7 +112,9 @@ static const struct type *parse_inner(struct parser *parser, struct type_remarks
 {
     const struct type *type = type_parse(parser, remarks);
     if (token_is(parser_peek(parser, 1), "null") && parser_take(parser, "not")) {
-        remarks->not_null_at = parser->previous.at;
+        refuse(parser->tree, parser->previous.at,
+               "NOT NULL cannot be checked within a ROW, an ARRAY or a MAP; remove it, and drop "
+               "such rows with WHERE");
     }
     (void)parser_take(parser, "null");
     if (parser->token.kind == TOKEN_STRING) {
@@ -114,7 +135,7 @@ static void parse_fields(struct parser *parser, struct type_remarks *remarks, st
 static const struct type *parse_container(struct parser *parser, struct type_remarks *remarks)
 {
     struct type *type = tree_allocate(parser->tree, sizeof *type);
-    *type = (struct type){TYPE_JSON, "JSON", "::json"};
+    *type = (struct type){TYPE_JSON, "JSON", "::json", .counts_from_one = true};
     struct token word = parser_advance(parser);
     const char *closing = token_is(parser_advance(parser), "<") ? ">" : ")";
     if (token_is(word, "row struct")) {
@@ -134,7 +155,6 @@ static const struct type *parse_container(struct parser *parser, struct type_rem
 static const struct type *parse_scalar(struct parser *parser, struct type_remarks *remarks)
 {
     struct node *node = parser_begin(parser, NODE_CAST);
-    node->site.lenient = false;
     parse_type(parser, node, false);
     const struct sql_cast *cast = node->cast;
     if (cast->target == CAST_BLOB) {
@@ -166,7 +186,7 @@ const struct type *type_parse(struct parser *parser, struct type_remarks *remark
         is_container ? parse_container(parser, remarks) : parse_scalar(parser, remarks);
     if (parser_take(parser, "array")) {
         struct type *array = tree_allocate(parser->tree, sizeof *array);
-        *array = (struct type){TYPE_JSON, "JSON", "::json", type};
+        *array = (struct type){TYPE_JSON, "JSON", "::json", type, .counts_from_one = true};
         type = array;
     }
     parser->depth--;

@@ -38,7 +38,8 @@ struct type {
     const struct type *element; /* An ARRAY or a MAP has one. */
     LIST(struct row_field) fields;
     bool is_map;
-    bool is_canonical; /* Equal values of this ROW, MAP or ARRAY have equal texts. */
+    bool counts_from_one; /* It is or holds an array of SQL. The index of JSON counts from 0. */
+    bool is_canonical;    /* Equal values of this ROW, MAP or ARRAY have equal texts. */
     int places; /* These are the most of a DECIMAL, or the declared ones of a time's seconds. */
 };
 
@@ -49,13 +50,16 @@ const struct type *type_of_decimal(struct tree *tree, int places);
 const struct type *type_of_cast(const struct sql_cast *cast);
 /** The type of a function whose result has this set of kinds (sql_base/values/value.h). */
 const struct type *type_of_kinds(unsigned kinds);
+/** The type of a computed array or ROW, or of an unknown part of one. `kind` is JSON or unknown. */
+const struct type *type_from_one(enum type_kind kind);
+/** The type of an item, or of a field that is not declared. */
+const struct type *type_of_item(const struct type *outer);
 /** The type that holds the values of both, or NULL. */
 const struct type *type_common(const struct type *one, const struct type *other);
 
-/** The places of what a declaration says and its type does not keep. Each may be NULL. */
+/** What a declaration says and its type does not keep. */
 struct type_remarks {
-    const char *bytes_at; /* The type has TEXT in place of these bytes. */
-    const char *not_null_at;
+    const char *bytes_at; /* The type has TEXT in place of these bytes. It may be NULL. */
 };
 
 /** Reads the type of a declared column. */

@@ -142,9 +142,6 @@ static leat_status keep_value(struct keyed *keyed, leat_context *ctx, struct sql
         return leat_fail(ctx, LEAT_ERR_RECORD, "state is %s; expected a text or a number",
                          value->kind == KIND_BYTES ? "a BLOB" : "infinite");
     }
-    if (value->kind == KIND_BOOLEAN && !keyed->state.columns->writes_booleans) {
-        value->kind = KIND_INTEGER;
-    }
     return state_text_write(&keyed->database.context, *value, state)
                ? LEAT_OK
                : statement_fail(&keyed->state);
@@ -170,7 +167,6 @@ static bool survives_null(struct keyed *keyed, leat_context *ctx)
                        record_fields_name(database->fields, ctx, missing->field),
                        missing->is_absent ? "absent" : "null");
     }
-    leat_count(ctx, "sql_mismatches", 1);
     if (!keyed->warned_of_null) {
         keyed->warned_of_null = true;
         leat_warn_once(ctx, "null_state",

@@ -196,7 +196,7 @@ Test(sql_keyed, keeps_a_state_with_its_type)
         {"'{\"a\":1.50}'->'a'", "\377s1.50", "real"},
         {"'[true]'->0", "\377strue", "integer"},
         {"'[\"a\"]'->0", "\377j\"a\"", "text"},
-        {"2 > 1", "1", "integer"},
+        {"2 > 1", "\377strue", "integer"},
         {"123456789012345678901234567890", "\377s123456789012345678901234567890", "real"},
         {"'007'", "007", "text"},
         {"'1 '", "1 ", "text"},
@@ -229,9 +229,9 @@ Test(sql_keyed, computes_on_with_all_digits)
     send_text(driver, "k", NULL);
     restart(driver);
     send_text(driver, "k", NULL);
-    expect_output(driver, "k", "0");
-    expect_output(driver, "k", "0");
-    expect_output(driver, "k", "1");
+    expect_output(driver, "k", "false");
+    expect_output(driver, "k", "false");
+    expect_output(driver, "k", "true");
     leat_driver_destroy(driver);
 }
 
@@ -417,7 +417,7 @@ Test(sql_keyed, keeps_the_same_states_with_and_without_a_shortcut)
         "CASE WHEN state IS NULL THEN n WHEN n > state THEN n ELSE state END",
         "CASE WHEN n = 3 THEN NULL WHEN state IS NULL THEN 0 ELSE state + n END"};
     static const char *const numbers[] = {"2",     "1", "2.50", "1", "3",
-                                          "\"x\"", "7", "null", "9", "4"};
+                                          "\"5\"", "7", "null", "9", "4"};
     for (size_t i = 0; i < sizeof states / sizeof *states; i++) {
         char text[128];
         (void)snprintf(text, sizeof text, "CASE WHEN json_valid(1) THEN %s ELSE 0 END", states[i]);
@@ -457,10 +457,7 @@ Test(sql_keyed, a_missing_value_removes_no_state_in_silence)
         {"max(coalesce(state, -1), n)", "{\"n\":null}", "5", "stays as it was"},
         {"coalesce(state + n, n)", "{}", "5", "stays as it was"},
         {"CASE WHEN state IS NULL THEN n ELSE state + n END", "{}", "5", "stays as it was"},
-        {"json_object('sum', round(coalesce(state.sum, 0) + n))", "{}", "{\"sum\":null}",
-         "that part of the state"},
         {"json_object('sum', coalesce(state.sum + n, state.sum, n))", "{}", "{\"sum\":5}", NULL},
-        {"json_array(coalesce(state->>0, 0) + (value->>'n'))", "{}", "[null]", "that part"},
         {"json_object('step', n - state.last)", "{\"n\":6}", "{\"step\":null}", NULL},
         {"n", "{\"n\":null}", NULL, NULL},
         {"n", "{}", NULL, "field n is absent, and the key's state was removed"},
@@ -471,6 +468,18 @@ Test(sql_keyed, a_missing_value_removes_no_state_in_silence)
         send_text(driver, "k", cases[i].record);
         expect_stored(driver, "state", "k", cases[i].stored);
         expect_warning(driver, "null_state", cases[i].warning);
+        leat_driver_destroy(driver);
+    }
+}
+
+Test(sql_keyed, a_missing_field_that_would_wipe_a_part_of_the_state_fails)
+{
+    static const char *const states[] = {"json_object('sum', round(coalesce(state.sum, 0) + n))",
+                                         "json_array(coalesce(state->>0, 0) + (value->>'n'))"};
+    for (size_t i = 0; i < sizeof states / sizeof *states; i++) {
+        leat_driver *driver = open_driver(PARAMS("state", states[i], "select", ""));
+        send_text(driver, "k", "{\"n\":5}");
+        expect_bad_record(driver, "k", "{}", "that part of the state would be lost");
         leat_driver_destroy(driver);
     }
 }
@@ -495,7 +504,6 @@ Test(sql_keyed, a_text_state_equals_as_a_text_and_orders_as_a_number)
         send_text(driver, "", steps[i][0]);
         expect_output(driver, "", steps[i][1]);
     }
-    cr_assert_eq(leat_driver_counted(driver, "test", "sql_mismatches"), 0);
     leat_driver_destroy(driver);
 }
 

@@ -105,11 +105,11 @@ class Results(Job):
                   to("a", "j", {"shop": None}), out("null", "2"), to("a", "k", None), out("null", "3"))
 
     def test_an_item_that_is_always_null_warns(self):
-        self.write({**COUNT, "by": ["shop", "date(day)"]})
+        self.write({**COUNT, "by": ["shop", "TRY_CAST(day AS DATE)"]})
         self.call("topics", "create")
         self.call("produce", "a", given='{"shop":null,"day":"01.01.2001"}\n{"shop":1,"day":"02.01.2001"}\n')
         (warning,) = (line for line in self.job.run().splitlines() if "NULL for every record" in line)
-        self.assertRegex(warning, r"date\(day\).*ISO 8601")
+        self.assertRegex(warning, r"TRY_CAST\(day AS DATE\)")
 
     def test_a_list_is_compact_and_escaped_in_one_way(self):
         key = '["é/\\"\\n\\u0001",7,null,{"x":["A"]}]'
@@ -234,9 +234,9 @@ class RefusedResults(Job):
 
 class Shown(Job):
     def test_check_lists_the_warnings_of_a_node(self):
-        self.write({**COUNT, "params": {"columns": ["sum(x / y) AS z"]}})
+        self.write({"use": "sql_keyed", "params": {"state": "1", "until": "state", "end": "SELECT x FROM record"}})
         (warning,) = json.loads(self.call("check", "--json"))["warnings"]
-        self.assertRegex(warning, '^node "n": .*division')
+        self.assertRegex(warning, '^node "n": .*always NULL')
 
     def test_describe_shows_a_node_once_with_its_parts(self):
         self.write({**JOIN, "where": {"left": "paid"}, "by": {"left": ["x", "y"]}, "select": "left.id"})

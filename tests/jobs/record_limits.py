@@ -205,7 +205,7 @@ COSTLY = {
     "filter": ({"many": {"use": "filter", "from": "in", "params": {"match": "regex", "pattern": MANY_STATES}}}, None, "c" + "a" * 301),
     "format": ({}, {"format": {"type": "regex", "pattern": f"({MANY_STATES})", "columns": ["line"]}}, "c" + "a" * 301),
     **{name: (condition(test.format("_" * 9000, "?" * 9000)), None, "a" * 9000 + "c") for name, test in {
-        "like": "line LIKE '%{0}c%'", "ilike": "line ILIKE '%{0}c%'", "escape": "line LIKE '%{0}c%' ESCAPE 'ä'",
+        "like": "line LIKE '%{0}c%'", "ilike": "line ILIKE '%{0}c%'", "escape": "line LIKE '%{0}c%' ESCAPE '!'",
         "classes": "line GLOB '*" + "[a-b]" * 2000 + "c*'", "glob": "line GLOB '*{1}c*'",
         "function": "glob('*{1}c*', line)"}.items()},
 }

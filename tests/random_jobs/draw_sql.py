@@ -1,11 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
 """Draws SQL over the fields of a flow. It keeps to what expressions.py reads: keywords in upper case, names in lower case."""
+import re
 
-LITERALS = ("0", "1", "2", "5", "-1", "2.5", "'7'", "'oak'", "''", "NULL", "9223372036854775807", "1e3")
-# Most have no brackets, so that precedence counts. Leat evaluates some by itself, and leaves the others to SQLite.
-FORMS = ("{} + {}", "{} - {}", "{} * {}", "{} % {}", "{} = {}", "{} <> {}", "{} < {}", "{} >= {}", "{} AND {}", "{} OR {}",
-         "{} IS {}", "{} IS NOT NULL", "(NOT {})", "({})", "{} IN (1, 2, 'oak')", "{} NOT IN ()", "({} BETWEEN 0 AND {})",
-         "coalesce({}, {})", "CASE WHEN {} THEN {} ELSE 1 END", "{} /* AND 0 */", "{} LIKE 'A%'")
+LITERALS = {"number": ("0", "1", "2", "5", "-1", "2.5", "NULL", "1e3"), "text": ("'7'", "'oak'", "''", "NULL")}
+# <kind> stands for an operand. Most forms have no brackets, so that precedence counts. A field may be a number in quotes.
+FORMS = {
+    "number": ("<number> + 1", "<number> - <number>", "<number> * 3", "(<number>) % 2.5", "(<number>) % 4", "<field> / 4",
+               "(<number>)", "coalesce(<number>, <number>)", "CASE WHEN <truth> THEN <number> ELSE 1 END", "<number> /* + 1 */"),
+    "text": ("<text> || <text>", "<text> || 2 * 3 + 1", "coalesce(<text>, <text>)"),
+    "truth": ("<number> = <number>", "<number> <> '7'", "<number> < <number>", "<number> >= <number>", "<number> IS <number>",
+              "<number> < 9223372036854775807", "<number> IS NOT NULL", "<number> IN (1, 2, 'oak')", "<number> NOT IN ()",
+              "(<number> BETWEEN 0 AND <number>)", "<text> < <text>", "<text> LIKE 'A%'", "<text> LIKE 'a%'",
+              "<truth> AND <truth>", "<truth> OR <truth>", "(NOT <truth>)"),
+}
 
 
 def field(drawing, flow, *kinds):
@@ -14,17 +21,20 @@ def field(drawing, flow, *kinds):
     return drawing.random.choice(names) if names else None
 
 
-def anything(drawing, flow, depth):
-    """Its value may have any type."""
-    if depth == 0:
-        return (drawing.chance(0.7) and field(drawing, flow, "integer", "number", "text")) or drawing.random.choice(LITERALS)
-    form = drawing.random.choice(FORMS)
-    return form.format(*(anything(drawing, flow, drawing.random.randrange(depth)) for _ in range(form.count("{}"))))
+def expression(drawing, flow, kind, depth):
+    """No value of the data is a mismatch in it."""
+    if kind == "field":
+        return field(drawing, flow, "integer", "number") or "2.5"
+    if depth == 0 and kind != "truth":
+        kinds = ("integer", "number") if kind == "number" else ("text",)
+        return (drawing.chance(0.7) and field(drawing, flow, *kinds)) or drawing.random.choice(LITERALS[kind])
+    return re.sub(r"<([a-z]+)>", lambda found: expression(drawing, flow, found[1], drawing.random.randrange(max(depth, 1))),
+                  drawing.random.choice(FORMS[kind]))
 
 
 def condition(drawing, flow):
     if drawing.chance(0.4):
-        return f"{anything(drawing, flow, 3)} OR {anything(drawing, flow, 2)}"
+        return f"{expression(drawing, flow, 'truth', 3)} OR {expression(drawing, flow, 'truth', 2)}"
     number, text = field(drawing, flow, "integer") or "1", field(drawing, flow, "text", "group") or "key"
     return drawing.random.choice((f"{number} % 4 <> 1", f"{number} > 1", f"{text} IS NOT NULL", f"{text} < 'p'"))
 

@@ -75,7 +75,6 @@ def evaluate(expression, record, **variables):
 
 
 def holds(condition, record, **variables):
-    """A text is true only if it begins with a number other than 0."""
     return evaluate(f"CASE WHEN {condition} THEN 1 END", record, **variables) == 1
 
 

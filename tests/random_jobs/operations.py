@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The operations in which Leat differs from SQLite: a numeric text converts beside a number, and short decimals are exact."""
+"""The operations in which Leat differs from SQLite: a numeric text converts beside a number, short decimals are exact,
+/ and % keep the fraction, LIKE respects case, and || comes after arithmetic."""
 import operator
 import re
 from decimal import Decimal
 
 TOKEN = re.compile(r"/\*.*?\*/|'[^']*'|IS NOT|NOT IN\b|[a-z_]\w*\(|[?\w.]+|<>|<=|>=|\|\||\S")
-LEVELS = [["OR"], ["AND"], ["=", "<>", "IS", "IS NOT", "IN", "NOT IN", "BETWEEN", "LIKE"], ["<", "<=", ">", ">="], ["+", "-"],
-          ["*", "/", "%"], ["||"]]
+LEVELS = [["OR"], ["AND"], ["=", "<>", "IS", "IS NOT", "IN", "NOT IN", "BETWEEN", "LIKE"], ["<", "<=", ">", ">="], ["||"],
+          ["+", "-"], ["*", "/", "%"]]
 LEVEL = {word: level for level, words in enumerate(LEVELS) for word in words}
 EXACT = {"+": operator.add, "-": operator.sub, "*": operator.mul}
 
@@ -26,7 +27,17 @@ def exact(sign, a, b, inexact):
     return float(numbers[2]) if all(len(one.normalize().as_tuple().digits) <= 15 for one in numbers) else inexact
 
 
+def divide(sign, a, b):
+    a, b = beside(a, 0), beside(b, 0)
+    if a is None or not b:
+        return None
+    result = (operator.mod if sign == "%" else operator.truediv)(Decimal(str(a)), Decimal(str(b)))
+    return int(result) if isinstance(a + b, int) and result == int(result) else float(result)
+
+
 def register(connection):
+    connection.execute("PRAGMA case_sensitive_like = ON")
+    connection.create_function("divide", 3, divide)
     connection.create_function("beside", 2, beside)
     connection.create_function("exact", 4, exact)
 
@@ -34,6 +45,8 @@ def register(connection):
 def apply(sign, a, b):
     if sign in EXACT:
         body = f"exact('{sign}', a, b, a {sign} b)"
+    elif sign in "/%":
+        body = f"divide('{sign}', a, b)"
     elif LEVEL[sign] in (2, 3) and sign != "LIKE":
         body = f"beside(a, b) {sign} beside(b, a)"
     else:

@@ -5,7 +5,7 @@ add_executable(expression_probe expression_probe.c)
 target_link_libraries(expression_probe PRIVATE leat_flags operators_sql)
 set_target_properties(expression_probe PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests")
 
-foreach(name edge_cases every_kind reference_page)
+foreach(name changed_meanings edge_cases every_kind reference_page)
     leat_add_script_test(sql_functions_${name} LABEL operator COMMAND "${here}/${name}.py")
 endforeach()
 

@@ -3,7 +3,7 @@
 """against_duckdb.py SEED COUNT: random, well-typed expressions give DuckDB's results, without a warning.
 
 Leat reads most values from the fields of a JSON record, where times are texts. DuckDB gets them as typed literals.
-Then whole jobs read columns of mixed spellings from CSV and JSON. Each result is DuckDB's, or its node has warned.
+Then whole jobs read columns of mixed spellings from CSV and JSON.
 """
 import datetime
 import json
@@ -26,22 +26,24 @@ FORMS = {
         "<money>::bigint", "CAST(round(<money>, 2) * 100 AS BIGINT)", "<bool>::int", "<int>::text::bigint",
         "TRY_CAST(<numeral> AS BIGINT)", "length(<text>)", "strlen(<text>)", "strpos(<text>, <part>)", "instr(<text>, <part>)",
         "position(<part> IN <text>)", "ascii(<text>)", "len(<list>)", "array_length(<list>)", "list_position(<list>, <part>)",
-        "EXTRACT(<field> FROM <time>)", "date_part('<field>', <time>)", "year(<time>)", "week(<time>)", "second(<time>)",
+        "EXTRACT(<field> FROM <time>)", "date_part('<field>', <time>)", "EXTRACT(SECOND FROM <time>)", "year(<time>)",
+        "week(<time>)", "second(<time>)",
         "<date> - <date>", "date_diff('<unit>', <timestamp>, <timestamp>)", "date_diff('<unit>', <date>, <date>)",
-        ("timestampdiff(<unit>, <timestamp>, <timestamp>)", "date_sub('{}', {}, {})"), ("div(<int>, 7)", "{}::bigint // 7"),
+        ("timestampdiff(<unit>, <timestamp>, <timestamp>)", "date_sub('{}', {}, {})"), "<int>::bigint // 7",
         "EXTRACT(DAY FROM <timestamp> - <timestamp>)", "EXTRACT(MINUTE FROM <interval>)"],
     "money": [
         "<money> + <money>", "<money> - <money>", "<money> * <small>", "round(<money> * 1.075, 2)", "<money> - <small>",
         "round(<money>, 1)", "round(<money>)", "round(<money>, -1)", "trunc(<money>, 1)", "floor(<money>)", "ceil(<money>)",
-        "abs(<money>)", "mod(<money>, 0.25)", "CAST(<money> AS DECIMAL(14,1))", "(<money> * 0.9)::numeric(14,2)",
+        "abs(<money>)", "mod(<money>, 0.25)", "<money> % 3", "CAST(<money> AS DECIMAL(14,1))", "(<money> * 0.9)::numeric(14,2)",
         "<money>::decimal(14,2)::text::decimal(14,2)"],
     "double": [
         "<money> / 7.0", "<int>::double / 3", "sqrt(abs(<money>))", "ln(abs(<int>) + 1)", "log(abs(<int>) + 1)",
         "power(<money>, 2)", "epoch(<time>)", "epoch_ms(date_trunc('second', <instant>))",
         "EXTRACT(EPOCH FROM <timestamp> - <timestamp>) / 60", "epoch(<interval>)"],
     "text": [
-        "<text> || <text>", "concat(<text>, <int>, <bool>)", "concat_ws(<part>, <text>, <text>)", "ucase(<text>)",
-        "lcase(<text>)", "substr(<text>, <small>)", "substr(<text>, <count>, <count>)",
+        "<text> || <text>", "concat(<text>, <int>, <bool>)", "concat_ws(<part>, <text>, <text>)", "upper(<text>)",
+        "lower(<text>)", "<text> || <int> + <small>", "'is ' || <bool>", "CAST(<bool> AS VARCHAR)",
+        "'at ' || date_trunc('second', <timestamp>)", "substr(<text>, <small>)", "substr(<text>, <count>, <count>)",
         "substring(<text> FROM <count> FOR <count>)", "left(<text>, <small>)", "right(<text>, <small>)", "trim(<text>)",
         "ltrim(<text>, <part>)", "trim(TRAILING <part> FROM <text>)", "lpad(<text>, <count>, <part>)",
         "rpad(<text>, <count>, <part>)", "replace(<text>, <part>, <text>)", "reverse(<text>)",
@@ -49,7 +51,8 @@ FORMS = {
         "sha256(<text>)", "CAST(<int> AS VARCHAR)", "CAST(<text> AS STRING)", "<date>::text", "<bool>::text",
         "coalesce(regexp_extract(<text>, <regexp>), '')", "coalesce(regexp_extract(<text>, <regexp>, 1), '')",
         r"regexp_replace(<text>, <regexp>, '[\1]', <flags>)", "array_to_string(<list>, <part>)", "list_max(<list>)",
-        ("<list>[0]", "{}[1]"), "<list>[-1]", "strftime(<time>, <format>)", "dayname(<time>)",
+        "string_split(<text>, <part>)[<ordinal>]", "<list>[-1]", "hex(length(coalesce(<text>, '')) + 9)",
+        "strftime(<time>, <format>)", "dayname(<time>)",
         "monthname(<time>)", ("date_format(<time>, 'EEE d MMM yy hh:mm a SSS')", "strftime({}, '%a %-d %b %y %I:%M %p %g')"),
         ("to_char(<time>, 'IYYY/IW FMMonth DDD HH24:MI:SS.US')", "strftime({}, '%G/%V %B %j %H:%M:%S.%f')"),
         ("format_timestamp(<instant>, 'dd.MM. HH:mm', <zone>)", "strftime({} AT TIME ZONE {}, '%d.%m. %H:%M')"),
@@ -59,7 +62,7 @@ FORMS = {
         *(f"<{kind}> <order> <{kind}>" for kind in ("int", "money", "date", "timestamp", "instant")),
         "<date> <order> <timestamp>", "<text> <order> 'b'", "<money> BETWEEN <int> AND <money>", "<int> IN (<small>, <int>)",
         "<int> = '3'", "<timestamp> - <timestamp> > INTERVAL 36 HOUR", "<bool> AND <bool>", "<bool> OR <bool>", "NOT <bool>",
-        "<bool> IS NOT TRUE", "<text> IS NULL", "<int> IS DISTINCT FROM <int>", "lcase(<text>) LIKE <like>",
+        "<bool> IS NOT TRUE", "<text> IS NULL", "<int> IS DISTINCT FROM <int>", "<text> LIKE <like>",
         "<text> ILIKE <like>", "starts_with(<text>, <part>)", "ends_with(<text>, <part>)", "contains(<text>, <part>)",
         "regexp_matches(<text>, <regexp>)", ("<text> REGEXP <regexp>", "regexp_matches({}, {})"),
         "regexp_full_match(<text>, <regexp>)", ("<text> ~* <regexp>",
@@ -77,7 +80,7 @@ FORMS = {
     "interval": ["<interval> + <interval>", "<interval> * <small>", "- <interval>", "INTERVAL (<small>) <unit>",
                  "age(<date>, <date>)"],
     "list": ["string_split(<text>, <part>)", "ARRAY[<text>, <part>]", "regexp_extract_all(<text>, <regexp>)",
-             "regexp_split_to_array(<text>, <regexp>)"],
+             "regexp_split_to_array(<text>, <regexp>)", "ARRAY[<part>] || ARRAY[<text>]"],
 }
 for name, forms in FORMS.items():
     forms += [f"coalesce(<{name}>, <{name}>)", f"CASE WHEN <bool> THEN <{name}> ELSE <{name}> END"]
@@ -143,7 +146,7 @@ def agrees(kind, got, right):
     return got == right and isinstance(got, bool) == isinstance(right, bool)
 
 
-# These forms read the columns of MIXED_TYPES. Those with a division may warn, and the others may not.
+# These forms read the columns of MIXED_TYPES.
 # They round to nine places, where no quotient has a tie that DuckDB's doubles would break.
 MIXED_FORMS = {
     "number": ["<number> / <divisor>", "CAST(<number> / <divisor> AS DECIMAL(18,9))", "round(<number> / <divisor>, 9)",
@@ -174,7 +177,7 @@ def mixed_row(rng, index):
 
 
 def try_mixed(expressions, name, text):
-    """Returns the results of each expression, and the numbers of those that have warned."""
+    """Returns the results of each expression."""
     nodes = {f"n{i}": {"use": "sql", "from": "in", "params": {"select": f"SELECT {i} AS i, ARRAY[{sql}] AS r FROM record"}}
              for i, sql in enumerate(expressions)}
     with tempfile.TemporaryDirectory() as folder:
@@ -184,13 +187,13 @@ def try_mixed(expressions, name, text):
             "operators": nodes, "sinks": {"out": {"topic": "out", "from": list(nodes)}}}))
         done = subprocess.run([harness.BUILD / "topology", "try", "job.json", name, "--output", "json"], cwd=folder,
                               capture_output=True, encoding="utf-8", timeout=harness.HANG_SECONDS, check=False)
-    assert done.returncode == 0, done.stderr
+    assert done.returncode == 0 and "level=warn" not in done.stderr, done.stderr
     results = [[] for _ in expressions]
     for line in done.stdout.splitlines():
         value = json.loads(line)["value"]
         row = json.loads(value) if isinstance(value, str) else value
         results[row["i"]] += row["r"]
-    return results, set(map(int, re.findall(r'level=warn .*?node "n(\d+)"', done.stderr)))
+    return results
 
 
 def mixed_faults(rng, peer):
@@ -205,13 +208,13 @@ def mixed_faults(rng, peer):
     files = {"bare.jsonl": map(json.dumps, rows), "quoted.jsonl": map(json.dumps, quoted),
              "cells.csv": [",".join(MIXED_TYPES), *(",".join(map(str, row.values())) for row in rows)]}
     for name, lines in files.items():
-        results, warned = try_mixed(expressions, name, "\n".join(lines) + "\n")
+        results = try_mixed(expressions, name, "\n".join(lines) + "\n")
         for i, sql in enumerate(expressions):
             pairs = zip(results[i], map(json.loads, rights[i]), strict=True)
             is_right = all(got == right or (isinstance(right, float) and math.isclose(got, right, abs_tol=1e-8))
                            for got, right in pairs)
-            if not (" / " in sql if i in warned else is_right):
-                yield f"{sql} of {name}: {'warned' if i in warned else results[i]}, not {rights[i]}"
+            if not is_right:
+                yield f"{sql} of {name}: {results[i]}, not {rights[i]}"
 
 
 def main():

@@ -23,7 +23,7 @@ EXTREMES = {"i": INTEGERS, "n": [*INTEGERS, "1e999", "-1e-300"], "t": TEXTS, "s"
 def listed_cases():
     for line in pathlib.Path(__file__).with_suffix(".txt").read_text("utf-8").splitlines():
         if line and not line.startswith("#"):
-            sql, result, outcome, words = re.fullmatch("(.*) => (.*?) ?(?:(warned|failed|refused): (.*))?", line).groups()
+            sql, result, outcome, words = re.fullmatch("(.*) => (.*?) ?(?:(failed|refused): (.*))?", line).groups()
             yield f"ARRAY[{sql}]", outcome or "silent", f"[{result}]" if result else "null", words or ""
 
 

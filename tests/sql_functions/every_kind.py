@@ -1,9 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Runs every operator, cast and function with every kind of value. Each combination is declared, or gives a message.
-
-A lenient function may only warn, unless `::` made its argument. Any other gives no result for a kind that it does not declare.
-"""
+"""Runs every operator, cast and function with every kind of value. Each combination is declared, or gives no result."""
 import itertools
 import re
 
@@ -29,11 +26,10 @@ LETTERS = {
     "p": (TIMES | EPOCHS | {"interval"}, "'2024-05-01'"), "q": (TIMES | EPOCHS | {"digits"}, "1"),
     "u": (ALL - {"bytes"}, "'day'"), "z": ({"interval"}, "'UTC'"), "m": (TIMES | NUMBERS | {"interval"}, "1"),
 }
-STRICTER = {"#like": "ttt", "#glob": "tt", "like": "ttt", "regexp": "ss", "split_part": "ssi", "regexp_extract": "ssi",
-            "header": "s", "date_part": "up", "year": "p", "epoch": "p", "epoch_ms": "m", "timezone": "zd", "date": "d",
+STRICTER = {"date_part": "up", "year": "p", "epoch": "p", "epoch_ms": "m", "timezone": "zd", "date": "d",
             "time": "d", "datetime": "d", "unixepoch": "d", "julianday": "d", "strftime": "td", "#interval": "nu",
             "#ceil_time": "ud", "date_trunc": "udz", "timestampadd": "uid", "timestampdiff": "udd", "date_diff": "udd",
-            "convert_tz": "dzz", "#subscript": "ji", "#substring": "ti", "replace": "ttt", "to_char": "pt",
+            "convert_tz": "dzz", "#subscript": "ji", "#substring": "ti", "to_char": "pt",
             "timestampsub": "uid", "datesub": "umd"}
 # These functions need other valid arguments than those of their letters.
 VALID = {"date_format": [None, "'yyyy'", "'UTC'"], "to_char": [None, "'YYYY'"], "strftime": ["'%Y'"],
@@ -47,9 +43,6 @@ SYNTAX = {"#like": "{} LIKE {} ESCAPE {}", "#ilike": "{} ILIKE {} ESCAPE {}", "#
           "#interval": "INTERVAL ({}) DAY", "#ceil_time": "CEIL({1} TO DAY)", "#substring": "substring({} FROM {} FOR 1)",
           "#power": "{} ^ {}", "#any": "{} > ANY ({})",
           "#unnest": "(SELECT count(*) FROM UNNEST({}) AS t(item))"}
-# A lenient function has always failed for these reasons, or some versions of SQLite lack it.
-LENIENT_ERRORS = re.compile("JSON|json_object|ESCAPE expression|argument (of|to) |no group of|counts the parts|"
-                            "no such function|wrong number of arg|FLAGS parameter to json_valid")
 
 CASTS = {"INT": NUMBERS, "DOUBLE": NUMBERS, "DECIMAL(9,2)": NUMBERS, "BOOLEAN": NUMBERS, "TEXT": ALL, "STRING": ALL,
          "BLOB": ALL, "UUID": set(), "DATE": TIMES | EPOCHS, "TIMESTAMP": TIMES | EPOCHS, "TIMESTAMPTZ": TIMES | EPOCHS,
@@ -84,40 +77,35 @@ def spell(row, name, arguments):
 
 
 def function_cases():
-    """Yields the SQL, whether its kinds are declared, and the outcomes that report a mismatch."""
+    """Yields the SQL, and whether its kinds are declared."""
     for row in probe.table():
         name, letters = row.names.split()[0], re.sub("[?*]", "", row.arguments)
         letters = STRICTER.get(name, letters)[:len(letters)]
         valid = [own or LETTERS[letter][1] for letter, own in zip(letters, [*VALID.get(name, []), *[None] * 9], strict=False)]
         for (index, letter), kind in itertools.product(enumerate(letters), VALUES):
             sql = spell(row, name, [*valid[:index], VALUES[kind], *valid[index + 1:]])
-            declared = kind in LETTERS[letter][0] and not (row.lenient and letter in "ts" and kind == "boolean")
             if VALUES[kind] in sql:
-                yield sql, declared, {"warned"} if row.lenient else {"failed", "refused"}
+                yield sql, kind in LETTERS[letter][0]
 
 
 def operator_cases():
-    messages = {"warned", "failed", "refused"}
     for (form, declared), a, b in itertools.product(OPERATORS.items(), VALUES, VALUES):
-        yield form.format(VALUES[a], VALUES[b]), (a, b) in declared, messages
+        yield form.format(VALUES[a], VALUES[b]), (a, b) in declared
     for (form, declared), kind in itertools.product(UNARY.items(), VALUES):
-        yield form.format(VALUES[kind]), kind in declared, messages
+        yield form.format(VALUES[kind]), kind in declared
 
 
-def is_right(sql, declared, messages, answer):
+def is_right(declared, answer):
     if answer.outcome == "silent":
         return declared
-    if re.search("syntax error|no such column|ambiguous|misuse", answer.message):
-        return False
-    if declared and answer.outcome == "warned":
-        return True
-    return answer.outcome in messages or ("::" in sql and answer.outcome != "stopped") or LENIENT_ERRORS.search(answer.message)
+    return answer.outcome in ("failed", "refused") and not re.search("syntax error|no such column|ambiguous|misuse",
+                                                                     answer.message)
 
 
 def main():
     cases = [*function_cases(), *operator_cases()]
     answers = probe.evaluate((f"({case[0]}) IS NULL", FIELDS) for case in cases)
-    probe.finish([f"{case[0]}: {answer}" for case, answer in zip(cases, answers, strict=True) if not is_right(*case, answer)],
+    probe.finish([f"{case[0]}: {answer}" for case, answer in zip(cases, answers, strict=True) if not is_right(case[1], answer)],
                  len(cases))
 
 

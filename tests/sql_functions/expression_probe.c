@@ -4,9 +4,10 @@
  *
  * Each line of input has a record's value and an expression. Each line of output has the outcome,
  * the result as JSON, and the message. Tabs separate these parts. With --table, the lines are the
- * rows of the table of functions.
+ * rows of the table of functions. With --upgrade, a meaning that has changed counts as a warning.
  */
 #include "record/extensions/record_limits.h"
+#include "record/extensions/upgrade.h"
 #include "sql_base/expressions.h"
 #include "sql_base/functions/table.h"
 
@@ -16,6 +17,7 @@
 
 static struct sql_arena scratch;
 static char message[1024];
+static bool upgrades;
 
 static void *allocate(leat_context *ctx, size_t size)
 {
@@ -76,8 +78,9 @@ static const void *extension(leat_context *ctx, const char *id)
     if (strcmp(id, LEAT_RECORD_LIMITS) == 0) {
         return &limits;
     }
-    (void)ctx, (void)id;
-    return NULL;
+    static const struct leat_upgrade upgrade = {.declare_changed_meaning = note};
+    (void)ctx;
+    return upgrades && strcmp(id, LEAT_UPGRADE) == 0 ? &upgrade : NULL;
 }
 
 static void evaluate(const char *value, const char *sql)
@@ -120,8 +123,7 @@ static void print_table(void)
     for (const struct sql_function_group *group = sql_function_groups; group->rows != NULL;
          group++) {
         for (const struct sql_function *row = group->rows; row->names != NULL; row++) {
-            printf("%s\t%s\t%s\t%s", group->title, row->names, row->arguments,
-                   row->traits & FUNCTION_LENIENT ? "lenient" : "");
+            printf("%s\t%s\t%s", group->title, row->names, row->arguments);
             if (row->usage != NULL) {
                 printf("\t%s\t%s\t%s\t%s", row->usage, row->summary, row->example, row->gives);
             }
@@ -136,6 +138,7 @@ int main(int argc, char **argv)
         print_table();
         return 0;
     }
+    upgrades = argc > 1 && strcmp(argv[1], "--upgrade") == 0;
     char *line = NULL;
     (void)setvbuf(stdout, NULL, _IOLBF, 0); /* After a crash, the count of lines names its cause. */
     for (size_t room = 0; getline(&line, &room, stdin) > 0;) {

@@ -9,7 +9,7 @@ import harness
 
 # The outcome is "silent", "warned", "failed" for the record, "refused" in init, or "stopped" for the run.
 Answer = collections.namedtuple("Answer", "outcome json message")
-Row = collections.namedtuple("Row", "group names arguments lenient usage summary example gives", defaults=[""] * 4)
+Row = collections.namedtuple("Row", "group names arguments usage summary example gives", defaults=[""] * 4)
 
 
 def run(words, lines):
@@ -20,10 +20,10 @@ def run(words, lines):
     return printed
 
 
-def evaluate(cases):
+def evaluate(cases, *words):
     """Each case is an expression and the fields of its record."""
     lines = [f"{json.dumps(fields)}\t{sql}\n" for sql, fields in cases]
-    return [Answer(*line.split("\t", 2)) for line in run([], lines)]
+    return [Answer(*line.split("\t", 2)) for line in run(words, lines)]
 
 
 def table():

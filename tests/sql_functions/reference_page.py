@@ -31,12 +31,12 @@ def renewed(page, rows):
 
 
 def differences(page):
-    """Returns the SQL, the outcome and the result of each row in the table of differences from PostgreSQL."""
+    """Returns the SQL, the outcome and the result of each row in the table of choices."""
     lines = re.findall(r"^\| `.*", page.split("\n## ")[1], re.MULTILINE)
     assert lines
     for line in lines:
-        sql, result, warns = re.match(r"\| `(.*?)` \| `(.*?)`(, warns)? \|", line).groups()
-        yield sql.replace(r"\|", "|"), "warned" if warns else "silent", result
+        sql, result = re.match(r"\| `(.*?)` \| `(.*?)` \|", line).groups()
+        yield f"ARRAY[{sql}]".replace(r"\|", "|"), "silent", f"[{result}]"
 
 
 def main():

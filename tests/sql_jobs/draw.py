@@ -6,7 +6,6 @@ import re
 
 import aggregates
 import declarations
-import dialect
 import duckdb
 import producers
 import queries
@@ -42,15 +41,12 @@ class Job:
         for draw in self.chance.choices(list(weights), list(weights.values()), k=100):
             if len(self.rows) < wanted:
                 self.add(draw, draw.__name__)
-        self.is_standard = seed % 4 == 3
-        if self.is_standard:
-            self.add(self.draw_standard_view, "standard_dialect")
         if "further_aggregates" in constructs if constructs else seed % 5 in (1, 2):
             self.add(aggregates.further_aggregates, "further_aggregates")
         if "row_fields" in constructs if constructs else seed % 4 == 1:
             row_fields.add_joins(self, values, seed)
         self.add_last_views(values)
-        self.is_standard |= any(map(producers.may_stay_local, self.sources))
+        self.is_standard = any(map(producers.may_stay_local, self.sources))
         self.database.close()
         self.views = self.relations[len(self.sources):]
         read = {relation.name for view in self.views for relation in view.inputs}
@@ -66,9 +62,6 @@ class Job:
 
     def new_name(self, prefix):
         return f"{prefix}{next(self.numbers)}"
-
-    def draw_standard_view(self, query):
-        return dialect.draw_view(self.chance, query.pick(lambda relation: relation.query is None))
 
     def add(self, draw, construct, query_class=queries.Query):
         query = query_class(self)
@@ -90,7 +83,7 @@ class Job:
 
     def text(self):
         return "".join(line + "\n" for line in (
-            *[dialect.SETTING] * self.is_standard,
+            *["SET dialect = 'standard';"] * self.is_standard,
             *map(sources.declaration, self.sources),
             *(f"CREATE VIEW {view.name} AS {declarations.without_raw_fields(for_leat(view.query), self.sources)};"
               for view in self.views),

@@ -10,15 +10,17 @@ TYPES = {"int": INT, "text": TEXT, "decimal": DECIMAL, "double": DOUBLE, "bool":
 # <type> stands for an operand of that type, and <any> for operands of one type.
 FORMS = {
     INT: ("<int> + <int>", "<int> * 2", "<int> % 3", f"<int> {either('/', '//')} 2", "length(<text>)", "abs(<int>)",
-          "EXTRACT(MINUTE FROM <time>)"),
-    TEXT: ("<text> || <text>", "lower(<text>)", "CAST(<int> AS TEXT)", "substr(<text>, 1, 1)"),
-    DECIMAL: ("<decimal> + <int>", "<decimal> * <int>", "<decimal> - <decimal>"),
+          "EXTRACT(MINUTE FROM <time>)", "EXTRACT(SECOND FROM <time>)", "ARRAY[<int>, 5, <int>][3]"),
+    TEXT: ("<text> || <text>", "lower(<text>)", "CAST(<int> AS TEXT)", "substr(<text>, 1, 1)",
+           "upper(<text> || 'ö')", "substring(<text> || 'end' FROM -2)", "split(<text>, 'n')[2]", "hex(abs(<int>) + 9)",
+           "'is ' || <bool>", "'n' || <int> + 1", "left(CAST(<time> AS TEXT), 19)"),
+    DECIMAL: ("<decimal> + <int>", "<decimal> * <int>", "<decimal> - <decimal>", "<decimal> % 2"),
     DOUBLE: ("<double> + <int>", "<double> * 2", "<double> / 2", "CAST(<int> AS DOUBLE)"),
     INEXACT: ("<double> / 3", "<decimal> / 3", "<int> / 3.0", "100.0 * <int> / nullif(<int>, 0)"),
     TIMESTAMP: ("<time> + INTERVAL '1' MINUTE", "date_trunc('minute', <time>)"),
     BOOLEAN: ("<any> <> <any>", "<any> <= <any>", "<any> > <any>", "<any> IS NOT NULL", "<any> IS DISTINCT FROM <any>",
               "<any> = <any>", "<int> BETWEEN 0 AND 7", "<text> NOT IN ('7', '')", "<text> LIKE '%n%'", "<int> < <decimal>",
-              "<bool> OR <bool>", "<bool> AND <bool>", "NOT <bool>", "<any> IS NULL"),
+              "<bool> OR <bool>", "<bool> AND <bool>", "NOT <bool>", "<any> IS NULL", "<text> NOT LIKE 'A%'"),
 }
 # {0} and {1} stand for columns of a type of fine.py. Each form has the type of its result.
 FINE_FORMS = {

@@ -22,7 +22,6 @@ struct leat_misfit {
     leat_bytes sql;  /* This is the cast. */
     leat_bytes text; /* It is null if the value is a number. */
     double number;
-    bool has_failed; /* Otherwise the cast gives a doubtful result. */
 };
 
 /** Only a job in SQL has this extension. A sink plugin has only the first two functions. */

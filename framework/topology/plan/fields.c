@@ -107,38 +107,6 @@ static void check_reads(struct planning *planning, uint32_t node, const struct n
     free(output.items);
 }
 
-static bool declares(const struct declared *declared, enum leat_field_use use, const char *name)
-{
-    for (size_t i = 0; declared != NULL && i < declared->field_count; i++) {
-        if (declared->fields[i].use == use && strcmp(declared->fields[i].name, name) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* A mean is known by its name alone, so the finding is only a doubt. */
-static void check_divisions(struct planning *planning, uint32_t node)
-{
-    const struct graph *graph = planning->graph;
-    const struct declared *declared = planning_declared(planning, node);
-    for (size_t i = 0; declared != NULL && i < declared->field_count; i++) {
-        const char *name = declared->fields[i].name;
-        for (uint32_t from = 0;
-             declared->fields[i].use == LEAT_FIELD_DIVIDED && from < graph->node_count; from++) {
-            if (from != node &&
-                declares(planning_declared(planning, from), LEAT_FIELD_MEAN, name) &&
-                graph_reaches(graph, from, node, GRAPH_ANYWHERE)) {
-                findings_add(planning, PLAN_WARNING, node, "divided_mean",
-                             "it divides \"%.100s\", a mean of %s, which loses the fraction "
-                             "whenever that mean is whole; write 1.0 * %.100s",
-                             name, findings_words(planning, from).text, name);
-                return;
-            }
-        }
-    }
-}
-
 void findings_on_fields(struct planning *planning)
 {
     const struct graph *graph = planning->graph;
@@ -147,7 +115,6 @@ void findings_on_fields(struct planning *planning)
         uint32_t index = graph->order[i];
         const struct graph_node *node = &graph->nodes[index];
         check_reads(planning, index, &inputs[index]);
-        check_divisions(planning, index);
         for (uint32_t o = 0; o < node->output_count; o++) {
             for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
                 const struct graph_edge *edge = &node->outputs[o].edges[e];

@@ -3,7 +3,6 @@
 
 #include "origins.h"
 #include "scopes.h"
-#include "sql_base/checks.h"
 #include "sql_base/functions/table.h"
 
 #include <string.h>
@@ -15,13 +14,12 @@ struct node *carry_wrap(struct tree *tree, struct node *node, enum carry_step st
     struct node *wrapper = tree_wrap(tree, node, NODE_CARRY);
     wrapper->operation = (int)step;
     wrapper->origins = node->origins;
-    wrapper->is_strict = node->is_strict;
     wrapper->carries = step == CARRY_RESTORE ? node->carries : CARRIES_NOTHING;
     wrapper->places = node->places;
     if (step == CARRY_BOX) {
         wrapper->site.carries = (node->origins & ORIGIN_DATA) != 0 || !origins_give_json(node);
         wrapper->kinds = KINDS_TEXT;
-        wrapper->affinity = AFFINITY_NONE;
+        wrapper->is_text = false;
     } else {
         wrapper->definition = node;
     }
@@ -184,8 +182,8 @@ static void check_origins(struct node *node, void *self)
     }
 }
 
-/* Places a warning for a long id that SQLite gets as a REAL. */
-static void warn_of_rounding(struct node *node, void *tree)
+/* Places a check for a long id that SQLite gets as a REAL. */
+static void check_for_rounding(struct node *node, void *tree)
 {
     bool is_kept = node->carries != CARRIES_NOTHING || node->type == NODE_CARRY;
     if (!is_kept && !node->in_key && (node->origins & ORIGINS_DIGITS) != 0) {
@@ -193,24 +191,19 @@ static void warn_of_rounding(struct node *node, void *tree)
     }
 }
 
-static void warn_in_key(struct tree *tree, struct node *node, enum carry_step step)
+static void check_in_key(struct tree *tree, struct node *node)
 {
     leat_bytes text = node->parent->type == NODE_RESULT ? node->text : node->parent->text;
-    check_origins(node, &(struct key_check){tree, step, text});
+    check_origins(node, &(struct key_check){tree, CARRY_NUMBER_OF_KEY, text});
 }
 
 static void write_as_text(struct tree *tree, struct node *node)
 {
     if (node->parent->in_key) {
-        warn_in_key(tree, node, CARRY_TEXT_OF_KEY);
+        check_in_key(tree, node);
     } else if ((node->origins & ORIGINS_DIGITS) != 0) {
         carry(tree, node, CARRIES_DIGITS);
     }
-}
-
-static bool checks_boolean(const struct node *node)
-{
-    return node->type == NODE_CHECK && node->operation == CHECK_BOOLEAN_AS_NUMBER;
 }
 
 /* SQLite writes only what has its JSON subtype as it is. */
@@ -218,15 +211,14 @@ static void write_as_json(struct tree *tree, struct node *node)
 {
     bool in_sqlite = node->parent->site.function->compute == NULL;
     if (node->parent->in_key) {
-        warn_in_key(tree, node, CARRY_NUMBER_OF_KEY);
+        check_in_key(tree, node);
     } else if (node->type == NODE_FIELD && in_sqlite) {
         carry(tree, node, CARRIES_AS_JSON);
     } else {
-        if ((node->origins & (in_sqlite ? ORIGINS_READ : ORIGIN_DOCUMENT)) != 0) {
+        bool may_be_boolean =
+            (node->kinds & KINDS_BOOLEAN) != 0 || (node->origins & ORIGINS_DIGITS) != 0;
+        if ((node->origins & ORIGIN_DOCUMENT) != 0 || (in_sqlite && may_be_boolean)) {
             (void)carry_wrap(tree, node, CARRY_TO_JSON);
-        }
-        if (checks_boolean(node) && (node->origins & ORIGIN_DATA) != 0) {
-            node->operation = CHECK_BOOLEAN_AS_WORD;
         }
         carry(tree, node, CARRIES_DOCUMENTS);
     }
@@ -247,10 +239,7 @@ static bool takes_text(const struct node *call, char letter)
 {
     return letter == 't' || letter == 's' ||
            (letter == 'j' && !node_calls(call, "#subscript item_at")) ||
-           (letter == 'x' &&
-            node_calls(
-                call,
-                "string_agg split_part replace #substring #like like #glob regexp regexp_extract"));
+           (letter == 'x' && node_calls(call, "string_agg #substring"));
 }
 
 /* Returns whether the constant format of printf has %s for this argument. */
@@ -275,9 +264,6 @@ static void box_collected(struct tree *tree, struct node *call)
 {
     for (int i = 0; i < call->count; i++) {
         struct node *child = call->children[i];
-        if (checks_boolean(child)) {
-            child->operation = CHECK_BOOLEAN_AS_WORD;
-        }
         if (child->type != NODE_CLAUSE) {
             box(tree, child);
         }
@@ -343,7 +329,7 @@ static void box_terms(struct tree *tree, struct node *clause)
     for (int i = 0; i < clause->count; i++) {
         struct node *term = clause->children[i];
         if (!takes_boxes) {
-            warn_of_rounding(term, tree);
+            check_for_rounding(term, tree);
         } else if ((term->origins & ORIGINS_DIGITS) != 0 && !term->collated &&
                    !is_whole_term(term)) {
             box(tree, term);
@@ -358,8 +344,7 @@ static void box_search(struct tree *tree, struct node *search)
     struct node *item = select == NULL ? NULL : origins_expression(select, 0);
     if (item != NULL && query->count == 1 && select->columns.count == 1 &&
         ((wanted->origins | item->origins) & ORIGINS_DIGITS) != 0 && !search->in_key &&
-        !wanted->collated && !item->collated && !node_is_row(wanted) &&
-        wanted->affinity == AFFINITY_NONE && item->affinity == AFFINITY_NONE) {
+        !wanted->collated && !item->collated && !node_is_row(wanted)) {
         box(tree, wanted);
         box(tree, item);
     }
@@ -384,13 +369,13 @@ static void check_rounding(struct tree *tree, struct node *node)
         const struct tree_columns *slots = &node_child(node, NODE_SELECT)->columns;
         for (int i = 0; i < slots->count; i++) {
             if (slots->items[i].rounds && !slots->items[i].is_direct) {
-                origins_visit(node, i, warn_of_rounding, tree);
+                origins_visit(node, i, check_for_rounding, tree);
             }
         }
     }
     bool takes_reals = node->type == NODE_ROW || node->type == NODE_COLLATE;
     for (int i = 0; takes_reals && i < node->count; i++) {
-        warn_of_rounding(node->children[i], tree);
+        check_for_rounding(node->children[i], tree);
     }
 }
 
@@ -410,8 +395,8 @@ static void rewrite_node(struct tree *tree, struct node *node)
         if (node_calls(node, "nullif")) {
             offer_compared_digits(tree, node);
         }
-    } else if (node->type == NODE_CAST && (node->cast->target == CAST_JSON ||
-                                           sql_cast_kinds(node->cast, false) == KINDS_TEXT)) {
+    } else if (node->type == NODE_CAST &&
+               (node->cast->target == CAST_JSON || sql_cast_kinds(node->cast) == KINDS_TEXT)) {
         write_as_text(tree, node->children[0]);
     } else if (node->type == NODE_COMPARE || node->type == NODE_BETWEEN || node->type == NODE_IN ||
                node->type == NODE_MATCH) {
@@ -451,12 +436,11 @@ static void write_result(struct statement *statement, int index)
     column->carries = carries_of(statement, column->role);
     column->is_boxed = slot->is_boxed;
     if (node != NULL && node->in_key && column->carries == CARRIES_NOTHING && column->field < 0) {
-        warn_in_key(tree, node, CARRY_NUMBER_OF_KEY);
+        check_in_key(tree, node);
     } else if (node != NULL && !slot->is_boxed && column->carries != CARRIES_NOTHING &&
                (slot->is_direct || !origins_need_box(slot->origins))) {
         carry(tree, node, column->carries);
     }
-    column->writes_booleans |= (slot->origins & ORIGIN_DATA) != 0;
 }
 
 static bool is_member(const struct statement *statement, const struct node *field)

@@ -7,14 +7,15 @@
  * give the value, and has these keep their digits. Where the value passes a subquery or a sorter,
  * it gets a box.
  *
- * A key keeps the bytes that stored state has. So nothing is carried into one, and a loss warns.
+ * A key keeps the bytes that stored state has. So a number is carried into one only as a text, and
+ * a loss of digits fails the record.
  */
 #ifndef LEAT_SQL_CARRY_H
 #define LEAT_SQL_CARRY_H
 
 #include "sql_base/statement.h"
 
-/** Rewrites the tree. It runs after the warnings have placed their checks. */
+/** Rewrites the tree. It runs after pitfalls.h has placed its checks. */
 void carry_values(struct statement *statement);
 /** Puts a NODE_CARRY above the node, and returns it. */
 struct node *carry_wrap(struct tree *tree, struct node *node, enum carry_step step);

@@ -1,8 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "changed_meanings.h"
 
+#include "origins.h"
 #include "record/extensions/upgrade.h"
 #include "record/extensions/wording.h"
+#include "sql_base/functions/arithmetic.h"
+#include "sql_base/functions/table.h"
+
+#include <string.h>
 
 /* A pattern without a letter of ASCII matches the same texts in any case. */
 static bool is_like(const struct node *node)
@@ -35,6 +40,165 @@ static bool is_hex_of_number(const struct node *node)
            (node->children[0]->kinds & KINDS_INTEGER) != 0;
 }
 
+static bool is_index_of_array(const struct node *node)
+{
+    return node_calls(node, "item_at") && *node->token.at == '[';
+}
+
+static bool may_compute_boolean(const struct node *node)
+{
+    while (node->definition != NULL) {
+        node = node->definition;
+    }
+    bool found = node_calls(node, "->> json_extract") ||
+                 (node->kinds == KINDS_BOOLEAN && node->type != NODE_CAST);
+    for (int i = 0; !found && i < node->count; i++) {
+        found = origins_passes_on(node, i) && may_compute_boolean(node->children[i]);
+    }
+    return found;
+}
+
+static bool writes_boolean(const struct node *node)
+{
+    const struct node *user = node->parent;
+    int index = 0;
+    while (user != NULL && index < user->count && user->children[index] != node) {
+        index++;
+    }
+    bool is_written =
+        user != NULL &&
+        (user->type == NODE_RESULT ? !token_is(user->alias, "key timestamp")
+                                   : user->type == NODE_CALL && user->site.function != NULL &&
+                                         sql_function_argument(user->site.function, index) == 'e');
+    return is_written && may_compute_boolean(node);
+}
+
+static bool is_substring_from_end(const struct node *node)
+{
+    const struct node *start = node_calls(node, "#substring") ? node->children[1] : NULL;
+    return start != NULL && (start->kinds & KINDS_NUMBER) != 0 &&
+           (!node_is_constant(start) || start->negated);
+}
+
+static bool is_second(const struct node *node)
+{
+    if (!node_calls(node, "date_part datepart") || node->count != 2) {
+        return false;
+    }
+    const struct node *unit = node->children[0];
+    return !node_is_constant(unit) ||
+           (unit->value.kind == KIND_TEXT &&
+            token_is((struct token){TOKEN_NAME, unit->value.text.data, (int)unit->value.text.size},
+                     "second seconds sec secs s"));
+}
+
+static bool is_time_as_text(const struct node *node)
+{
+    return (node->kinds & (KINDS_TIMESTAMP | KINDS_REAL)) == KINDS_TIMESTAMP &&
+           (node->parent->is_text || node_calls(node->parent, "|| concat concat_ws"));
+}
+
+static bool is_cast_by_sqlite(const struct node *node)
+{
+    return node != NULL && node->type == NODE_CAST && node->cast->is_plain &&
+           node->cast->target == CAST_TEXT;
+}
+
+static bool is_boolean_as_text(const struct node *node)
+{
+    if (is_cast_by_sqlite(node->parent) || node_calls(node->parent, "||")) {
+        return (node->kinds & KINDS_BOOLEAN) != 0 || node_calls(node, "->> json_extract");
+    }
+    return node->kinds == KINDS_BOOLEAN &&
+           node_calls(node->parent, "length substr substring trim ltrim rtrim instr replace hex "
+                                    "split_part printf format group_concat #glob regexp");
+}
+
+static bool is_json_as_text(const struct node *node)
+{
+    return is_cast_by_sqlite(node) && (node->children[0]->kinds & KINDS_JSON) != 0;
+}
+
+static bool is_double_as_text(const struct node *node)
+{
+    return node_calls(node, "round floor ceil ceiling trunc") && node->count == 1 &&
+           !node->places.is_fixed && node->parent->is_text;
+}
+
+/* Returns whether the spelling of a number shows that it may have a fraction. */
+static bool shows_fraction(const struct node *node)
+{
+    bool shows = node->kinds == KINDS_REAL || node_has_trait(node, FUNCTION_KEEPS_FRACTION) ||
+                 (node->type == NODE_CAST && node->cast->target == CAST_DECIMAL) ||
+                 (node->definition != NULL && shows_fraction(node->definition));
+    for (int i = 0; !shows && node->type < NODE_SUBQUERY && i < node->count; i++) {
+        shows = shows_fraction(node->children[i]);
+    }
+    return shows && (node->kinds & KINDS_REAL) != 0;
+}
+
+static bool is_quotient(const struct node *node)
+{
+    return node->type == NODE_ARITHMETIC && node->operation == ARITHMETIC_EXACT_DIVISION &&
+           node->kinds != KINDS_INTERVAL && !shows_fraction(node);
+}
+
+static bool joins_after_arithmetic(const struct node *node)
+{
+    for (int i = 0; node_calls(node, "||") && i < node->count; i++) {
+        const struct node *operand = node->children[i];
+        if (operand->brackets == 0 &&
+            (operand->type == NODE_ARITHMETIC ||
+             token_is(operand->token, i == 0 ? "//" : "// -> ->> #> #>>"))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool may_join_arrays(const struct node *node)
+{
+    return node_calls(node, "||") && (node->kinds & KINDS_JSON) != 0;
+}
+
+/* Where a time was expected, the number had the same meaning. */
+static bool is_number_as_time(const struct node *node)
+{
+    const struct node *user = node->parent;
+    return node->type == NODE_CAST && node->cast->is_plain &&
+           (node->kinds & (KINDS_TIMESTAMP | KINDS_INSTANT)) != 0 &&
+           (node->children[0]->kinds & KINDS_NUMBER) != 0 &&
+           ((user->type == NODE_RESULT && !token_is(user->alias, "timestamp")) ||
+            (user->type >= NODE_CASE && user->type <= NODE_COALESCE) || user->is_text ||
+            (user->type == NODE_ARITHMETIC && (user->kinds & KINDS_NUMBER) != 0) ||
+            node_calls(user, "|| json_object json_array json_set min max nullif"));
+}
+
+static bool is_text_beside_time(const struct node *node)
+{
+    for (int i = 1; node->type >= NODE_COMPARE && node->type <= NODE_MATCH && i < node->count;
+         i++) {
+        const struct node *first = node->children[0], *other = node->children[i];
+        unsigned kinds = first->is_text ? other->kinds : other->is_text ? first->kinds : 0;
+        if (kinds != 0 && (kinds & ~(unsigned)(KINDS_TIME | KINDS_INTERVAL | KINDS_BOOLEAN)) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_number_in_key(const struct node *node)
+{
+    const struct node *result = node_above(node, NODE_RESULT);
+    while (result != NULL && !token_is(result->alias, "key")) {
+        result = node_above(result, NODE_RESULT);
+    }
+    bool is_in_key = result != NULL || strcmp(node->site.label, "by") == 0 ||
+                     strcmp(node->site.label, "topic_by") == 0;
+    return is_in_key && node->places.is_fixed && (node->kinds & KINDS_REAL) != 0 &&
+           node->parent->kinds == KINDS_TEXT;
+}
+
 static const struct row {
     const char *meaning;
     const char *former; /* This spells the old meaning. It is NULL if no function has that. */
@@ -43,20 +207,25 @@ static const struct row {
     /* The compiler of a job in SQL finds it in views, since it knows their types and dialect. */
     bool is_of_dialect;
 } rows[CHANGED_COUNT] = {
-    [CHANGED_KEY_OF_MAP] = {"a number now finds that key of a MAP, and no longer gives NULL"},
-    [CHANGED_INDEX] = {"the index now counts from 1", "an index that is 1 higher"},
-    [CHANGED_JSON_BOOLEAN] = {"a computed boolean is now true or false, and not 1 or 0", "x::int"},
+    [CHANGED_INDEX] =
+        {"the index of an array now counts from 1, and a number finds that key of a MAP",
+         "an index that is 1 higher", is_index_of_array, true},
+    [CHANGED_JSON_BOOLEAN] = {"a computed boolean is now true or false, and not 1 or 0", "(x)::int",
+                              writes_boolean, true},
     [CHANGED_LIKE] = {"LIKE now respects case", "ILIKE", is_like, true},
     [CHANGED_CASE] = {"all letters now change their case, and not only those of ASCII", NULL,
                       is_case, true},
-    [CHANGED_SUBSTRING] = {"a negative start now counts from the end"},
+    [CHANGED_SUBSTRING] = {"a negative start now counts from the end", NULL, is_substring_from_end,
+                           true},
     [CHANGED_PATTERN] = {"a dot now matches one character but no line break, and | takes the "
                          "first alternative that matches",
                          "(?s) at the start of the pattern, and the longer alternative first"},
     [CHANGED_TIME_AS_TEXT] = {"the text of a TIMESTAMP now has a space in place of the T",
-                              "replace(x::text, ' ', 'T')"},
-    [CHANGED_BOOLEAN_AS_TEXT] = {"the text of a BOOLEAN is now true or false", "x::int::text"},
-    [CHANGED_DOUBLE_AS_TEXT] = {"the text of a rounded DOUBLE now ends with .0", "x::bigint::text"},
+                              "replace(x::text, ' ', 'T')", is_time_as_text, true},
+    [CHANGED_BOOLEAN_AS_TEXT] = {"the text of a BOOLEAN is now true or false", "x::int::text",
+                                 is_boolean_as_text, true},
+    [CHANGED_DOUBLE_AS_TEXT] = {"the text of a rounded DOUBLE now ends with .0", "x::bigint::text",
+                                is_double_as_text, true},
     [CHANGED_ARRAY_AS_TEXT] = {"the text of an ARRAY is now [a, b], and no JSON", "x::text"},
     [CHANGED_CAST_OF_TEXT] = {"a text that does not convert now fails its record, and no longer "
                               "gives a value such as 0",
@@ -65,7 +234,25 @@ static const struct row {
                            is_remainder_of_fractions, true},
     [CHANGED_HEX] = {"hex of a number now gives its hexadecimal digits", "hex(x::text)",
                      is_hex_of_number, true},
-    [CHANGED_SECOND] = {"the second now lacks its fraction", "extract(second from x)"},
+    [CHANGED_SECOND] = {"the second now lacks its fraction",
+                        "extract(microsecond from x) / 1000000.0", is_second, true},
+    [CHANGED_JSON_INDEX] = {"the index of JSON now counts from 0", "item_at(x, n)"},
+    [CHANGED_JSON_AS_TEXT] = {"the cast of an object or an array now gives a text", "x alone",
+                              is_json_as_text, true},
+    [CHANGED_NESTED_VALUE] =
+        {"values are now compared and grouped by their fields and items, and not by their texts"},
+    [CHANGED_QUOTIENT] = {"/ now keeps the fraction of whole numbers that have no declared type",
+                          "// in place of /", is_quotient, true},
+    [CHANGED_PRECEDENCE] = {"|| now joins after arithmetic and arrows",
+                            "brackets around || and its operands", joins_after_arithmetic},
+    [CHANGED_JOINED_ARRAYS] = {"|| now makes one array of two", "concat(x, y)", may_join_arrays},
+    [CHANGED_NUMBER_AS_TIME] = {"the cast of a number now gives a time", "x alone",
+                                is_number_as_time, true},
+    [CHANGED_TEXT_BESIDE_TIME] = {"the text is now converted to the type of the other operand",
+                                  "::text after both operands", is_text_beside_time},
+    [CHANGED_NUMBER_IN_KEY] =
+        {"the number now has the same text in a key as elsewhere, such as 3 for 3.0",
+         "(x)::double::text", is_number_in_key},
 };
 
 const char *changed_meaning_describe(struct tree *tree, enum changed_meaning meaning,
@@ -77,13 +264,21 @@ const char *changed_meaning_describe(struct tree *tree, enum changed_meaning mea
                        row->former == NULL ? "" : row->former);
 }
 
-static void declare_node(struct tree *tree, leat_context *ctx, const struct node *node)
+static void declare_node(const struct statement *statement, leat_context *ctx,
+                         const struct node *node)
 {
+    struct tree *tree = statement->tree;
+    const struct database *database = statement->database;
+    /* A key or an operand still has 1 or 0, and a formula has always kept both kinds. */
+    bool is_operand = tree->form == TREE_EXPRESSION && database->purpose != PURPOSE_COPY &&
+                      node->parent == tree->select->columns.items->result;
     for (int i = 0; i < node->count; i++) {
-        declare_node(tree, ctx, node->children[i]);
+        declare_node(statement, ctx, node->children[i]);
     }
     for (int i = 0; i < CHANGED_COUNT; i++) {
-        if (rows[i].find != NULL && rows[i].find(node) &&
+        bool is_as_before = (i == CHANGED_JSON_BOOLEAN && is_operand) ||
+                            (i == CHANGED_QUOTIENT && database->of_formulas);
+        if (rows[i].find != NULL && !is_as_before && rows[i].find(node) &&
             !(rows[i].is_of_dialect && leat_is_view(ctx))) {
             leat_declare_changed_meaning(
                 ctx, changed_meaning_describe(tree, (enum changed_meaning)i,
@@ -94,5 +289,5 @@ static void declare_node(struct tree *tree, leat_context *ctx, const struct node
 
 void changed_meanings_declare(struct statement *statement, leat_context *ctx)
 {
-    declare_node(statement->tree, ctx, statement->tree->query);
+    declare_node(statement, ctx, statement->tree->query);
 }

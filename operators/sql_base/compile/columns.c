@@ -81,16 +81,14 @@ static leat_bytes text_before_value(struct tree *tree, const char *name)
 static struct result_column read_column(struct tree *tree, const struct tree_column *column)
 {
     check_name(tree, column);
-    const struct node *expression = column->expression, *origin = node_origin(column->expression);
+    const struct node *expression = column->expression;
     bool is_named_by_path = column->table == NULL && column->result->alias.kind == TOKEN_END &&
                             expression->type != NODE_PART && expression->type != NODE_COLUMN;
     struct result_column made = {
         .role = is_named_by_path ? COLUMN_MEMBER : columns_role_of(column->name),
         .name = column->name,
         .field = is_field_alone(column) && !expression->as_bytes ? expression->field : -1,
-        .site = {tree->label, column->result->text, .lenient = true},
-        .writes_booleans =
-            origin != NULL && (origin->cast != NULL || node_calls(origin, "#subscript item_at"))};
+        .site = {tree->label, column->result->text}};
     if (column->table == NULL && column->result->is_star) {
         made.role = COLUMN_SPREAD;
     } else if (!is_named_by_path && strcasecmp(made.name, HEADER) == 0) {

@@ -29,13 +29,10 @@ static void check_call(struct tree *tree, struct sql_context *context, struct no
         *value = given[i] = node_is_constant(child) ? child->value : result;
         const char *problem = sql_argument_problem(child->letter, value);
         if (value->kind != KIND_NULL && !sql_argument_convert(&call, child->letter, value)) {
-            if (!sql_call_mismatch(&call, value, problem)) {
-                refuse(tree, context, child);
-            }
-            return;
+            (void)sql_call_mismatch(&call, value, problem);
+            refuse(tree, context, child);
         }
-        if (!node->site.lenient && child->kinds != 0 &&
-            (child->kinds & sql_argument_possible_kinds(child->letter)) == 0) {
+        if (child->kinds != 0 && (child->kinds & sql_argument_possible_kinds(child->letter)) == 0) {
             (void)sql_call_fail(&call, "%s %s", sql_quote(child->text).text, problem);
             refuse(tree, context, child);
         }
@@ -59,15 +56,15 @@ static bool has_samples(const struct node *node)
            (node_is_constant(node) || (node->kinds & (KINDS_TEXT | KINDS_JSON | KINDS_BYTES)) == 0);
 }
 
-static bool takes_samples(struct sql_call *call, const struct node *node)
+static bool takes_samples(struct sql_call *call, const struct node *node, const struct node *second)
 {
     int order;
     if (node->type == NODE_CAST) {
         return sql_cast(call, node->cast);
     }
-    return node->type == NODE_ARITHMETIC
-               ? sql_arithmetic(call, node->operation)
-               : sql_compare(call, &call->given[0], &call->given[1], 0, &order);
+    return node->type == NODE_ARITHMETIC ? sql_arithmetic(call, node->operation)
+                                         : sql_compare(call, &call->given[0], &call->given[1],
+                                                       second->compare_options, &order);
 }
 
 /* The user has never seen a sample, so the error names its operand instead. */
@@ -100,7 +97,7 @@ static void check_operands(struct tree *tree, struct sql_context *context, struc
                 continue;
             }
             memcpy(tried, samples, sizeof tried);
-            if (takes_samples(&call, node)) {
+            if (takes_samples(&call, node, second)) {
                 return;
             }
         }
@@ -114,15 +111,11 @@ static void fold(struct tree *tree, struct database *database, struct node *node
 {
     enum { SIZE_LIMIT = 4096 }; /* Each task keeps its own constants. */
     struct sql_value value;
-    database->context.withheld_warning = false;
     if (!evaluate(node, database, &value)) {
-        if (!node->site.lenient) {
-            refuse(tree, &database->context, node);
-        }
-        return;
+        refuse(tree, &database->context, node);
     }
     bool has_text = sql_is(&value, KINDS_TEXT | KINDS_JSON | KINDS_BYTES);
-    if (database->context.withheld_warning || (has_text && value.text.size > SIZE_LIMIT)) {
+    if (has_text && value.text.size > SIZE_LIMIT) {
         return;
     }
     if (has_text) {
@@ -147,7 +140,7 @@ void constants_fold(struct tree *tree, struct database *database, struct node *n
     bool is_operator = node->type >= NODE_CAST && node->type <= NODE_MATCH;
     for (int i = 0; i < node->count; i++) {
         is_constant = is_constant && node_is_constant(node->children[i]);
-        if (is_operator && !node->site.lenient && (i > 0 || node->type == NODE_CAST)) {
+        if (is_operator && (i > 0 || node->type == NODE_CAST)) {
             check_operands(tree, &database->context, node, node->children[i]);
         }
     }

@@ -7,7 +7,7 @@
 #include "sql_base/syntax/tree.h"
 
 /** Takes a node that Leat computes, and that is ready to be evaluated. Makes a constant of it if it
- *  is one. Refuses it if it is not lenient, and would fail for any record. */
+ *  is one. Refuses it if it would fail for any record. */
 void constants_fold(struct tree *tree, struct database *database, struct node *node);
 
 #endif

@@ -11,11 +11,6 @@
 
 enum { KINDS_TEMPORAL = KINDS_TIME | KINDS_INTERVAL };
 
-static bool gives_only(const struct node *node, unsigned kinds)
-{
-    return node->kinds != 0 && (node->kinds & ~kinds) == 0;
-}
-
 /* ---- Literals ---- */
 
 static struct sql_value read_blob(struct tree *tree, struct token token)
@@ -74,9 +69,7 @@ static void infer_part(const struct database *database, struct node *node)
     } else {
         node->kinds = part == PART_TOPIC ? KINDS_TEXT : KINDS_INTEGER;
     }
-    node->may_be_state = part >= PART_STATE;
-    bool is_number = part == PART_VALUE ? database->numeric_value : !is_bytes && part < PART_STATE;
-    node->affinity = is_number ? AFFINITY_NUMBER : AFFINITY_NONE;
+    node->may_be_state = part >= PART_STATE || (part == PART_VALUE && database->numeric_value);
 }
 
 static void infer_from_definition(struct node *node)
@@ -88,15 +81,9 @@ static void infer_from_definition(struct node *node)
         return;
     }
     node->kinds = definition->kinds;
-    /* A subquery in FROM drops the subtype, and then the 1 or 0 of this cast is a boolean. */
-    if (node->type == NODE_COLUMN && definition->cast != NULL &&
-        definition->cast->target == CAST_BOOLEAN) {
-        node->kinds &= ~(unsigned)KINDS_INTEGER;
-    }
-    node->affinity = definition->affinity;
+    node->is_text = definition->is_text;
     node->may_be_state = definition->may_be_state;
     node->keeps_fraction = definition->keeps_fraction;
-    node->is_strict = definition->is_strict;
 }
 
 /* ---- Operations ---- */
@@ -138,6 +125,12 @@ static void infer_call(struct tree *tree, struct node *node)
         node->count = 0;
     }
     refuse_time_pattern(tree, node);
+    if (node_calls(node, "#subscript") && node_gives_array(node->children[0])) {
+        if (token_is(node->children[1]->token, "0") && node_is_constant(node->children[1])) {
+            tree_refuse(tree, node->children[1]->text.data, ZERO_INDEX_PROBLEM, NULL);
+        }
+        node->site.name = node->name = "item_at";
+    }
     int count = node->count - node_count(node, NODE_CLAUSE);
     /* The parser has found a user's function already. */
     const struct sql_function *function =
@@ -157,7 +150,6 @@ static void infer_call(struct tree *tree, struct node *node)
         function = sql_arrow_choose(function, node_is_constant(step) ? &step->value : NULL);
     }
     node->site.function = function;
-    node->site.lenient = (function->traits & FUNCTION_LENIENT) != 0;
     node->keeps_fraction |= (function->traits & FUNCTION_KEEPS_FRACTION) != 0;
     node->collects =
         !node->is_window && (node_calls(node, "string_agg array_agg json_agg jsonb_agg") ||
@@ -169,45 +161,17 @@ static void infer_call(struct tree *tree, struct node *node)
         node->type = NODE_CASE;
     }
     node->kinds = function->result != 0 ? function->result : kinds_of_results(node);
-    node->keeps_fraction &= (node->kinds & KINDS_REAL) != 0;
-}
-
-/* SQLite takes any name of a type, and looks for these words in it. */
-static enum affinity affinity_in_sqlite(const char *cast)
-{
-    if (strcasestr(cast, "int") != NULL) {
-        return AFFINITY_NUMBER;
+    if (node_calls(node, "||")) {
+        node->kinds |= node->children[0]->kinds & node->children[1]->kinds & KINDS_JSON;
     }
-    if (strcasestr(cast, "char") != NULL || strcasestr(cast, "clob") != NULL ||
-        strcasestr(cast, "text") != NULL) {
-        return AFFINITY_TEXT;
-    }
-    return strcasestr(cast, "blob") != NULL ? AFFINITY_NONE : AFFINITY_NUMBER;
 }
 
 static void infer_cast(struct node *node)
 {
     enum cast_target target = node->cast->target;
-    node->kinds = sql_cast_kinds(node->cast, node->site.lenient);
+    node->kinds = sql_cast_kinds(node->cast);
     node->keeps_fraction = target == CAST_DECIMAL;
-    if (target == CAST_TEXT || target == CAST_STRING) {
-        node->affinity = AFFINITY_TEXT;
-    } else if (gives_only(node, KINDS_NUMBER)) {
-        node->affinity = AFFINITY_NUMBER;
-    } else if (target == CAST_UNKNOWN) {
-        node->affinity = affinity_in_sqlite(node->cast->form);
-    }
-}
-
-/* No job could apply an operator to a time before kinds were checked, so such an operation need not
-   be lenient (functions/call.h). */
-static void infer_strictness(struct node *node)
-{
-    for (int i = 0; i < node->count; i++) {
-        if (node->children[i]->is_strict && gives_only(node->children[i], KINDS_TEMPORAL)) {
-            node->site.lenient = false;
-        }
-    }
+    node->is_text = target == CAST_TEXT || target == CAST_STRING;
 }
 
 static void infer_arithmetic(struct node *node)
@@ -215,8 +179,7 @@ static void infer_arithmetic(struct node *node)
     const struct node *a = node->children[0], *b = node->children[1];
     bool adds = node->operation == '+' || node->operation == '-';
     unsigned given = a->kinds | b->kinds;
-    infer_strictness(node);
-    if (!node->site.lenient && (a->kinds == KINDS_INTERVAL || b->kinds == KINDS_INTERVAL)) {
+    if (a->kinds == KINDS_INTERVAL || b->kinds == KINDS_INTERVAL) {
         node->kinds = adds && given != KINDS_INTERVAL ? KINDS_TEMPORAL : KINDS_INTERVAL;
     } else if (adds && (given & (KINDS_TEXT | KINDS_TEMPORAL)) != 0) {
         node->kinds = KINDS_NUMBER | KINDS_TEMPORAL;
@@ -266,13 +229,10 @@ static void infer_operation(struct tree *tree, struct node *node)
         break;
     default:
         node->kinds = node->type == NODE_MATCH ? KINDS_INTEGER : KINDS_BOOLEAN;
-        node->keeps_fraction = false;
-        infer_strictness(node);
         if (node->type == NODE_COMPARE) {
             recognise_test(node);
         }
     }
-    node->is_strict |= !node->site.lenient;
 }
 
 void kinds_infer(struct tree *tree, const struct database *database, struct node *node)
@@ -296,9 +256,8 @@ void kinds_infer(struct tree *tree, const struct database *database, struct node
         for (int i = 0; i < node->count; i++) {
             node->collated |= node->children[i]->collated;
             node->keeps_fraction |= node->children[i]->keeps_fraction;
-            node->is_strict |= node->children[i]->is_strict;
         }
         infer_operation(tree, node);
     }
-    meanings_infer(tree, database, node);
+    meanings_infer(node);
 }

@@ -1,83 +1,40 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "meanings.h"
 
-#include "sql_base/group.h"
-
-#include <limits.h>
 #include <string.h>
-
-/* ---- Fractions ---- */
-
-#define MEANS                                                                                      \
-    "avg mean median percentile percentile_cont quantile_cont stddev stddev_pop stddev_samp "      \
-    "stddev_sample variance var_pop var_samp"
-
-const char *meanings_column_of(const struct group *group, const struct node *node)
-{
-    for (size_t i = 0; group != NULL && node->type == NODE_FIELD && i < group->column_count; i++) {
-        if (node->operation == FIELD_OF_VALUE && strcmp(group->columns[i].name, node->name) == 0) {
-            return group->columns[i].sql;
-        }
-    }
-    return "";
-}
-
-/* A mean is written as 1500 if it happens to be whole, and so is the quotient of a formula. What
- * stands within the other aggregate functions has no say. */
-bool meanings_is_mean(const char *column)
-{
-    int depth = 0, skipped_from = INT_MAX;
-    for (struct token token = token_read(column, true), next; token.kind != TOKEN_END;
-         token = next) {
-        next = token_read(token.at + token.size, true);
-        bool is_call = token.kind == TOKEN_NAME && token_is(next, "(");
-        depth += token_is(token, "(") - token_is(token, ")");
-        if (depth <= skipped_from && token_is(token, ")")) {
-            skipped_from = INT_MAX;
-        } else if (skipped_from != INT_MAX) {
-            continue;
-        } else if (token_is(token, "/") || (is_call && token_is(token, MEANS))) {
-            return true;
-        } else if (is_call && !token_is(token, "round coalesce ifnull nullif abs")) {
-            skipped_from = depth;
-        }
-    }
-    return false;
-}
 
 /* ---- Places ---- */
 
-static struct sql_places places_of_rounding(const struct node *call)
+/* A rounded number has no places, but the cast of a rounded DOUBLE to a text shows one. */
+static struct sql_places places_of_whole(const struct node *call)
 {
-    const struct node *count = call->count > 1 ? call->children[1] : NULL;
-    if (count != NULL && (!node_is_constant(count) || count->value.kind != KIND_INTEGER)) {
-        return (struct sql_places){PLACES_UNKNOWN};
+    const struct node *x = call->children[0], *count = call->children[call->count - 1];
+    if (call->count == 1) {
+        return (struct sql_places){call->parent->type != NODE_CAST || x->type != NODE_CAST ||
+                                   x->kinds != KINDS_REAL};
     }
-    return count == NULL || count->value.integer <= 0
-               ? (struct sql_places){PLACES_FIXED}
-               : (struct sql_places){PLACES_USUAL, count->value.integer < SQL_PLACES_LIMIT
-                                                       ? (int)count->value.integer
-                                                       : SQL_PLACES_LIMIT};
+    return (struct sql_places){node_is_constant(count) && count->value.kind == KIND_INTEGER &&
+                               count->value.integer <= 0};
 }
 
 /* A sum has the places of its longer operand, and a product those of both. An operand that always
  * has a fraction, such as 0.5, ends that. */
 static struct sql_places places_of_operands(const struct node *node)
 {
-    struct sql_places places = {PLACES_UNKNOWN};
+    struct sql_places places = {0};
     bool multiplies = node->type == NODE_ARITHMETIC && node->operation == '*';
     for (int i = 0; i < node->count; i++) {
         struct sql_places own = node->children[i]->places;
-        if (own.rule == PLACES_FIXED) {
-            places.rule = PLACES_FIXED;
+        if (own.is_fixed) {
+            places.is_fixed = true;
             places.count = multiplies                 ? places.count + own.count
                            : own.count > places.count ? own.count
                                                       : places.count;
         } else if (node->children[i]->kinds == KINDS_REAL) {
-            return (struct sql_places){PLACES_UNKNOWN};
+            return (struct sql_places){0};
         }
     }
-    return places.count <= SQL_PLACES_LIMIT ? places : (struct sql_places){PLACES_UNKNOWN};
+    return places.count <= SQL_PLACES_LIMIT ? places : (struct sql_places){0};
 }
 
 static struct sql_places places_of(const struct node *node)
@@ -87,26 +44,18 @@ static struct sql_places places_of(const struct node *node)
     }
     if (node->type == NODE_CAST && node->cast->target == CAST_DECIMAL &&
         node->cast->precision >= 0 && node->cast->scale <= SQL_PLACES_LIMIT) {
-        return (struct sql_places){PLACES_FIXED, node->cast->scale > 0 ? node->cast->scale : 0};
+        return (struct sql_places){true, node->cast->scale > 0 ? node->cast->scale : 0};
     }
-    if (node_calls(node, "round trunc truncate")) {
-        return places_of_rounding(node);
+    if (node->count > 0 && node_calls(node, "round trunc truncate floor ceil ceiling")) {
+        return places_of_whole(node);
     }
-    if (node_calls(node, "floor ceil ceiling div mod")) {
-        return (struct sql_places){PLACES_FIXED};
+    if (node_calls(node, "div mod")) {
+        return (struct sql_places){true};
     }
     bool passes_on = (node->type == NODE_ARITHMETIC && strchr("+-*%", node->operation) != NULL) ||
                      (node->type >= NODE_CASE && node->type <= NODE_COALESCE) ||
                      node_calls(node, "+ - abs nullif greatest least min max sum");
-    return passes_on ? places_of_operands(node) : (struct sql_places){PLACES_UNKNOWN};
-}
-
-static bool makes_key(const struct tree *tree, const struct node *node)
-{
-    while (node != NULL && !(node->type == NODE_RESULT && token_is(node->alias, "key"))) {
-        node = node->parent;
-    }
-    return node != NULL || strcmp(tree->label, "by") == 0 || strcmp(tree->label, "topic_by") == 0;
+    return passes_on ? places_of_operands(node) : (struct sql_places){0};
 }
 
 /* ---- Units ---- */
@@ -154,13 +103,13 @@ static void ask_for_intervals(struct node *node)
     }
 }
 
-void meanings_infer(const struct tree *tree, const struct database *database, struct node *node)
+void meanings_infer(struct node *node)
 {
+    /* A number of the data has no declared type, so 41 may stand for 41.00. */
     node->keeps_fraction |=
-        node->kinds == KINDS_REAL || meanings_is_mean(meanings_column_of(database->group, node));
+        node->kinds == KINDS_REAL || (node->kinds & (KINDS_TEXT | KINDS_JSON)) != 0;
+    node->keeps_fraction &= (node->kinds & ~(unsigned)(KINDS_INTEGER | KINDS_BOOLEAN)) != 0;
     node->places = places_of(node);
-    node->site.makes_key =
-        (node->type == NODE_CALL || node->type == NODE_CAST) && makes_key(tree, node);
     node->site.unit = unit_of(node);
     ask_for_intervals(node);
 }

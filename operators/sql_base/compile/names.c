@@ -4,6 +4,7 @@
 #include "kinds.h"
 #include "record/json/json_escape.h"
 #include "record/json/similar.h"
+#include "sql_base/functions/table.h"
 
 #include <string.h>
 
@@ -301,12 +302,35 @@ static bool is_written_as(const struct node *node, const char *sql)
            (counts_records(node->text) && counts_records(text));
 }
 
+static bool gives_boolean(const struct node *node)
+{
+    const struct sql_function *function =
+        node->type == NODE_CALL ? sql_function_find(node->name, node->count) : NULL;
+    return (node->type >= NODE_COMPARE && node->type <= NODE_OR) ||
+           (node->type == NODE_CAST && node->cast->target == CAST_BOOLEAN) ||
+           (function != NULL && function->result == KINDS_BOOLEAN);
+}
+
+/* A key has 1 or 0 for a computed boolean, so the node becomes a cast of its field. */
+static void restore_boolean(struct tree *tree, struct node *node)
+{
+    struct node *field = tree_node(tree, NODE_FIELD, node->text);
+    field->operation = node->operation;
+    field->name = node->name;
+    field->field = node->field;
+    field->table = node->table;
+    node->type = NODE_CAST;
+    node->cast = tree_allocate(tree, sizeof *node->cast);
+    *node->cast = (struct sql_cast){CAST_BOOLEAN, .precision = -1};
+    tree_add(tree, node, field);
+}
+
 bool names_resolve_in_group(struct tree *tree, struct database *database, const struct scope *scope,
                             struct node *node)
 {
     const struct group *group = database->group;
     if (group == NULL || scope == NULL || node->type >= NODE_QUERY || node->type == NODE_MATCH ||
-        node_is_constant(node)) {
+        node->type == NODE_FIELD || node_is_constant(node)) {
         return false;
     }
     bool may_be_column = node->type == NODE_NAME
@@ -324,10 +348,13 @@ bool names_resolve_in_group(struct tree *tree, struct database *database, const 
         if (is_written_as(node, group->items[i]) && reads_input(tree, database, scope, node)) {
             const struct node *cast = node->type == NODE_CAST ? node : node->parent;
             /* A single key has lost its kind, so a text is asked for by a cast. */
-            node->as_bytes =
-                cast->type == NODE_CAST && sql_cast_kinds(cast->cast, false) == KINDS_TEXT;
+            node->as_bytes = cast->type == NODE_CAST && sql_cast_kinds(cast->cast) == KINDS_TEXT;
             node->table = scope_find_record(tree, scope, node);
+            bool is_boolean = gives_boolean(node);
             make_field(tree, database, node, FIELD_OF_GROUP, tree_format(tree, "[%zu]", i));
+            if (is_boolean) {
+                restore_boolean(tree, node);
+            }
             return true;
         }
     }

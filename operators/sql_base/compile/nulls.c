@@ -49,9 +49,7 @@ static bool computes_with_state(const struct node *node)
 static void check_parts(struct tree *tree, struct node *node, bool is_part)
 {
     if (is_part && computes_with_state(node)) {
-        struct node *check = tree_wrap(tree, node, NODE_CHECK);
-        check->operation = CHECK_PART_OF_STATE;
-        check->is_strict = node->is_strict;
+        tree_wrap(tree, node, NODE_CHECK)->operation = CHECK_PART_OF_STATE;
         return;
     }
     bool builds = node->type == NODE_CALL && node->kinds == KINDS_JSON;

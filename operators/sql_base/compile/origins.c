@@ -235,10 +235,14 @@ static bool is_document_of(const struct node *node, int index)
 static void mark_key(struct node *node, void *shapes)
 {
     bool own = *(bool *)shapes;
-    if ((node->in_key && (node->shapes_key || !own)) || node->type == NODE_CLAUSE) {
+    /* A text is the same in a key as elsewhere, with all the digits of a number. */
+    bool makes_text = (node->type == NODE_CAST && node->kinds == KINDS_TEXT) ||
+                      (node->type == NODE_CALL && node->site.function != NULL &&
+                       (node->site.function->result & ~(unsigned)KINDS_BYTES) == KINDS_TEXT);
+    if ((node->in_key && (node->shapes_key || !own)) || node->type == NODE_CLAUSE || makes_text) {
         return;
     }
-    node->in_key = node->site.makes_key = true;
+    node->in_key = true;
     node->shapes_key = own;
     const struct tree_column *column = node->type == NODE_COLUMN ? node->column : NULL;
     struct tree_column *slot = origins_slot(node);
@@ -370,7 +374,13 @@ static unsigned origins_of(const struct node *node)
 
 static void add_origins(struct node *expression, void *slot)
 {
-    ((struct tree_column *)slot)->origins |= expression->origins;
+    /* The column of a compound has no known kinds, so only a box tells a boolean from 1 or 0. */
+    const struct node *select = expression->parent->parent;
+    bool hides_boolean =
+        expression->kinds == KINDS_BOOLEAN &&
+        (expression->parent->type == NODE_CLAUSE || node_count(select->parent, NODE_SELECT) > 1);
+    ((struct tree_column *)slot)->origins |=
+        expression->origins | (hides_boolean ? ORIGIN_DATA : 0);
 }
 
 /* Returns whether a slot has gained an origin. */

@@ -103,7 +103,7 @@ static bool compares_in_sqlite(const struct node *node)
 }
 
 /* SQLite computes all parameters of a comparison beforehand. So a lazy form in an operand that may
- * be skipped stays with Leat, as long as none of its own parameters can fail or warn. */
+ * be skipped stays with Leat, as long as none of its own parameters can fail. */
 static bool stays_lazy(const struct node *node, struct position position)
 {
     return position.may_be_skipped && !node->has_eager_parameter &&
@@ -176,26 +176,6 @@ static void place(struct statement *statement, struct node *node, struct positio
     }
 }
 
-/* Returns whether the node makes the same of a time as of its epoch ms. */
-static bool takes_time(const struct statement *statement, const struct node *node, int index)
-{
-    switch (node->type) {
-    case NODE_CALL:
-        return node->site.function != NULL &&
-               (!node->site.lenient || node_has_trait(node, FUNCTION_SQLITE_DATE));
-    case NODE_CAST:
-        return (node->kinds & KINDS_TIME) != 0 &&
-               (node->cast->target == CAST_DATE || !node->site.lenient);
-    case NODE_ARITHMETIC:
-        return node->children[1 - index]->kinds == KINDS_INTERVAL;
-    case NODE_RESULT:
-        return node->parent == statement->tree->select &&
-               (statement->database->state_alone || token_is(node->alias, "timestamp"));
-    default:
-        return node->type >= NODE_COMPARE && node->type <= NODE_IS_NULL;
-    }
-}
-
 /* A condition needs a NODE_TRUTH unless it is a boolean, or a number that SQLite tests. A boolean
  * of SQLite needs one among results of other kinds, since only its subtype tells it from a number.
  * */
@@ -241,9 +221,6 @@ static void plan(struct statement *statement, struct node *node, struct position
         const struct position inner = {question_for(node, i, position.question),
                                        position.reads_table || is_document,
                                        may_skip(node, i, position) && !is_document};
-        if (child->type == NODE_CAST) {
-            child->cast->used_as_time = takes_time(statement, node, i);
-        }
         plan(statement, child, inner);
         if (needs_restoring(child)) {
             enum carry_step step =

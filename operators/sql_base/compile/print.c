@@ -57,20 +57,14 @@ static void print_parameters(struct printer *printer, struct node *node, int *co
     }
 }
 
-/* A cast keeps its affinity where SQLite may compare it. */
 static void print_evaluation(struct printer *printer, struct node *node)
 {
     struct tree *tree = printer->statement->tree;
-    bool has_affinity = node->cast != NULL && node->affinity != AFFINITY_NONE &&
-                        node->parent->type != NODE_CALL && node->parent->parent != tree->select;
     int number = database_add_expression(printer->statement->database, node), count = 0;
     tree_require_memory(tree, number >= 0);
-    add(printer, tree_format(tree, " %sleat_eval(%d", has_affinity ? "CAST(" : "", number));
+    add(printer, tree_format(tree, " leat_eval(%d", number));
     print_parameters(printer, node, &count);
-    const char *type = node->affinity == AFFINITY_TEXT ? "TEXT"
-                       : node->kinds == KINDS_REAL     ? "REAL"
-                                                       : "NUMERIC";
-    add(printer, has_affinity ? tree_format(tree, ") AS %s) ", type) : ") ");
+    add(printer, ") ");
     if (node->type == NODE_CARRY && node->operation == CARRY_BOX) {
         add(printer, "COLLATE " BOX_COLLATION " ");
     }
@@ -326,35 +320,37 @@ static const struct node *node_at(const struct node *node, int offset, const str
     return found;
 }
 
-/* Within ON, SQLite gives no offset. */
-static const struct node *unknown_call(const struct tree *tree, const char *what)
+/* SQLite may know a function that has no row, but nothing would check its arguments. */
+static void refuse_unknown_calls(struct tree *tree, const struct node *node)
 {
-    const struct node *found = NULL;
-    for (const struct node *node = tree->newest; node != NULL; node = node->older) {
-        if (node->type == NODE_CALL && node->site.function == NULL &&
-            strcasestr(what, node->name) != NULL) {
-            found = node;
-        }
+    for (int i = 0; i < node->count; i++) {
+        refuse_unknown_calls(tree, node->children[i]);
     }
-    return found;
+    if (node->type != NODE_CALL || node->site.function != NULL) {
+        return;
+    }
+    const struct sql_function *function = sql_function_find(node->name, -1);
+    const char *at = node->text.data;
+    if (function == NULL) {
+        char suggestion[512];
+        sql_function_suggest(tree->functions, node->name, suggestion, sizeof suggestion);
+        tree_refuse(tree, at, tree_format(tree, "no such function: %s", node->name), suggestion);
+    }
+    bool has_count =
+        sql_function_find(node->name, node->count - node_count(node, NODE_CLAUSE)) != NULL;
+    tree_refuse(tree, at,
+                tree_format(tree,
+                            has_count ? "%s() is not an aggregate or window function"
+                                      : "wrong number of arguments to function %s()",
+                            node->name),
+                function->usage == NULL ? NULL : tree_format(tree, "write %s", function->usage));
 }
 
 _Noreturn static void refuse(struct tree *tree, sqlite3 *connection)
 {
     const char *what = sqlite3_errmsg(connection), *fix = NULL;
     const struct node *node = node_at(tree->query, sqlite3_error_offset(connection), NULL);
-    char suggestion[512];
-    node = node == NULL ? unknown_call(tree, what) : node;
-    if (node != NULL && node->type == NODE_CALL && node->site.function == NULL) {
-        const struct sql_function *function = sql_function_find(node->name, -1);
-        if (function == NULL) {
-            sql_function_suggest(tree->functions, node->name, suggestion, sizeof suggestion);
-            fix = suggestion;
-        } else if (!node->is_window) {
-            what = tree_format(tree, "wrong number of arguments to function %s()", node->name);
-            fix = function->usage == NULL ? NULL : tree_format(tree, "write %s", function->usage);
-        }
-    } else if (begins_with(what, "misuse of aggregate") || begins_with(what, "misuse of window")) {
+    if (begins_with(what, "misuse of aggregate") || begins_with(what, "misuse of window")) {
         fix = AGGREGATE_FIX;
     } else if (strcmp(what, "row value misused") == 0 && strcmp(tree->label, "by") == 0) {
         fix = "several expressions are a list, as in [\"a\", \"b\"]";
@@ -376,6 +372,7 @@ void print_and_prepare(struct statement *statement)
     struct tree *tree = statement->tree;
     sqlite3 *connection = statement->database->context.connection;
     struct printer printer = {statement, &statement->json};
+    refuse_unknown_calls(tree, tree->query);
     print(&printer, tree->query);
     if (sqlite3_prepare_v3(connection, take_text(&printer), -1, SQLITE_PREPARE_PERSISTENT,
                            &statement->plain, NULL) != SQLITE_OK) {

@@ -199,8 +199,6 @@ static void read_field(struct statement *statement, const struct node *node)
                             record_fields_expect(database->fields, source, node->name, node->name));
     }
     if (source == FIELD_OF_VALUE) {
-        tree_require_memory(statement->tree,
-                            record_fields_watch_index(database->fields, node->name));
         find_paths(statement, node);
         declare_read(statement, node);
     }

@@ -2,7 +2,7 @@
 /* SQLite's aggregate and window functions. They see the rows that one record gives in a query. */
 #include "groups.h"
 
-enum { TRAITS = FUNCTION_LENIENT | FUNCTION_AGGREGATE };
+enum { TRAITS = FUNCTION_AGGREGATE };
 
 #define OF_ITEMS(sql) "(SELECT " sql " FROM json_each('[3, 4]') i)"
 

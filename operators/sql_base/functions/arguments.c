@@ -5,9 +5,10 @@
 #include "sql_base/values/times.h"
 
 #include <math.h>
+#include <string.h>
 
 enum {
-    KINDS_WRITTEN = KINDS_NUMBER | KINDS_TIME | KINDS_INTERVAL | KINDS_JSON,
+    KINDS_WRITTEN = KINDS_NUMBER | KINDS_BOOLEAN | KINDS_TIME | KINDS_INTERVAL | KINDS_JSON,
     KINDS_PARSED = KINDS_TEXT | KINDS_JSON
 };
 
@@ -23,9 +24,8 @@ static const struct declaration {
     {'b', KINDS_BOOLEAN, KINDS_NUMBER, KINDS_PARSED,
      "is neither true nor false; compare it, test it with IS NULL, or write TRY_CAST(x AS "
      "BOOLEAN)"},
-    {'t', KINDS_TEXT, KINDS_WRITTEN, KINDS_BOOLEAN,
-     "is not a text; write CAST(x AS TEXT) or hex(x)"},
-    {'s', KINDS_TEXT | KINDS_BYTES, KINDS_WRITTEN, KINDS_BOOLEAN, "is not a text"},
+    {'t', KINDS_TEXT, KINDS_WRITTEN, 0, "is not a text; write CAST(x AS TEXT) or hex(x)"},
+    {'s', KINDS_TEXT | KINDS_BYTES, KINDS_WRITTEN, 0, "is not a text"},
     {'d', KINDS_TIME, 0, KINDS_NUMBER | KINDS_TEXT,
      "is not an ISO 8601 time; read other formats with strptime or parse_timestamp, or write "
      "TRY_CAST(x AS TIMESTAMP) to get NULL for it"},
@@ -63,11 +63,9 @@ unsigned sql_argument_possible_kinds(char letter)
 const char *sql_argument_problem(char letter, const struct sql_value *value)
 {
     if (letter == 'd' && sql_is(value, KINDS_NUMBER)) {
-        return "does not look like milliseconds since 1970; write to_timestamp(x) for seconds, or "
-               "to_timestamp_ltz(x, 3) for milliseconds";
-    }
-    if ((letter == 't' || letter == 's') && value->kind == KIND_BOOLEAN) {
-        return "becomes the text 1 or 0; write x::text for true and false, or x::int";
+        return "does not look like milliseconds since 1970; write to_timestamp(x) for seconds, "
+               "to_timestamp_ltz(x, 3) for milliseconds, DATE '1970-01-01' + x for days, or "
+               "strptime(x, '%Y%m%d') for the digits of a date";
     }
     if ((letter == 'n' || letter == 'i') && sql_is(value, KINDS_TIME | KINDS_INTERVAL)) {
         return "is not a number; write EXTRACT(EPOCH FROM x) for its seconds";
@@ -124,17 +122,11 @@ static bool has_digits_of_time(int64_t number)
 
 /* A time within twelve days of 1970-01-01 is more likely a count of days, a length, or the digits
  * of a date. Only 0 is a usual time. */
-static void check_unit(struct sql_call *call, const struct sql_value *number)
+static bool may_be_ms(const struct sql_call *call, const struct sql_value *number)
 {
     double ms = fabs(sql_double(number));
-    bool is_small = ms > 0 && ms < 1e9;
-    if ((is_small || (number->kind == KIND_INTEGER && has_digits_of_time(number->integer))) &&
-        call->site->unit != UNIT_EPOCH_MS) {
-        sql_call_warn(call, number,
-                      "is read as milliseconds since 1970; write strptime(x, '%Y%m%d') for the "
-                      "digits of a date, DATE '1970-01-01' + x for days (from '1899-12-30' in a "
-                      "spreadsheet), a constant date in quotes, or else epoch_ms(x)");
-    }
+    return call->site->unit == UNIT_EPOCH_MS || ms == 0 ||
+           (ms >= 1e9 && !(number->kind == KIND_INTEGER && has_digits_of_time(number->integer)));
 }
 
 static bool make_time(struct sql_call *call, struct sql_value *value)
@@ -145,8 +137,7 @@ static bool make_time(struct sql_call *call, struct sql_value *value)
                (sql_parse_text(call->context, value, KINDS_NUMBER) && sql_double(value) >= 1e12 &&
                 sql_double(value) < 1e13 && sql_time_of_ms(value, value));
     }
-    check_unit(call, value);
-    return sql_time_of_ms(value, value);
+    return may_be_ms(call, value) && sql_time_of_ms(value, value);
 }
 
 bool sql_argument_make_length(const struct sql_call *call, struct sql_value *value)
@@ -167,37 +158,26 @@ bool sql_argument_write_number(struct sql_call *call, struct sql_places places,
     if (number.kind == KIND_INTEGER && places.count == 0) {
         return sql_make_text(call->context, value);
     }
-    char text[SQL_TIME_SIZE], usual[SQL_TIME_SIZE];
-    size_t size = sql_write_decimal(
-        &number, places.rule == PLACES_FIXED ? places.count : number.kind == KIND_REAL, text);
-    if (size == 0 || call->site->makes_key) {
-        sql_argument_check_digits(call, value);
-        if (!sql_make_text(call->context, value)) {
-            return false;
-        }
-    } else if (!sql_copy(call->context, KIND_TEXT, (leat_bytes){text, size}, value)) {
-        return false;
-    }
-    if (places.rule == PLACES_USUAL) {
-        size = sql_write_decimal(&number, places.count, usual);
-    }
-    if (size != 0 && size != value->text.size) {
-        sql_call_warn(call, &number,
-                      "becomes a text with other places than in PostgreSQL and DuckDB; write "
-                      "(x)::int for none, or printf('%.2f', x) for two");
-    }
-    return true;
+    char text[SQL_TIME_SIZE];
+    size_t size =
+        sql_write_decimal(&number, places.is_fixed ? places.count : number.kind == KIND_REAL, text);
+    return size == 0 ? sql_make_text(call->context, value)
+                     : sql_copy(call->context, KIND_TEXT, (leat_bytes){text, size}, value);
 }
 
-void sql_argument_check_digits(struct sql_call *call, const struct sql_value *value)
+void sql_argument_write_space(const struct sql_value *given, struct sql_value *text)
+{
+    if (given->kind == KIND_TIMESTAMP) { /* The text has just been written into the arena. */
+        ((char *)(uintptr_t)text->text.data)[strlen("YYYY-MM-DD")] = ' ';
+    }
+}
+
+bool sql_argument_require_digits(struct sql_call *call, const struct sql_value *value)
 {
     enum { MOST_ID_DIGITS = 40 }; /* A larger number was written with an exponent. */
-    if (value->kind == KIND_REAL && value->digits == NULL && fabs(value->real) >= 0x1p63 &&
-        fabs(value->real) < pow(10, MOST_ID_DIGITS)) {
-        sql_call_warn(call, value,
-                      "may have had more digits, since it does not fit 64 bits; if it is an id, "
-                      "use the field alone, or write it as a string");
-    }
+    return value->kind != KIND_REAL || value->digits != NULL || fabs(value->real) < 0x1p63 ||
+           fabs(value->real) >= pow(10, MOST_ID_DIGITS) ||
+           sql_call_mismatch(call, value, LONG_ID_PROBLEM);
 }
 
 /* Converts a value whose kind is among those that arguments of this letter may have. */
@@ -224,11 +204,7 @@ static bool convert(struct sql_call *call, char letter, struct sql_value *value)
     case 'a':
         return make_json(context, value) && leat_json_root(value->text).kind == LEAT_JSON_ARRAY;
     default:
-        if (value->kind == KIND_BOOLEAN) {
-            *value = sql_word_of(value);
-            return !call->site->lenient;
-        }
-        sql_argument_check_digits(call, value);
+        *value = value->kind == KIND_BOOLEAN ? sql_word_of(value) : *value;
         return sql_make_text(context, value);
     }
 }

@@ -22,11 +22,12 @@ const char *sql_argument_problem(char letter, const struct sql_value *value);
 bool sql_argument_make_length(const struct sql_call *call, struct sql_value *value);
 /** Converts an argument that its row declares as `x`. Returns false after a mismatch. */
 bool sql_argument_require_time_or_interval(struct sql_call *call, struct sql_value *value);
-/** Makes a text of a number as PostgreSQL does. A key keeps the text of SQLite, with a warning
- *  where the two differ. Returns false after an error. */
+/** Makes a text of a number as PostgreSQL does. Returns false if memory is short. */
 bool sql_argument_write_number(struct sql_call *call, struct sql_places places,
                                struct sql_value *value);
-/** Warns if a number that becomes or meets a text is too large for an integer. */
-void sql_argument_check_digits(struct sql_call *call, const struct sql_value *value);
+/** Puts the space of standard SQL into `text` if it was made of a TIMESTAMP. */
+void sql_argument_write_space(const struct sql_value *given, struct sql_value *text);
+/** Fails the record if a number whose last digits count is too large to have kept them. */
+bool sql_argument_require_digits(struct sql_call *call, const struct sql_value *value);
 
 #endif

@@ -2,7 +2,10 @@
 #include "arithmetic.h"
 
 #include "arguments.h"
+#include "results.h"
+#include "sql_base/values/carried.h"
 #include "sql_base/values/decimals.h"
+#include "sql_base/values/long_decimals.h"
 #include "sql_base/values/times.h"
 
 #include <math.h>
@@ -11,69 +14,47 @@ enum { KINDS_NUMERIC = KINDS_NUMBER | KINDS_BOOLEAN, KINDS_TEXTUAL = KINDS_TEXT 
 
 /* ---- Numbers ---- */
 
-int64_t sql_truncate(const struct sql_value *number)
+bool sql_remainder(struct sql_call *call, const struct sql_value *a, const struct sql_value *b)
 {
-    if (number->kind != KIND_REAL) {
-        return number->integer;
-    }
-    if (fabs(number->real) >= 0x1p63) {
-        return number->real < 0 ? INT64_MIN : INT64_MAX;
-    }
-    return (int64_t)number->real;
-}
-
-static struct sql_value remainder_of(struct sql_call *call, const struct sql_value *a,
-                                     const struct sql_value *b)
-{
-    int64_t x = sql_truncate(a), y = sql_truncate(b);
-    if ((double)x != sql_double(a) || (double)y != sql_double(b)) {
-        sql_call_warn(call, (double)x != sql_double(a) ? a : b,
-                      "is cut to a whole number first; write mod(a, b) to keep the fraction");
-    }
-    if (y == 0) {
-        sql_call_warn_of_zero(call);
-        return (struct sql_value){KIND_NULL};
-    }
-    int64_t remainder = y == -1 ? 0 : x % y;
-    return a->kind == KIND_REAL || b->kind == KIND_REAL ? sql_real((double)remainder)
-                                                        : sql_integer(remainder);
-}
-
-static struct sql_value quotient_of(struct sql_call *call, int symbol, const struct sql_value *a,
-                                    const struct sql_value *b)
-{
+    struct long_decimal x, y;
     if (sql_double(b) == 0) {
-        sql_call_warn_of_zero(call);
-        return (struct sql_value){KIND_NULL};
+        return sql_return(call, (struct sql_value){KIND_NULL});
     }
-    bool whole = a->kind != KIND_REAL && b->kind != KIND_REAL && b->integer != 0 &&
-                 (a->integer != INT64_MIN || b->integer != -1);
-    if (whole && (symbol == '/' || a->integer % b->integer == 0)) {
-        return sql_integer(a->integer / b->integer);
+    if (a->kind != KIND_REAL && b->kind != KIND_REAL) {
+        return sql_return(call, sql_integer(b->integer == -1 ? 0 : a->integer % b->integer));
     }
-    return sql_real(sql_decimal_divide(sql_double(a), sql_double(b)));
+    if ((sql_is_long_decimal(a) || sql_is_long_decimal(b)) && long_decimal_of(a, &x) &&
+        long_decimal_of(b, &y) && long_decimal_compute('%', &x, y)) {
+        return long_decimal_give(call->context, x, call->result);
+    }
+    return sql_argument_require_digits(call, a) &&
+           sql_return(call, sql_real(sql_decimal_remainder(sql_double(a), sql_double(b))));
 }
 
-static inline struct sql_value of_numbers(struct sql_call *call, int symbol,
-                                          const struct sql_value *a, const struct sql_value *b)
+static bool of_numbers(struct sql_call *call, int symbol, const struct sql_value *a,
+                       const struct sql_value *b)
 {
+    bool are_whole = a->kind != KIND_REAL && b->kind != KIND_REAL;
     int64_t integer;
-    if (a->kind != KIND_REAL && b->kind != KIND_REAL &&
-        sql_arithmetic_of_integers(symbol, a->integer, b->integer, &integer)) {
-        return sql_integer(integer);
+    if (are_whole && sql_arithmetic_of_integers(symbol, a->integer, b->integer, &integer)) {
+        return sql_return(call, sql_integer(integer));
     }
-    /* A product or quotient of fractions is only expected to be near. */
-    if (symbol == '+' || symbol == '-' || symbol == '%' || a->kind != b->kind) {
-        sql_argument_check_digits(call, fabs(sql_double(a)) > fabs(sql_double(b)) ? a : b);
+    if (symbol == '%') {
+        return sql_remainder(call, a, b);
     }
-    struct sql_value result;
-    if (sql_arithmetic_of_decimals(symbol, a, b, &result)) {
-        if (a->kind != KIND_REAL && b->kind != KIND_REAL) {
-            sql_argument_check_digits(call, &result);
-        }
-        return result;
+    if (sql_arithmetic_of_decimals(symbol, a, b, call->result)) {
+        return (!are_whole && !isinf(call->result->real)) || sql_fail_for_overflow(call, are_whole);
     }
-    return symbol == '%' ? remainder_of(call, a, b) : quotient_of(call, symbol, a, b);
+    if (sql_double(b) == 0) {
+        return sql_return(call, (struct sql_value){KIND_NULL});
+    }
+    if (are_whole && a->integer == INT64_MIN && b->integer == -1) {
+        return sql_fail_for_overflow(call, true);
+    }
+    if (are_whole && (symbol == '/' || a->integer % b->integer == 0)) {
+        return sql_return(call, sql_integer(a->integer / b->integer));
+    }
+    return sql_return_real(call, sql_decimal_divide(sql_double(a), sql_double(b)));
 }
 
 /* ---- Times. These functions replace `a` by the result, or return false for a mismatch. ---- */
@@ -100,10 +81,9 @@ static bool add_days(struct sql_call *call, int symbol, struct sql_value *a, dou
     return true;
 }
 
-static bool scale_interval(struct sql_call *call, int symbol, struct sql_value *a, double number)
+static bool scale_interval(int symbol, struct sql_value *a, double number)
 {
     if (symbol != '*' && number == 0) {
-        sql_call_warn_of_zero(call);
         a->kind = KIND_NULL;
         return true;
     }
@@ -115,7 +95,7 @@ static bool of_times(struct sql_call *call, int symbol, struct sql_value *a,
 {
     if (symbol != '+' && symbol != '-') {
         return symbol != '%' && a->kind == KIND_INTERVAL && sql_is(b, KINDS_NUMBER) &&
-               scale_interval(call, symbol, a, sql_double(b));
+               scale_interval(symbol, a, sql_double(b));
     }
     if (b->kind == KIND_INTERVAL) {
         return add_interval(call, symbol, a, b->interval);
@@ -177,6 +157,15 @@ static struct sql_value converted(struct sql_call *call, int symbol, struct sql_
     return value;
 }
 
+/* Digits without a point or an exponent have become a REAL only if there are too many. */
+static bool keeps_digits(struct sql_call *call, const struct sql_value *given,
+                         const struct sql_value *number)
+{
+    const struct sql_value numeral = {KIND_JSON, .text = given->text};
+    return number->kind != KIND_REAL || !sql_is(given, KINDS_TEXTUAL) ||
+           !sql_is_long_integer(&numeral) || sql_argument_require_digits(call, number);
+}
+
 __attribute__((noinline)) static bool of_other_kinds(struct sql_call *call, int symbol)
 {
     const struct sql_value a = converted(call, symbol, call->given[0], &call->given[1]);
@@ -184,12 +173,13 @@ __attribute__((noinline)) static bool of_other_kinds(struct sql_call *call, int 
     if (sql_is(&a, KINDS_NUMERIC) && sql_is(&b, KINDS_NUMERIC)) {
         if (symbol == '+' && call->given[0].kind == KIND_TEXT && call->given[1].kind == KIND_TEXT &&
             a.kind == KIND_INTEGER && b.kind == KIND_INTEGER) {
-            sql_call_warn(call, call->given,
-                          "is added to another text as a number, where ksqlDB joins the two; write "
-                          "concat(a, b) to join them, or a::int + b::int");
+            return sql_call_mismatch(call, call->given,
+                                     "is added to another text; write concat(a, b) to join them, "
+                                     "or a::decimal + b::decimal for their sum");
         }
-        *call->result = of_numbers(call, symbol, &a, &b);
-        return true;
+        return (symbol == ARITHMETIC_EXACT_DIVISION || (keeps_digits(call, &call->given[0], &a) &&
+                                                        keeps_digits(call, &call->given[1], &b))) &&
+               of_numbers(call, symbol, &a, &b);
     }
     *call->result = a;
     if (of_times(call, symbol, call->result, &b)) {
@@ -199,15 +189,12 @@ __attribute__((noinline)) static bool of_other_kinds(struct sql_call *call, int 
     if ((symbol == '+' || symbol == '*') && of_times(call, symbol, call->result, &a)) {
         return true;
     }
-    return report_mismatch(call, symbol, &a, &b) && sql_call_sqlite(call, NULL, call->given);
+    return report_mismatch(call, symbol, &a, &b);
 }
 
 bool sql_arithmetic(struct sql_call *call, int symbol)
 {
     const struct sql_value *a = &call->given[0], *b = &call->given[1];
-    if (!sql_is(a, KINDS_NUMERIC) || !sql_is(b, KINDS_NUMERIC)) {
-        return of_other_kinds(call, symbol);
-    }
-    *call->result = of_numbers(call, symbol, a, b);
-    return true;
+    return sql_is(a, KINDS_NUMERIC) && sql_is(b, KINDS_NUMERIC) ? of_numbers(call, symbol, a, b)
+                                                                : of_other_kinds(call, symbol);
 }

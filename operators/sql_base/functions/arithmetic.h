@@ -51,7 +51,7 @@ static inline bool sql_are_usual_decimals(const struct sql_value *a, const struc
 
 /** Computes any case for the two values of `call->given`, which are not NULL. */
 bool sql_arithmetic(struct sql_call *call, int symbol);
-/** Drops the fraction of a number, as SQLite does: beyond 64 bits it gives the nearest INTEGER. */
-int64_t sql_truncate(const struct sql_value *number);
+/** Computes the remainder of two numbers, with its fraction. Returns false after an error. */
+bool sql_remainder(struct sql_call *call, const struct sql_value *a, const struct sql_value *b);
 
 #endif

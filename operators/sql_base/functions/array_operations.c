@@ -189,7 +189,7 @@ static void build_items_of(struct sql_call *call, const struct sql_value *array)
     }
 }
 
-static bool call_concat(struct sql_call *call)
+bool sql_array_concat(struct sql_call *call)
 {
     bool has_array = false;
     sql_build_begin(call);
@@ -202,7 +202,7 @@ static bool call_concat(struct sql_call *call)
 
 static bool call_union(struct sql_call *call)
 {
-    return call_concat(call) && return_distinct(call, call->result->text, NULL, false);
+    return sql_array_concat(call) && return_distinct(call, call->result->text, NULL, false);
 }
 
 static bool call_append(struct sql_call *call)
@@ -238,8 +238,8 @@ static bool call_remove(struct sql_call *call)
             !sql_compare(call, value, unwanted, 0, &order)) {
             return false;
         }
-        if (order == 0) {
-            sql_argument_check_digits(call, value);
+        if (order == 0 && !sql_argument_require_digits(call, value)) {
+            return false;
         }
         items.all[count] = items.all[i];
         count += order != 0;
@@ -298,7 +298,9 @@ static bool call_sum_or_mean(struct sql_call *call)
         if (!sql_argument_convert(call, 'n', &operands[1])) {
             return sql_call_mismatch(call, &operands[1], sql_argument_problem('n', &operands[1]));
         }
-        (void)sql_arithmetic(&addition, '+');
+        if (!sql_arithmetic(&addition, '+')) {
+            return false;
+        }
         operands[0] = *call->result;
         count++;
     }
@@ -330,8 +332,8 @@ static bool call_any_or_all(struct sql_call *call)
                          &order)) {
             return false;
         }
-        if (order == 0) {
-            sql_argument_check_digits(call, &items.all[i].value);
+        if (order == 0 && !sql_argument_require_digits(call, &items.all[i].value)) {
+            return false;
         }
         bool holds = differs ? order != 0
                              : strchr(symbol, order < 0    ? '<'
@@ -485,7 +487,7 @@ const struct sql_function sql_array_functions[] = {
      "array_intersect(a, b)", "These give the distinct items of `a` that `b` has, or lacks.",
      "array_except(ARRAY[7, 8], ARRAY[8, 9])", "[7]"},
     {"array_concat array_cat list_concat list_cat", "a*a", KINDS_JSON, FUNCTION_TAKES_NULL,
-     call_concat, "array_concat(array, ...)", "Joins arrays, and skips NULL.",
+     sql_array_concat, "array_concat(array, ...)", "Joins arrays, and skips NULL.",
      "array_concat(ARRAY[7], ARRAY[8])", "[7,8]"},
     {"array_append list_append", "ax", KINDS_JSON, FUNCTION_TAKES_NULL, call_append,
      "array_append(array, x)", "Adds an item at the end.", "array_append(ARRAY[7], 8)", "[7,8]"},

@@ -22,7 +22,8 @@ static inline leat_bytes sql_json_text_of(leat_json_field field)
 /** Finds a field of an object by its name, or an item of an array by its index. */
 leat_json_field sql_json_child(leat_json_field parent, const struct sql_value *step);
 int64_t sql_array_count(leat_bytes array);
-/** Computes array_contains of the arguments. */
+/** These compute array_concat and array_contains of the arguments. */
+bool sql_array_concat(struct sql_call *call);
 bool sql_array_contains(struct sql_call *call);
 
 #endif

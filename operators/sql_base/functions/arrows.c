@@ -97,8 +97,7 @@ const struct sql_function *sql_arrow_choose(const struct sql_function *arrow,
                                             const struct sql_value *step)
 {
     static const struct sql_function rows[] = {
-        {"->", "xx", KINDS_JSON, FUNCTION_LENIENT, call_arrow},
-        {"->>", "xx", KINDS_NUMBER | KINDS_TEXT | KINDS_BOOLEAN, FUNCTION_LENIENT,
-         call_double_arrow}};
+        {"->", "xx", KINDS_JSON, 0, call_arrow},
+        {"->>", "xx", KINDS_NUMBER | KINDS_TEXT | KINDS_BOOLEAN, 0, call_double_arrow}};
     return step != NULL && !is_doubtful(step) ? arrow : &rows[strcmp(arrow->names, "->>") == 0];
 }

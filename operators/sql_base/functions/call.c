@@ -50,96 +50,34 @@ bool sql_call_fail(struct sql_call *call, const char *format, ...)
                     sql_quote_written(call->context->row->ctx, call->site->text).text, message);
 }
 
-static const char *note_on_key(leat_context *ctx, const struct sql_site *site)
-{
-    if (strcmp(site->label, "by") != 0) {
-        return "";
-    }
-    return leat_is_view(ctx) ? ". A change of the key needs a reset"
-                             : ". A change of by needs a reset";
-}
-
-/* Writes "in SQL, VALUE PROBLEM". The cast of a declared column is not the user's to change, so the
-   host replaces the fix, which follows the semicolon of `problem`. */
-static void describe(const struct sql_call *call, const struct sql_value *value,
-                     const char *problem, bool has_failed, char *out, size_t size)
+/* The cast of a declared column is not the user's to change, so the host replaces the fix, which
+   follows the semicolon of `problem`. */
+bool sql_call_mismatch(struct sql_call *call, const struct sql_value *value, const char *problem)
 {
     leat_context *ctx = call->context->row->ctx;
-    const struct sql_quotation sql = sql_quote_written(ctx, call->site->text);
     const struct leat_misfit misfit = {
         call->site->text,
         sql_is(value, KINDS_TEXT | KINDS_JSON | KINDS_BYTES) ? value->text : (leat_bytes){0},
-        sql_is(value, KINDS_NUMBER) ? sql_double(value) : 0, has_failed};
+        sql_is(value, KINDS_NUMBER) ? sql_double(value) : 0};
     const struct leat_words fix = leat_is_view(ctx)
                                       ? leat_wording(ctx)->advise_on_column(ctx, &misfit)
                                       : (struct leat_words){""};
     if (fix.text[0] == 0) {
-        (void)snprintf(out, size, "in %s, %s %s", sql.text, sql_describe(value).text, problem);
-    } else {
-        (void)snprintf(out, size, "in the column %s, %s %.*s; %s", sql.text,
-                       sql_describe(value).text, (int)strcspn(problem, ";"), problem, fix.text);
+        return sql_call_fail(call, "%s %s", sql_describe(value).text, problem);
     }
+    return sql_fail(call->context, "in the column %s, %s %.*s; %s",
+                    sql_quote_written(ctx, call->site->text).text, sql_describe(value).text,
+                    (int)strcspn(problem, ";"), problem, fix.text);
 }
 
-void sql_call_warn(struct sql_call *call, const struct sql_value *value, const char *problem)
-{
-    const struct database_row *row = call->context->row;
-    struct sql_site *site = call->site;
-    if (row->record == NULL) {
-        call->context->withheld_warning = true;
-        return;
-    }
-    leat_count(row->ctx, "sql_mismatches", 1);
-    if (site->warned) {
-        return;
-    }
-    site->warned = true;
-    struct sql_quotation sql = sql_quote(site->text);
-    char id[512];
-    (void)snprintf(id, sizeof id, "sql:%.300s:%s", site->label, sql.text);
-    char text[1024];
-    describe(call, value, problem, false, text, sizeof text);
-    leat_warn_once(row->ctx, id, "%s%s%s", sql_label(row->ctx, site->label).text, text,
-                   note_on_key(row->ctx, site));
-}
-
-void sql_call_warn_of_zero(struct sql_call *call)
-{
-    const struct database_row *row = call->context->row;
-    struct sql_site *site = call->site;
-    if (row->record == NULL || site->warned_of_zero) {
-        return;
-    }
-    site->warned_of_zero = true;
-    struct sql_quotation sql = sql_quote(site->text);
-    char id[512];
-    (void)snprintf(id, sizeof id, "zero:%.300s:%s", site->label, sql.text);
-    leat_warn_once(
-        row->ctx, id,
-        "%sin %s, a division by 0 gives NULL; if that is meant, divide by nullif(x, 0)%s",
-        sql_label(row->ctx, site->label).text, sql_quote_written(row->ctx, site->text).text,
-        note_on_key(row->ctx, site));
-}
-
-bool sql_call_mismatch(struct sql_call *call, const struct sql_value *value, const char *problem)
-{
-    if (call->site->lenient) {
-        sql_call_warn(call, value, problem);
-        return true;
-    }
-    describe(call, value, problem, true, call->context->error, sizeof call->context->error);
-    return false;
-}
-
-/* The name of a site is that of a function, or the symbol of an operator. */
 static int prepare_form(struct sql_call *call, const char *form)
 {
     const char *name = call->site->name;
     sqlite3_str *text = sqlite3_str_new(NULL);
     if (form != NULL) {
         sqlite3_str_appendf(text, "SELECT %s", form);
-    } else if (!leat_sql_is_name(name[0])) {
-        sqlite3_str_appendf(text, call->count == 1 ? "SELECT %s ?" : "SELECT ? %s ?", name);
+    } else if (!leat_sql_is_name(name[0])) { /* The name is the symbol of an operator. */
+        sqlite3_str_appendf(text, "SELECT ? %s ?", name);
     } else {
         sqlite3_str_appendf(text, "SELECT \"%w\"(", name);
         for (int i = 0; i < call->count; i++) {
@@ -163,7 +101,7 @@ static bool run_form(struct sql_call *call, const struct sql_value *values)
     for (int i = 0; i < sqlite3_bind_parameter_count(statement); i++) {
         if (sql_is_long_decimal(&values[i]) && call->site->function != NULL &&
             call->site->function->result != KINDS_REAL) {
-            sql_call_warn(call, &values[i], LONG_DECIMAL_PROBLEM);
+            return sql_call_mismatch(call, &values[i], LONG_DECIMAL_PROBLEM);
         }
         if (!sql_value_bind(context, values[i], statement, i + 1)) {
             return false;

@@ -3,9 +3,8 @@
  * A row of the table of functions, and what its implementation works with. Operators and casts are
  * rows too.
  *
- * A *mismatch* is a value of a kind that an operation does not take, and that does not convert. It
- * is never silent. A *lenient* operation is one that jobs could use before kinds were checked: it
- * warns and gives SQLite's result, so that those jobs go on. Any other fails the record.
+ * A *mismatch* is a value that an operation does not take, and that does not convert. It fails the
+ * record.
  */
 #ifndef LEAT_SQL_CALL_H
 #define LEAT_SQL_CALL_H
@@ -16,17 +15,15 @@
 struct sql_call;
 
 enum function_trait {
-    FUNCTION_LENIENT = 1,
-    FUNCTION_TAKES_NULL = 2,    /* Without this trait, a NULL argument gives NULL without a call. */
-    FUNCTION_READS_RECORD = 4,  /* It reads a header or the present time. */
-    FUNCTION_SQLITE_DATE = 8,   /* It is one of SQLite's date functions, which may read 'now'. */
-    FUNCTION_AGGREGATE = 16,    /* It is an aggregate or window function of SQLite. */
-    FUNCTION_APPLIES_PATH = 32, /* SQLite looks for names in the JSON of its first argument. */
-    FUNCTION_KEEPS_FRACTION =
-        64,                    /* A division of its result keeps the fraction, as of a DECIMAL. */
-    FUNCTION_UNIT_FIRST = 128, /* Its first argument may be a unit without quotes. */
-    FUNCTION_COMPARES = 256,   /* A collation of an argument applies. */
-    FUNCTION_TAKES_INTERVAL = 512 /* A difference of two dates is an interval as its argument. */
+    FUNCTION_TAKES_NULL = 1,      /* Without this trait, a NULL argument gives NULL at once. */
+    FUNCTION_READS_RECORD = 2,    /* It reads a header or the present time. */
+    FUNCTION_SQLITE_DATE = 4,     /* It is one of SQLite's date functions, which may read 'now'. */
+    FUNCTION_AGGREGATE = 8,       /* It is an aggregate or window function of SQLite. */
+    FUNCTION_APPLIES_PATH = 16,   /* SQLite looks for names in the JSON of its first argument. */
+    FUNCTION_KEEPS_FRACTION = 32, /* A division of its result keeps the fraction. */
+    FUNCTION_UNIT_FIRST = 64,     /* Its first argument may be a unit without quotes. */
+    FUNCTION_COMPARES = 128,      /* A collation of an argument applies. */
+    FUNCTION_TAKES_INTERVAL = 256 /* A difference of two dates is an interval as its argument. */
 };
 
 /**
@@ -36,8 +33,7 @@ enum function_trait {
  *   n  a number. A boolean and a numeric text convert.
  *   i  an INTEGER. Any other whole number, a boolean and the text of a whole number convert.
  *   b  a boolean. A number and a text that is a number, true or false convert.
- *   t  a text. A number, a time, an interval and JSON convert. A boolean becomes true or false,
- *      but is a mismatch in a lenient function.
+ *   t  a text. A number, a boolean, a time, an interval and JSON convert.
  *   s  the same, or bytes.
  *   d  a time. An ISO 8601 text and a number of epoch ms convert.
  *   v  an interval. Its text converts.
@@ -61,17 +57,16 @@ struct sql_function {
     bool (*check)(struct sql_call *call);
 };
 
-#define LONG_DECIMAL_PROBLEM "keeps only 15 digits here; round it, or write x::text"
+#define LONG_DECIMAL_PROBLEM "would keep only 15 digits here; round it, or write x::text"
+#define LONG_ID_PROBLEM                                                                            \
+    "does not fit 64 bits, and would lose digits here; write x::text for an id, x::decimal for "   \
+    "all digits, or x::double for the first 15"
 
 enum { SQL_PLACES_LIMIT = 30 };
 
 /** How many digits a number has after the point once it becomes a text. */
 struct sql_places {
-    enum {
-        PLACES_UNKNOWN,
-        PLACES_FIXED, /* It gets at least `count`, as a DECIMAL does. */
-        PLACES_USUAL  /* Other engines write `count` for a DECIMAL, but not for a DOUBLE. */
-    } rule;
+    bool is_fixed; /* It gets at least `count`, as a DECIMAL does. */
     int count;
 };
 
@@ -87,10 +82,7 @@ struct sql_site {
     const char *label;
     leat_bytes text; /* This is the SQL as the user wrote it. */
     const struct sql_function *function;
-    const char *name; /* The function was called by this name, in lower case. */
-    bool lenient, warned, warned_of_zero;
-    bool makes_key;      /* Its result may be stored in a key, whose bytes must not change. */
-    bool in_short_key;   /* Its result is a DECIMAL, of which such a key has only 15 digits. */
+    const char *name;    /* The function was called by this name, in lower case. */
     bool gives_interval; /* It subtracts, and an interval is expected of it even for two dates. */
     enum sql_unit unit;
     bool carries; /* Its result, and the arguments that it chooses from, may be numerals. */
@@ -128,14 +120,9 @@ struct sql_quotation sql_quote_written(leat_context *ctx, leat_bytes sql);
 struct leat_words sql_label(leat_context *ctx, const char *label);
 /** Fails the record with the site's SQL and this message. Returns false. */
 LEAT_FORMAT(2, 3) bool sql_call_fail(struct sql_call *call, const char *format, ...);
-/** Counts a doubtful result, and warns once for the site: "in SQL, VALUE PROBLEM". `problem` names
- *  the fix too, as in "is an array; write cardinality(x)". */
-void sql_call_warn(struct sql_call *call, const struct sql_value *value, const char *problem);
-/** Reports a mismatch in the same words. A lenient site warns and returns true, and the caller
- *  then gives SQLite's result. Any other site fails the record and returns false. */
+/** Fails the record with "in SQL, VALUE PROBLEM", and returns false. `problem` names the fix too,
+ *  as in "is an array; write cardinality(x)". */
 bool sql_call_mismatch(struct sql_call *call, const struct sql_value *value, const char *problem);
-/** Warns once for the site that a division by 0 has given NULL. That is no mismatch. */
-void sql_call_warn_of_zero(struct sql_call *call);
 /** Has SQLite compute the result of these `call->count` values, in about 1,200 instructions. `form`
  *  is an expression such as "?1 LIKE ?2", or NULL for the function of the site's name. A site
  *  passes the same form each time. */

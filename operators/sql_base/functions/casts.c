@@ -3,7 +3,6 @@
 #include "casts.h"
 
 #include "arguments.h"
-#include "arithmetic.h"
 #include "record/sql_lexer.h"
 #include "record/time/time_calendar.h"
 #include "record/utf8.h"
@@ -24,6 +23,18 @@ static const char *convert(struct sql_call *call, char letter)
 
 /* ---- Numbers ---- */
 
+/* Finds the digits of a number that a REAL does not hold. A computed double has none. */
+static bool find_long_decimal(const struct sql_call *call, leat_bytes written,
+                              struct long_decimal *number)
+{
+    if (sql_is_long_decimal(call->result)) {
+        return long_decimal_of(call->result, number);
+    }
+    written = sql_is(call->given, KINDS_TEXT | KINDS_JSON) ? call->given->text : written;
+    return call->result->kind == KIND_REAL && written.data != NULL &&
+           !sql_decimal_read(written, &(double){0}) && long_decimal_read(written, number);
+}
+
 /* CAST drops a fraction, as in SQLite and Flink. TRY_CAST and `::` round, as in PostgreSQL. */
 static const char *to_integer(struct sql_call *call, const struct sql_cast *cast)
 {
@@ -33,8 +44,9 @@ static const char *to_integer(struct sql_call *call, const struct sql_cast *cast
         return problem;
     }
     struct long_decimal number;
-    if (sql_is_long_decimal(value) && long_decimal_of(value, &number) &&
-        long_decimal_round(&number, 0, call->site->lenient ? ROUND_TO_ZERO : ROUND_HALF_AWAY) &&
+    /* A double would round the digits of a long text. */
+    if (find_long_decimal(call, (leat_bytes){0}, &number) &&
+        long_decimal_round(&number, 0, cast->is_plain ? ROUND_TO_ZERO : ROUND_HALF_AWAY) &&
         number.digits == (int64_t)number.digits) {
         *value = sql_integer((int64_t)number.digits);
         return NULL;
@@ -42,20 +54,7 @@ static const char *to_integer(struct sql_call *call, const struct sql_cast *cast
     if (fabs(value->real) >= 0x1p63) {
         return "does not fit 64 bits; write TRY_CAST to get NULL for it, or keep it as a text";
     }
-    struct sql_decimal exact;
-    const struct sql_value *given = &call->given[0];
-    bool is_rounded = given->kind != KIND_REAL && !sql_decimal_of(value->real, &exact) &&
-                      memchr(given->text.data, 'e', given->text.size) == NULL &&
-                      memchr(given->text.data, 'E', given->text.size) == NULL;
-    if (is_rounded && call->site->lenient) {
-        /* SQLite reads the digits before the point, which a double would round. */
-        return sql_call_sqlite(call, cast->form, given) ? NULL : "cannot be read";
-    }
-    if (is_rounded && fabs(value->real) >= 0x1p53) {
-        return "has more digits than a number with a fraction keeps; leave out the fraction";
-    }
-    value->real = call->site->lenient ? value->real : round(value->real);
-    *value = sql_integer(sql_truncate(value));
+    *value = sql_integer((int64_t)(cast->is_plain ? value->real : round(value->real)));
     return NULL;
 }
 
@@ -82,18 +81,6 @@ static const char *to_long_decimal(struct sql_call *call, const struct sql_cast 
     return long_decimal_give(call->context, number, call->result) ? NULL : "cannot be read";
 }
 
-/* Finds the digits of a number that a REAL does not hold. A computed double has none. */
-static bool find_long_decimal(const struct sql_call *call, leat_bytes written,
-                              struct long_decimal *number)
-{
-    if (sql_is_long_decimal(call->result)) {
-        return long_decimal_of(call->result, number);
-    }
-    written = sql_is(call->given, KINDS_TEXT | KINDS_JSON) ? call->given->text : written;
-    return call->result->kind == KIND_REAL && written.data != NULL &&
-           !sql_decimal_read(written, &(double){0}) && long_decimal_read(written, number);
-}
-
 /* SQLite makes an INTEGER of the text 250.00, and stored keys have that form. */
 static struct sql_value short_decimal(double real, bool from_text)
 {
@@ -101,24 +88,8 @@ static struct sql_value short_decimal(double real, bool from_text)
                                                                  : sql_real(real);
 }
 
-/* Replaces a long decimal by what stored keys have: the cast of the nearest double. If that is not
- * exact, CAST has left it to SQLite, and `::` has failed, so that a whole number may stay. */
-static const char *to_short_key(struct sql_call *call, const struct sql_cast *cast, double nearest)
-{
-    struct sql_decimal exact;
-    nearest = cast->precision >= 0 ? sql_decimal_round(nearest, cast->scale, false) : nearest;
-    bool from_text = sql_is(call->given, KINDS_TEXT | KINDS_JSON);
-    bool is_inexact = (from_text || cast->precision >= 0) && !sql_decimal_of(nearest, &exact);
-    if (is_inexact && !call->site->lenient && !cast->tries && call->result->kind == KIND_INTEGER) {
-        return NULL;
-    }
-    sql_call_warn(call, call->result, SHORT_KEY_PROBLEM);
-    if (is_inexact && call->site->lenient) {
-        return sql_call_sqlite(call, cast->form, call->given) ? NULL : "cannot be read";
-    }
-    *call->result = short_decimal(nearest, from_text);
-    return NULL;
-}
+static const char inexact[] =
+    "needs more than the 15 digits that are exact; choose a smaller scale, or DOUBLE";
 
 static const char *to_decimal(struct sql_call *call, const struct sql_cast *cast)
 {
@@ -130,28 +101,17 @@ static const char *to_decimal(struct sql_call *call, const struct sql_cast *cast
     }
     struct long_decimal digits;
     if (find_long_decimal(call, call->written, &digits)) {
-        double nearest = value->real;
         problem = to_long_decimal(call, cast, digits);
-        if (problem != NULL) {
+        if (problem != NULL || value->kind == KIND_INTEGER || sql_is_long_decimal(value)) {
             return problem;
-        }
-        if (long_decimal_was_long(value)) {
-            return call->site->in_short_key ? to_short_key(call, cast, nearest) : NULL;
         }
     }
     if (value->kind == KIND_REAL) {
         struct sql_decimal exact;
         value->real = has_scale ? sql_decimal_round(value->real, cast->scale, false) : value->real;
         if ((has_scale || from_text) && !sql_decimal_of(value->real, &exact)) {
-            static const char inexact[] =
-                "needs more than the 15 digits that are exact; choose a smaller scale, or DOUBLE";
-            if (!cast->tries) {
-                return inexact;
-            }
-            /* NULL would say that the value is no such number, but other engines take it. */
-            sql_call_warn(call, call->given, inexact);
+            return inexact;
         }
-        sql_argument_check_digits(call, value);
         *value = short_decimal(value->real, from_text);
     }
     long double number = value->kind == KIND_REAL ? value->real : (long double)value->integer;
@@ -177,17 +137,18 @@ static const char *to_boolean(struct sql_call *call, const struct sql_cast *cast
 static const char *to_text(struct sql_call *call, const struct sql_cast *cast)
 {
     struct sql_value *value = call->result;
-    bool as_sqlite = call->site->lenient && cast->target == CAST_TEXT;
-    if (value->kind == KIND_BOOLEAN && !as_sqlite) {
-        *value = sql_word_of(value);
-    } else if (value->kind == KIND_BYTES) {
+    (void)cast;
+    if (value->kind == KIND_BYTES) {
         value->kind = KIND_TEXT;
-        if (!as_sqlite && leat_utf8_prefix(value->text.data, value->text.size) < value->text.size) {
+        if (leat_utf8_prefix(value->text.data, value->text.size) < value->text.size) {
             return "is not UTF-8; write hex(x)";
         }
     }
-    /* In SQLite, JSON stays JSON. */
-    return value->kind == KIND_JSON && as_sqlite ? NULL : convert(call, 't');
+    const char *problem = convert(call, 't');
+    if (problem == NULL) {
+        sql_argument_write_space(call->given, value);
+    }
+    return problem;
 }
 
 static const char *to_blob(struct sql_call *call, const struct sql_cast *cast)
@@ -246,15 +207,12 @@ static const char *to_time(struct sql_call *call, const struct sql_cast *cast)
 {
     struct sql_value *value = call->result;
     int offset_s = 0;
-    if (value->kind != KIND_TEXT || !sql_time_read(value->text, value, &offset_s)) {
+    if (cast->target != CAST_DATE && sql_is(value, KINDS_NUMBER) && fabs(sql_double(value)) < 1e9) {
+        (void)sql_time_of_ms(value, value);
+    } else if (value->kind != KIND_TEXT || !sql_time_read(value->text, value, &offset_s)) {
         const char *problem = convert(call, 'd');
         if (problem != NULL) {
             return problem;
-        }
-        /* In SQLite this cast keeps the number, and jobs may compute with that. */
-        if (call->site->lenient && cast->target != CAST_DATE && !cast->used_as_time &&
-            !sql_is(call->given, KINDS_TIME)) {
-            return "stays a number; write epoch_ms(x) to make a time of milliseconds";
         }
     }
     if (cast->target == CAST_DATE) {
@@ -297,19 +255,12 @@ static const char *to_interval(struct sql_call *call, const struct sql_cast *cas
 
 /* ---- All types ---- */
 
-static const char *to_unknown(struct sql_call *call, const struct sql_cast *cast)
-{
-    (void)call;
-    (void)cast;
-    return "is cast to an unknown type; the types are " CAST_TYPES;
-}
-
 static const struct {
     const char *names; /* Each name is the first word of a type. */
     unsigned kinds;
     const char *(*convert)(struct sql_call *, const struct sql_cast *);
 } targets[] = {
-    [CAST_UNKNOWN] = {"", KINDS_ANY, to_unknown},
+    [CAST_UNKNOWN] = {"", KINDS_ANY}, /* The parser refuses it. */
     [CAST_INTEGER] = {"int integer bigint smallint tinyint mediumint hugeint ubigint uinteger int2 "
                       "int4 int8 int32 int64",
                       KINDS_INTEGER, to_integer},
@@ -347,11 +298,9 @@ enum cast_target sql_cast_target(const char *type)
     return CAST_UNKNOWN;
 }
 
-/* After a mismatch, SQLite makes a number for each type that it lacks. */
-unsigned sql_cast_kinds(const struct sql_cast *cast, bool lenient)
+unsigned sql_cast_kinds(const struct sql_cast *cast)
 {
-    bool may_be_number = lenient && cast->target > CAST_TEXT;
-    return targets[cast->target].kinds | (may_be_number ? KINDS_NUMBER : 0);
+    return targets[cast->target].kinds;
 }
 
 bool sql_cast(struct sql_call *call, const struct sql_cast *cast)
@@ -361,10 +310,10 @@ bool sql_cast(struct sql_call *call, const struct sql_cast *cast)
     if (problem == NULL || call->context->out_of_memory) {
         return problem == NULL;
     }
-    if (cast->tries) {
+    /* For an inexact DECIMAL, NULL would say that it is no such number. */
+    if (cast->tries && problem != inexact) {
         call->result->kind = KIND_NULL;
         return true;
     }
-    return sql_call_mismatch(call, call->given, problem) &&
-           sql_call_sqlite(call, cast->form, call->given);
+    return sql_call_mismatch(call, call->given, problem);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* CAST, TRY_CAST and `::`. Only CAST is lenient (call.h). */
+/* CAST, TRY_CAST and `::`. */
 #ifndef LEAT_SQL_CASTS_H
 #define LEAT_SQL_CASTS_H
 
@@ -11,7 +11,7 @@ enum cast_target {
     CAST_REAL,
     CAST_DECIMAL,
     CAST_TEXT,
-    CAST_STRING, /* It differs from a lenient CAST_TEXT for booleans and JSON. */
+    CAST_STRING, /* It is a CAST_TEXT that a job in SQL prints as it was written. */
     CAST_BLOB,
     CAST_UUID,
     CAST_BOOLEAN,
@@ -30,17 +30,16 @@ enum cast_target {
 
 struct sql_cast {
     enum cast_target target;
-    int precision,
-        scale;         /* They stand in brackets after the type. Without them, precision is -1. */
-    bool tries;        /* A mismatch gives NULL. */
-    bool used_as_time; /* The result goes where epoch ms mean the same as a time. */
-    const char *form;  /* This is the same cast for sql_call_sqlite. */
+    /* These two stand in brackets after the type. Without them, precision is -1. */
+    int precision, scale;
+    bool tries;    /* A mismatch gives NULL. */
+    bool is_plain; /* It is written with the word CAST, which drops the fraction of a number. */
 };
 
 /** Looks up the words of a type, in lower case and with single blanks. */
 enum cast_target sql_cast_target(const char *type);
 /** Returns the kinds that the cast may give. */
-unsigned sql_cast_kinds(const struct sql_cast *cast, bool lenient);
+unsigned sql_cast_kinds(const struct sql_cast *cast);
 /** Casts the value of `call->given`, which is not NULL. */
 bool sql_cast(struct sql_call *call, const struct sql_cast *cast);
 

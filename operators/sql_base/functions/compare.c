@@ -113,24 +113,25 @@ static bool looks_like_a_date(leat_bytes text)
            memcmp(text.data, "0000", strlen("0000")) != 0;
 }
 
-/* Warns if one text is a time, and the other is not. Both have been compared by their bytes. */
-static void check_text_beside_time(struct sql_call *call, const struct sql_value *a,
+/* Fails the record if one text is a time, and the other should be one but is not. */
+static bool check_text_beside_time(struct sql_call *call, const struct sql_value *a,
                                    const struct sql_value *b, unsigned options)
 {
     bool first_is_time = is_time(a->text);
     if (!first_is_time && !is_time(b->text)) {
-        return;
+        return true;
     }
     const struct sql_value *text = first_is_time ? b : a;
     bool is_constant =
         (options & (first_is_time ? COMPARE_SECOND_CONSTANT : COMPARE_FIRST_CONSTANT)) != 0;
     if ((options & COMPARE_ORDER) != 0 ? !is_constant || may_mean_a_time(text->text)
                                        : looks_like_a_date(text->text)) {
-        sql_call_warn(call, text,
-                      "is not an ISO 8601 time, and is compared with one by its bytes; write it "
-                      "like 2024-05-01, read it with strptime, or write CAST(x AS TEXT) if that is "
-                      "meant");
+        return sql_call_mismatch(
+            call, text,
+            "is not an ISO 8601 time, but is compared with one; write it like "
+            "2024-05-01, read it with strptime, or write x::text to compare texts");
     }
+    return true;
 }
 
 /* Compares two texts if both are times of day. */
@@ -155,47 +156,33 @@ static bool order_as_intervals(leat_bytes a, leat_bytes b, int *order)
     return true;
 }
 
-static int order_of_texts(struct sql_call *call, const struct sql_value *a,
-                          const struct sql_value *b, unsigned options)
+static bool order_of_texts(struct sql_call *call, const struct sql_value *a,
+                           const struct sql_value *b, unsigned options, int *order)
 {
-    int order = order_of_bytes(a->text, b->text);
-    if (order == 0 || order_as_times(a->text, b->text, &order) ||
-        ((options & COMPARE_ORDER) != 0 && order_as_intervals(a->text, b->text, &order))) {
-        return order;
-    }
-    check_text_beside_time(call, a, b, options);
-    int of_clocks;
-    if ((options & (COMPARE_ORDER | COMPARE_AS_CLOCK)) != 0 &&
-        order_as_clocks(a->text, b->text, &of_clocks)) {
-        if ((options & COMPARE_AS_CLOCK) == 0 && of_clocks * (order > 0 ? 1 : -1) < 0) {
-            sql_call_warn(call, a, "is ordered as a text and not as a time of day; write x::time");
-        }
-        return (options & COMPARE_AS_CLOCK) != 0 ? of_clocks : order;
+    *order = order_of_bytes(a->text, b->text);
+    if (*order == 0 || (options & COMPARE_AS_TEXT) != 0 ||
+        order_as_times(a->text, b->text, order) ||
+        ((options & COMPARE_ORDER) != 0 && order_as_intervals(a->text, b->text, order))) {
+        return true;
     }
     if ((options & COMPARE_AS_CLOCK) != 0) {
-        sql_call_warn(call, sql_clock_read(a->text, &(int64_t){0}) ? b : a, CLOCK_PROBLEM);
+        return order_as_clocks(a->text, b->text, order) ||
+               sql_call_mismatch(call, sql_clock_read(a->text, &(int64_t){0}) ? b : a,
+                                 CLOCK_PROBLEM);
     }
     const struct sql_value *json = a->kind == KIND_JSON ? a : b, *other = json == a ? b : a;
     if (a->kind != b->kind && first_byte(json->text) == '"' &&
         json->text.size == other->text.size + 2 &&
         memcmp((const char *)json->text.data + 1, other->text.data, other->text.size) == 0) {
-        sql_call_warn(call, json, "is compared with its quotes; write ->> in place of ->");
+        return sql_call_mismatch(call, json,
+                                 "would be compared with its quotes; write ->> in place of ->");
     }
     struct sql_value x = *a, y = *b;
-    if ((options & (COMPARE_ORDER | COMPARE_AS_NUMBER)) == 0 ||
-        !sql_parse_text(call->context, &x, KINDS_NUMBER) ||
-        !sql_parse_text(call->context, &y, KINDS_NUMBER)) {
-        return order;
+    if ((options & COMPARE_AS_NUMBER) != 0 && sql_parse_text(call->context, &x, KINDS_NUMBER) &&
+        sql_parse_text(call->context, &y, KINDS_NUMBER)) {
+        *order = order_of_numbers(&x, &y);
     }
-    if ((options & COMPARE_AS_NUMBER) != 0) {
-        return order_of_numbers(&x, &y);
-    }
-    if (ORDER_OF(order, 0) != order_of_numbers(&x, &y)) {
-        sql_call_warn(call, (options & COMPARE_FIRST_CONSTANT) != 0 ? b : a,
-                      "is ordered as a text and not as a number; write CAST(x AS REAL), or "
-                      "CAST(x AS TEXT) if that is meant");
-    }
-    return order;
+    return check_text_beside_time(call, a, b, options);
 }
 
 /* Converts a text, and then a number beside a time. */
@@ -229,17 +216,7 @@ static bool order_of_converted(const struct sql_value *a, const struct sql_value
     return true;
 }
 
-static bool order_as_texts(struct sql_call *call, struct sql_value a, struct sql_value b,
-                           int *order)
-{
-    if (!sql_make_text(call->context, &a) || !sql_make_text(call->context, &b)) {
-        return false;
-    }
-    *order = order_of_bytes(a.text, b.text);
-    return true;
-}
-
-/* SQLite sorts numbers before texts, and those before bytes. */
+/* Of two kinds that do not meet, the one of the higher class is the wrong one. */
 static int storage_class(const struct sql_value *value)
 {
     return sql_is(value, KINDS_NUMERIC) ? 0 : value->kind == KIND_BYTES ? 2 : 1;
@@ -272,15 +249,15 @@ static bool is_marker(const struct sql_value *value, const struct sql_value *oth
 bool sql_compare(struct sql_call *call, const struct sql_value *a, const struct sql_value *b,
                  unsigned options, int *order)
 {
-    if ((options & COMPARE_AS_TEXT) != 0 && a->kind != KIND_BYTES && b->kind != KIND_BYTES) {
-        return order_as_texts(call, *a, *b, order);
-    }
     if (sql_is(a, KINDS_TEXTUAL) && sql_is(b, KINDS_TEXTUAL)) {
-        *order = order_of_texts(call, a, b, options);
-        return true;
+        return order_of_texts(call, a, b, options, order);
     }
     if (order_of_converted(a, b, order)) {
         return true;
+    }
+    if ((options & COMPARE_AS_TEXT) != 0 && (sql_is(a, KINDS_NUMBER) || sql_is(b, KINDS_NUMBER))) {
+        return sql_call_mismatch(call, sql_is(a, KINDS_NUMBER) ? a : b,
+                                 "is compared with a text; cast both to one type");
     }
     struct sql_value x = *a, y = *b;
     if (a->kind != KIND_BYTES && b->kind != KIND_BYTES) {
@@ -288,18 +265,12 @@ bool sql_compare(struct sql_call *call, const struct sql_value *a, const struct 
         convert_for(call, text, other);
         convert_for(call, other, text);
         if (order_of_converted(&x, &y, order)) {
-            if (*order == 0) {
-                sql_argument_check_digits(call, &x);
-            }
-            return true;
+            return *order != 0 || sql_argument_require_digits(call, &x);
         }
     }
     bool tests_marker = (options & COMPARE_ORDER) == 0 &&
                         (((options & COMPARE_FIRST_CONSTANT) != 0 && is_marker(&x, &y)) ||
                          ((options & COMPARE_SECOND_CONSTANT) != 0 && is_marker(&y, &x)));
-    if (!tests_marker && !report_mismatch(call, &x, &y)) {
-        return false;
-    }
-    *order = storage_class(a) - storage_class(b);
-    return *order != 0 || order_as_texts(call, *a, *b, order);
+    *order = 1;
+    return tests_marker || report_mismatch(call, &x, &y);
 }

@@ -7,16 +7,15 @@
 
 enum compare_option {
     COMPARE_ORDER = 1,   /* The order counts, and not only whether the two are equal. */
-    COMPARE_AS_TEXT = 2, /* An operand is cast to a text. */
+    COMPARE_AS_TEXT = 2, /* An operand is cast to a text, so it is no time and no number. */
     /* That operand is a constant. A test for a constant text such as 'NA' is no mismatch. */
     COMPARE_FIRST_CONSTANT = 4,
     COMPARE_SECOND_CONSTANT = 8,
-    COMPARE_AS_NUMBER = 16, /* An operand is a numeric column, so two numeric texts convert too. */
+    COMPARE_AS_NUMBER = 16, /* An operand may be a state, so two numeric texts convert too. */
     COMPARE_AS_CLOCK = 32   /* An operand is cast to TIME. */
 };
 
-/** Sets `*order` below, at or above 0. Neither value is NULL. Returns false if a mismatch fails the
- *  record. */
+/** Sets `*order` below, at or above 0. Neither value is NULL. Returns false after a mismatch. */
 bool sql_compare(struct sql_call *call, const struct sql_value *a, const struct sql_value *b,
                  unsigned options, int *order);
 

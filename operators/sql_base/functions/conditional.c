@@ -67,20 +67,19 @@ static bool choose_smallest(struct sql_call *call)
 /* The first two rows compute an argument only if it is needed, so kinds.c makes other nodes of
    their calls. */
 const struct sql_function sql_conditional_functions[] = {
-    {"coalesce ifnull nvl", "xx*x", 0, FUNCTION_LENIENT | FUNCTION_TAKES_NULL, NULL,
-     "coalesce(a, b, ...)", "The first argument that is not NULL.", "coalesce(NULL, 'none')",
-     "\"none\""},
-    {"if iif", "bx?x", 0, FUNCTION_LENIENT | FUNCTION_TAKES_NULL, NULL, "if(condition, a, b)",
+    {"coalesce ifnull nvl", "xx*x", 0, FUNCTION_TAKES_NULL, NULL, "coalesce(a, b, ...)",
+     "The first argument that is not NULL.", "coalesce(NULL, 'none')", "\"none\""},
+    {"if iif", "bx?x", 0, FUNCTION_TAKES_NULL, NULL, "if(condition, a, b)",
      "`a` if the condition is true, and else `b`.", "if(2 > 1, 'yes', 'no')", "\"yes\""},
-    {"nullif", "xx", 0, FUNCTION_LENIENT | FUNCTION_TAKES_NULL | FUNCTION_COMPARES, null_if_equal,
-     "nullif(a, b)", "NULL if the two are equal, and else `a`.", "nullif('NA', 'NA')", "null"},
+    {"nullif", "xx", 0, FUNCTION_TAKES_NULL | FUNCTION_COMPARES, null_if_equal, "nullif(a, b)",
+     "NULL if the two are equal, and else `a`.", "nullif('NA', 'NA')", "null"},
     {"greatest", "x*x", 0, FUNCTION_TAKES_NULL, choose_largest, "greatest(a, b, ...)",
      "The largest argument that is not NULL.", "greatest(1, NULL, 3)", "3"},
     {"least", "x*x", 0, FUNCTION_TAKES_NULL, choose_smallest, "least(a, b, ...)",
      "The smallest argument that is not NULL.", "least(1, NULL, 3)", "1"},
-    {"max", "xx*x", 0, FUNCTION_LENIENT | FUNCTION_COMPARES, choose_largest, "max(a, b, ...)",
+    {"max", "xx*x", 0, FUNCTION_COMPARES, choose_largest, "max(a, b, ...)",
      "The largest argument, or NULL if one is NULL.", "max(1, 3)", "3"},
-    {"min", "xx*x", 0, FUNCTION_LENIENT | FUNCTION_COMPARES, choose_smallest, "min(a, b, ...)",
+    {"min", "xx*x", 0, FUNCTION_COMPARES, choose_smallest, "min(a, b, ...)",
      "The smallest argument, or NULL if one is NULL.", "min(1, 3)", "1"},
     {0},
 };

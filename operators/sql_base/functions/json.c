@@ -127,8 +127,7 @@ static bool call_array_position(struct sql_call *call)
             return false;
         }
         if (order == 0) {
-            sql_argument_check_digits(call, &value);
-            return sql_return(call, sql_integer(i));
+            return sql_argument_require_digits(call, &value) && sql_return(call, sql_integer(i));
         }
     }
     return true;
@@ -382,7 +381,7 @@ static bool call_fields(struct sql_call *call)
                                    "n) for the items of an array and their positions");
 }
 
-enum { BY_PATH = FUNCTION_LENIENT | FUNCTION_APPLIES_PATH };
+enum { BY_PATH = FUNCTION_APPLIES_PATH };
 
 const struct sql_function sql_json_functions[] = {
     {"json_build_array jsonb_build_array list_value", "*x", KINDS_JSON, FUNCTION_TAKES_NULL,
@@ -426,8 +425,9 @@ const struct sql_function sql_json_functions[] = {
     {"array_min list_min", "a", KINDS_FIELD, 0, call_array_min, "array_min(array)",
      "Gives the least item.", "array_min(ARRAY[7, 10])", "7"},
     {"#subscript", "jx", KINDS_FIELD, 0, call_subscript, "x[index], x['name']",
-     "Gives an item, counted from 0 or from -1 backwards, or a field.", "split('a,b', ',')[0]",
-     "\"a\""},
+     "Gives an item or a field. The [index](sql.md#indexes) of an array counts from 1, and that of "
+     "JSON from 0.",
+     "split('a,b', ',')[1]", "\"a\""},
     {"#items", "x", KINDS_JSON, 0, call_items},
     {"#fields", "j", KINDS_JSON, 0, call_fields},
     {"item_at", "jx", KINDS_FIELD, 0, call_item_at, "item_at(array, n)",
@@ -449,14 +449,14 @@ const struct sql_function sql_json_functions[] = {
     {"json_typeof jsonb_typeof", "j", KINDS_TEXT, 0, call_json_typeof, "json_typeof(json)",
      "Gives `object`, `array`, `string`, `number`, `boolean` or `null`.", "json_typeof('1.5')",
      "\"number\""},
-    {"json", "x", KINDS_JSON, FUNCTION_LENIENT, NULL, "json(text)", "Reads a text as JSON.",
-     "json('[1, 2]')", "[1,2]"},
-    {"json_array", "*e", KINDS_JSON, FUNCTION_LENIENT, NULL, "json_array(x, ...)",
-     "Makes an array, with 1 or 0 for a computed boolean.", "json_array(1, 'a')", "[1,\"a\"]"},
-    {"json_object", "*xe", KINDS_JSON, FUNCTION_LENIENT, NULL, "json_object(name, x, ...)",
-     "Makes an object, with 1 or 0 for a computed boolean.", "json_object('id', 7)", "{\"id\":7}"},
-    {"json_quote", "e", KINDS_JSON, FUNCTION_LENIENT, NULL, "json_quote(x)",
-     "Makes JSON of a number or a text.", "json_quote('a')", "\"a\""},
+    {"json", "x", KINDS_JSON, 0, NULL, "json(text)", "Reads a text as JSON.", "json('[1, 2]')",
+     "[1,2]"},
+    {"json_array", "*e", KINDS_JSON, 0, NULL, "json_array(x, ...)", "Makes an array.",
+     "json_array(1, 'a')", "[1,\"a\"]"},
+    {"json_object", "*xe", KINDS_JSON, 0, NULL, "json_object(name, x, ...)", "Makes an object.",
+     "json_object('id', 7)", "{\"id\":7}"},
+    {"json_quote", "e", KINDS_JSON, 0, NULL, "json_quote(x)", "Makes JSON of a number or a text.",
+     "json_quote('a')", "\"a\""},
     {"json_extract", "x*x", KINDS_NUMBER | KINDS_TEXT | KINDS_JSON, BY_PATH, NULL,
      "json_extract(json, path, ...)", "Gives the value at a path, or an array for several paths.",
      "json_extract('{\"a\": [7]}', '$.a[0]')", "7"},
@@ -474,15 +474,15 @@ const struct sql_function sql_json_functions[] = {
      "Removes values.", "json_remove('[7, 8]', '$[0]')", "[8]"},
     {"json_patch", "xx", KINDS_JSON, BY_PATH, NULL, "json_patch(json, patch)",
      "Merges objects by RFC 7396.", "json_patch('{\"a\": 1}', '{\"b\": 2}')", "{\"a\":1,\"b\":2}"},
-    {"json_valid", "x?i", KINDS_INTEGER, FUNCTION_LENIENT, NULL, "json_valid(text)",
+    {"json_valid", "x?i", KINDS_INTEGER, 0, NULL, "json_valid(text)",
      "Gives 1 if a text is JSON, and else 0.", "json_valid('{')", "0"},
     /* Only newer versions of SQLite have the rest. */
-    {"json_error_position", "x", KINDS_INTEGER, FUNCTION_LENIENT},
-    {"json_pretty", "x?t", KINDS_TEXT, FUNCTION_LENIENT},
-    {"jsonb jsonb_patch jsonb_remove", "x*x", KINDS_BYTES, FUNCTION_LENIENT},
-    {"jsonb_array jsonb_object", "*e", KINDS_BYTES, FUNCTION_LENIENT},
-    {"jsonb_set jsonb_insert jsonb_replace", "x*xe", KINDS_BYTES, FUNCTION_LENIENT},
-    {"jsonb_extract", "x*x", KINDS_NUMBER | KINDS_TEXT | KINDS_BYTES, FUNCTION_LENIENT},
+    {"json_error_position", "x", KINDS_INTEGER},
+    {"json_pretty", "x?t", KINDS_TEXT},
+    {"jsonb jsonb_patch jsonb_remove", "x*x", KINDS_BYTES},
+    {"jsonb_array jsonb_object", "*e", KINDS_BYTES},
+    {"jsonb_set jsonb_insert jsonb_replace", "x*xe", KINDS_BYTES},
+    {"jsonb_extract", "x*x", KINDS_NUMBER | KINDS_TEXT | KINDS_BYTES},
     {"canonical", "x?j", KINDS_FIELD, 0, sql_canonical, "canonical(json[, shape])",
      "Gives equal JSON one text, with sorted names and plain numbers. A shape such as "
      "`'{\"b\":[\"int\"]}'` chooses the fields, their order and their types.",

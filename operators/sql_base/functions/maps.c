@@ -53,16 +53,16 @@ bool sql_call_headers(struct sql_call *call)
     struct pairs pairs;
     pairs.count = 0;
     for (uint32_t i = 0; record != NULL && i < record->header_count; i++) {
-        const struct sql_value name =
-            sql_text(record->headers[i].name, strlen(record->headers[i].name));
+        const leat_bytes name = {record->headers[i].name, strlen(record->headers[i].name)};
         leat_bytes value = record->headers[i].value;
         if (value.data != NULL && !leat_utf8_is_text(value.data, value.size)) {
-            sql_call_warn(call, &name,
-                          "names a header that is not text, and is NULL here; read it with "
-                          "hex(header(name))");
+            leat_warn_once(call->context->row->ctx, "binary_header",
+                           "the header \"%.200s\" is not text, so headers() has null for it; read "
+                           "it with hex(header(name))",
+                           record->headers[i].name);
             value = (leat_bytes){0};
         }
-        if (!put_pair(call, &pairs, name.text, value)) {
+        if (!put_pair(call, &pairs, name, value)) {
             return false;
         }
     }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The functions on numbers. Those of SQLite keep the kind of its result: round(5) is 5.0. */
 #include "arguments.h"
+#include "arithmetic.h"
 #include "results.h"
 #include "sql_base/values/decimals.h"
 #include "sql_base/values/long_decimals.h"
@@ -18,7 +19,7 @@ static bool call_abs(struct sql_call *call)
         return sql_return(call, sql_real(fabs(sql_double(x))));
     }
     return x->integer == INT64_MIN
-               ? sql_return_from_sqlite(call)
+               ? sql_fail_for_overflow(call, true)
                : sql_return(call, sql_integer(x->integer < 0 ? -x->integer : x->integer));
 }
 
@@ -61,19 +62,19 @@ static bool call_round(struct sql_call *call)
         }
     }
     if (call->arguments[0].kind == KIND_INTEGER && fabs(x) >= 1e15) {
-        sql_call_warn(call, call->given,
-                      "has more than the 15 digits that round keeps; write trunc(x, n)");
-    }
-    if (call->arguments[0].kind == KIND_REAL && places > 0 && places <= 15 && fabs(x) < 1e15 &&
-        fabs(x) >= 1e9 && fabs(x) * pow(10, (double)places) >= 1e15 && x != trunc(x)) {
-        sql_call_warn(
-            call, call->given,
-            "may have more than the 15 digits that round keeps; round it to fewer places");
+        return sql_call_mismatch(call, call->given,
+                                 "has more than the 15 digits that round keeps; write trunc(x, n)");
     }
     struct sql_decimal exact;
-    return places < 0 || sql_decimal_of(x, &exact)
-               ? sql_return(call, sql_real(sql_decimal_round(x, places, false)))
-               : sql_return_from_sqlite(call);
+    if (places < 0 || sql_decimal_of(x, &exact)) {
+        return sql_return(call, sql_real(sql_decimal_round(x, places, false)));
+    }
+    bool loses_place = places > 0 && places <= 15 && fabs(x) >= 1e9 && fabs(x) < 1e15 &&
+                       fabs(x) * pow(10, (double)places) >= 1e15;
+    return loses_place ? sql_call_mismatch(call, call->given,
+                                           "has more than the 15 digits that round keeps; round it "
+                                           "to fewer places, or write x::decimal")
+                       : sql_return_from_sqlite(call);
 }
 
 static bool make_whole(struct sql_call *call, double (*method)(double))
@@ -118,44 +119,24 @@ static bool call_trunc(struct sql_call *call)
 static bool call_mod(struct sql_call *call)
 {
     const struct sql_value *a = &call->arguments[0], *b = &call->arguments[1];
-    if (sql_double(b) == 0) {
-        sql_call_warn_of_zero(call);
-        return true;
-    }
-    if (a->kind != KIND_REAL && b->kind != KIND_REAL) {
-        return sql_return(call, sql_real(b->integer == -1 ? 0 : (double)(a->integer % b->integer)));
-    }
-    struct long_decimal x, y;
-    if ((sql_is_long_decimal(a) || sql_is_long_decimal(b)) && long_decimal_of(a, &x) &&
-        long_decimal_of(b, &y) && long_decimal_compute('%', &x, y)) {
-        return long_decimal_give(call->context, x, call->result);
-    }
-    sql_argument_check_digits(call, a);
-    return sql_return(call, sql_real(sql_decimal_remainder(sql_double(a), sql_double(b))));
+    bool are_whole = a->kind != KIND_REAL && b->kind != KIND_REAL;
+    return sql_remainder(call, a, b) && (!are_whole || call->result->kind == KIND_NULL ||
+                                         sql_return(call, sql_real(sql_double(call->result))));
 }
 
 static bool call_div(struct sql_call *call)
 {
     const struct sql_value *a = &call->arguments[0], *b = &call->arguments[1];
     if (sql_double(b) == 0) {
-        sql_call_warn_of_zero(call);
         return true;
     }
-    if (a->kind != KIND_REAL && b->kind != KIND_REAL &&
-        (a->integer != INT64_MIN || b->integer != -1)) {
-        return sql_return(call, sql_integer(a->integer / b->integer));
+    if (a->kind != KIND_REAL && b->kind != KIND_REAL) {
+        return a->integer == INT64_MIN && b->integer == -1
+                   ? sql_fail_for_overflow(call, true)
+                   : sql_return(call, sql_integer(a->integer / b->integer));
     }
-    sql_argument_check_digits(call, a);
-    return sql_return(call, sql_real(trunc(sql_decimal_divide(sql_double(a), sql_double(b)))));
-}
-
-/* Other engines fail where SQLite gives NULL, as for sqrt(-1). */
-static bool return_real(struct sql_call *call, double real)
-{
-    return isnan(real)
-               ? sql_call_mismatch(call, call->given,
-                                   "is outside the domain of the function; test for it with CASE")
-               : sql_return(call, sql_real(real));
+    return sql_argument_require_digits(call, a) &&
+           sql_return_real(call, trunc(sql_decimal_divide(sql_double(a), sql_double(b))));
 }
 
 /* Defines call_NAME for a formula of the only argument, x. */
@@ -163,7 +144,7 @@ static bool return_real(struct sql_call *call, double real)
     static bool call_##name(struct sql_call *call)                                                 \
     {                                                                                              \
         double x = sql_double(call->arguments);                                                    \
-        return return_real(call, formula);                                                         \
+        return sql_return_real(call, formula);                                                     \
     }
 
 FORMULA(sqrt, sqrt(x))
@@ -182,7 +163,7 @@ FORMULA(radians, M_PI / 180 * x)
 static bool call_in_sqlite(struct sql_call *call)
 {
     return sql_return_from_sqlite(call) &&
-           (call->result->kind != KIND_NULL || return_real(call, NAN));
+           (call->result->kind != KIND_REAL || sql_return_real(call, call->result->real));
 }
 
 /* Some versions of SQLite give 2.9999999999999996 for log(1000), whose floor would be 2. */
@@ -213,16 +194,16 @@ static bool call_power(struct sql_call *call)
         base.scale * y <= 15) {
         double digits = pow((double)base.digits, y);
         if (fabs(digits) < 1e15) {
-            return return_real(call, digits / pow(10, base.scale * y));
+            return sql_return_real(call, digits / pow(10, base.scale * y));
         }
     }
-    return return_real(call, pow(x, y));
+    return sql_return_real(call, pow(x, y));
 }
 
 static bool call_atan2(struct sql_call *call)
 {
-    return return_real(call,
-                       atan2(sql_double(&call->arguments[0]), sql_double(&call->arguments[1])));
+    return sql_return_real(call,
+                           atan2(sql_double(&call->arguments[0]), sql_double(&call->arguments[1])));
 }
 
 static bool call_pi(struct sql_call *call)
@@ -231,64 +212,57 @@ static bool call_pi(struct sql_call *call)
 }
 
 const struct sql_function sql_number_functions[] = {
-    {"abs", "n", KINDS_NUMBER, FUNCTION_LENIENT, call_abs, "abs(x)", "Gives the absolute value.",
-     "abs(-3)", "3"},
-    {"sign", "n", KINDS_INTEGER, FUNCTION_LENIENT, call_sign, "sign(x)", "Gives -1, 0 or 1.",
-     "sign(-2.5)", "-1"},
-    {"round", "n?i", KINDS_REAL, FUNCTION_LENIENT, call_round, "round(x[, places])",
+    {"abs", "n", KINDS_NUMBER, 0, call_abs, "abs(x)", "Gives the absolute value.", "abs(-3)", "3"},
+    {"sign", "n", KINDS_INTEGER, 0, call_sign, "sign(x)", "Gives -1, 0 or 1.", "sign(-2.5)", "-1"},
+    {"round", "n?i", KINDS_REAL, 0, call_round, "round(x[, places])",
      "Rounds half away from zero. Negative places round to tens, hundreds and so on.",
      "round(1.005, 2)", "1.01"},
-    {"floor", "n", KINDS_NUMBER, FUNCTION_LENIENT, call_floor, "floor(x)", "Rounds down.",
-     "floor(-3.4)", "-4.0"},
-    {"ceil ceiling", "n", KINDS_NUMBER, FUNCTION_LENIENT, call_ceil, "ceil(x)", "Rounds up.",
-     "ceil(3.4)", "4.0"},
-    {"trunc", "n", KINDS_NUMBER, FUNCTION_LENIENT, call_trunc, "trunc(x)", "Rounds toward zero.",
-     "trunc(-3.7)", "-3.0"},
+    {"floor", "n", KINDS_NUMBER, 0, call_floor, "floor(x)", "Rounds down.", "floor(-3.4)", "-4.0"},
+    {"ceil ceiling", "n", KINDS_NUMBER, 0, call_ceil, "ceil(x)", "Rounds up.", "ceil(3.4)", "4.0"},
+    {"trunc", "n", KINDS_NUMBER, 0, call_trunc, "trunc(x)", "Rounds toward zero.", "trunc(-3.7)",
+     "-3.0"},
     {"trunc truncate", "ni", KINDS_NUMBER, 0, call_trunc, "trunc(x, places)",
      "Cuts off the digits after so many places.", "trunc(4.359, 2)", "4.35"},
     {"all_digits", "n", KINDS_NUMBER | KINDS_JSON, 0, call_all_digits, "all_digits(x)",
      "Gives a double as JSON with up to 17 digits, which tell it from every other double.",
      "all_digits(1 / 3.0)", "0.3333333333333333"},
-    {"mod", "nn", KINDS_REAL, FUNCTION_LENIENT, call_mod, "mod(x, y)",
+    {"mod", "nn", KINDS_REAL, 0, call_mod, "mod(x, y)",
      "Gives the remainder with its fraction, and with the sign of x.", "mod(5.3, 2)", "1.3"},
     {"div", "nn", KINDS_NUMBER, 0, call_div, "div(x, y)", "Divides and drops the fraction.",
      "div(7, 2)", "3"},
-    {"power pow", "nn", KINDS_REAL, FUNCTION_LENIENT, call_power, "power(x, y)",
-     "Raises x to the power y.", "power(2, 10)", "1024.0"},
+    {"power pow", "nn", KINDS_REAL, 0, call_power, "power(x, y)", "Raises x to the power y.",
+     "power(2, 10)", "1024.0"},
     {"#power", "nn", KINDS_REAL, 0, call_power, "x ^ y", "Does the same.", "2 ^ 3", "8.0"},
-    {"sqrt", "n", KINDS_REAL, FUNCTION_LENIENT, call_sqrt, "sqrt(x)", "Gives the square root.",
-     "sqrt(6.25)", "2.5"},
+    {"sqrt", "n", KINDS_REAL, 0, call_sqrt, "sqrt(x)", "Gives the square root.", "sqrt(6.25)",
+     "2.5"},
     {"cbrt", "n", KINDS_REAL, 0, call_cbrt, "cbrt(x)", "Gives the cube root.", "cbrt(8)", "2.0"},
-    {"exp", "n", KINDS_REAL, FUNCTION_LENIENT, call_exp, "exp(x)", "Raises e to the power x.",
-     "exp(0)", "1.0"},
-    {"ln", "n", KINDS_REAL, FUNCTION_LENIENT, call_ln, "ln(x)", "Gives the natural logarithm.",
-     "ln(exp(2))", "2.0"},
-    {"log log10", "n", KINDS_REAL, FUNCTION_LENIENT, call_log, "log(x)",
-     "Gives the logarithm to base 10.", "log(1000)", "3.0"},
-    {"log", "nn", KINDS_REAL, FUNCTION_LENIENT, call_log, "log(base, x)",
-     "Gives the logarithm to a base.", "log(3, 81)", "4.0"},
-    {"log2", "n", KINDS_REAL, FUNCTION_LENIENT, call_log2, "log2(x)",
-     "Gives the logarithm to base 2.", "log2(8)", "3.0"},
-    {"pi", "", KINDS_REAL, FUNCTION_LENIENT, call_pi, "pi()", "Gives π.", "round(pi(), 2)", "3.14"},
-    {"degrees", "n", KINDS_REAL, FUNCTION_LENIENT, call_degrees, "degrees(x)",
-     "Converts radians to degrees.", "degrees(pi())", "180.0"},
-    {"radians", "n", KINDS_REAL, FUNCTION_LENIENT, call_radians, "radians(x)",
-     "Converts degrees to radians.", "radians(90) / pi()", "0.5"},
-    {"sin", "n", KINDS_REAL, FUNCTION_LENIENT, call_sin, "sin(x)", "Gives the sine.",
-     "sin(radians(30))", "0.5"},
-    {"cos", "n", KINDS_REAL, FUNCTION_LENIENT, call_cos, "cos(x)", "Gives the cosine.", "cos(pi())",
-     "-1.0"},
-    {"tan", "n", KINDS_REAL, FUNCTION_LENIENT, call_tan, "tan(x)", "Gives the tangent.",
-     "tan(radians(45))", "1.0"},
-    {"asin", "n", KINDS_REAL, FUNCTION_LENIENT, call_asin, "asin(x)", "Gives the inverse sine.",
+    {"exp", "n", KINDS_REAL, 0, call_exp, "exp(x)", "Raises e to the power x.", "exp(0)", "1.0"},
+    {"ln", "n", KINDS_REAL, 0, call_ln, "ln(x)", "Gives the natural logarithm.", "ln(exp(2))",
+     "2.0"},
+    {"log log10", "n", KINDS_REAL, 0, call_log, "log(x)", "Gives the logarithm to base 10.",
+     "log(1000)", "3.0"},
+    {"log", "nn", KINDS_REAL, 0, call_log, "log(base, x)", "Gives the logarithm to a base.",
+     "log(3, 81)", "4.0"},
+    {"log2", "n", KINDS_REAL, 0, call_log2, "log2(x)", "Gives the logarithm to base 2.", "log2(8)",
+     "3.0"},
+    {"pi", "", KINDS_REAL, 0, call_pi, "pi()", "Gives π.", "round(pi(), 2)", "3.14"},
+    {"degrees", "n", KINDS_REAL, 0, call_degrees, "degrees(x)", "Converts radians to degrees.",
+     "degrees(pi())", "180.0"},
+    {"radians", "n", KINDS_REAL, 0, call_radians, "radians(x)", "Converts degrees to radians.",
+     "radians(90) / pi()", "0.5"},
+    {"sin", "n", KINDS_REAL, 0, call_sin, "sin(x)", "Gives the sine.", "sin(radians(30))", "0.5"},
+    {"cos", "n", KINDS_REAL, 0, call_cos, "cos(x)", "Gives the cosine.", "cos(pi())", "-1.0"},
+    {"tan", "n", KINDS_REAL, 0, call_tan, "tan(x)", "Gives the tangent.", "tan(radians(45))",
+     "1.0"},
+    {"asin", "n", KINDS_REAL, 0, call_asin, "asin(x)", "Gives the inverse sine.",
      "degrees(asin(1))", "90.0"},
-    {"acos", "n", KINDS_REAL, FUNCTION_LENIENT, call_acos, "acos(x)", "Gives the inverse cosine.",
+    {"acos", "n", KINDS_REAL, 0, call_acos, "acos(x)", "Gives the inverse cosine.",
      "degrees(acos(0))", "90.0"},
-    {"atan", "n", KINDS_REAL, FUNCTION_LENIENT, call_atan, "atan(x)", "Gives the inverse tangent.",
+    {"atan", "n", KINDS_REAL, 0, call_atan, "atan(x)", "Gives the inverse tangent.",
      "degrees(atan(1))", "45.0"},
-    {"atan2", "nn", KINDS_REAL, FUNCTION_LENIENT, call_atan2, "atan2(y, x)",
-     "Gives the angle of a point.", "degrees(atan2(1, -1))", "135.0"},
-    {"sinh cosh tanh asinh acosh atanh", "n", KINDS_REAL, FUNCTION_LENIENT, call_in_sqlite,
-     "sinh(x)", "These are the hyperbolic functions.", "cosh(0)", "1.0"},
+    {"atan2", "nn", KINDS_REAL, 0, call_atan2, "atan2(y, x)", "Gives the angle of a point.",
+     "degrees(atan2(1, -1))", "135.0"},
+    {"sinh cosh tanh asinh acosh atanh", "n", KINDS_REAL, 0, call_in_sqlite, "sinh(x)",
+     "These are the hyperbolic functions.", "cosh(0)", "1.0"},
     {0},
 };

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The rows of the operators. evaluate.c computes logic, comparisons and arithmetic by itself. */
 #include "arguments.h"
+#include "arrays.h"
+#include "results.h"
 #include "sql_base/values/long_decimals.h"
 #include "sql_base/values/times.h"
 
@@ -20,16 +22,17 @@ static bool negate(struct sql_call *call)
         return true;
     }
     if (!sql_argument_convert(call, 'n', value)) {
-        return sql_call_mismatch(call, value, sql_argument_problem('n', value)) &&
-               sql_call_sqlite(call, NULL, call->given);
+        return sql_call_mismatch(call, value, sql_argument_problem('n', value));
     }
     struct long_decimal exact;
     if (sql_is_long_decimal(value) && long_decimal_of(value, &exact)) {
         exact.digits = -exact.digits;
         return long_decimal_give(call->context, exact, value);
     }
-    bool stays_whole = value->kind == KIND_INTEGER && value->integer != INT64_MIN;
-    *value = stays_whole ? sql_integer(-value->integer) : sql_real(0 - sql_double(value));
+    if (value->kind == KIND_INTEGER && value->integer == INT64_MIN) {
+        return sql_fail_for_overflow(call, true);
+    }
+    *value = value->kind == KIND_INTEGER ? sql_integer(-value->integer) : sql_real(0 - value->real);
     return true;
 }
 
@@ -59,21 +62,24 @@ static bool would_merge(const struct sql_value *a, const struct sql_value *b)
         return *(const char *)a->text.data == '[' || is_container(b) || sql_is(b, KINDS_NUMBER) ||
                is_enclosed(b, "{}") || is_enclosed(b, "[]");
     }
-    if (is_container(b)) {
-        return sql_is(a, KINDS_NUMBER) || is_enclosed(a, "{}") || is_enclosed(a, "[]");
-    }
-    return is_enclosed(a, "{}") && is_enclosed(b, "{}");
+    return is_container(b) &&
+           (sql_is(a, KINDS_NUMBER) || is_enclosed(a, "{}") || is_enclosed(a, "[]"));
 }
 
 static bool concatenate(struct sql_call *call)
 {
     leat_bytes a = call->arguments[0].text, b = call->arguments[1].text;
     const struct sql_value *given = call->given;
-    if (would_merge(&given[0], &given[1])) {
-        sql_call_warn(call, &given[!is_container(given)],
-                      "is joined as a text; write json_patch for objects, array_concat or "
-                      "array_append for arrays, or concat for texts");
+    if (sql_json_begins_with(&given[0], '[') && sql_json_begins_with(&given[1], '[')) {
+        return sql_array_concat(call);
     }
+    if (would_merge(&given[0], &given[1])) {
+        return sql_call_mismatch(call, &given[!is_container(given)],
+                                 "is not a text; write json_patch for objects, array_concat or "
+                                 "array_append for arrays, or concat for texts");
+    }
+    sql_argument_write_space(&given[0], &call->arguments[0]);
+    sql_argument_write_space(&given[1], &call->arguments[1]);
     char *text = sql_allocate(call->context, a.size + b.size);
     if (text == NULL) {
         return false;
@@ -103,22 +109,21 @@ static bool shift_bits(struct sql_call *call)
 }
 
 const struct sql_function sql_operator_functions[] = {
-    {"+", "x", 0, FUNCTION_LENIENT, first_argument},
+    {"+", "x", 0, 0, first_argument},
     {"as_value", "x", 0, 0, first_argument, "as_value(x)", "Gives x, as in ksqlDB.", "as_value(7)",
      "7"},
-    {"-", "x", KINDS_NUMBER | KINDS_INTERVAL, FUNCTION_LENIENT, negate},
-    {"||", "ss", KINDS_TEXT, FUNCTION_LENIENT, concatenate, "a || b",
-     "Joins two texts. It binds more tightly than arithmetic.", "'n=' || (1 + 2)", "\"n=3\""},
-    {"& |", "ii", KINDS_INTEGER, FUNCTION_LENIENT, combine_bits, "a & b, a | b",
+    {"-", "x", KINDS_NUMBER | KINDS_INTERVAL, 0, negate},
+    {"||", "ss", KINDS_TEXT, 0, concatenate, "a || b",
+     "Joins two texts, or two arrays. Arithmetic is done first.", "'n=' || 1 + 2", "\"n=3\""},
+    {"& |", "ii", KINDS_INTEGER, 0, combine_bits, "a & b, a | b",
      "The bits that both have, or that either has.", "6 & 3", "2"},
-    {"~", "i", KINDS_INTEGER, FUNCTION_LENIENT, combine_bits, "~a", "Inverts all bits.", "~5",
-     "-6"},
-    {"<< >>", "ii", KINDS_INTEGER, FUNCTION_LENIENT, shift_bits, "a << n, a >> n",
-     "Shifts the bits.", "1 << 4", "16"},
-    {"->", "xx", KINDS_JSON, FUNCTION_LENIENT | FUNCTION_APPLIES_PATH, NULL, "json -> path",
+    {"~", "i", KINDS_INTEGER, 0, combine_bits, "~a", "Inverts all bits.", "~5", "-6"},
+    {"<< >>", "ii", KINDS_INTEGER, 0, shift_bits, "a << n, a >> n", "Shifts the bits.", "1 << 4",
+     "16"},
+    {"->", "xx", KINDS_JSON, FUNCTION_APPLIES_PATH, NULL, "json -> path",
      "The JSON at a name, an index or a path, with all its digits.", "'{\"a\":[1,2]}' -> 'a'",
      "[1,2]"},
-    {"->>", "xx", KINDS_NUMBER | KINDS_TEXT, FUNCTION_LENIENT | FUNCTION_APPLIES_PATH, NULL,
-     "json ->> path", "The same as a text or a number.", "'{\"a\":[1,2]}' ->> '$.a[1]'", "2"},
+    {"->>", "xx", KINDS_NUMBER | KINDS_TEXT, FUNCTION_APPLIES_PATH, NULL, "json ->> path",
+     "The same as a text or a number.", "'{\"a\":[1,2]}' ->> '$.a[1]'", "2"},
     {0},
 };

@@ -10,6 +10,7 @@
 #include "results.h"
 #include "texts.h"
 
+#include <inttypes.h>
 #include <math.h>
 #include <openssl/evp.h>
 #include <string.h>
@@ -24,9 +25,6 @@ static bool return_text_or_bytes(struct sql_call *call, leat_bytes bytes)
 static bool call_header(struct sql_call *call)
 {
     const leat_record *record = call->context->row->record;
-    if (!sql_convert_leniently(call)) {
-        return false;
-    }
     leat_bytes name = call->arguments[0].text;
     for (uint32_t i = record == NULL ? 0 : record->header_count; i-- > 0;) {
         if (strlen(record->headers[i].name) == name.size &&
@@ -113,11 +111,12 @@ static bool call_from_base64(struct sql_call *call)
 
 static bool call_hex(struct sql_call *call)
 {
-    if (call->given[0].kind == KIND_INTEGER) {
-        sql_call_warn(call, call->given,
-                      "is encoded as a text; write printf('%X', x) for the number");
+    if (call->given[0].kind != KIND_INTEGER) {
+        return sql_return_from_sqlite(call);
     }
-    return sql_return_from_sqlite(call);
+    char digits[sizeof "FFFFFFFFFFFFFFFF"];
+    int size = snprintf(digits, sizeof digits, "%" PRIX64, (uint64_t)call->given[0].integer);
+    return sql_copy(call->context, KIND_TEXT, (leat_bytes){digits, (size_t)size}, call->result);
 }
 
 /* ---- Masks ---- */
@@ -162,24 +161,26 @@ static bool call_mask(struct sql_call *call)
 static const char *find_misreading(struct sql_call *call, char letter, struct sql_value value)
 {
     if (strchr("szqQwc", letter) != NULL) {
-        return value.kind == KIND_BOOLEAN ? "is written as 1 or 0; write x::text" : NULL;
+        return NULL;
     }
     if (sql_is(&value, KINDS_TEXT | KINDS_JSON)) {
         value.kind = KIND_TEXT;
         (void)sql_parse_text(call->context, &value, KINDS_NUMBER);
     }
     if (!sql_is(&value, KINDS_NUMBER | KINDS_BOOLEAN)) {
-        return "is written as a number, but is none; use %s, or test for it with CASE";
+        return "is not a number; use %s, or test for it with CASE";
     }
     if (strchr("feEgG", letter) != NULL || value.kind != KIND_REAL) {
         return NULL;
     }
     return fabs(value.real) >= 0x1p63 ? "does not fit 64 bits; use %s"
-           : fmod(value.real, 1) != 0 ? "loses its fraction; use %f, or round it"
+           : fmod(value.real, 1) != 0 ? "would lose its fraction; use %f, or round it"
                                       : NULL;
 }
 
-/* Warns of values that their conversions misread. Returns whether the two match in number. */
+#define COUNT_PROBLEM "does not have one conversion for each value; write them like %s, %d or %.2f"
+
+/* Fails the record unless each value has a conversion that takes it. */
 static bool check_conversions(struct sql_call *call, const char *format)
 {
     int next = 1;
@@ -191,15 +192,16 @@ static bool check_conversions(struct sql_call *call, const char *format)
             continue;
         }
         if (*at == 0 || strchr("diuxXoprfeEgGszqQwc", *at) == NULL || next >= call->count) {
-            return false;
+            return sql_call_mismatch(call, call->given, COUNT_PROBLEM);
         }
-        const char *problem = find_misreading(call, *at, call->arguments[next]);
+        struct sql_value *value = &call->arguments[next++];
+        const char *problem = find_misreading(call, *at, *value);
         if (problem != NULL) {
-            sql_call_warn(call, &call->arguments[next], problem);
+            return sql_call_mismatch(call, value, problem);
         }
-        next++;
+        *value = value->kind == KIND_BOOLEAN && *at == 's' ? sql_word_of(value) : *value;
     }
-    return next == call->count;
+    return next == call->count || sql_call_mismatch(call, call->given, COUNT_PROBLEM);
 }
 
 /* Adds a value if its conversion is a plain %s of a text, or a %d or %f of such a number. `flags`
@@ -260,12 +262,7 @@ static bool call_printf(struct sql_call *call)
     if (build_usual(call, format.text.data)) {
         return sql_return_built(call, KIND_TEXT);
     }
-    if (!check_conversions(call, format.text.data)) {
-        sql_call_warn(
-            call, call->given,
-            "does not have one conversion for each value; write them like %s, %d or %.2f");
-    }
-    return sql_call_sqlite(call, NULL, call->arguments);
+    return check_conversions(call, format.text.data) && sql_return_from_sqlite(call);
 }
 
 /* ---- Distances ---- */
@@ -296,13 +293,12 @@ static bool call_geo_distance(struct sql_call *call)
 }
 
 const struct sql_function sql_other_functions[] = {
-    {"header", "x", KINDS_TEXT | KINDS_BYTES, FUNCTION_LENIENT | FUNCTION_READS_RECORD, call_header,
-     "header(name)", "Gives the record's last header of that name, or NULL.", "header('absent')",
-     "null"},
+    {"header", "s", KINDS_TEXT | KINDS_BYTES, FUNCTION_READS_RECORD, call_header, "header(name)",
+     "Gives the record's last header of that name, or NULL.", "header('absent')", "null"},
     {"headers", "", KINDS_JSON, FUNCTION_READS_RECORD, sql_call_headers, "headers()",
      "Gives all headers as an object. One that is not text is null there, with a warning.",
      "headers() ->> 'absent'", "null"},
-    {"hash", "x", KINDS_INTEGER, FUNCTION_LENIENT, call_hash, "hash(x)",
+    {"hash", "x", KINDS_INTEGER, 0, call_hash, "hash(x)",
      "Gives murmur2 without its sign, by which Kafka finds the partition of a key.",
      "hash('21') % 4", "0"},
     {"md5 sha1 sha256 sha512", "s", KINDS_TEXT, 0, call_digest, "md5(text)",
@@ -312,38 +308,38 @@ const struct sql_function sql_other_functions[] = {
      "to_base64('hi')", "\"aGk=\""},
     {"from_base64", "t", KINDS_TEXT | KINDS_BYTES, 0, call_from_base64, "from_base64(text)",
      "Decodes base64. The result is a text if it is UTF-8.", "from_base64('aGk=')", "\"hi\""},
-    {"hex", "s", KINDS_TEXT, FUNCTION_LENIENT | FUNCTION_TAKES_NULL, call_hex, "hex(bytes)",
-     "Encodes in hexadecimal digits.", "hex('hi')", "\"6869\""},
+    {"hex", "s", KINDS_TEXT, FUNCTION_TAKES_NULL, call_hex, "hex(x)",
+     "Writes an integer, or the bytes of a text, in hexadecimal digits.", "hex('hi')", "\"6869\""},
     {"mask", "t", KINDS_TEXT, 0, call_mask, "mask(text)",
      "Writes X or x for each letter, n for each digit, and - for all else.", "mask('Ab 12')",
      "\"Xx-nn\""},
     {"mask_left mask_right mask_keep_left mask_keep_right", "ti", KINDS_TEXT, 0, call_mask,
      "mask_left(text, n)", "These mask the first or last n characters, or all but those.",
      "mask_keep_right('4111-1234', 4)", "\"nnnn-1234\""},
-    {"printf format", "?t*x", KINDS_TEXT, FUNCTION_LENIENT | FUNCTION_TAKES_NULL, call_printf,
+    {"printf format", "?t*x", KINDS_TEXT, FUNCTION_TAKES_NULL, call_printf,
      "printf(format, x, ...)", "Formats values as C does.", "printf('%.2f %s', 4.5, 'EUR')",
      "\"4.50 EUR\""},
     {"geo_distance", "nnnn?t", KINDS_REAL, 0, call_geo_distance,
      "geo_distance(lat1, lon1, lat2, lon2[, unit])",
      "Gives the great-circle distance, in `'km'` (the default) or `'miles'`.",
      "round(geo_distance(0, 0, 0, 1))", "111.0"},
-    {"typeof", "x", KINDS_TEXT, FUNCTION_LENIENT, NULL, "typeof(x)",
+    {"typeof", "x", KINDS_TEXT, 0, NULL, "typeof(x)",
      "Gives the type in SQLite: `integer`, `real`, `text`, `blob` or `null`.", "typeof(1.5)",
      "\"real\""},
-    {"quote", "x", KINDS_TEXT, FUNCTION_LENIENT, NULL, "quote(x)",
-     "Writes a value as an SQL literal.", "quote('a')", "\"'a'\""},
-    {"zeroblob", "i", KINDS_BYTES, FUNCTION_LENIENT, NULL, "zeroblob(n)", "Gives n zero bytes.",
+    {"quote", "x", KINDS_TEXT, 0, NULL, "quote(x)", "Writes a value as an SQL literal.",
+     "quote('a')", "\"'a'\""},
+    {"zeroblob", "i", KINDS_BYTES, 0, NULL, "zeroblob(n)", "Gives n zero bytes.",
      "hex(zeroblob(2))", "\"0000\""},
     /* The rest concern SQLite itself, or depend on its version or build. */
-    {"likely unlikely", "x", 0, FUNCTION_LENIENT},
-    {"likelihood", "xx", 0, FUNCTION_LENIENT},
-    {"soundex unistr", "t", KINDS_TEXT, FUNCTION_LENIENT},
-    {"unistr_quote", "x", KINDS_TEXT, FUNCTION_LENIENT},
-    {"unhex", "t?t", KINDS_BYTES, FUNCTION_LENIENT},
-    {"subtype", "x", KINDS_INTEGER, FUNCTION_LENIENT},
-    {"sqlite_version sqlite_source_id", "", KINDS_TEXT, FUNCTION_LENIENT},
-    {"sqlite_compileoption_get", "i", KINDS_TEXT, FUNCTION_LENIENT},
-    {"sqlite_compileoption_used", "t", KINDS_INTEGER, FUNCTION_LENIENT},
-    {"sqlite_log", "it", KINDS_TEXT, FUNCTION_LENIENT},
+    {"likely unlikely", "x", 0},
+    {"likelihood", "xx", 0},
+    {"soundex unistr", "t", KINDS_TEXT},
+    {"unistr_quote", "x", KINDS_TEXT},
+    {"unhex", "t?t", KINDS_BYTES},
+    {"subtype", "x", KINDS_INTEGER},
+    {"sqlite_version sqlite_source_id", "", KINDS_TEXT},
+    {"sqlite_compileoption_get", "i", KINDS_TEXT},
+    {"sqlite_compileoption_used", "t", KINDS_INTEGER},
+    {"sqlite_log", "it", KINDS_TEXT},
     {0},
 };

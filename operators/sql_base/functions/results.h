@@ -15,7 +15,21 @@ static inline bool sql_return(struct sql_call *call, struct sql_value value)
 
 static inline bool sql_return_from_sqlite(struct sql_call *call)
 {
-    return sql_call_sqlite(call, NULL, call->given);
+    return sql_call_sqlite(call, NULL, call->arguments);
+}
+
+static inline bool sql_fail_for_overflow(struct sql_call *call, bool is_whole)
+{
+    return sql_call_fail(call, "the result %s",
+                         is_whole ? "does not fit 64 bits; write x::decimal or x::double"
+                                  : "is too large for a number; test for that with CASE");
+}
+
+/** Gives NULL for NaN, as of sqrt(-1). */
+static inline bool sql_return_real(struct sql_call *call, double real)
+{
+    return __builtin_isinf(real) ? sql_fail_for_overflow(call, false)
+                                 : sql_return(call, sql_real(real));
 }
 
 static inline bool sql_fail_for_time_range(struct sql_call *call)

@@ -151,24 +151,25 @@ static const char *find_problem(struct sql_call *call, int first)
                    : "is a day that does not exist; test it with TRY_CAST";
     }
     if (sql_is(&time, KINDS_TIME)) {
-        return is_null ? "gives NULL with these modifiers; write them like '+1 day' or 'start of "
-                         "month', and use AT TIME ZONE for a zone"
-                       : NULL;
+        return is_null
+                   ? "has no result with these modifiers; write them like '+1 day' or 'start of "
+                     "month', and use AT TIME ZONE for a zone"
+                   : NULL;
     }
     if (!read_number(call, &time)) {
-        return is_null ? "is not a time, or a modifier is unknown, so the result is NULL; read it "
+        return is_null ? "is not a time, or a modifier is unknown; read it "
                          "with strptime, or test it with TRY_CAST"
                        : NULL;
     }
     if (has_unit_modifier(call, first)) {
-        return is_null ? "gives NULL with these modifiers; epoch ms need no 'unixepoch'" : NULL;
+        return is_null ? "has no result with these modifiers; epoch ms need no 'unixepoch'" : NULL;
     }
     if (is_null) {
-        return "does not look like epoch ms, so the result is NULL; write to_timestamp(x) for "
+        return "does not look like epoch ms; write to_timestamp(x) for "
                "seconds, or read it with strptime";
     }
     return sql_double(&time) < JULIAN_DAY_OF_YEAR_0
-               ? "is read as a Julian day; write epoch_ms(x) for milliseconds"
+               ? "would be read as a Julian day; write epoch_ms(x) for milliseconds"
                : NULL;
 }
 
@@ -260,7 +261,7 @@ static bool strftime_of_duckdb(struct sql_call *call)
     return read_time(call, &time, false)
                ? sql_time_pattern_write(call, pattern->translation.data, time.time_us, 0)
                : sql_call_mismatch(call, &time,
-                                   "is not a time, so the result is NULL; read a text with "
+                                   "is not a time; read a text with "
                                    "strptime, and seconds with to_timestamp");
 }
 
@@ -303,16 +304,13 @@ static bool call_strftime(struct sql_call *call)
     }
     if (call->result->kind == KIND_NULL && call->count == 2 && arguments[1].kind == KIND_TEXT &&
         read_time(call, &arguments[0], false)) {
-        return strftime_of_duckdb(call); /* That function's warning names the right argument. */
+        return strftime_of_duckdb(call); /* That function's error names the right argument. */
     }
     return pattern->problem[0] == 0 ? retry_strftime(call, pattern)
                                     : sql_call_mismatch(call, call->given, pattern->problem);
 }
 
-enum {
-    OF_TIME = FUNCTION_LENIENT | FUNCTION_SQLITE_DATE,
-    OF_NOW = FUNCTION_LENIENT | FUNCTION_READS_RECORD
-};
+enum { OF_TIME = FUNCTION_SQLITE_DATE, OF_NOW = FUNCTION_READS_RECORD };
 
 const struct sql_function sql_sqlite_date_functions[] = {
     {"date", "*x", KINDS_TEXT, OF_TIME, call_date, "date(time, modifier, ...)",

@@ -33,9 +33,7 @@ static bool takes(const struct sql_function *function, size_t count)
     if (count <= single || letters[star] == 0) {
         return count >= required && count <= single;
     }
-    /* SQLite accepts an incomplete pair in a statement, and fails when it computes the call. */
-    return (function->traits & FUNCTION_LENIENT) != 0 ||
-           (count - single) % strlen(letters + star + 1) == 0;
+    return (count - single) % strlen(letters + star + 1) == 0;
 }
 
 const struct sql_function *sql_function_find(const char *name, int count)
@@ -73,7 +71,8 @@ static const struct {
     const char *names, *advice;
 } foreign_functions[] = {
     {"dayofweek weekday", "engines number the days differently; write EXTRACT(DOW FROM time), "
-                          "where Sunday is 0, or isodow(time), where Monday is 1"},
+                          "where Sunday is 0, add 1 to that as in Flink, or write isodow(time), "
+                          "where Monday is 1"},
     {"unnest explode flatten json_array_elements jsonb_array_elements json_array_elements_text "
      "jsonb_array_elements_text",
      "an array becomes rows in FROM, as in SELECT tag FROM record CROSS JOIN UNNEST(tags) AS "
@@ -93,7 +92,7 @@ static const struct {
      "late records leave a window through its output late, which a sink can read as NAME.late"},
     {"locate charindex position", "write strpos(text, part) or position(part IN text)"},
     {"split_index", "write split_part(text, separator, n), which counts from 1"},
-    {"element_at list_extract array_extract", "write array[index], which counts from 0"},
+    {"element_at list_extract array_extract", "write item_at(array, n), which counts from 1"},
     {"size array_size", "write cardinality(array)"},
     {"str_to_date date_parse", "write strptime(text, pattern)"},
     {"make_interval to_days to_hours to_minutes to_seconds", "write n * INTERVAL '1 day'"},

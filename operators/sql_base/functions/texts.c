@@ -7,7 +7,6 @@
 #include "record/utf8.h"
 #include "results.h"
 
-#include <math.h>
 #include <string.h>
 #include <utf8proc.h>
 
@@ -23,39 +22,6 @@ bool sql_has_plain_texts(const struct sql_call *call)
         }
     }
     return true;
-}
-
-static bool convert_third_to_integer(struct sql_call *call)
-{
-    struct sql_value number = call->arguments[2];
-    if (sql_is(&number, KINDS_TEXT | KINDS_JSON)) {
-        number.kind = KIND_TEXT;
-        (void)sql_parse_text(call->context, &number, KINDS_NUMBER);
-    }
-    bool is_whole = sql_is(&number, KINDS_NUMBER) && fmod(sql_double(&number), 1) == 0;
-    if ((!is_whole && !sql_call_mismatch(call, &call->given[2],
-                                         "is not a whole number; convert it with TRY_CAST")) ||
-        !sql_call_sqlite(call, "CAST(?3 AS INTEGER)", call->given)) {
-        return false;
-    }
-    call->arguments[2] = *call->result;
-    return sql_return(call, (struct sql_value){KIND_NULL});
-}
-
-bool sql_convert_leniently(struct sql_call *call)
-{
-    for (int i = 0; i < call->count && i < 2; i++) {
-        struct sql_value *value = &call->arguments[i];
-        if (value->kind == KIND_BOOLEAN &&
-            !sql_call_mismatch(call, value, "is read as 1 or 0; write x::text for true or false")) {
-            return false;
-        }
-        if (value->kind != KIND_TEXT && !sql_make_text(call->context, value)) {
-            return false;
-        }
-    }
-    return call->count < 3 || sql_is(&call->arguments[2], KINDS_INTEGER | KINDS_BOOLEAN) ||
-           convert_third_to_integer(call);
 }
 
 /* ---- Lengths and parts ---- */
@@ -87,11 +53,16 @@ struct sql_value sql_text_slice(leat_bytes text, __int128 first, __int128 end)
     return sql_text_between(text, start, skip_characters(text, start, end - first));
 }
 
+int64_t sql_text_index(leat_bytes text, int64_t position)
+{
+    return position < 0 ? count_characters(text) + position : position - 1;
+}
+
 static bool call_length(struct sql_call *call)
 {
     if (sql_json_begins_with(call->given, '[')) {
-        sql_call_warn(call, call->given,
-                      "is counted by its characters; write cardinality(x) to count its items");
+        return sql_call_mismatch(call, call->given,
+                                 "is not a text; write cardinality(x) to count its items");
     }
     return sql_has_plain_texts(call)
                ? sql_return(call, sql_integer(count_characters(call->arguments[0].text)))
@@ -123,13 +94,13 @@ static bool call_substr(struct sql_call *call)
     if (start != (int32_t)start || count < 0 || count > INT32_MAX || !sql_has_plain_texts(call)) {
         return sql_return_from_sqlite(call);
     }
-    int64_t first = start < 0 ? count_characters(text) + start : start - 1;
+    int64_t first = sql_text_index(text, start);
     return sql_return(call, sql_text_slice(text, first, first + count));
 }
 
 static bool call_standard_substring(struct sql_call *call)
 {
-    __int128 first = (__int128)call->arguments[1].integer - 1;
+    __int128 first = sql_text_index(call->arguments[0].text, call->arguments[1].integer);
     int64_t count = call->arguments[2].integer;
     return count < 0
                ? sql_call_mismatch(call, &call->given[2], "is negative; write greatest(n, 0)")
@@ -154,9 +125,6 @@ static bool call_right(struct sql_call *call)
 
 static bool trim(struct sql_call *call, bool leading, bool trailing)
 {
-    if (call->site->lenient && !sql_has_plain_texts(call)) {
-        return sql_return_from_sqlite(call);
-    }
     leat_bytes text = call->arguments[0].text;
     leat_bytes set = call->count > 1 ? call->arguments[1].text : (leat_bytes){" ", 1};
     const char *bytes = text.data;
@@ -210,7 +178,7 @@ static int64_t position_of(leat_bytes text, leat_bytes part)
 
 static bool call_strpos(struct sql_call *call)
 {
-    if (call->site->lenient && !sql_has_plain_texts(call)) {
+    if (call->arguments[0].kind == KIND_BYTES || call->arguments[1].kind == KIND_BYTES) {
         return sql_return_from_sqlite(call);
     }
     return sql_return(call,
@@ -243,9 +211,6 @@ static bool call_ends_with(struct sql_call *call)
 
 static bool call_split_part(struct sql_call *call)
 {
-    if (!sql_convert_leniently(call)) {
-        return false;
-    }
     leat_bytes text = call->arguments[0].text, separator = call->arguments[1].text;
     int64_t number = call->arguments[2].integer;
     if (number == 0) {
@@ -295,52 +260,36 @@ bool sql_change_case(struct sql_call *call, enum letter_case wanted, struct sql_
     return text->text.size == 0 || sql_take_built(call->context, KIND_TEXT, text);
 }
 
-static bool call_lcase(struct sql_call *call)
-{
-    return sql_return(call, call->arguments[0]) && sql_change_case(call, CASE_LOWER, call->result);
-}
-
-static bool call_ucase(struct sql_call *call)
-{
-    return sql_return(call, call->arguments[0]) && sql_change_case(call, CASE_UPPER, call->result);
-}
-
 static bool call_initcap(struct sql_call *call)
 {
     return sql_return(call, call->arguments[0]) && sql_change_case(call, CASE_TITLE, call->result);
 }
 
-static bool change_ascii_case(struct sql_call *call, bool upper)
+static bool change_case(struct sql_call *call, enum letter_case wanted)
 {
-    enum { SHARP_S = 0xdf }; /* PostgreSQL leaves this letter alone too. */
     const unsigned char *from = call->arguments[0].text.data;
     size_t size = call->arguments[0].text.size;
+    unsigned first = wanted == CASE_UPPER ? 'a' : 'A', all = 0;
     char *to = sql_allocate(call->context, size + 1);
-    bool skipped = false;
-    for (size_t i = 0; to != NULL && i < size; i++) {
-        uint32_t point = 0;
-        to[i] = (char)((unsigned)(from[i] - (upper ? 'a' : 'A')) < 26 ? from[i] ^ 0x20 : from[i]);
-        if (from[i] >= 0xc0 && !skipped && leat_utf8_decode(from + i, size - i, &point) > 0) {
-            int32_t changed = (upper ? utf8proc_toupper : utf8proc_tolower)((int32_t)point);
-            skipped = (uint32_t)changed != point && point != SHARP_S;
-        }
+    if (to == NULL) {
+        return false;
     }
-    if (skipped) {
-        sql_call_warn(call, call->given,
-                      upper ? "has a letter outside ASCII, which upper skips; write ucase(x)"
-                            : "has a letter outside ASCII, which lower skips; write lcase(x)");
+    for (size_t i = 0; i < size; i++) {
+        to[i] = (char)(from[i] - first < 26 ? from[i] ^ 0x20 : from[i]);
+        all |= from[i];
     }
-    return to != NULL && sql_return(call, sql_text(to, size));
+    return sql_return(call, sql_text(to, size)) &&
+           (all < 0x80 || sql_change_case(call, wanted, call->result));
 }
 
 static bool call_lower(struct sql_call *call)
 {
-    return change_ascii_case(call, false);
+    return change_case(call, CASE_LOWER);
 }
 
 static bool call_upper(struct sql_call *call)
 {
-    return change_ascii_case(call, true);
+    return change_case(call, CASE_UPPER);
 }
 
 /* ---- Building texts ---- */
@@ -351,6 +300,7 @@ static bool join_arguments(struct sql_call *call, int first, leat_bytes separato
     sql_build_begin(call);
     for (int i = first; i < call->count; i++) {
         if (call->arguments[i].kind != KIND_NULL) {
+            sql_argument_write_space(&call->given[i], &call->arguments[i]);
             sql_build(call, separator.data, separator_size);
             sql_build_text(call, call->arguments[i].text);
             separator_size = separator.size;
@@ -371,19 +321,6 @@ static bool call_concat_ws(struct sql_call *call)
 
 static bool call_replace(struct sql_call *call)
 {
-    const struct sql_value *part = &call->arguments[1];
-    if (call->given[0].kind == KIND_JSON && part->kind == KIND_TEXT && part->text.size == 0) {
-        /* In SQLite, a first argument that is JSON stays JSON. */
-        return sql_return(call, call->given[0]);
-    }
-    struct sql_value *new = &call->arguments[2];
-    if (new->kind != KIND_NULL && !sql_argument_convert(call, 't', new)) {
-        return sql_call_mismatch(call, new, sql_argument_problem('t', new)) &&
-               sql_return_from_sqlite(call);
-    }
-    if (!sql_has_plain_texts(call) || part->text.size == 0) {
-        return sql_return_from_sqlite(call);
-    }
     leat_bytes text = call->arguments[0].text, old = call->arguments[1].text;
     sql_build_begin(call);
     for (size_t at = 0, end = 0; end < text.size; at = end + old.size) {
@@ -501,46 +438,40 @@ const struct sql_function sql_text_functions[] = {
     {"concat_ws", "ss*s", KINDS_TEXT, FUNCTION_TAKES_NULL, call_concat_ws,
      "concat_ws(separator, text, ...)", "Joins texts with a separator, and skips NULL.",
      "concat_ws('-', 'a', NULL, 'b')", "\"a-b\""},
-    {"length", "s", KINDS_INTEGER, FUNCTION_LENIENT, call_length, "length(text)",
-     "Counts characters.", "length('Köln')", "4"},
+    {"length", "s", KINDS_INTEGER, 0, call_length, "length(text)", "Counts characters.",
+     "length('Köln')", "4"},
     {"len char_length character_length", "t", KINDS_INTEGER, 0, call_len, "len(x)",
      "Counts the characters of a text, or the items of an array.", "len(ARRAY[7, 8])", "2"},
     {"octet_length strlen", "s", KINDS_INTEGER, 0, call_octet_length, "octet_length(text)",
      "Counts bytes.", "octet_length('Köln')", "5"},
-    {"lcase", "t", KINDS_TEXT, 0, call_lcase, "lcase(text)", "Converts all letters to lower case.",
-     "lcase('KÖLN')", "\"köln\""},
-    {"ucase", "t", KINDS_TEXT, 0, call_ucase, "ucase(text)", "Converts all letters to upper case.",
-     "ucase('Köln')", "\"KÖLN\""},
-    {"lower", "t", KINDS_TEXT, FUNCTION_LENIENT, call_lower, "lower(text)",
-     "Converts ASCII letters to lower case, and warns of others.", "lower('GET')", "\"get\""},
-    {"upper", "t", KINDS_TEXT, FUNCTION_LENIENT, call_upper, "upper(text)",
-     "Converts ASCII letters to upper case, and warns of others.", "upper('get')", "\"GET\""},
+    {"lower lcase", "t", KINDS_TEXT, 0, call_lower, "lower(text)",
+     "Converts all letters to lower case.", "lower('KÖLN')", "\"köln\""},
+    {"upper ucase", "t", KINDS_TEXT, 0, call_upper, "upper(text)",
+     "Converts all letters to upper case.", "upper('Köln')", "\"KÖLN\""},
     {"initcap", "t", KINDS_TEXT, 0, call_initcap, "initcap(text)", "Capitalizes each word.",
      "initcap('émile ZOLA')", "\"Émile Zola\""},
-    {"substr substring", "si?i", KINDS_TEXT | KINDS_BYTES, FUNCTION_LENIENT, call_substr,
+    {"substr substring", "si?i", KINDS_TEXT | KINDS_BYTES, 0, call_substr,
      "substr(text, start[, count])",
      "Takes a part. The start counts from 1, or from the end if it is negative.",
      "substr('stream', -4, 2)", "\"re\""},
     {"#substring", "tii", KINDS_TEXT, 0, call_standard_substring,
-     "substring(text FROM start [FOR count])",
-     "Takes a part. A start below 1 lies before the text.", "substring('stream' FROM 2 FOR 3)",
+     "substring(text FROM start [FOR count])", "Does the same.", "substring('stream' FROM 2 FOR 3)",
      "\"tre\""},
     {"left", "ti", KINDS_TEXT, 0, call_left, "left(text, n)",
      "Takes the first n characters, or all but the last -n.", "left('stream', 3)", "\"str\""},
     {"right", "ti", KINDS_TEXT, 0, call_right, "right(text, n)",
      "Takes the last n characters, or all but the first -n.", "right('stream', 2)", "\"am\""},
-    {"split_part", "xxx", KINDS_TEXT, FUNCTION_LENIENT, call_split_part,
-     "split_part(text, separator, n)",
+    {"split_part", "ssi", KINDS_TEXT, 0, call_split_part, "split_part(text, separator, n)",
      "Takes part n, counted from 1 or from -1 backwards. An absent part is empty.",
      "split_part('a/b/c', '/', -1)", "\"c\""},
-    {"trim", "t?t", KINDS_TEXT, FUNCTION_LENIENT, call_trim, "trim(text[, characters])",
+    {"trim", "t?t", KINDS_TEXT, 0, call_trim, "trim(text[, characters])",
      "Removes blanks, or these characters, from both ends.", "trim(BOTH '-' FROM '-a-')", "\"a\""},
     {"btrim", "t?t", KINDS_TEXT, 0, call_trim, "btrim(text[, characters])",
      "Does the same as `trim`.", "btrim(' a ')", "\"a\""},
-    {"ltrim", "t?t", KINDS_TEXT, FUNCTION_LENIENT, call_ltrim, "ltrim(text[, characters])",
-     "Trims the start.", "ltrim('0070', '0')", "\"70\""},
-    {"rtrim", "t?t", KINDS_TEXT, FUNCTION_LENIENT, call_rtrim, "rtrim(text[, characters])",
-     "Trims the end.", "rtrim('/a/', '/')", "\"/a\""},
+    {"ltrim", "t?t", KINDS_TEXT, 0, call_ltrim, "ltrim(text[, characters])", "Trims the start.",
+     "ltrim('0070', '0')", "\"70\""},
+    {"rtrim", "t?t", KINDS_TEXT, 0, call_rtrim, "rtrim(text[, characters])", "Trims the end.",
+     "rtrim('/a/', '/')", "\"/a\""},
     {"lpad", "ti?t", KINDS_TEXT, 0, call_lpad, "lpad(text, length[, fill])",
      "Pads the start to that length, or cuts the end.", "lpad('7', 3, '0')", "\"007\""},
     {"rpad", "ti?t", KINDS_TEXT, 0, call_rpad, "rpad(text, length[, fill])",
@@ -548,7 +479,7 @@ const struct sql_function sql_text_functions[] = {
     {"strpos", "tt", KINDS_INTEGER, 0, call_strpos, "strpos(text, part)",
      "Finds the position from 1 on, or gives 0. It is also written `position(part IN text)`.",
      "strpos('a@b', '@')", "2"},
-    {"instr", "ss", KINDS_INTEGER, FUNCTION_LENIENT, call_strpos, "instr(text, part)",
+    {"instr", "ss", KINDS_INTEGER, 0, call_strpos, "instr(text, part)",
      "Does the same as `strpos`, also for bytes.", "instr('a@b', '.')", "0"},
     {"contains", "tt", KINDS_BOOLEAN, 0, call_contains, "contains(x, part)",
      "Tests whether a text has that part, or an array that item.", "contains('stream', 're')",
@@ -558,9 +489,8 @@ const struct sql_function sql_text_functions[] = {
      "true"},
     {"ends_with endswith suffix", "tt", KINDS_BOOLEAN, 0, call_ends_with, "ends_with(text, part)",
      "Tests the end of a text.", "ends_with('a.png', '.gif')", "false"},
-    {"replace", "ttx", KINDS_TEXT | KINDS_NUMBER, FUNCTION_LENIENT | FUNCTION_TAKES_NULL,
-     call_replace, "replace(text, old, new)", "Replaces each occurrence.",
-     "replace('1,234', ',', '')", "\"1234\""},
+    {"replace", "ttt", KINDS_TEXT | KINDS_NUMBER, 0, call_replace, "replace(text, old, new)",
+     "Replaces each occurrence.", "replace('1,234', ',', '')", "\"1234\""},
     {"translate", "ttt", KINDS_TEXT, 0, call_translate, "translate(text, from, to)",
      "Replaces each character of `from` by its counterpart in `to`, or removes it.",
      "translate('1.234,5', ',.', '.')", "\"1234.5\""},
@@ -570,11 +500,11 @@ const struct sql_function sql_text_functions[] = {
      "reverse('Köln')", "\"nlöK\""},
     {"ascii", "t", KINDS_INTEGER, 0, call_ascii, "ascii(text)",
      "Gives the first code point, or 0 for an empty text.", "ascii('A')", "65"},
-    {"unicode", "t", KINDS_INTEGER, FUNCTION_LENIENT, NULL, "unicode(text)",
+    {"unicode", "t", KINDS_INTEGER, 0, NULL, "unicode(text)",
      "Gives the first code point, or NULL for an empty text.", "unicode('ö')", "246"},
     {"chr", "i", KINDS_TEXT, 0, call_chr, "chr(n)", "Gives the character of a code point.",
      "chr(246)", "\"ö\""},
-    {"char", "*i", KINDS_TEXT, FUNCTION_LENIENT, NULL, "char(n, ...)",
-     "Gives the characters of code points.", "char(72, 105)", "\"Hi\""},
+    {"char", "*i", KINDS_TEXT, 0, NULL, "char(n, ...)", "Gives the characters of code points.",
+     "char(72, 105)", "\"Hi\""},
     {0},
 };

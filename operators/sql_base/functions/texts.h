@@ -23,15 +23,14 @@ static inline struct sql_value sql_text_between(leat_bytes text, size_t start, s
 
 /** Returns the characters from index `first` up to but without `end`, as far as they exist. */
 struct sql_value sql_text_slice(leat_bytes text, __int128 first, __int128 end);
+/** Returns the index of a position that counts from 1, or from -1 backwards. */
+int64_t sql_text_index(leat_bytes text, int64_t position);
 /** Returns where a separator next begins, from `at` on. That is the size of the text if the
  *  separator is absent or empty. */
 size_t sql_text_find(leat_bytes text, size_t at, leat_bytes separator);
 /** Whether no argument is NULL, bytes, or a text with a NUL or malformed UTF-8. SQLite's functions
  *  have rules of their own for those. */
 bool sql_has_plain_texts(const struct sql_call *call);
-/** Converts the arguments of a lenient function that SQLite lacks: up to two texts, and then an
- *  integer. It reports mismatches, and converts them as SQLite would. */
-bool sql_convert_leniently(struct sql_call *call);
 
 enum letter_case { CASE_LOWER, CASE_UPPER, CASE_TITLE };
 

@@ -123,9 +123,8 @@ static bool return_interval_part(struct sql_call *call, const struct sql_value *
                          : sql_return(call, sql_integer(parts[found - letters]));
 }
 
-static bool extract(struct sql_call *call, leat_bytes name, bool keeps_fraction)
+static bool extract(struct sql_call *call, const struct part *part, bool keeps_fraction)
 {
-    const struct part *part = part_named(call, name);
     struct sql_value *value = &call->arguments[call->count - 1];
     if (part == NULL || !sql_argument_require_time_or_interval(call, value)) {
         return false;
@@ -145,12 +144,14 @@ static bool extract(struct sql_call *call, leat_bytes name, bool keeps_fraction)
 
 static bool call_date_part(struct sql_call *call)
 {
-    return extract(call, call->arguments[0].text, true);
+    const struct part *part = part_named(call, call->arguments[0].text);
+    return extract(call, part,
+                   part == NULL || part->letter == 's' || part->unit_us != SQL_SECOND_US);
 }
 
 static bool call_named_part(struct sql_call *call)
 {
-    return extract(call, (leat_bytes){call->site->name, strlen(call->site->name)},
+    return extract(call, part_named(call, (leat_bytes){call->site->name, strlen(call->site->name)}),
                    (call->site->function->traits & FUNCTION_KEEPS_FRACTION) != 0);
 }
 

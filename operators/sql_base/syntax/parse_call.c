@@ -60,10 +60,7 @@ void parse_type(struct parser *parser, struct node *node, bool any_words)
         }
     }
     cast->target = sql_cast_target(type);
-    cast->form = cast->target == CAST_UNKNOWN
-                     ? tree_format(tree, "CAST(? AS %.*s)", (int)(parser->token.at - start), start)
-                     : tree_format(tree, "CAST(? AS %s)", type);
-    if (cast->target == CAST_UNKNOWN && !node->site.lenient) {
+    if (cast->target == CAST_UNKNOWN) {
         tree_refuse(tree, start, tree_format(tree, "unknown type \"%s\"", type),
                     "the types are " CAST_TYPES);
     }
@@ -85,11 +82,11 @@ static void add_word(struct parser *parser, struct node *call)
 static void parse_cast(struct parser *parser, struct node *node)
 {
     node->type = NODE_CAST;
-    node->site.lenient = token_is(node->token, "cast");
     add_argument(parser, node);
     parser_expect(parser, "AS");
     parse_type(parser, node, true);
-    node->cast->tries = !node->site.lenient;
+    node->cast->is_plain = token_is(node->token, "cast");
+    node->cast->tries = !node->cast->is_plain;
 }
 
 static void parse_struct(struct parser *parser, struct node *call)

@@ -143,7 +143,6 @@ static bool is_at_time_literal(const struct parser *parser)
 static struct node *parse_time_literal(struct parser *parser)
 {
     struct node *cast = parser_begin(parser, NODE_CAST);
-    cast->site.lenient = false;
     parse_type(parser, cast, false);
     if (parser->token.kind != TOKEN_STRING) {
         parser_refuse(parser, "expected a time in quotes");
@@ -384,7 +383,6 @@ static void parse_comparison(struct parser *parser, struct node *node)
 static struct node *wrap_in_cast(struct tree *tree, struct node *node, enum cast_target target)
 {
     struct node *cast = tree_wrap(tree, node, NODE_CAST);
-    cast->site.lenient = false;
     cast->cast = tree_allocate(tree, sizeof *cast->cast);
     *cast->cast = (struct sql_cast){target, .precision = -1};
     return cast;
@@ -406,7 +404,7 @@ static struct node *add_clocks_as_intervals(struct tree *tree, struct node *sum)
 
 static void parse_names(struct parser *parser, struct node *node)
 {
-    add_operand(parser, node, *node->name == '#' ? LEVEL_COLLATE : LEVEL_SUM);
+    add_operand(parser, node, *node->name == '#' ? LEVEL_COLLATE : LEVEL_CONCATENATION);
     parser_read_array_literal(parser, node->children[1]);
 }
 
@@ -442,7 +440,6 @@ static void parse_zone(struct parser *parser, struct node *node)
 
 static void parse_postfix_cast(struct parser *parser, struct node *node)
 {
-    node->site.lenient = false;
     parse_type(parser, node, false);
 }
 
@@ -482,8 +479,8 @@ static const struct infix {
     {"::", LEVEL_POSTFIX, NODE_CAST, 0, parse_postfix_cast},
     {"collate", LEVEL_COLLATE, NODE_COLLATE, 0, parse_collation},
     {"at", LEVEL_COLLATE, NODE_CALL, 0, parse_zone, "timezone"},
-    {"|| -> ->>", LEVEL_CONCATENATION, NODE_CALL},
-    {"#> #>>", LEVEL_CONCATENATION, NODE_CALL, 0, parse_names},
+    {"-> ->>", LEVEL_ARROW, NODE_CALL},
+    {"#> #>>", LEVEL_ARROW, NODE_CALL, 0, parse_names},
     {"^", LEVEL_COLLATE, NODE_CALL, 0, NULL, "#power"},
     {"*", LEVEL_PRODUCT, NODE_ARITHMETIC, '*'},
     {"/", LEVEL_PRODUCT, NODE_ARITHMETIC, '/'},
@@ -491,6 +488,7 @@ static const struct infix {
     {"%", LEVEL_PRODUCT, NODE_ARITHMETIC, '%'},
     {"+", LEVEL_SUM, NODE_ARITHMETIC, '+'},
     {"-", LEVEL_SUM, NODE_ARITHMETIC, '-'},
+    {"||", LEVEL_CONCATENATION, NODE_CALL},
     {"?| ?&", LEVEL_BITS, NODE_CALL, 0, parse_names},
     {"& | << >> ? @> <@ &&", LEVEL_BITS, NODE_CALL},
     {"<", LEVEL_ORDER, NODE_COMPARE, OUTCOME_LESS, parse_comparison},
@@ -509,7 +507,7 @@ static const struct infix {
     {"glob", LEVEL_EQUAL, NODE_CALL, 0, parse_pattern, "#glob"},
     {"regexp", LEVEL_EQUAL, NODE_CALL, 0, parse_pattern, "regexp"},
     {"~ ~* !~ !~*", LEVEL_EQUAL, NODE_CALL, 0, parse_pattern, "regexp_like"},
-    {"match", LEVEL_EQUAL, NODE_CALL}, /* SQLite accepts MATCH, and fails each record. */
+    {"match", LEVEL_EQUAL, NODE_CALL}, /* It is refused as an unknown function. */
     {"and", LEVEL_AND, NODE_AND},
     {"or", LEVEL_OR, NODE_OR},
 };

@@ -9,6 +9,15 @@
 /* SQLite takes 1,000 operators in a row, and the passes add a few levels. */
 enum { HEIGHT_LIMIT = 1100 };
 
+/* The parser makes json_build_array of ARRAY[...]. */
+#define ARRAY_FUNCTIONS                                                                            \
+    "json_build_array list_value split string_split str_split string_to_array "                    \
+    "regexp_extract_all regexp_split_to_array string_split_regex json_keys map_keys map_values "   \
+    "array_agg array_sort list_sort array_reverse_sort list_reverse_sort array_reverse "           \
+    "list_reverse array_distinct list_distinct array_union array_intersect list_intersect "        \
+    "array_except array_concat array_cat list_concat list_cat array_append list_append "           \
+    "array_prepend list_prepend array_remove array_slice list_slice slice"
+
 struct tree *tree_create(const char *label, const char *text, enum tree_form form, bool scalar)
 {
     /* The new line ends a comment. */
@@ -127,7 +136,7 @@ struct node *tree_node(struct tree *tree, enum node_type type, leat_bytes text)
     node->type = type;
     node->text = text;
     node->token = node->alias = (struct token){TOKEN_END, ""};
-    node->site = (struct sql_site){tree->label, text, .lenient = true};
+    node->site = (struct sql_site){tree->label, text};
     node->printed_at = -1;
     node->older = tree->newest;
     tree->newest = node;
@@ -166,7 +175,7 @@ struct node *tree_wrap(struct tree *tree, struct node *node, enum node_type type
     }
     wrapper->parent = parent;
     wrapper->kinds = node->kinds;
-    wrapper->affinity = node->affinity;
+    wrapper->is_text = node->is_text;
     wrapper->may_be_state = node->may_be_state;
     tree_add(tree, wrapper, node);
     return wrapper;
@@ -225,6 +234,26 @@ bool node_is_clock(const struct node *node)
     /* A constant keeps the cast or the function that has made it. */
     return (node->cast != NULL && node->cast->target == CAST_CLOCK) ||
            (node->type != NODE_FIELD && node->name != NULL && strcmp(node->name, "make_time") == 0);
+}
+
+bool node_gives_array(const struct node *node)
+{
+    while (node->definition != NULL) {
+        node = node->definition;
+    }
+    if (node_calls(node, "#subscript item_at")) {
+        const struct node *outer = node->children[0];
+        return node_calls(outer, "json_build_array list_value") && node_gives_array(outer) &&
+               outer->count > 0 && node_gives_array(outer->children[0]);
+    }
+    bool passes_on = (node->type >= NODE_CASE && node->type <= NODE_COALESCE) ||
+                     node_calls(node, "|| coalesce ifnull nvl if iif nullif");
+    for (int i = 0; passes_on && i < node->count; i++) {
+        if (node_gives_array(node->children[i])) {
+            return true;
+        }
+    }
+    return !token_is(node->token, "json_build_array") && node_calls(node, ARRAY_FUNCTIONS);
 }
 
 bool node_is_row(const struct node *node)

@@ -41,7 +41,7 @@ enum node_type {
     NODE_CASE_OF, /* Its children are a NODE_MATCH, the results, and at `operation` any ELSE. */
     NODE_COALESCE,
     NODE_TRUTH, /* It makes a boolean of a condition. */
-    NODE_CHECK, /* It gives its child's value, and may warn; `operation` is an enum check. */
+    NODE_CHECK, /* It gives its child's value, or fails; `operation` is an enum check. */
     NODE_CARRY, /* It passes its child's value on; `operation` is an enum carry_step. */
     /* SQLite computes these expressions. */
     NODE_COLLATE,
@@ -90,17 +90,13 @@ enum origin {
 enum carry_step {
     CARRY_RESTORE,      /* Leat reads a value that SQLite gives in a box or without its kind. */
     CARRY_BOX,          /* The value goes into a box. */
-    CARRY_TO_JSON,      /* A document, or a boolean of the data, becomes JSON. */
+    CARRY_TO_JSON,      /* A document or a boolean becomes JSON. */
     CARRY_WRITTEN_NULL, /* It notes that the statement has used a NULL that is written in it. */
-    CARRY_TEXT_OF_KEY,  /* It warns if the text of a number in a key is not as it was written. */
-    CARRY_ROUNDED,      /* It warns of a long id that SQLite gets as a REAL. */
-    CARRY_NUMBER_OF_KEY /* It warns if a key loses digits, or has a boolean as 1 or 0. */
+    CARRY_ROUNDED,      /* It fails for a long id that SQLite gets as a REAL. */
+    CARRY_NUMBER_OF_KEY /* It fails if a key would lose digits. */
 };
 
 enum table_kind { TABLE_QUERY, TABLE_RECORD, TABLE_EACH, TABLE_UNNEST };
-
-/** As in SQLite, a cast or a column may decide how a value is compared. */
-enum affinity { AFFINITY_NONE, AFFINITY_TEXT, AFFINITY_NUMBER };
 
 /** A column of a table or of a query. */
 struct tree_column {
@@ -124,7 +120,7 @@ struct tree_column {
     bool is_boxed;
     bool rounds;     /* It has no box because SQLite compares it, so a long id loses digits. */
     bool is_blocked; /* SQLite must see its values without boxes. */
-    bool is_checked; /* Its expressions warn of what a key loses. */
+    bool is_checked; /* Its expressions are checked for lost digits. */
     bool is_direct;  /* Its values go from their expression straight to Leat. */
 
     bool descends, nulls_first; /* A term of ORDER BY is listed with these. */
@@ -152,7 +148,6 @@ struct node {
     struct tree_columns listed; /* These names stand in brackets after USING or a table's name. */
     struct sql_cast *cast;
     bool negated, distinct, is_star, has_as, is_window, is_natural, has_ordinality;
-    bool is_strict; /* It is, or contains, an operation that is not lenient. */
 
     /* names.c and scopes.c write these. */
     struct tree_columns columns;
@@ -166,8 +161,9 @@ struct node {
     leat_bytes digits;      /* This is the text of a literal that is a number. */
     struct sql_site site;
     unsigned kinds;
-    enum affinity affinity;
-    bool collated, keeps_fraction;
+    bool is_text;        /* It is cast to a text, and so compares as one. */
+    bool keeps_fraction; /* It is not known to be whole, so a division of it keeps the fraction. */
+    bool collated;
     struct sql_places places; /* meanings.c writes this, and what the site says of numbers. */
     bool may_be_state;        /* A text is ordered as a number if it is one. */
     bool collects;            /* It is a call that collect.c computes. */
@@ -190,7 +186,7 @@ struct node {
     bool stops_at_null; /* An AND or OR need not tell NULL from its decisive value. */
     bool has_decimal, has_double; /* Its value comes from a cast to such a type, or a quotient. */
     int parameter_count;          /* Leat needs so many values from SQLite to compute it. */
-    bool has_eager_parameter;     /* One of those may fail or warn before Leat is called. */
+    bool has_eager_parameter;     /* One of those may fail before Leat is called. */
     char letter;          /* This declares it as an argument of its parent (functions/call.h). */
     unsigned taken_kinds; /* These need no conversion there. */
     unsigned compare_options; /* These are for the comparison of its first sibling with it. */
@@ -276,6 +272,10 @@ bool node_reads_field(const struct node *node);
 bool node_contains(const struct node *node, bool (*test)(const struct node *));
 /** Returns whether it gives a time of day. */
 bool node_is_clock(const struct node *node);
+#define ZERO_INDEX_PROBLEM                                                                         \
+    "the index of an array counts from 1, so [0] is no item; add 1 to each index"
+/** Returns whether it gives an array of SQL, whose index counts from 1, unlike that of JSON. */
+bool node_gives_array(const struct node *node);
 /** Returns whether it gives several values, as `(a, b)` does. */
 bool node_is_row(const struct node *node);
 /** Returns the nearest node of that type above it, or NULL. */

@@ -48,7 +48,6 @@ struct sql_context {
     struct pattern_steps *pattern_steps; /* The host owns them, and resets them for each record. */
     struct json_text builder; /* A function may build its result here, after setting size to 0. */
     bool clock_read;          /* SQL has asked for the present time. Whoever tests it resets it. */
-    bool withheld_warning;    /* A constant that was computed in init would have warned. */
     bool wants_digits;        /* An expression is computed again, and keeps its numerals. */
     struct sql_passed_digits *passed_digits; /* sqlite_values.c allocates them if needed. */
     bool out_of_memory;

@@ -10,8 +10,6 @@
 #include "base/decimal.h"
 #include "context.h"
 
-#define SHORT_KEY_PROBLEM "keeps only 15 digits in a key; write x::decimal(38,18), or another scale"
-
 /** The number is digits / 10^scale. */
 struct long_decimal {
     decimal digits;
@@ -29,12 +27,6 @@ bool long_decimal_of(const struct sql_value *value, struct long_decimal *number)
  *  if memory is short. */
 bool long_decimal_give(struct sql_context *context, struct long_decimal number,
                        struct sql_value *value);
-
-/** Returns whether long_decimal_give() has made this value of a number with more than 15 digits. */
-static inline bool long_decimal_was_long(const struct sql_value *value)
-{
-    return value->kind == KIND_INTEGER || sql_is_long_decimal(value);
-}
 
 /** Replaces `a` by the result of + - * or %. Returns false if that needs more than 38 digits. */
 bool long_decimal_compute(int symbol, struct long_decimal *a, struct long_decimal b);
