@@ -17,6 +17,7 @@ Test(sql_pitfalls, the_spellings_of_other_engines_are_refused)
         {"qty::text > 8", "in qty::text > 8, a text is compared with a number"},
         {"8 IN (1, CAST(qty AS VARCHAR))", "a text is compared with a number"},
         {"nullif(qty::text, length(a))", "a text is compared with a number"},
+        {"a COLLATE NOCASE > 100", "a text is compared with a number"},
         {"a::text + b::text", "write concat(a, b)"},
         {"split(a, ',')[0]", "counts from 1"},
         {"length(split(a, ','))", "write cardinality(x)"},
@@ -41,8 +42,9 @@ Test(sql_pitfalls, an_id_that_would_lose_digits_fails_and_a_large_double_does_no
 {
     static const char record[] =
         "{\"id\":18446744073709551615,\"text\":\"18446744073709551615\",\"large\":2e19}";
-    static const char *const conditions[] = {"id * 2",   "id + 0.5",         "id % 10",
-                                             "text - 1", "value->>'id' + 1", "printf('%d', id)"};
+    static const char *const conditions[] = {"id * 2",           "id + 0.5",        "id % 10",
+                                             "text - 1",         "abs(id)",         "-id",
+                                             "value->>'id' + 1", "printf('%d', id)"};
     for (size_t i = 0; i < COUNT(conditions); i++) {
         leat_driver *driver = open_where(conditions[i]);
         expect_bad_record(driver, "k", record, "does not fit 64 bits");

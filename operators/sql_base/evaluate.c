@@ -286,6 +286,14 @@ static bool evaluate_call(struct node *node, struct database *database, struct s
     return convert_and_call(node, &call);
 }
 
+/* The result of such a function has all the digits of its first argument. */
+static bool evaluate_exact_call(struct node *node, struct database *database,
+                                struct sql_value *value)
+{
+    return evaluate_call(node, database, value) &&
+           is_no_id(node, node->children[0], database, &node->arguments[node->count]);
+}
+
 static bool evaluate_cast(struct node *node, struct database *database, struct sql_value *value)
 {
     if (!evaluate(node->children[0], database, value)) {
@@ -787,7 +795,10 @@ void evaluate_prepare(struct tree *tree, struct node *node)
     }
     if (node->type == NODE_CALL) {
         prepare_call(tree, node);
-        node->evaluate = node_calls(node, "nullif") ? evaluate_nullif : evaluate_call;
+        node->evaluate = node_calls(node, "nullif") ? evaluate_nullif
+                         : node_calls(node, "- abs round floor ceil ceiling trunc truncate")
+                             ? evaluate_exact_call
+                             : evaluate_call;
     } else if (node->type == NODE_CHECK) {
         checks_prepare(node);
     } else if (is_decimal && (node->type == NODE_CAST ||

@@ -234,7 +234,7 @@ class RefusedResults(Job):
 
 class Shown(Job):
     def test_check_lists_the_warnings_of_a_node(self):
-        self.write({"use": "sql_keyed", "params": {"state": "1", "until": "state", "end": "SELECT x FROM record"}})
+        self.write({**COUNT, "use": "sql_keyed", "params": {"state": "1", "until": "state", "end": "SELECT x FROM record"}})
         (warning,) = json.loads(self.call("check", "--json"))["warnings"]
         self.assertRegex(warning, '^node "n": .*always NULL')
 

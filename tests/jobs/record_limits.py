@@ -202,7 +202,8 @@ COSTLY = {
     "reference": (condition(r"line REGEXP '^(.*)(.*)(.*)\3\2\1[^ab]'"), None, "c"),
     "perl": (condition(r"line ~ '^(\w+)+\1$'"), None, "aa"),
     "lookahead": (condition(r"regexp_count(line, '([ab])(?=.*!\1)') > 0"), None, "a!a"),
-    "filter": ({"many": {"use": "filter", "from": "in", "params": {"match": "regex", "pattern": MANY_STATES}}}, None, "c" + "a" * 301),
+    "filter": ({"many": {"use": "filter", "from": "in", "params": {"match": "regex", "pattern": MANY_STATES}}}, None,
+               "c" + "a" * 301),
     "format": ({}, {"format": {"type": "regex", "pattern": f"({MANY_STATES})", "columns": ["line"]}}, "c" + "a" * 301),
     **{name: (condition(test.format("_" * 9000, "?" * 9000)), None, "a" * 9000 + "c") for name, test in {
         "like": "line LIKE '%{0}c%'", "ilike": "line ILIKE '%{0}c%'", "escape": "line LIKE '%{0}c%' ESCAPE '!'",

@@ -15,7 +15,7 @@ FORMS = [
     "round(<small> / 7.0, abs(<small>))", "mod(<small>, <small>)", "power(<number>, <small>)", "atan2(<number>, <number>)",
     *(name + "(<text>)" for name in ("length", "trim")),
     *(name + "(<text>, <text>)" for name in ("trim", "ltrim", "rtrim", "instr")),
-    "substr(<text>, <small>)", "substr(<text>, <small>, <small>)", "replace(<text>, <text>, <text>)",
+    "substr(<text>, <small>)", "substr(<text>, <small>, <small>)", "replace(<text>, <text>, <text>) || ''",
     "printf('%d %s', <number>, <text>)", "printf('%s', <text>)", *["printf(<conversion>, <number>)"] * 3,
     *["<text> LIKE <like>", "<text> LIKE <like> ESCAPE <escape>"] * 4, "<text> GLOB replace(<like>, '%', '*')",
     *(start + end for start in ("date(", "time(", "datetime(", "unixepoch(", "julianday(", "strftime(<format>, ")

@@ -340,14 +340,9 @@ def earlier_rows(query):
 
 # ---- Joins ----
 
-def comparable(column):
-    """The default dialect compares a ROW in a key by its text, and DuckDB by its fields."""
-    return either(f"canonical({column.sql})", column.sql) if column.type == ROW else column.sql
-
-
 def equalities(query, left, wanted):
-    """Each of the wanted columns of the right side equals a column of the left side. A wanted ROW is canonical already."""
-    pairs = [[comparable(query.some(of_types(left, column.type), 1, 1)[0]), column.sql] for column in wanted]
+    """Each of the wanted columns of the right side equals a column of the left side."""
+    pairs = [[query.some(of_types(left, column.type), 1, 1)[0].sql, column.sql] for column in wanted]
     return [" = ".join(query.some(pair, 2, 2)) for pair in pairs]
 
 
@@ -516,7 +511,7 @@ def equal_rows(query):
     sides = [query.read(source, True) for _ in range(2)]
     one, other = (of_types(columns, ROW)[0] for _, columns in sides)
     if query.maybe(0.5):
-        return grouped(query, *sides[0], [Column(None, ROW, comparable(one))], is_table=True)
+        return grouped(query, *sides[0], [Column(None, ROW, one.sql)], is_table=True)
     return joined(query, "", sides, matching(query, sides[0][1], sides[1][1]),
                   [Column(None, BOOLEAN, f"{one.sql} IS DISTINCT FROM {other.sql}")])
 

@@ -29,12 +29,17 @@ static bool is_number(const struct node *node)
     return node->kinds != 0 && (node->kinds & ~(unsigned)KINDS_NUMBER) == 0;
 }
 
+static bool is_text(const struct node *node)
+{
+    return node->is_text || node->type == NODE_COLLATE;
+}
+
 static void check_text_beside_number(struct tree *tree, const struct node *comparison)
 {
     const struct node *first = comparison->children[0];
     for (int i = 1; i < comparison->count; i++) {
         const struct node *other = comparison->children[i];
-        if ((first->is_text && is_number(other)) || (other->is_text && is_number(first))) {
+        if ((is_text(first) && is_number(other)) || (is_text(other) && is_number(first))) {
             refuse(tree, comparison, "a text is compared with a number",
                    "cast it to INT or DECIMAL, or put the number in quotes");
         }

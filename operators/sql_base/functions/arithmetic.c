@@ -150,8 +150,7 @@ static struct sql_value converted(struct sql_call *call, int symbol, struct sql_
     if (other->kind == KIND_INTERVAL && (symbol == '+' || symbol == '-')) {
         kinds = KINDS_TIME | KINDS_INTERVAL;
     }
-    bool converts = other->kind != KIND_BOOLEAN || symbol == '+' || symbol == '-';
-    if (converts && sql_is(&value, KINDS_TEXTUAL)) {
+    if (sql_is(&value, KINDS_TEXTUAL)) {
         (void)sql_parse_text(call->context, &value, kinds);
     }
     return value;
