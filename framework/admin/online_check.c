@@ -8,6 +8,8 @@
 #include "outlet/outlet.h"
 #include "registry/registry.h"
 
+#include <string.h>
+
 struct outlet_options online_check_sink_options(const struct program *program, size_t index)
 {
     const struct config_sink *sink = &program->config->sinks[index];
@@ -20,14 +22,48 @@ struct outlet_options online_check_sink_options(const struct program *program, s
         .timeout_ms = sink->timeout_ms,
         .delivery = sink->delivery,
         .pattern_feed = graph_pattern_feed(program->graph, graph_find(program->graph, sink->name)),
+        .time_zone = {program->config->time_zone, program->config->zone},
         .clock = clock_system(),
         .warnings = program->warnings,
     };
 }
 
+/* Only these plugins have changed what they store. The sink reports any error that stays. */
+static enum status ask_for_changed_meanings(const struct program *program, struct error *error)
+{
+    for (size_t i = 0; i < program->config->sink_count; i++) {
+        const struct config_sink *sink = &program->config->sinks[i];
+        struct outlet_options options = online_check_sink_options(program, i);
+        if (options.parameters == NULL || (strcmp(options.plugin->outlet.name, "postgresql") != 0 &&
+                                           strcmp(options.plugin->outlet.name, "mysql") != 0)) {
+            continue;
+        }
+        AUTO(text_list_finish) struct text_list texts = {0};
+        struct outlet *outlet = NULL;
+        options.changed_meanings = &texts;
+        enum status status = outlet_open(&options, &outlet, error);
+        outlet_close(outlet);
+        if (status == STATUS_RETRY) {
+            return status;
+        }
+        for (size_t t = 0; t < texts.count; t++) {
+            struct text_list *all = &program->plan->changed_meanings;
+            AUTO_FREE char *text = memory_format("%s:%d: sink \"%s\": %s", sink->place->source,
+                                                 sink->place->line, sink->name, texts.items[t]);
+            if (!texts_have((const char *const *)all->items, all->count, text)) {
+                text_list_add(all, memory_text(text));
+            }
+        }
+    }
+    return STATUS_OK;
+}
+
 enum status online_check_parameters(const struct program *program, struct error *error)
 {
     const struct config *config = program->config;
+    if (program->plan != NULL) {
+        program->plan->ask_sinks = ask_for_changed_meanings;
+    }
     for (size_t i = 0; i < config->sink_count; i++) {
         const struct outlet_options options = online_check_sink_options(program, i);
         struct error why;

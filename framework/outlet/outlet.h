@@ -8,7 +8,9 @@
 
 #include "base/clock.h"
 #include "base/status.h"
+#include "base/text_list.h"
 #include "plugin/plugin.h"
+#include "record/extensions/time_zone.h"
 #include "topology/graph.h"
 
 /** What an instance is made of; all of it outlives the instance. */
@@ -20,6 +22,7 @@ struct outlet_options {
     int64_t timeout_ms;
     enum config_delivery delivery;
     enum graph_pattern_feed pattern_feed;
+    struct leat_time_zone time_zone;
     struct clock *clock;
     /** Adds to a count of the sink plugin; NULL = nobody counts. */
     void (*count)(void *opaque, const char *name, int64_t delta);
@@ -27,6 +30,8 @@ struct outlet_options {
     void (*unchecked)(void *opaque, const char *sink, const char *why);
     void *opaque;
     struct warnings *warnings; /* NULL = warnings are dropped */
+    /* Only at an upgrade from 0.6.0: takes what the sink now stores in another way. */
+    struct text_list *changed_meanings;
 };
 
 struct outlet;

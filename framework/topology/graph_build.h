@@ -34,8 +34,6 @@ enum status graph_divide(const struct graph_build *build);
 enum status graph_check_key_formats(const struct graph_build *build);
 /** Frees what graph_plan_time has made. */
 void graph_free_time(struct graph *graph);
-/** Fills `grouping` of the nodes, after graph_plan_time. */
-void graph_find_groupings(struct graph *graph);
 
 /* graph_patterns.c */
 enum status graph_check_patterns(const struct graph_build *build);

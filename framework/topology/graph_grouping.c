@@ -6,6 +6,7 @@
  */
 #include "base/bytes.h"
 #include "base/hash.h"
+#include "record/extensions/notes.h"
 #include "topology/by_hash.h"
 #include "topology/graph_build.h"
 
@@ -30,6 +31,22 @@ static const struct value *by_of(const struct config_repartition *repartition)
     return &by->given.value;
 }
 
+/* Returns a hash of the job's time zone if the operator or one of its parts depends on it. */
+static uint32_t hash_zone(const struct graph *graph, const struct config_operator *owner)
+{
+    const char *zone = graph->config->time_zone;
+    for (uint32_t n = 0; zone != NULL && n < graph->node_count; n++) {
+        const struct graph_node *node = &graph->nodes[n];
+        if (node->kind == GRAPH_OPERATOR && (node->flags & NODE_READS_CALENDAR) != 0) {
+            const struct config_operator *given = &graph->config->operators[node->config_index];
+            if (given == owner || given->owner == owner) {
+                return hash_crc32c(0, zone, strlen(zone));
+            }
+        }
+    }
+    return 0;
+}
+
 /* The hashes are added up, so the order of the file does not matter. */
 static uint32_t hash_inputs(const struct graph *graph, const uint32_t *hashes, uint32_t index)
 {
@@ -44,10 +61,13 @@ static uint32_t hash_inputs(const struct graph *graph, const uint32_t *hashes, u
 static uint32_t hash_repartition(const struct graph *graph, const uint32_t *hashes, uint32_t index)
 {
     const struct graph_node *node = &graph->nodes[index];
-    const struct value *by = by_of(&graph->config->repartitions[node->config_index]);
+    const struct config_repartition *given = &graph->config->repartitions[node->config_index];
+    const struct value *by = by_of(given);
     bool reads_key = true;
-    uint32_t hash =
-        by == NULL ? 0 : hash_crc32c(by_hash(by, &reads_key), node->name, strlen(node->name));
+    uint32_t hash = by == NULL
+                        ? 0
+                        : hash_crc32c(by_hash(by, &reads_key), node->name, strlen(node->name)) +
+                              hash_zone(graph, given->owner);
     return hash + (reads_key ? hash_inputs(graph, hashes, index) : 0);
 }
 
@@ -60,8 +80,12 @@ void graph_find_groupings(struct graph *graph)
         if (node->kind == GRAPH_REPARTITION) {
             hashes[index] = hash_repartition(graph, hashes, index);
         } else if (node->has_store && !graph_is_part(graph, index)) {
-            bool table = graph->config->operators[node->config_index].inputs[0].rows != NULL;
-            node->grouping = table + hash_inputs(graph, hashes, index);
+            const struct config_operator *given = &graph->config->operators[node->config_index];
+            bool table = given->inputs[0].rows != NULL;
+            node->grouping =
+                (node->flags & NODE_MIRRORS_SINK) != 0
+                    ? 0
+                    : table + hash_inputs(graph, hashes, index) + hash_zone(graph, given);
         }
     }
     free(hashes);

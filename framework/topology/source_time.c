@@ -67,11 +67,10 @@ __attribute__((cold)) static enum status refuse(const struct config_source *sour
                                                 const leat_json_field *field, const char *fix,
                                                 struct error *error)
 {
-    static const char *const units[] = {[LEAT_TIME_NO_UNIT] = "ms",
-                                        [LEAT_TIME_S] = "seconds",
-                                        [LEAT_TIME_MS] = "ms",
-                                        [LEAT_TIME_US] = "microseconds",
-                                        [LEAT_TIME_NS] = "nanoseconds"};
+    static const char *const units[] = {
+        [LEAT_TIME_NO_UNIT] = "ms",     [LEAT_TIME_S] = "seconds",
+        [LEAT_TIME_MS] = "ms",          [LEAT_TIME_US] = "microseconds",
+        [LEAT_TIME_NS] = "nanoseconds", [CONFIG_UNIT_DAYS] = "days"};
     char expected[160];
     if (source->timestamp_format != NULL) {
         (void)snprintf(expected, sizeof expected, "a date of timestamp_format \"%.100s\"",
@@ -156,6 +155,18 @@ static enum status check_small(const struct config_source *source, struct source
     return STATUS_OK;
 }
 
+/* Replaces a count of days by the time at which that day begins. */
+static leat_time_result begin_day(const struct config_source *source, int64_t *count)
+{
+    enum { DAY_LIMIT = 3000000, DAY_MS = 86400000 };
+    if (*count > DAY_LIMIT || *count < -DAY_LIMIT) {
+        return LEAT_TIME_OUT_OF_RANGE;
+    }
+    *count =
+        source->zone == NULL ? *count * DAY_MS : leat_zone_to_utc(source->zone, *count * DAY_MS);
+    return LEAT_TIME_DATE;
+}
+
 static enum status read_field(const struct config_source *source, struct source_reading reading,
                               leat_bytes value, int64_t *ms, struct error *error)
 {
@@ -169,9 +180,13 @@ static enum status read_field(const struct config_source *source, struct source_
                          name_time(source).text, at, wrong,
                          leat_utf8_excerpt(value.data, value.size).text);
     }
-    const leat_time_options options = {source->timestamp_unit, source->zone,
-                                       source->timestamp_format};
+    bool counts_days = source->timestamp_unit == CONFIG_UNIT_DAYS;
+    const leat_time_options options = {counts_days ? LEAT_TIME_MS : source->timestamp_unit,
+                                       source->zone, source->timestamp_format};
     leat_time_result result = leat_json_time(&field, &options, ms);
+    if (counts_days && result == LEAT_TIME_NUMBER) {
+        result = begin_day(source, ms);
+    }
     if (field.kind == LEAT_JSON_ABSENT) {
         return refuse_absent(source, &field, value, error);
     }

@@ -112,11 +112,6 @@ static struct leat_words advise_on_count(const struct config_source *source,
                               *unit == 'u' ? "microseconds" : "nanoseconds",
                               wording_advise_source(source->name, "timestamp_unit", unit).text);
     }
-    if (source != NULL && source->formats.value.options.unwrap && has_type(column, "date")) {
-        return wording_format("Debezium counts days, so declare that column as INT, and write "
-                              "DATE '1970-01-01' + %s",
-                              name);
-    }
     return wording_format("declare that column as BIGINT, and write strptime(%s, '%%Y%%m%%d') for "
                           "the digits of a date, DATE '1970-01-01' + %s for days, or epoch_ms(%s)",
                           name, name, name);

@@ -3,6 +3,7 @@
 
 #include "base/periods.h"
 #include "base/try.h"
+#include "record/extensions/time_zone.h"
 #include "record/extensions/wording.h"
 
 #include <string.h>
@@ -25,8 +26,8 @@ const leat_param aggregate_parameters[] = {
      "how long after a hopping or cumulating window the next one ends"},
     {"offset", LEAT_PARAM_DURATION, "0ms",
      "moves the starts of the windows; 23h = midnight in UTC+1"},
-    {"time_zone", LEAT_PARAM_STRING, "UTC",
-     "windows of whole days begin at midnight in this zone, such as Europe/Berlin"},
+    {"time_zone", LEAT_PARAM_STRING, "",
+     "the windows follow the clocks of this zone, and not those of the file's time_zone"},
     {"gap", LEAT_PARAM_DURATION, "0ms", "how far the records of a session are apart at most"},
     {"grace", LEAT_PARAM_DURATION, "0ms", "how much later than its end a window closes"},
     {"fill", LEAT_PARAM_DURATION, "0ms",
@@ -84,9 +85,15 @@ bool parameters_have_advance(enum window_kind kind)
     return kind == WINDOW_HOPPING || kind == WINDOW_CUMULATING;
 }
 
-bool parameters_have_zone(leat_context *ctx)
+const char *parameters_zone(leat_context *ctx)
 {
-    return strcmp(leat_param_string(ctx, "time_zone"), "UTC") != 0;
+    const char *name = leat_param_string(ctx, "time_zone");
+    enum window_kind kind = parameters_window(ctx);
+    if (name[0] == 0) {
+        name = kind == WINDOW_TUMBLING || parameters_have_advance(kind) ? leat_time_zone(ctx).name
+                                                                        : NULL;
+    }
+    return name == NULL || strcmp(name, "UTC") == 0 ? NULL : name;
 }
 
 /* ---- Checks ---- */
@@ -197,14 +204,9 @@ static const char *mistake_of_calendar(leat_context *ctx, enum window_kind kind)
         return "`fill` does not work with months or years, which differ in length; remove it, or "
                "write `size` and `fill` in days";
     }
-    if (parameters_have_zone(ctx) && kind == WINDOW_SLIDING) {
-        return "`time_zone` has no effect with window \"sliding\"; remove it";
-    }
-    if (parameters_have_zone(ctx) && size >= 0 &&
-        (size == 0 || size % PERIODS_DAY_MS != 0 ||
-         leat_param_int(ctx, "advance") % PERIODS_DAY_MS != 0)) {
-        return "`time_zone` needs windows whose `size` and `advance` are whole days, such as "
-               "\"1d\"; remove it, or move other windows with `offset`";
+    if (parameters_zone(ctx) != NULL && kind != WINDOW_TUMBLING && !parameters_have_advance(kind)) {
+        return "`time_zone` has an effect only with window \"tumbling\", \"hopping\" or "
+               "\"cumulating\"; remove it";
     }
     return NULL;
 }

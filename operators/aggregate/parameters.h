@@ -28,7 +28,8 @@ bool parameters_update(leat_context *ctx);
 bool parameters_emit_at_commit(leat_context *ctx);
 /** Whether the kind of window has an `advance`. */
 bool parameters_have_advance(enum window_kind kind);
-bool parameters_have_zone(leat_context *ctx);
+/** Returns the zone of the windows, which is their own or the job's, or NULL for UTC. */
+const char *parameters_zone(leat_context *ctx);
 /** Refuses the parameters that this kind of window lacks, or has no use for. */
 leat_status parameters_check_window(leat_context *ctx);
 

@@ -6,8 +6,8 @@
 #ifndef LEAT_BASE_PERIODS_H
 #define LEAT_BASE_PERIODS_H
 
-#include "leat/json.h"
 #include "record/time/time_calendar.h"
+#include "record/time/zone.h"
 
 enum { PERIODS_DAY_MS = CALENDAR_DAY_S * 1000 };
 
@@ -31,9 +31,47 @@ static inline int64_t periods_month_of(int64_t time)
     return 12 * (year - 1970) + calendar_month(day, year) - 1;
 }
 
+/** Periods of up to an hour keep their length when the clocks change, so that a repeated hour has
+ *  its own. Then this returns false, and moves `*offset_ms` so that they begin on the zone's hours.
+ *  Other periods *follow the clocks* of the zone. */
+static inline bool periods_follow_clocks(const leat_zone *zone, int64_t length_ms,
+                                         int64_t *offset_ms)
+{
+    const struct zone_offsets offsets = leat_zone_offsets(zone);
+    int64_t change_ms = offsets.most_ms - offsets.least_ms;
+    bool divides_day = length_ms > 0 && PERIODS_DAY_MS % length_ms == 0;
+    if (length_ms <= 0 || length_ms > CALENDAR_HOUR_S * INT64_C(1000) ||
+        (divides_day && change_ms > 0 && length_ms > change_ms)) {
+        return true;
+    }
+    int64_t moved_ms = *offset_ms - (divides_day ? offsets.least_ms : 0);
+    *offset_ms = moved_ms - calendar_divide(moved_ms, length_ms) * length_ms;
+    return false;
+}
+
+/* Returns the time at which the clocks skip `local`. They have done so at `after`. */
+static inline int64_t periods_find_gap(const leat_zone *zone, int64_t local, int64_t after)
+{
+    int64_t before = after - (leat_zone_to_local(zone, after) - local) - 1;
+    while (after - before > 1) {
+        int64_t middle = before + (after - before) / 2;
+        *(leat_zone_to_local(zone, middle) > local ? &after : &before) = middle;
+    }
+    return after;
+}
+
+/** A skipped bound of days moves forward by the gap. One of shorter periods moves to the end of the
+ *  gap, so that it does not pass the next bound. */
 static inline int64_t periods_instant(struct periods periods, int64_t local)
 {
-    return periods.zone == NULL ? local : leat_zone_to_utc(periods.zone, local);
+    if (periods.zone == NULL) {
+        return local;
+    }
+    int64_t time = leat_zone_to_utc(periods.zone, local);
+    return periods.months || periods.length >= PERIODS_DAY_MS ||
+                   leat_zone_to_local(periods.zone, time) == local
+               ? time
+               : periods_find_gap(periods.zone, local, time);
 }
 
 /** Returns the bound that is `length` after this one. */
@@ -58,10 +96,10 @@ static inline int64_t periods_local_start(struct periods periods, int64_t time)
 /** Does the same for a timestamp. */
 static inline int64_t periods_start(struct periods periods, int64_t time)
 {
-    int64_t start = periods_local_start(periods, time);
     if (periods.zone == NULL) {
-        return start;
+        return periods_local_start(periods, time);
     }
+    int64_t start = periods_local_start(periods, leat_zone_to_local(periods.zone, time));
     while (periods_instant(periods, start) > time) {
         start = periods_plus(periods, start, -periods.length);
     }

@@ -322,7 +322,7 @@ static leat_status read_time(struct over *over, leat_context *ctx, int64_t time_
     struct sql_value time;
     TRY(over->time_index > 0 ? expressions_get(over->expressions, over->time_index, &text)
                              : LEAT_OK);
-    bool is_finer = text.data != NULL && sql_time_read(text, &time, &(int){0}) && time.time_us >= 0;
+    bool is_finer = text.data != NULL && sql_time_read(text, &time) && time.time_us >= 0;
     *time_us = time_ms * 1000 + (is_finer ? time.time_us % 1000 : 0);
     return LEAT_OK;
 }

@@ -39,7 +39,7 @@ Test(sql_kinds, values_convert)
     static const char *const cases[][2] = {
         {"(code IN ('200', '404') AND key > 100 AND yes AND paid = 'true')::boolean", "true"},
         {"CAST(at > '2024-05-01 12:00:00' AS BOOLEAN)", "false"},
-        {"(zoned = '2024-05-01 10:00:00' AND zoned < at AND ms > '2024-05-01')::int", "1"},
+        {"(zoned = '2024-05-01 08:00:00' AND zoned < at AND ms > '2024-05-01')::int", "1"},
         {"CAST(code AS TEXT) > '5'", "false"},
         {"nullif(code, 'NA')", "404"},
         {"CAST(price * 100 AS BIGINT)", "1999"},

@@ -12,7 +12,7 @@ add_library(operators_sql STATIC
     functions/operators.c functions/others.c functions/patterns.c functions/regexp.c
     functions/sqlite_dates.c
     functions/table.c functions/texts.c functions/time_formats.c functions/time_pattern.c functions/times.c
-    functions/maps.c functions/similar_to.c functions/user.c functions/zones.c
+    functions/maps.c functions/similar_to.c functions/user.c functions/zones.c compile/time_uses.c
     aggregate_table.c syntax/parse_constants.c
     syntax/parse_call.c syntax/parse_expression.c syntax/parse_query.c syntax/parser.c syntax/tokens.c syntax/tree.c
     values/arena.c values/context.c values/convert.c values/decimals.c values/intervals.c values/sqlite_values.c

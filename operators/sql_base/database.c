@@ -146,6 +146,7 @@ leat_status database_open(struct database *database, leat_context *ctx, bool key
         return leat_fail(ctx, LEAT_ERR_FATAL, "this operator needs the Leat that it came with");
     }
     database->context.pattern_steps = limits->pattern_steps(ctx);
+    database->context.zone = leat_time_zone(ctx);
     int code = start(database);
     if (code != SQLITE_OK) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "SQLite does not start: %s", sqlite3_errstr(code));

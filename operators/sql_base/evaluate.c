@@ -779,6 +779,7 @@ void evaluate_prepare(struct tree *tree, struct node *node)
         [NODE_CARRY] = evaluate_carry,
     };
     bool is_decimal = prepare_decimals(tree, node);
+    node->site.writes_utc = node->in_key;
     if (node->in_sqlite) {
         node->evaluate = node->is_deferred ? evaluate_deferred_field : evaluate_parameter;
         lost_kinds_prepare(node);

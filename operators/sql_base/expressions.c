@@ -4,6 +4,7 @@
 #include "base/decimal.h"
 #include "base/try.h"
 #include "compile/tombstones.h"
+#include "functions/zones.h"
 #include "statement.h"
 #include "syntax/parser.h"
 
@@ -210,6 +211,10 @@ static bool read_result(struct database *database, struct compiled *item, leat_b
         return true;
     }
     if (item->has_all_digits && !sql_keep_all_digits(context, value)) {
+        return false;
+    }
+    if (value->kind == KIND_INSTANT && !is_key(item) &&
+        !sql_zone_write(context, context->zone.rules, true, value)) {
         return false;
     }
     statement->json.size = 0;

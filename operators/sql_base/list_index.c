@@ -77,19 +77,14 @@ static void add_bytes(struct keys *keys, leat_bytes bytes)
     add_key(keys, leat_bytes_fnv(LEAT_FNV_START, bytes));
 }
 
-/* Returns whether a text is a time. It may then equal another by its instant, or by its clock if
-   only one of them has an offset. */
+/* Returns whether a text is a time, which may equal another one by its instant. */
 static bool add_time_text(struct keys *keys, leat_bytes text)
 {
     struct sql_value time;
-    int offset_s = 0;
-    if (!sql_time_read(text, &time, &offset_s)) {
+    if (!sql_time_read(text, &time)) {
         return false;
     }
     add_integer(keys, time.time_us);
-    if (offset_s != 0) {
-        add_integer(keys, time.time_us + offset_s * SQL_SECOND_US);
-    }
     return true;
 }
 
@@ -107,6 +102,11 @@ static bool begins_with_digit(leat_bytes text)
 {
     return text.size > 0 && *(const char *)text.data >= '0' && *(const char *)text.data <= '9';
 }
+
+enum {
+    TIME_CLASSES = 1 << CLASS_TIME | 1 << CLASS_TIME_TEXT,
+    ALL_CLASSES = (1 << CLASS_COUNT) - 1
+};
 
 /* ---- Building ---- */
 
@@ -181,17 +181,16 @@ void list_index_build(struct tree *tree, struct sql_context *context, struct nod
             index->entries[index->count++] = (struct list_entry){keys.items[k], i};
         }
     }
+    if ((node->site.zone != NULL || node->site.constants != NULL) &&
+        (index->classes & TIME_CLASSES) != 0) {
+        return; /* The keys of times do not allow for a zone. */
+    }
     qsort(index->entries, index->count, sizeof *index->entries, compare_entries);
     index->entries[index->count] = (struct list_entry){UINT64_MAX, INT_MAX};
     node->index = index;
 }
 
 /* ---- Searching ---- */
-
-enum {
-    TIME_CLASSES = 1 << CLASS_TIME | 1 << CLASS_TIME_TEXT,
-    ALL_CLASSES = (1 << CLASS_COUNT) - 1
-};
 
 static unsigned add_text_value(struct keys *keys, const struct list_index *index,
                                struct sql_context *context, const struct sql_value *text)

@@ -3,6 +3,7 @@
 #include "base/scratch.h"
 #include "base/unchanged.h"
 #include "functions/arguments.h"
+#include "functions/zones.h"
 #include "kept_fields.h"
 #include "spread.h"
 #include "statement.h"
@@ -26,8 +27,11 @@ static bool read_bytes(struct statement *statement, int index, leat_bytes *bytes
     if (value->kind == KIND_BOOLEAN && column->role != COLUMN_KEY) {
         *value = sql_word_of(value);
     }
+    struct sql_context *context = &statement->database->context;
     if (value->kind != KIND_NULL && value->kind != KIND_TEXT &&
-        !sql_make_text(&statement->database->context, value)) {
+        (!sql_zone_write(context, column->role == COLUMN_KEY ? NULL : context->zone.rules, true,
+                         value) ||
+         !sql_make_text(context, value))) {
         return false;
     }
     *bytes = value->kind == KIND_NULL ? (leat_bytes){0} : value->text;
@@ -108,6 +112,9 @@ static bool add_computed(struct statement *statement, int index)
         return false;
     }
     if (value->kind == KIND_DOCUMENT && !sql_open_document(context, value)) {
+        return false;
+    }
+    if (value->kind == KIND_INSTANT && !sql_zone_write(context, context->zone.rules, true, value)) {
         return false;
     }
     const char *wrong = sql_add_json(&statement->json, value);

@@ -2,6 +2,7 @@
 #include "statement.h"
 
 #include "checks.h"
+#include "functions/zones.h"
 #include "record/time/time_calendar.h"
 #include "record/utf8.h"
 #include "values/sqlite_values.h"
@@ -109,8 +110,17 @@ bool statement_make_ms(struct statement *statement, const char *name, struct sql
         sql_read_integer(value->text, &(int64_t){0})) {
         return sql_parse_text(context, value, KINDS_NUMBER);
     }
+    struct sql_site site = {.zone = context->zone.rules,
+                            .constants =
+                                context->zone.has_foreign_source ? &statement->tree->arena : NULL};
+    const struct sql_call call = {context, &site};
+    if (sql_zone_is_foreign(&call, value)) {
+        return sql_fail(context, "%s is %s, which " FOREIGN_TIME_PROBLEM, name,
+                        sql_describe(value).text);
+    }
     if (sql_is(value, KINDS_TIME) ||
         (value->kind == KIND_TEXT && sql_parse_text(context, value, KINDS_TIME))) {
+        sql_zone_place(&call, value);
         *value = sql_integer(calendar_divide(value->time_us, 1000));
         return true;
     }

@@ -8,7 +8,7 @@ target_sources(operators_sql_job PRIVATE dependencies.c dialect.c foreign_syntax
 target_sources(operators_sql_job PRIVATE parse_windows.c window_rows.c windows.c)
 target_sources(operators_sql_job PRIVATE limits.c parse_over.c top_n.c)
 set_target_properties(operators_sql_job PROPERTIES POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden)
-target_sources(operators_sql_job PRIVATE aggregate_calls.c computed_time.c create_table.c declared_columns.c final_select.c)
+target_sources(operators_sql_job PRIVATE aggregate_calls.c calendar.c computed_time.c create_table.c declared_columns.c final_select.c)
 target_link_libraries(operators_sql_job PUBLIC operators_sql PRIVATE leat_flags)
 leat_add_operator(sql_job $<TARGET_OBJECTS:operators_sql_job>)
 set_target_properties(sql_job PROPERTIES LINKER_LANGUAGE C)

@@ -4,6 +4,7 @@
  * compiles the CREATE statements in their order, and applies the SET statements. A refusal ends one
  * statement, and the others go on.
  */
+#include "declared_rows.h"
 #include "dialect.h"
 #include "dry_run.h"
 #include "final_select.h"
@@ -16,6 +17,7 @@
 #include "statements.h"
 #include "updates.h"
 #include "window_joins.h"
+#include "zones.h"
 
 #include <string.h>
 
@@ -167,6 +169,7 @@ static void begin_file(struct tree *tree, void *argument)
     if (compiler->job.definitions.count == 0) {
         refuse(tree, tree->begin, "the file has no statement; a job begins with CREATE SOURCE");
     }
+    zones_begin(&compiler->job);
     for (int i = 0; i < compiler->job.definitions.count; i++) {
         const struct option *option = option_of(&compiler->job.definitions.items[i]);
         if (option != NULL && dialect_is_option(option)) {
@@ -231,8 +234,10 @@ static void print_file(struct tree *tree, void *argument)
     updates_warn_of_streams(&compiler->job);
     row_fields_trim(&compiler->job);
     dependencies_report(&compiler->job);
+    declared_rows_write_times(&compiler->job);
     updates_apply_emit(&compiler->job);
     updates_mark_streams(&compiler->job);
+    zones_end(&compiler->job);
     document_print(tree, &compiler->job.root, compiler->host);
 }
 

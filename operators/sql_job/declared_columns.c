@@ -8,6 +8,7 @@
 #include "record/sql_lexer.h"
 #include "spellings.h"
 #include "sql_base/functions/user.h"
+#include "zones.h"
 
 #include <string.h>
 #include <strings.h>
@@ -15,16 +16,10 @@
 /* A computed column has the SQL of those that it reads, so a chain of them may double each time. */
 enum { DERIVATION_SIZE = 32 * 1024 };
 
-static bool is_named(struct tree *tree, const struct node *node, const char *name)
-{
-    return node != NULL && node->type == NODE_NAME && node->token.kind == TOKEN_NAME &&
-           strcasecmp(tree_name(tree, token_first_step(node->token)), name) == 0;
-}
-
 static bool has_other_time(struct job *job, const struct job_statement *statement,
                            const struct column *column)
 {
-    return statement->time != NULL && !is_named(job->tree, statement->time, column->name);
+    return statement->time != NULL && !job_is_named(job->tree, statement->time, column->name);
 }
 
 static void read_timestamp(struct job *job, struct column *column)
@@ -87,7 +82,7 @@ static bool reads_primary_key(struct job *job, const struct job_statement *state
 {
     bool is_part = false;
     for (int i = 0; i < statement->key.count; i++) {
-        is_part |= is_named(job->tree, statement->key.items[i], declared->name);
+        is_part |= job_is_named(job->tree, statement->key.items[i], declared->name);
     }
     return is_part &&
            ((statement->key.count == 1 && leat_sql_is_among(declared->metadata, "key")) ||
@@ -191,7 +186,7 @@ static void declare_computed(struct job *job, const struct job_statement *statem
         refuse(job->tree, expression->text.data,
                "this computed column is too long; compute it in a view");
     }
-    bool is_time = is_named(job->tree, statement->time, column->name);
+    bool is_time = job_is_named(job->tree, statement->time, column->name);
     set_type(job, column,
              is_time && type->kind == TYPE_UNKNOWN ? type_of_kind(TYPE_TIMESTAMP) : type);
     column->derivation = sql;
@@ -223,7 +218,9 @@ static void add_key_part(struct job *job, struct relation *relation, const struc
                column->name);
     }
     if (column->meaning.key_part == 0) {
-        *list_add(job->tree, relation->key) = (struct key_part){column->name, column->type};
+        *list_add(job->tree, relation->key) =
+            (struct key_part){column->name, column->type,
+                              .zone = type_is_instant(column->type) ? column->zone : NULL};
         column->meaning.key_part = relation->key.count;
     }
 }
@@ -263,6 +260,20 @@ static bool is_unread_position(struct tree *tree, const struct declared_column *
            !may_be_read(tree, declared) && !may_be_read(tree, &(struct declared_column){"late"});
 }
 
+/* The source applies a unit or a format to the fields of its values. */
+static void check_time_form(struct job *job, const struct job_statement *statement,
+                            const struct column *column)
+{
+    const struct declared_column *declared = column->declaration;
+    if ((declared->unit != NULL || declared->format != NULL) &&
+        (statement->kind != STATEMENT_SOURCE || declared->metadata != NULL)) {
+        refuse(job->tree, declared->at,
+               "only a field of a source takes a unit or a format; declare \"%s\" as BIGINT or "
+               "TEXT, and convert it with to_timestamp_ltz or strptime",
+               declared->name);
+    }
+}
+
 struct relation declared_columns_compile(struct job *job, const struct job_statement *statement)
 {
     struct relation relation = {statement->name, .is_table = statement->key.count > 0,
@@ -283,6 +294,8 @@ struct relation declared_columns_compile(struct job *job, const struct job_state
             if (declared->metadata != NULL) {
                 read_metadata(job, statement, column);
             }
+            check_time_form(job, statement, column);
+            zones_declare(job, statement, column);
         } else if (is_clock(job, declared->expression)) {
             declare_clock(job, statement, column);
         }
@@ -349,6 +362,13 @@ static void check_computed_time(const struct scope *records, const struct node *
     }
     const struct column *column =
         node->type == NODE_NAME ? names_find(job, records->columns, node).column : NULL;
+    if (column != NULL &&
+        (column->declaration->unit != NULL || column->declaration->format != NULL)) {
+        refuse(job->tree, node->text.data,
+               "a time column cannot be computed from a column with a unit or a format; declare "
+               "\"%s\" as BIGINT or TEXT, and convert it with to_timestamp_ltz or strptime",
+               column->name);
+    }
     if (column != NULL && column->declaration->expression != NULL) {
         check_computed_time(records, column->declaration->expression);
     }
@@ -365,8 +385,8 @@ static void compute_time(const struct scope *records, const struct column *time,
         const struct entry *option = source->children.items[i];
         if (leat_sql_is_among(option->key, "timestamp_zone timestamp_unit timestamp_format")) {
             refuse(tree, option->at,
-                   "%s does not apply to a computed time column; leave it out, and convert times "
-                   "with convert_tz, to_timestamp_ltz or strptime",
+                   "%s does not apply to a computed time column; leave it out, and use SET "
+                   "time_zone, to_timestamp_ltz or parse_timestamp",
                    option->key);
         }
     }
@@ -375,6 +395,13 @@ static void compute_time(const struct scope *records, const struct column *time,
     }
     const char *sql = tree_format(tree, type_is_time(time->type) ? "(%s)%s" : "epoch_ms((%s)%s)",
                                   time->derivation, time->type->cast);
+    const char *zone = time->type->kind == TYPE_DATE && records->job->is_local ? records->job->zone
+                       : time->may_be_unconverted                              ? time->zone
+                                                                               : NULL;
+    if (zone != NULL) {
+        sql = zones_apply(records->job, zone,
+                          tree_format(tree, "(%s)::timestamptz", time->derivation));
+    }
     entry_set_text(tree, entry_member(tree, source, "row"), "time", sql)->at =
         time->declaration->at;
 }
@@ -392,7 +419,7 @@ void declared_columns_set_time(struct job *job, const struct job_statement *stat
         statement->time->text.data;
     if (field == NULL) {
         compute_time(&records, time, source);
-    } else if (entry_find(source, "timestamp_zone") == NULL) {
+    } else if (entry_find(source, "timestamp_zone") == NULL && job->zone == NULL) {
         (void)entry_set_text(job->tree, source, "timestamp_zone", "UTC");
     }
 }
@@ -439,6 +466,9 @@ struct relation declared_columns_of_records(struct job *job, const struct defini
     if (definition->statement->kind != STATEMENT_VIEW) {
         records.from = definition->is_derived ? definition->statement->name : records.from;
         records.columns = scope_of_records(job, records.columns).columns;
+        for (int i = 0; job->zone != NULL && i < records.columns.count; i++) {
+            zones_take_unconverted(job, &records.columns.items[i]);
+        }
     }
     return records;
 }

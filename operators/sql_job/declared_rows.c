@@ -2,6 +2,7 @@
 #include "declared_rows.h"
 
 #include "messages.h"
+#include "record/sql_lexer.h"
 
 #include <string.h>
 
@@ -31,53 +32,122 @@ static bool is_field(const struct column *column)
 
 /* ---- Times ---- */
 
-const struct entry *declared_rows_zone(const struct entry *node)
+bool declared_rows_have_time_form(const struct job_statement *source)
 {
-    const struct entry *zone = entry_find(node, "timestamp_zone");
-    return zone != NULL && zone->kind == ENTRY_TEXT && strcmp(zone->text, "UTC") != 0 ? zone : NULL;
+    bool found = false;
+    for (int i = 0; i < source->options.count; i++) {
+        found |= leat_sql_is_among(source->options.items[i].path.items[0],
+                                   "timestamp_zone timestamp_unit timestamp_format");
+    }
+    return found;
+}
+
+static bool has_own_form(const struct declared_column *declared)
+{
+    return declared->zone != NULL || declared->unit != NULL || declared->format != NULL;
+}
+
+bool declared_rows_convert(const struct job *job, const struct job_statement *source,
+                           const struct column *column)
+{
+    return source->kind == STATEMENT_SOURCE &&
+           (job->is_local || has_own_form(column->declaration) ||
+            declared_rows_have_time_form(source));
+}
+
+struct listed_column {
+    struct job *job;
+    struct entry *node;
+    const struct column *column;
+    bool is_converted;
+};
+
+static void add_setting(const struct listed_column *listed, const char *list, const char *path,
+                        const char *value)
+{
+    struct job *job = listed->job;
+    const char *wrong = value == NULL ? NULL : job->host->expand(job->host, &value);
+    if (wrong != NULL) {
+        refuse(job->tree, listed->column->declaration->at, "%s", wrong);
+    }
+    if (value != NULL) {
+        struct entry *row = entry_member(job->tree, listed->node, "row");
+        bool is_first = entry_find(row, list) == NULL;
+        add_item(job, listed->node, list, tree_format(job->tree, "%s=%s", path, value));
+        entry_find(row, list)->at =
+            is_first ? listed->column->declaration->at : entry_find(row, list)->at;
+    }
+}
+
+/* Debezium's numbers go by the type in the database. A format with a schema has made texts. */
+static const char *unit_of_debezium(const struct listed_column *listed, const struct type *type)
+{
+    if (entry_find(entry_find(listed->node, "format"), "unwrap") == NULL) {
+        return NULL;
+    }
+    if (type->kind != TYPE_CLOCK) {
+        return type->kind == TYPE_DATE ? "days" : NULL;
+    }
+    return type == type_of_kind(TYPE_CLOCK) ? "us"
+           : type->places <= 3              ? "ms"
+           : type->places <= 6              ? "us"
+                                            : "ns";
+}
+
+/* A number in a DATE or a TIME may fail its record, so such a column is listed only if needed. */
+static void add_time(const struct listed_column *listed, const char *path, const struct type *type)
+{
+    struct job *job = listed->job;
+    const struct column *column = listed->column;
+    const struct declared_column *declared = column->declaration;
+    const char *unit = declared->unit != NULL ? declared->unit : unit_of_debezium(listed, type);
+    bool is_needed = column->lineage->is_read || column->meaning.is_time || has_own_form(declared);
+    if (type_is_instant(type) ? !listed->is_converted
+                              : !is_needed && (!listed->is_converted ||
+                                               entry_find(listed->node, "timestamp") != NULL)) {
+        return;
+    }
+    /* With its offset, a converted time is not read in the zone again. */
+    const char *kind = type->kind == TYPE_CLOCK                              ? "time"
+                       : column->may_be_unconverted && type_is_instant(type) ? "instant"
+                                                                             : kind_of(type);
+    add_item(job, listed->node, "times", tree_format(job->tree, "%s %s", path, kind));
+    bool begins_local_day = type->kind == TYPE_DATE && column->meaning.is_time && job->zone != NULL;
+    add_setting(listed, "zones", path,
+                declared->zone == NULL && begins_local_day ? job->zone : declared->zone);
+    add_setting(listed, "units", path, unit);
+    add_setting(listed, "formats", path, declared->format);
 }
 
 /* Lists the times in a value of this type. */
-static void add_times(struct job *job, struct entry *node, const char *path,
-                      const struct type *type, bool stays_local)
+static void add_times(const struct listed_column *listed, const char *path, const struct type *type)
 {
-    struct tree *tree = job->tree;
-    if (type_is_time(type)) {
-        add_item(
-            job, node, "times",
-            tree_format(tree, "%s %s", path,
-                        stays_local && type->kind == TYPE_TIMESTAMP ? "local" : kind_of(type)));
+    struct tree *tree = listed->job->tree;
+    if (type_is_time(type) || type->kind == TYPE_CLOCK) {
+        add_time(listed, path, type);
     }
     if (type->element != NULL) {
-        add_times(job, node, tree_format(tree, "%s.*", path), type->element, stays_local);
+        add_times(listed, tree_format(tree, "%s.*", path), type->element);
     }
     for (int i = 0; i < type->fields.count; i++) {
         const struct row_field *field = &type->fields.items[i];
-
-        add_times(job, node, tree_format(tree, "%s.%s", path, field->name), field->type,
-                  stays_local);
+        add_times(listed, tree_format(tree, "%s.%s", path, field->name), field->type);
     }
 }
 
-/* A column of the key keeps its value, since joins and sinks read it from the record's key. */
-static void write_times(struct job *job, struct entry *node, struct columns columns,
-                        bool keeps_local)
+void declared_rows_write_times(struct job *job)
 {
-    const struct entry *zone = declared_rows_zone(node);
-    bool is_local = zone != NULL;
-    for (int i = 0; i < columns.count; i++) {
-        const struct column *column = &columns.items[i];
-        bool is_date = column->type->kind == TYPE_DATE;
-        bool is_key = column->meaning.key_part != 0 && type_is_time(column->type) && !is_date;
-        if (is_local && is_date && column->meaning.is_time) {
-            job_note(job, zone->at,
-                     "%s keeps its day, but windows and joins go by the time in UTC at which that "
-                     "day begins in %s; to let them go by the day, leave timestamp_zone out",
-                     column->name, zone->text);
-        }
-        if (is_field(column) && (!is_local || !is_key || column->meaning.is_time)) {
-            add_times(job, node, column->name, column->type,
-                      keeps_local && !column->meaning.is_time);
+    for (int i = 0; i < job->definitions.count; i++) {
+        const struct definition *source = &job->definitions.items[i];
+        const struct job_statement *statement = source->statement;
+        for (int j = 0; statement->kind == STATEMENT_SOURCE && j < source->relation.columns.count;
+             j++) {
+            const struct column *column = &source->relation.columns.items[j];
+            const struct listed_column listed = {job, declared_rows_node(job, source), column,
+                                                 declared_rows_convert(job, statement, column)};
+            if (is_field(column)) {
+                add_times(&listed, column->name, column->type);
+            }
         }
     }
 }
@@ -116,11 +186,6 @@ void declared_rows_write(struct job *job, struct entry *node, const struct relat
             }
         }
     }
-    if (entry_find(node, "timestamp_unit") != NULL ||
-        entry_find(node, "timestamp_format") != NULL ||
-        entry_find(node, "timestamp_zone") != NULL) {
-        write_times(job, node, columns, false);
-    }
 }
 
 struct entry *declared_rows_node(const struct job *job, const struct definition *definition)
@@ -133,26 +198,12 @@ struct entry *declared_rows_node(const struct job *job, const struct definition 
                      definition->statement->name);
 }
 
-void declared_rows_keep_local(struct job *job, const struct definition *source)
-{
-    struct entry *node = declared_rows_node(job, source), *row = entry_find(node, "row");
-    if (row != NULL && entry_find(node, "timestamp") != NULL) {
-        entry_remove(row, "times");
-        write_times(job, node, source->relation.columns, true);
-    }
-}
-
 void declared_rows_except(struct job *job, const struct definition *input, const char *reader)
 {
     struct entry *node = declared_rows_node(job, input);
     if (entry_find(node, "row") != NULL) {
         add_item(job, node, "except", reader);
     }
-}
-
-bool declared_rows_convert_times(const struct job *job, const struct definition *input)
-{
-    return entry_find(entry_find(declared_rows_node(job, input), "row"), "times") != NULL;
 }
 
 void declared_rows_note_sink(struct job *job, const struct definition *input, const char *at)

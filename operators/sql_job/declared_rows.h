@@ -11,13 +11,14 @@ void declared_rows_write(struct job *job, struct entry *node, const struct relat
 void declared_rows_except(struct job *job, const struct definition *input, const char *reader);
 /** Notes that a sink writes the records of a source or operator as they are. Ignores a view. */
 void declared_rows_note_sink(struct job *job, const struct definition *input, const char *at);
-/** Returns whether the times of a source are converted. */
-bool declared_rows_convert_times(const struct job *job, const struct definition *input);
+/** Returns whether the WITH of a source has a zone, a unit or a format for its times. */
+bool declared_rows_have_time_form(const struct job_statement *source);
+/** Returns whether a source converts the times in one of its columns, whoever reads them. */
+bool declared_rows_convert(const struct job *job, const struct job_statement *source,
+                           const struct column *column);
 /** Returns the node of a source or an operator, and NULL for a view. */
 struct entry *declared_rows_node(const struct job *job, const struct definition *definition);
-/** Returns the node's timestamp_zone, or NULL for UTC. */
-const struct entry *declared_rows_zone(const struct entry *node);
-/** Leaves each TIMESTAMP beside the source's time column in local time. */
-void declared_rows_keep_local(struct job *job, const struct definition *source);
+/** Lists the times that each source converts. All reads must have been marked. */
+void declared_rows_write_times(struct job *job);
 
 #endif

@@ -12,6 +12,7 @@
 #include "messages.h"
 #include "row_fields.h"
 #include "windows.h"
+#include "zones.h"
 
 #include <string.h>
 
@@ -180,10 +181,8 @@ void dependencies_of_groups(struct selection *selection, const struct relation *
         add(job, column->path, hash, describe(selection, column->node))->shown.may_be_appended =
             !input->is_table;
         set_lineage(job, column, hash);
-        column->lineage->zoned = zones_follow(&scope, column->node);
-        if (is_group) {
-            zones_note_key(job, column->lineage->zoned);
-        }
+        const struct column *copied = is_group ? scope_column(&scope, column->node) : NULL;
+        column->lineage->has_no_zone = copied != NULL && copied->lineage->has_no_zone;
         groups += is_group ? hash : 0;
         if (!input->is_table && dependent->growth == NULL &&
             (is_group ? column->type->kind != TYPE_BOOLEAN : column->node->distinct)) {
@@ -204,7 +203,6 @@ void dependencies_of_distinct(struct selection *selection, const struct entry *n
     (void)add_rows(job, "rows", relation->rows);
     for (int i = 0; i < relation->columns.count; i++) {
         add_column(job, &relation->columns.items[i], true);
-        zones_note_key(job, relation->columns.items[i].lineage->zoned);
         relation->rows.hash =
             lineage_mix(relation->rows.hash, lineage_read(relation->columns.items[i].lineage));
     }
@@ -226,7 +224,6 @@ static uint32_t read_over(const struct scope *scope, const struct node *call,
         call->children[0]->type == NODE_CLAUSE ? 0 : read_expression(scope, call->children[0]);
     for (int i = 0; i < over.partition.count; i++) {
         hash = lineage_mix(hash, read_expression(scope, over.partition.items[i]));
-        zones_note_key(scope->job, zones_follow(scope, over.partition.items[i]));
     }
     for (int i = 0; i < over.order.count; i++) {
         const struct order_term *term = &over.order.items[i];
@@ -264,9 +261,6 @@ static void add_call(struct selection *selection, struct dependent *dependent,
     }
     hash = stored_hash(stored_hash(hash, call->name), over.frame == NULL ? "" : over.frame);
     set_lineage(job, column, lineage_mix(hash, selection->relation.rows.hash));
-    if (call->children[0]->type != NODE_CLAUSE) {
-        column->lineage->zoned = zones_follow(&scope, call->children[0]);
-    }
     if (node_calls(call, "row_number")) {
         add_window(job, hash_window(selection, over.partition));
     }
@@ -400,12 +394,6 @@ static uint32_t add_key(const struct join *join, bool is_stored)
                                  lineage_read(equality->right_column->lineage))
                    : lineage_mix(read_expression(&(struct scope){job, join->left.columns}, left),
                                  read_expression(&(struct scope){job, join->right.columns}, right));
-        zones_note_key(
-            job, left == NULL
-                     ? zones_unite(equality->left_column->lineage->zoned,
-                                   equality->right_column->lineage->zoned)
-                     : zones_unite(zones_follow(&(struct scope){job, join->left.columns}, left),
-                                   zones_follow(&(struct scope){job, join->right.columns}, right)));
         text_format(job->tree, &subject, "%s%s", i == 0 ? "its key (" : " AND ",
                     left == NULL ? equality->left_column->name
                                  : tree_format(job->tree, "%s = %s", sql_quote(left->text).text,
@@ -631,13 +619,39 @@ static void report_node(struct job *job, const struct dependent *dependent)
     }
 }
 
-/* An edit of any view may change the zone in which all nodes get these times. */
-static void add_zone(struct job *job, struct dependent *dependent, struct other_times others)
+/* What the sources with a zone say of their further TIMESTAMP columns. */
+struct further_times {
+    bool exist, are_read, ignore_zone;
+};
+
+static struct further_times find_further_times(struct job *job)
 {
-    struct dependency *zone = add_to(job, dependent, "zone", others.are_local,
+    struct further_times times = {0};
+    for (int i = 0; i < job->definitions.count; i++) {
+        const struct definition *source = &job->definitions.items[i];
+        if (!zones_is_local(zones_find_option(job, source->statement, "timestamp_zone"))) {
+            continue;
+        }
+        times.exist = true;
+        for (int j = 0; j < source->relation.columns.count; j++) {
+            const struct column *column = &source->relation.columns.items[j];
+            bool counts = type_has_time(column->type) && column->type->kind != TYPE_DATE &&
+                          column->lineage->is_read &&
+                          (!column->meaning.is_time || column->zone == NULL);
+            times.are_read |= counts;
+            times.ignore_zone |= counts && column->zone == NULL && column->meaning.key_part == 0;
+        }
+    }
+    return times;
+}
+
+/* Release 0.6.0 has committed 1 if it left these times local, as their zone = 'UTC' does now. */
+static void add_zone(struct job *job, struct dependent *dependent, struct further_times times)
+{
+    struct dependency *zone = add_to(job, dependent, "zone", times.ignore_zone,
                                      "the zone of the times beside the time column (local or UTC)");
     zone->shown.may_be_appended = true;
-    zone->column = others.are_read ? NULL : &unread;
+    zone->column = times.are_read ? NULL : &unread;
 }
 
 void dependencies_report(struct job *job)
@@ -650,10 +664,10 @@ void dependencies_report(struct job *job)
             add_operator(job, definition);
         }
     }
-    struct other_times others = zones_choose(job);
+    const struct further_times times = find_further_times(job);
     for (int i = 0; i < job->dependents.count; i++) {
-        if (job->zones != NULL) {
-            add_zone(job, &job->dependents.items[i], others);
+        if (times.exist) {
+            add_zone(job, &job->dependents.items[i], times);
         }
         add_parts(job, &job->dependents.items[i]);
         report_node(job, &job->dependents.items[i]);

@@ -2,6 +2,7 @@
 #include "final_select.h"
 
 #include "select.h"
+#include "zones.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -92,7 +93,7 @@ void final_select_compile(struct job *job, struct definition *definition)
     definition->relation =
         select_compile_query(job, query, &(struct surroundings){shown.node, shown.node});
     definition->is_compiled = true;
-    definition->output = shown.node;
+    definition->output = shown.node = zones_show(job, definition->relation, final->statement->at);
     const struct columns columns = definition->relation.columns;
     shown.shown_count = columns.count - shown.term_count;
     for (int i = 0; i < shown.term_count; i++) {

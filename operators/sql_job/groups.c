@@ -261,8 +261,8 @@ void groups_compile(struct selection *selection)
         if (selection->window != &select->group_window) {
             check_sessions(&grouping, selection->window);
         }
-        precision_warn_of_milliseconds(selection->job, &selection->relation, "SESSION",
-                                       selection->window->at);
+        precision_check_milliseconds(selection->job, &selection->relation, "SESSION",
+                                     selection->window->at);
     }
     for (int i = 0; i < select->items.count; i++) {
         add_aggregates(&grouping, select->items.items[i].expression);

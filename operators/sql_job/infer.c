@@ -4,10 +4,12 @@
 #include "dialect.h"
 #include "foreign_syntax.h"
 #include "sql_base/aggregate_table.h"
+#include "sql_base/compile/time_uses.h"
 #include "sql_base/functions/table.h"
 #include "sql_base/functions/user.h"
 
 #include <string.h>
+#include <strings.h>
 
 bool infer_is_aggregate(const struct job *job, const struct node *node)
 {
@@ -69,6 +71,14 @@ static bool is_temporal(const struct type *type)
     return type->kind >= TYPE_DATE && type->kind <= TYPE_INTERVAL;
 }
 
+/* The type of a TIMESTAMP that is computed from a value of the type `from`. */
+static const struct type *type_of_timestamp(const struct scope *scope, const struct type *from)
+{
+    return from->is_local || (from->kind == TYPE_DATE && scope->job->mentioned_zone != NULL)
+               ? type_of_local_time()
+               : type_of_kind(TYPE_TIMESTAMP);
+}
+
 /* One of the two is a time or an interval. */
 static enum type_kind kind_of_temporal(int symbol, const struct type *a, const struct type *b)
 {
@@ -102,7 +112,9 @@ static const struct type *type_of_arithmetic(const struct scope *scope, const st
         }
     }
     if (is_temporal(a) || is_temporal(b)) {
-        return type_of_kind(kind_of_temporal(node->operation, a, b));
+        enum type_kind kind = kind_of_temporal(node->operation, a, b);
+        return kind == TYPE_TIMESTAMP ? type_of_timestamp(scope, a->kind == TYPE_INTERVAL ? b : a)
+                                      : type_of_kind(kind);
     }
     bool may_be_time = (node->operation == '+' || node->operation == '-') &&
                        a->kind == TYPE_UNKNOWN && b->kind == TYPE_UNKNOWN;
@@ -130,11 +142,22 @@ static const struct type *type_of_time_call(const struct scope *scope, const str
     if (node_calls(call, "epoch_ms") && time->kind != TYPE_UNKNOWN) {
         return type_of_kind(type_is_time(time) ? TYPE_INTEGER : TYPE_INSTANT);
     }
-    if (time->kind != TYPE_TIMESTAMP && time->kind != TYPE_INSTANT) {
-        return type_of_kind(TYPE_UNKNOWN);
-    }
     bool turns = node_calls(call, "timezone");
-    return type_of_kind((time->kind == TYPE_INSTANT) != turns ? TYPE_INSTANT : TYPE_TIMESTAMP);
+    if (scope->job->zone != NULL && turns) {
+        return time->is_local || time->kind == TYPE_DATE ? type_of_kind(TYPE_INSTANT)
+                                                         : type_of_local_time();
+    }
+    if (time->kind != TYPE_TIMESTAMP && time->kind != TYPE_INSTANT) {
+        bool may_be_date = !node_calls(call, "date_trunc #ceil_time date_add") &&
+                           (time->kind != TYPE_INTEGER || node_calls(call, "epoch_ms"));
+        return type_of_kind(scope->job->zone == NULL || may_be_date ? TYPE_UNKNOWN
+                                                                    : TYPE_TIMESTAMP);
+    }
+    if ((time->kind == TYPE_INSTANT) != turns) {
+        return type_of_kind(TYPE_INSTANT);
+    }
+    return turns && job_has_zones(scope->job) ? type_of_local_time()
+                                              : type_of_timestamp(scope, time);
 }
 
 static bool extracts_whole_number(const struct node *call)
@@ -160,6 +183,24 @@ static const struct type *type_of_conversion(const struct scope *scope, const st
     bool is_instant =
         call->count == 1 ? type_is_number(from) || from->kind == TYPE_INSTANT : call->count > 2;
     return type_of_kind(is_instant ? TYPE_INSTANT : TYPE_TIMESTAMP);
+}
+
+/* In a job with zones, the type tells a local time from an instant. Returns NULL for other calls. */
+static const struct type *type_in_zone(const struct scope *scope, const struct node *call)
+{
+    struct job *job = scope->job;
+    if (node_calls(call, "convert_tz") && job_has_zones(job) &&
+        (job->zone != NULL ||
+         strcasecmp(time_uses_constant(job->tree, call->children[2]), "UTC") != 0)) {
+        return type_of_local_time();
+    }
+    if (job->zone != NULL && node_calls(call, "datetrunc date_sub") && call->count == 2) {
+        return type_of_timestamp(scope,
+                                 infer_type(scope, call->children[node_calls(call, "datetrunc")]));
+    }
+    return job->zone != NULL && node_calls(call, "to_timestamp parse_timestamp try_strptime")
+               ? type_of_kind(TYPE_TIMESTAMP)
+               : NULL;
 }
 
 static const struct type *type_of_call(const struct scope *scope, const struct node *call)
@@ -215,6 +256,7 @@ static const struct type *type_of_call(const struct scope *scope, const struct n
     }
     const struct type *type = dialect_type(scope, call);
     type = type != NULL ? type : type_of_conversion(scope, call);
+    type = type != NULL ? type : type_in_zone(scope, call);
     return type != NULL ? type : type_of_kinds(function->result);
 }
 
@@ -253,7 +295,9 @@ const struct type *infer_type(const struct scope *scope, const struct node *node
                                    node)
                          .type;
     case NODE_CAST:
-        return type_of_cast(node->cast);
+        return node->cast->target == CAST_TIMESTAMP && job_has_zones(scope->job)
+                   ? type_of_timestamp(scope, infer_type(scope, node->children[0]))
+                   : type_of_cast(node->cast);
     case NODE_CALL:
         return with_indexes(scope, node, type_of_call(scope, node));
     case NODE_ARITHMETIC:

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reads the condition of a join, and joins two streams. */
+#include "calendar.h"
 #include "join.h"
 #include "lineage.h"
 #include "narrow.h"
@@ -142,6 +143,10 @@ static void add_equality(struct join *join, struct equality equality)
                "the keys of a join need one type, and these are %s and %s; add a CAST", left->name,
                right->name);
     }
+    if (left->is_local != right->is_local && join->job->is_local) {
+        refuse(join->job->tree, equality.at,
+               "only one of these times is a local one; add a CAST to TIMESTAMPTZ to it");
+    }
     if (have_equal_times(equality.left_column, equality.right_column)) {
         limit_times(join, 0, 0);
         limit_interval(&join->closed, 0, 0);
@@ -186,9 +191,10 @@ static bool take_equality(struct join *join, const struct node *term)
     return true;
 }
 
-/* Reads a time column with constant intervals added to it. Returns it, or NULL. */
+/* Reads a time column with constant intervals added to it. Returns it, or NULL. Where the clocks
+ * change, the sum may differ from the shift by up to the margin. */
 static const struct column *read_time(const struct join *join, const struct node *node,
-                                      int64_t *shift_ms)
+                                      int64_t *shift_ms, int64_t *margin_ms)
 {
     int64_t ms = 0;
     if (node->type == NODE_ARITHMETIC && (node->operation == '+' || node->operation == '-')) {
@@ -198,7 +204,11 @@ static const struct column *read_time(const struct join *join, const struct node
             return NULL;
         }
         *shift_ms += node->operation == '+' ? ms : -ms;
-        return read_time(join, node->children[is_swapped], shift_ms);
+        if (join->job->changes_clocks &&
+            calendar_may_count_days(join->job->tree, node->children[!is_swapped])) {
+            *margin_ms += WINDOWS_CLOCK_CHANGE_MS;
+        }
+        return read_time(join, node->children[is_swapped], shift_ms, margin_ms);
     }
     const struct scope both = scope_of(join, &join->result);
     const struct column *column = node->type == NODE_NAME ? scope_column(&both, node) : NULL;
@@ -210,7 +220,7 @@ static const struct column *read_time(const struct join *join, const struct node
 struct time_bound {
     const struct column *left, *right;
     int outcomes;
-    int64_t limit_ms;
+    int64_t limit_ms, margin_ms;
 };
 
 /* Reads `a OUTCOMES b`. Returns false unless it compares a time of each side. */
@@ -218,15 +228,17 @@ static bool read_bound(const struct join *join, const struct node *a, int outcom
                        const struct node *b, struct time_bound *bound)
 {
     const int unequal = OUTCOME_LESS | OUTCOME_GREATER;
-    int64_t a_ms = 0, b_ms = 0;
-    const struct column *first = read_time(join, a, &a_ms), *second = read_time(join, b, &b_ms);
+    int64_t a_ms = 0, b_ms = 0, margin_ms = 0;
+    const struct column *first = read_time(join, a, &a_ms, &margin_ms),
+                        *second = read_time(join, b, &b_ms, &margin_ms);
     if (first == NULL || second == NULL || first->side == second->side ||
         (outcomes & OUTCOME_NULL_IS_VALUE) != 0 || outcomes == unequal) {
         return false;
     }
     int mirrored = outcomes == OUTCOME_EQUAL ? outcomes : outcomes ^ unequal;
-    *bound = first->side == SIDE_RIGHT ? (struct time_bound){second, first, outcomes, b_ms - a_ms}
-                                       : (struct time_bound){first, second, mirrored, a_ms - b_ms};
+    *bound = first->side == SIDE_RIGHT
+                 ? (struct time_bound){second, first, outcomes, b_ms - a_ms, margin_ms}
+                 : (struct time_bound){first, second, mirrored, a_ms - b_ms, margin_ms};
     return true;
 }
 
@@ -236,13 +248,15 @@ static void apply_bound(struct join *join, struct time_bound bound, bool lags)
          has_most = (bound.outcomes & OUTCOME_GREATER) == 0;
     if (lags) {
         limit_interval(&join->implied,
-                       has_least ? bound.limit_ms - bound.left->meaning.lag_ms : -JOIN_FOREVER_MS,
-                       has_most ? bound.limit_ms + bound.right->meaning.lag_ms : JOIN_FOREVER_MS);
+                       has_least ? bound.limit_ms - bound.margin_ms - bound.left->meaning.lag_ms
+                                 : -JOIN_FOREVER_MS,
+                       has_most ? bound.limit_ms + bound.margin_ms + bound.right->meaning.lag_ms
+                                : JOIN_FOREVER_MS);
         return;
     }
     int strict = (bound.outcomes & OUTCOME_EQUAL) == 0;
-    int64_t least_ms = has_least ? bound.limit_ms + strict : -JOIN_FOREVER_MS;
-    int64_t most_ms = has_most ? bound.limit_ms - strict : JOIN_FOREVER_MS;
+    int64_t least_ms = has_least ? bound.limit_ms - bound.margin_ms + strict : -JOIN_FOREVER_MS;
+    int64_t most_ms = has_most ? bound.limit_ms + bound.margin_ms - strict : JOIN_FOREVER_MS;
     bool is_fine =
         precision_has_microseconds(bound.left) || precision_has_microseconds(bound.right);
     limit_times(join, least_ms, most_ms);
@@ -259,7 +273,7 @@ static bool take_bound(struct join *join, struct node *term)
     if (join->right.is_table || term->negated || (count == 1 && term->type != NODE_COMPARE)) {
         return false;
     }
-    bool lags = false;
+    bool lags = false, has_margin = false;
     for (int i = 0; i < count; i++) {
         int outcomes = count == 1 ? term->operation
                                   : OUTCOME_EQUAL | (i == 0 ? OUTCOME_GREATER : OUTCOME_LESS);
@@ -267,11 +281,12 @@ static bool take_bound(struct join *join, struct node *term)
             return false;
         }
         lags |= !bounds[i].left->is_time_of_side || !bounds[i].right->is_time_of_side;
+        has_margin |= bounds[i].margin_ms > 0;
     }
     for (int i = 0; i < count; i++) {
         apply_bound(join, bounds[i], lags);
     }
-    struct nodes *terms = lags ? &join->lagging_bounds : &join->bounds;
+    struct nodes *terms = lags || has_margin ? &join->lagging_bounds : &join->bounds;
     *list_add(join->job->tree, *terms) = term;
     return true;
 }

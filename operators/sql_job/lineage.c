@@ -2,10 +2,12 @@
 #include "lineage.h"
 
 #include "base/stored.h"
+#include "calendar.h"
 #include "declared_rows.h"
 #include "dialect.h"
 #include "record/sql_lexer.h"
 #include "row_fields.h"
+#include "zones.h"
 
 #include <string.h>
 
@@ -34,7 +36,6 @@ static uint32_t add_column(struct job *job, struct lineage *result, const struct
         return stored_hash(STORED_HASH_START, column->name);
     }
     *list_add(job->tree, result->inputs) = column->lineage;
-    result->zoned = zones_unite(result->zoned, column->lineage->zoned);
     return column->lineage->hash;
 }
 
@@ -96,6 +97,7 @@ static uint32_t add_node(const struct scope *scope, struct lineage *result, cons
     } else {
         hash = add_spelling(scope, result, node);
     }
+    hash = calendar_rewrites(scope, node) ? stored_hash(hash, scope->job->zone) : hash;
     return dialect_rewrites(scope, node) ? stored_hash(hash, "standard") : hash;
 }
 
@@ -103,7 +105,6 @@ struct lineage *lineage_of_expression(const struct scope *scope, const struct no
 {
     struct lineage *lineage = tree_allocate(scope->job->tree, sizeof *lineage);
     lineage->hash = add_node(scope, lineage, node);
-    lineage->zoned = zones_follow(scope, node);
     return lineage;
 }
 
@@ -209,6 +210,18 @@ static uint32_t hash_source(const struct job *job, const struct job_statement *s
            hash_options(job, statement, "unwrap");
 }
 
+/* dependencies.c notes the zone UTC, by which a column keeps what an earlier release has stored. */
+static uint32_t hash_own_form(const struct declared_column *declared)
+{
+    const char *const texts[] = {zones_is_local(declared->zone) ? declared->zone : NULL,
+                                 declared->unit, declared->format};
+    uint32_t sum = 0;
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
+        sum += texts[i] == NULL ? 0 : stored_hash(STORED_HASH_START, texts[i]);
+    }
+    return sum;
+}
+
 void lineage_declare(struct job *job, struct definition *definition)
 {
     const struct job_statement *statement = definition->statement;
@@ -229,12 +242,13 @@ void lineage_declare(struct job *job, struct definition *definition)
         column->lineage = tree_allocate(job->tree, sizeof *column->lineage);
         column->lineage->hash =
             add_type(name, column->type) +
-            (type_is_time(column->type) || column->meaning.is_time ? time_form : 0);
+            (type_is_time(column->type) || column->meaning.is_time ? time_form : 0) +
+            hash_own_form(column->declaration);
+        column->lineage->has_no_zone = column->zone == NULL;
         if (column->meaning.is_time && statement->kind == STATEMENT_SOURCE) {
             column->lineage->source = declared_rows_node(job, definition);
         }
     }
-    zones_declare(job, definition);
     const struct scope scope = {job, relation->columns, .is_declaration = true};
     for (int i = 0; i < relation->columns.count; i++) {
         struct column *column = &relation->columns.items[i];
@@ -275,7 +289,6 @@ void lineage_unnest(const struct scope *scope, struct relation *relation, const 
         column->lineage = tree_allocate(scope->job->tree, sizeof *column->lineage);
         column->lineage->hash =
             add_type(lineage_mix(hash, (uint64_t)(i - scope->columns.count)), column->type);
-        column->lineage->zoned = zones_follow(scope, array);
     }
 }
 

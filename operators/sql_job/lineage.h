@@ -10,7 +10,7 @@
 #ifndef LEAT_SQL_JOB_LINEAGE_H
 #define LEAT_SQL_JOB_LINEAGE_H
 
-#include "zones.h"
+#include "scope.h"
 
 /** Continues a hash with a number. */
 uint32_t lineage_mix(uint32_t hash, uint64_t number);

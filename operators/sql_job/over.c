@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Calls with OVER. LAG and frames become columns of the operator `over`. */
 #include "base/periods.h"
+#include "calendar.h"
 #include "narrow.h"
 #include "precision.h"
 
@@ -144,7 +145,17 @@ static const struct column *find_order(const struct scope *scope, const struct o
 static const char *choose_frame(const struct scope *scope, const struct over_clause *over)
 {
     const struct column *time = find_order(scope, over);
-    if (!over->has_interval || time == NULL || time->type->kind != TYPE_DATE) {
+    if (!over->has_interval || time == NULL) {
+        return over->frame;
+    }
+    if (time->type->kind != TYPE_DATE) {
+        if (scope->job->changes_clocks &&
+            calendar_may_count_days(scope->job->tree, over->interval)) {
+            refuse(scope->job->tree, over->interval->text.data,
+                   "a frame needs a fixed length, but a day in the time_zone %s may have 23 or 25 "
+                   "hours; write INTERVAL '%.15g' HOUR",
+                   scope->job->zone, (double)over->interval_ms / (PERIODS_DAY_MS / 24.0));
+        }
         return over->frame;
     }
     return tree_format(scope->job->tree,

@@ -186,8 +186,9 @@ static const char *parse_frame_start(struct parser *parser, struct over_clause *
         }
         return count < 0 ? NULL : tree_format(parser->tree, "%ld", count);
     }
-    if (!token_is(parser->token, "interval") ||
-        !job_read_interval(parser->tree, parse_expression(parser, LEVEL_POSTFIX), &ms) || ms < 0) {
+    over->interval =
+        token_is(parser->token, "interval") ? parse_expression(parser, LEVEL_POSTFIX) : NULL;
+    if (over->interval == NULL || !job_read_interval(parser->tree, over->interval, &ms) || ms < 0) {
         return NULL;
     }
     over->has_interval = true;

@@ -22,6 +22,12 @@ const char *job_parse_name(struct parser *parser)
     return tree_name(parser->tree, token_first_step(token));
 }
 
+bool job_is_named(struct tree *tree, const struct node *node, const char *name)
+{
+    return node != NULL && node->type == NODE_NAME && node->token.kind == TOKEN_NAME &&
+           strcasecmp(tree_name(tree, token_first_step(node->token)), name) == 0;
+}
+
 struct names job_parse_names(struct parser *parser)
 {
     struct names names = {0};
@@ -205,6 +211,30 @@ static const char *parse_text(struct parser *parser)
     return tree_name(parser->tree, token_first_step(parser_advance(parser)));
 }
 
+/* Reads how the times of a column are written. */
+static void parse_time_form(struct parser *parser, struct declared_column *column)
+{
+    if (column->type == NULL || !type_has_time(column->type)) {
+        refuse(parser->tree, parser->previous.at,
+               "only a column with a TIMESTAMP, DATE or TIME takes WITH; declare it as one, or "
+               "leave WITH out");
+    }
+    parser_expect(parser, "(");
+    do {
+        const char **value = token_is(parser->token, "zone")     ? &column->zone
+                             : token_is(parser->token, "unit")   ? &column->unit
+                             : token_is(parser->token, "format") ? &column->format
+                                                                 : NULL;
+        if (value == NULL || *value != NULL) {
+            parser_refuse(parser, "a column takes zone, unit and format, each at most once");
+        }
+        (void)parser_advance(parser);
+        parser_expect(parser, "=");
+        *value = parse_text(parser);
+    } while (parser_take(parser, ","));
+    parser_expect(parser, ")");
+}
+
 /* Reads one clause after the type of a column. Returns false if there is none. */
 static bool parse_attribute(struct parser *parser, struct declared_column *column)
 {
@@ -215,6 +245,8 @@ static bool parse_attribute(struct parser *parser, struct declared_column *colum
     } else if (parser_take(parser, "not")) {
         parser_expect(parser, "NULL");
         column->is_not_null = true;
+    } else if (parser_take(parser, "with")) {
+        parse_time_form(parser, column);
     } else if (parser_take(parser, "comment")) {
         (void)parse_text(parser);
     } else {
@@ -344,9 +376,7 @@ static void refuse_quoted_setting(struct parser *parser)
     }
     const char *at = parser->token.at;
     if (strcmp(parse_text(parser), "table.local-time-zone") == 0) {
-        refuse(parser->tree, at,
-               "a job has no time zone; write WITH (timestamp_zone = 'ZONE') for a source with "
-               "local times, and time_zone => 'ZONE' in a window of local days");
+        refuse(parser->tree, at, "Leat has another name for this; write SET time_zone = 'ZONE'");
     }
     refuse(parser->tree, at,
            "SET takes a key of Leat without single quotes, as in SET workers = 2; leave out a "

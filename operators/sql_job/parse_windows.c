@@ -97,8 +97,8 @@ static void read_offset(struct tree *tree, const struct node *node, struct windo
     ms = is_negated ? -ms : ms;
     if (window->months > 0 && ms < 0) {
         refuse(tree, node->text.data,
-               "the offset of months cannot be negative; for local months write time_zone => "
-               "'Europe/Berlin' or time_zone => '+01:00'");
+               "the offset of months cannot be negative; for local months write SET time_zone = "
+               "'Europe/Berlin' or SET time_zone = '+01:00'");
     }
     window->offset_ms = period_ms == 0 ? ms : (ms % period_ms + period_ms) % period_ms;
 }
@@ -116,10 +116,27 @@ static void read_zone(struct tree *tree, const struct node *node, struct window_
     if (error != NULL) {
         refuse(tree, node->text.data, "time_zone is '%.100s': %s", window->zone, error);
     }
-    if (windows_are_local(window) && window->step_ms % PERIODS_DAY_MS != 0) {
-        refuse(tree, node->text.data,
-               "time_zone needs a size and a step of whole days or months; leave it out, and move "
-               "the window with an offset such as INTERVAL '-1' HOUR");
+}
+
+static bool counts_weeks(const struct node *interval)
+{
+    const char *text = interval->text.data;
+    for (size_t i = 0; i + strlen("week") <= interval->text.size; i++) {
+        if (strncasecmp(text + i, "week", strlen("week")) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Weeks count from Monday, 3 January 2000, as in time_bucket. 1970 began on a Thursday. */
+static void begin_on_monday(const struct node *period, struct window_call *window)
+{
+    int64_t period_ms = windows_period_ms(window);
+    window->counts_weeks = window->kind != WINDOW_SESSION && period_ms > 0 && counts_weeks(period);
+    if (window->counts_weeks) {
+        window->offset_ms =
+            (window->offset_ms + calendar_day(2000, 1, 3) * PERIODS_DAY_MS) % period_ms;
     }
 }
 
@@ -149,6 +166,7 @@ static void finish_call(struct parser *parser, struct node **arguments, struct w
     if (arguments[OFFSET] != NULL) {
         read_offset(tree, arguments[OFFSET], window);
     }
+    begin_on_monday(arguments[window->kind == WINDOW_HOP ? STEP : SIZE], window);
     if (arguments[ZONE] != NULL) {
         read_zone(tree, arguments[ZONE], window);
     }

@@ -146,13 +146,13 @@ const struct column *precision_find_time(const struct relation *relation)
     return NULL;
 }
 
-static void warn_of_nanoseconds(struct job *job, const struct column *time, const char *at)
+static void refuse_nanoseconds(struct job *job, const struct column *time, const char *at)
 {
     if (time->type->places > MICROSECOND_PLACES) {
-        job_warn(job, at,
-                 "\"%s\" is ordered by its microseconds, and not by its nanoseconds; declare it "
-                 "with the precision 6 if that is enough",
-                 time->name);
+        refuse(job->tree, at,
+               "\"%s\" is ordered by its microseconds, and not by its nanoseconds; declare it "
+               "with the precision 6 if that is enough",
+               time->name);
     }
 }
 
@@ -160,7 +160,7 @@ void precision_sort_by(struct job *job, struct entry *node, const struct column 
 {
     if (precision_has_microseconds(time)) {
         (void)entry_set_text(job->tree, node, "order_field", column_field(time));
-        warn_of_nanoseconds(job, time, node->at);
+        refuse_nanoseconds(job, time, node->at);
     }
 }
 
@@ -169,7 +169,7 @@ void precision_aggregate_by(struct job *job, struct entry *node, const struct co
     if (precision_has_microseconds(time)) {
         (void)entry_set_text(job->tree, entry_member(job->tree, node, "params"), "time",
                              time->path);
-        warn_of_nanoseconds(job, time, node->at);
+        refuse_nanoseconds(job, time, node->at);
     }
 }
 
@@ -188,16 +188,17 @@ static void watch_sources(struct job *job, struct lineage *time)
     }
 }
 
-void precision_warn_of_milliseconds(struct job *job, const struct relation *relation,
-                                    const char *construct, const char *at)
+void precision_check_milliseconds(struct job *job, const struct relation *relation,
+                                  const char *construct, const char *at)
 {
     const struct column *time = precision_find_time(relation);
     if (time != NULL && time->type->places > MILLISECOND_PLACES) {
-        job_warn(job, at,
-                 "%s goes by whole milliseconds, and ignores the microseconds of \"%s\"; declare "
-                 "it with the precision 3 if that is enough",
-                 construct, time->name);
-    } else if (time != NULL && time->type == type_of_kind(time->type->kind)) {
+        refuse(job->tree, at,
+               "%s goes by whole milliseconds, and ignores the microseconds of \"%s\"; declare "
+               "it with the precision 3 if that is enough",
+               construct, time->name);
+    }
+    if (time != NULL && time->type == type_of_kind(time->type->kind)) {
         watch_sources(job, time->lineage);
     }
 }

@@ -24,8 +24,8 @@ const struct column *precision_find_time(const struct relation *relation);
 /** These let a sorter, or an `aggregate`, order by the microseconds of a column. They take NULL. */
 void precision_sort_by(struct job *job, struct entry *node, const struct column *time);
 void precision_aggregate_by(struct job *job, struct entry *node, const struct column *time);
-/** Warns if a construct that goes by milliseconds gets a time that is declared with more places. */
-void precision_warn_of_milliseconds(struct job *job, const struct relation *relation,
-                                    const char *construct, const char *at);
+/** Refuses a job in which a construct that goes by milliseconds gets a time that is declared with more places. */
+void precision_check_milliseconds(struct job *job, const struct relation *relation,
+                                  const char *construct, const char *at);
 
 #endif

@@ -4,6 +4,7 @@
  * with each column replaced by its path and type. State is checked by this text, so it is a stored
  * format.
  */
+#include "calendar.h"
 #include "dialect.h"
 #include "dry_run.h"
 #include "foreign_syntax.h"
@@ -12,6 +13,7 @@
 #include "pitfalls.h"
 #include "sql_base/functions/table.h"
 #include "sql_base/functions/user.h"
+#include "zones.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -190,7 +192,10 @@ static void print_as_written(struct printer *printer, const struct node *node)
         struct token token = token_read(at, true);
         if (next < operands.count && (const char *)operands.items[next]->text.data <= token.at) {
             const struct node *operand = operands.items[next++];
-            if (compared != NULL && operand->parent == comparison) {
+            const char *instant = calendar_print_operand(printer->scope, node, operand);
+            if (instant != NULL) {
+                add(printer, instant, false);
+            } else if (compared != NULL && operand->parent == comparison) {
                 print_canonical(printer, operand, compared);
             } else {
                 print_node(printer, operand);
@@ -226,9 +231,12 @@ static void print_name(struct printer *printer, const struct node *name)
                name->token.size, name->token.at);
     }
     struct reference field = names_require(scope->job, scope->columns, name);
-    add(printer,
-        tree_format(printer->tree, "%s%s%s", field.column->path, field.steps, field.type->cast),
-        false);
+    const char *sql = tree_format(printer->tree, "%s%s", field.column->path, field.steps);
+    if (field.column->may_be_unconverted && type_is_instant(field.type)) {
+        sql = zones_apply(scope->job, field.column->zone,
+                          tree_format(printer->tree, "%s::timestamptz", sql));
+    }
+    add(printer, tree_format(printer->tree, "%s%s", sql, field.type->cast), false);
 }
 
 /* The types decide whether the fraction is kept, and not the spelling of one record's numbers. */
@@ -271,6 +279,13 @@ static void print_node(struct printer *printer, const struct node *node)
         return;
     }
     check_node(printer, node);
+    if (calendar_check(printer->scope, node)) {
+        struct printer inner = {printer->scope, printer->tree, .glues = true};
+        struct job *job = printer->scope->job;
+        print_as_written(&inner, node);
+        add(printer, zones_apply(job, job->zone, text_string(&inner.text)), false);
+        return;
+    }
     const char *rewritten = dialect_print(printer->scope, node);
     if (rewritten != NULL) {
         add(printer, rewritten, false);

@@ -38,13 +38,6 @@ struct meaning {
     int ranked_key_part, ranked_key_size;
 };
 
-/** The times that a value is computed from (zones.h). It is all zero if none has a zone. */
-struct zoned {
-    const char *zone;
-    bool has_utc, has_other;
-    bool is_converted; /* The user has chosen its zone, as with convert_tz. */
-};
-
 /** What becomes of the fields of a value. It belongs to row_fields.c. */
 struct row_use {
     struct names used, trimmed;
@@ -59,7 +52,7 @@ struct lineage {
     LIST(struct lineage *) inputs;
     bool is_copy; /* The value is that of an input, unchanged. */
     struct row_use row;
-    struct zoned zoned;
+    bool has_no_zone;     /* The value is a declared column that no zone has moved. */
     struct entry *source; /* The value is the time column of this source, or this is NULL. */
     bool is_truncated;    /* precision.c has found a node that ignores its microseconds. */
 };
@@ -77,7 +70,9 @@ struct column {
     const char *grouped_sql; /* It is the result of the group or bound with this SQL. */
     struct lineage *lineage; /* See lineage.h. */
     const struct declared_column *declaration; /* The columns of a source or operator have it. */
-    const char *derivation; /* This SQL gives one of them that is not a field of the records. */
+    const char *derivation;  /* This SQL gives one of them that is not a field of the records. */
+    const char *zone;        /* Its texts are in this zone. It is NULL for UTC. */
+    bool may_be_unconverted; /* Its SQL may get such a text as the producer wrote it (zones.h). */
 };
 
 /** A part of the key of a table. */
@@ -86,6 +81,7 @@ struct key_part {
     const struct type *type;
     /* If `top_n` keeps one row, this field with the rank 1 follows until the key is normalised. */
     const char *rank_name;
+    const char *zone; /* The producer writes this time in the zone. It is NULL for UTC. */
 };
 
 struct columns {
@@ -157,9 +153,11 @@ struct job {
     LIST(struct dependent) dependents;   /* These belong to dependencies.c. */
     LIST(struct row_writer) row_writers; /* These belong to row_fields.c. */
     const struct leat_user_functions *functions;
-    struct dry_run *dry_run; /* It is NULL until an expression needs it. */
-    struct zones *zones;     /* Private to zones.c. It is NULL if no source has a zone. */
-    uint8_t *spelled_sizes;  /* Private to spellings.c. */
+    struct dry_run *dry_run;    /* It is NULL until an expression needs it. */
+    const char *zone;           /* This is the job's `time_zone`, or NULL. */
+    const char *mentioned_zone; /* A job without one names this zone elsewhere. It may be NULL. */
+    bool is_local, changes_clocks; /* Its zone is not UTC, and has daylight saving time. */
+    uint8_t *spelled_sizes;        /* Private to spellings.c. */
     struct leat_sql_job *host;
     bool emits_at_commit; /* The job has SET emit = 'commit'. */
     bool has_dead_letters;
@@ -167,6 +165,11 @@ struct job {
     bool is_standard;        /* The file states SET dialect = 'standard'. */
     bool follows_error;      /* The refusal comes from an earlier one, so it is not reported. */
 };
+
+static inline bool job_has_zones(const struct job *job)
+{
+    return job->zone != NULL || job->mentioned_zone != NULL;
+}
 
 static inline int64_t larger(int64_t one, int64_t other)
 {

@@ -305,6 +305,14 @@ static void add_branch(struct job *job, struct relation *all, const struct relat
         struct column *column = &all->columns.items[i];
         const struct column *other = &branch->columns.items[i];
         const struct type *type = type_common(column->type, other->type);
+        if (type != NULL && job_has_zones(job) && type_is_time(column->type) &&
+            type_is_time(other->type) &&
+            type_is_instant(column->type) != type_is_instant(other->type)) {
+            refuse(job->tree, at,
+                   "the column \"%s\" has a date or a local time in only one of the queries; add "
+                   "a CAST to TIMESTAMPTZ there",
+                   column->name);
+        }
         if (type == NULL) {
             refuse(job->tree, at, "the column \"%s\" is %s here, but %s before; add a CAST",
                    column->name, other->type->name, column->type->name);

@@ -121,6 +121,22 @@ static void set_emit(struct job *job, const struct option *option)
     job->emits_at_commit = strcmp(value, "commit") == 0;
 }
 
+/* Earlier releases applied such a SET only to the timestamps of the records. */
+static void check_time_option(struct job *job, const struct option *option)
+{
+    const struct job_statement *source =
+        job_find(job, option->path.items[1], option->at)->statement;
+    for (int i = 0; !declared_rows_have_time_form(source) && i < source->columns.count; i++) {
+        const struct declared_column *column = &source->columns.items[i];
+        if (column->type != NULL && column->metadata == NULL && type_has_time(column->type)) {
+            refuse(job->tree, option->at,
+                   "this option also says how the column \"%s\" is written, so SET alone does not "
+                   "take it; write %s in the WITH of %s",
+                   column->name, option->path.items[2], source->name);
+        }
+    }
+}
+
 void statements_set(struct job *job, const struct option *option)
 {
     const char *const *path = option->path.items;
@@ -163,12 +179,9 @@ void statements_set(struct job *job, const struct option *option)
         entry_remove(node, strcmp(path[2], "topic") == 0 ? "topics" : "topic");
         entry_remove(node, "pattern");
     }
-    if (leat_sql_is_among(path[2], "timestamp_zone timestamp_unit timestamp_format") &&
-        entry_find(entry_find(node, "row"), "times") == NULL) {
-        job_note(job, option->at,
-                 "after SET, %s applies only to the timestamps of the records; to read the columns "
-                 "by it too, write it in the WITH of %s",
-                 path[2], path[1]);
+    if (strcmp(path[0], "sources") == 0 &&
+        leat_sql_is_among(path[2], "timestamp_zone timestamp_unit timestamp_format")) {
+        check_time_option(job, option);
     }
     put_option(job, node, option, 2);
 }
@@ -194,8 +207,9 @@ static const char *output_of(struct job *job, const char *name, const char *port
     const struct relation *relation = &definition->relation;
     bool is_view = definition->statement->kind == STATEMENT_VIEW;
     if (port == NULL && definition->output == NULL) {
-        definition->output =
-            is_view ? table_key_rename(job, *relation, at) : definition->statement->name;
+        struct relation shown = *relation;
+        shown.from = is_view ? table_key_rename(job, shown, at) : NULL;
+        definition->output = is_view ? zones_show(job, shown, at) : definition->statement->name;
     }
     if (port == NULL) {
         return definition->output;
@@ -268,15 +282,14 @@ static const char *add_key(struct job *job, const struct job_statement *statemen
     }
     const char *key = print_result(&scope, statement->partition);
     const struct type *type = infer_type(&scope, statement->partition);
-    if (job_find(job, table, at)->statement->kind == STATEMENT_VIEW) {
-        zones_note_key(job, zones_follow(&scope, statement->partition));
-    }
     (void)relation_select(
         job, &relation, job_free_name(job, tree_format(job->tree, "%s__key", statement->name)),
         tree_format(job->tree, "(%s)%s AS key, record.value", exact_sql(job, key, type),
                     type->kind == TYPE_BOOLEAN ? "::text" : ""),
         "", at);
-    return relation.from;
+    return job_find(job, table, at)->statement->kind == STATEMENT_VIEW
+               ? zones_show(job, relation, at)
+               : relation.from;
 }
 
 /* PARTITION BY gets the records of a source unchecked, but a cast may not read their time column.
@@ -284,14 +297,23 @@ static const char *add_key(struct job *job, const struct job_statement *statemen
 static bool convert_time_column(struct job *job, const struct job_statement *sink,
                                 const struct definition *input, struct relation *records)
 {
-    if (input->statement->time == NULL || !declared_rows_convert_times(job, input)) {
+    if (input->statement->time == NULL) {
         return false;
     }
     const struct column *time = declared_columns_find_time(&input->relation);
-    if (!type_is_time(time->type) || column_is_timestamp(time) || time->derivation != NULL) {
+    if (!type_is_time(time->type) || column_is_timestamp(time) || time->derivation != NULL ||
+        !declared_rows_convert(job, input->statement, time)) {
         return false;
     }
-    const char *sql = tree_format(job->tree, "epoch_ms(record.timestamp)%s", time->type->cast);
+    const char *sql = "epoch_ms(record.timestamp)";
+    if (time->type->kind == TYPE_DATE && job->is_local) {
+        sql = zones_apply(job, job->zone, tree_format(job->tree, "%s::timestamptz::date", sql));
+    } else {
+        bool has_offset = job->zone != NULL || time->may_be_unconverted;
+        sql = tree_format(job->tree, "%s%s", sql,
+                          has_offset && type_is_instant(time->type) ? "::timestamptz"
+                                                                    : time->type->cast);
+    }
     (void)relation_select(
         job, records, job_free_name(job, tree_format(job->tree, "%s__time", sink->name)),
         tree_format(job->tree, "*, %s", result_sql(job, sql, time->name)), "", sink->at);

@@ -37,7 +37,9 @@ struct window_call {
     /* The size in calendar months. If it is set, the two durations are 0. */
     int months;
     int64_t offset_ms; /* It is not negative. */
-    const char *zone;  /* It is NULL unless time_zone is given. */
+    const char *zone;  /* The windows follow its clocks. It may be NULL. */
+    bool counts_weeks; /* Its period is written in weeks. */
+    bool is_settled;   /* windows_settle_zone has applied the zone. */
 };
 
 enum join_type { JOIN_INNER, JOIN_LEFT, JOIN_FULL };
@@ -117,6 +119,7 @@ struct over_clause {
     bool has_frame;
     bool is_range, has_interval; /* The frame is a RANGE, as the default is, and is bounded. */
     int64_t interval_ms;
+    const struct node *interval;
     const char *frame; /* It is NULL unless the operator `over` takes this frame. */
 };
 
@@ -125,6 +128,7 @@ struct declared_column {
     const struct type *type;            /* It is NULL for a computed column. */
     struct node *expression;            /* The expression of a computed column. */
     const char *metadata, *metadata_at; /* This is what METADATA reads, or NULL. */
+    const char *zone, *unit, *format;   /* Its WITH gives these. Each may be NULL. */
     bool is_not_null;
 };
 
@@ -190,5 +194,8 @@ static inline bool names_have(struct names names, const char *name)
     }
     return found;
 }
+
+/** Returns whether the expression is that name alone, in any case. Takes NULL. */
+bool job_is_named(struct tree *tree, const struct node *node, const char *name);
 
 #endif

@@ -142,7 +142,7 @@ static void look_up(struct join *join, const struct equality *const *parts)
         sort_updates(job, join->right.updater);
         /* The versions of a computed table have no column, so the stream's time stands for them. */
         const struct relation *timed = join->right.updater != NULL ? &join->left : &join->right;
-        precision_warn_of_milliseconds(job, timed, "AS OF", as_of->text.data);
+        precision_check_milliseconds(job, timed, "AS OF", as_of->text.data);
     }
 }
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "table_keys.h"
+#include "zones.h"
 
 #include <string.h>
 
@@ -8,12 +9,16 @@ struct key_field table_key_part(struct job *job, const struct relation *table, i
                                 const char *name)
 {
     const struct key_part *part = &table->key.items[index];
-    struct column field = column_of_field(job, "key", part->name, part->type);
-    if (!table->has_normalised_key && table->key.count == 1) {
-        field.before = LEAT_SQL_BARE_KEY_BEFORE;
-        field.after = tree_format(job->tree, LEAT_SQL_BARE_KEY_AFTER "%s", part->type->cast);
+    const struct column field = column_of_field(job, "key", part->name, part->type);
+    const char *sql =
+        !table->has_normalised_key && table->key.count == 1
+            ? tree_format(job->tree, LEAT_SQL_BARE_KEY_BEFORE "%s" LEAT_SQL_BARE_KEY_AFTER,
+                          field.path)
+            : field.path;
+    if (!table->has_normalised_key && part->zone != NULL) {
+        sql = zones_apply(job, part->zone, tree_format(job->tree, "%s::timestamptz", sql));
     }
-    return (struct key_field){name, column_sql(job, &field), part->type};
+    return (struct key_field){name, tree_format(job->tree, "%s%s", sql, field.after), part->type};
 }
 
 void table_key_declare_same(struct job *job, struct entry *node)
@@ -103,7 +108,14 @@ const char *table_key_rename(struct job *job, struct relation view, const char *
     for (int i = 0; i < view.key.count; i++) {
         const char *name = find_selected(&view, i);
         is_renamed |= name != NULL && strcmp(name, view.key.items[i].name) != 0;
-        *list_add(job->tree, fields) = table_key_part(job, &view, i, name == NULL ? "" : name);
+        struct key_field field = table_key_part(job, &view, i, name == NULL ? "" : name);
+        /* Without its Z, a sink would take the time for a local one. */
+        if (job->zone != NULL && type_is_instant(field.type) &&
+            (field.type->kind == TYPE_TIMESTAMP || view.key.items[i].zone != NULL)) {
+            field.type = type_of_kind(TYPE_INSTANT);
+            is_renamed = true;
+        }
+        *list_add(job->tree, fields) = field;
     }
     if (!is_renamed) {
         return view.from;

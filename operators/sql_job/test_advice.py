@@ -195,8 +195,7 @@ class Advice(unittest.TestCase):
                 option = self.advice(r'write (\S+ = \S+) in the WITH of source "s"', sql.format(""), values, 1)
                 self.expect(sql.format(", " + option), values, [["2024-05-01T09:00:00", "2024-05-01"]])
         values = inserted(d=19844)
-        day = self.advice("declare that column as INT, and write (.*?);", DEBEZIUM.format("d DATE", "", "d FROM s"), values, 1)
-        self.expect(DEBEZIUM.format("d INT", "", f"{day} AS d FROM s"), values, [["2024-05-01"]])
+        self.expect(DEBEZIUM.format("d DATE", "", "d FROM s"), values, [["2024-05-01"]])
         values = inserted(i=90 * 10**6)
         unit = self.advice("as BIGINT, .* (INTERVAL '.*?')", DEBEZIUM.format("i INTERVAL", "", "i FROM s"), values, 1)
         self.expect(DEBEZIUM.format("i BIGINT", "", f"EXTRACT(EPOCH FROM i * {unit}) AS i FROM s"), values, [[90]])
@@ -244,12 +243,12 @@ class Advice(unittest.TestCase):
         self.tried(sql.format("nothing", "'\u2018b\u2019'"), values, 2)
         self.assertNotIn("typographic", self.log)
 
-    def test_a_local_source_gets_the_zone_or_the_offset_of_its_windows(self):
+    def test_a_local_source_gets_the_zone_of_its_windows(self):
         values = [{"n": 1, "t": "2024-01-01 00:10:00"}, {"n": 2, "t": "2024-01-01 05:50:00"}]
         sql = TIMED.format("", " WITH (timestamp_zone = 'Asia/Kolkata')", "sum(n) AS n FROM TUMBLE(s, t, {}) GROUP BY window_end")
         for size in "INTERVAL '1' DAY", "INTERVAL '6' HOUR":
-            argument = self.advice(r"(time_zone => '\S+'|INTERVAL '\S+')", sql.format(size), values, 2)
-            self.expect(sql.format(f"{size}, {argument}"), values, [[3]])
+            setting = self.advice(r"(SET time_zone = '\S+')", sql.format(size), values, 2)
+            self.expect(f"{setting}; {sql.format(size)}", values, [[3]])
 
     def test_a_value_of_each_type_gets_a_cast_or_a_wider_type(self):
         sql = "CREATE SOURCE s (x {}); CREATE VIEW v AS SELECT {} AS x FROM s;"
@@ -321,7 +320,9 @@ class Advice(unittest.TestCase):
                            sum(n) AS x FROM TUMBLE(s, t, INTERVAL '1' DAY, time_zone => 'Europe/Berlin') GROUP BY window_time;
                            CREATE VIEW v""")
         values = [{"n": 1, "t": "2024-10-26 12:00:00"}, {"n": 2, "t": "2024-10-27 12:00:00"}]
-        interval = self.advice(r"write (INTERVAL '\d+' HOUR) to include", sql.format("INTERVAL '1' DAY"), values, 2)
+        setting = self.advice(r"(SET time_zone = '\S+')", sql.format("INTERVAL '1' DAY"), values, 2)
+        self.expect(f"{setting};" + sql.format("INTERVAL '1' DAY"), values, [[1, 2]])
+        interval = self.advice(r"write (INTERVAL '\d+' HOUR) to include", sql.format("INTERVAL '24' HOUR"), values, 2)
         self.expect(sql.format(interval), values, [[1, 2]])
 
     def test_an_operator_that_dates_rows_gets_a_filter_for_its_tombstones(self):

@@ -16,7 +16,7 @@ WINDOWS = "SELECT window_time AS t, k FROM TUMBLE({}, t, INTERVAL '1' {}) GROUP 
 FIXES = {
     "SELECT s.k FROM s JOIN u FOR SYSTEM_TIME AS OF PROCTIME() USING (k)": "write FOR SYSTEM_TIME AS OF the stream's time column",
     "SELECT s.k FROM s JOIN u FOR SYSTEM_TIME AS OF s.t USING (k)": "the interval in the table's WATERMARK",
-    WINDOWS.format("z", "DAY"): "the last argument time_zone => 'Europe/Berlin'",
+    WINDOWS.format("z", "DAY"): "SET time_zone = 'Europe/Berlin'",
 }
 
 

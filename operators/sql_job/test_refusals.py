@@ -39,7 +39,7 @@ QUERIES = [
     ("SELECT §TUMBLE_START(sold, INTERVAL '2' HOUR) AS t FROM sales GROUP BY TUMBLE(sold, INTERVAL '1' HOUR)", "does not match"),
     ("SELECT §HOP_END(sold, INTERVAL '1' HOUR, INTERVAL '2' HOUR) AS t FROM sales", "needs its window in GROUP BY"),
     ("SELECT 1 AS n FROM sales GROUP BY TUMBLE(sold, INTERVAL '1' HOUR), §TUMBLE(sold, INTERVAL '1' DAY)", "takes one window"),
-    ("SELECT * FROM TUMBLE(sales, sold, INTERVAL '1' HOUR, time_zone => §'Europe/Berlin')", "whole days or months"),
+    ("SELECT * FROM TUMBLE(sales, sold, INTERVAL '1' HOUR, time_zone => §'Europe/Atlantis')", "no zone of that name"),
     ("SELECT * FROM TUMBLE(sales, sold, INTERVAL '1' DAY, time_zone => §'Europe/Ulm')", "time_zone is 'Europe/Ulm'"),
     ("SELECT * FROM TUMBLE(sales, sold, INTERVAL '1' DAY, §'Europe/Berlin')", "a zone as time_zone =>"),
     ("SELECT * FROM TUMBLE(sales, sold, INTERVAL '1' MONTH, §INTERVAL '-1' HOUR)", "cannot be negative"),
@@ -129,7 +129,7 @@ QUERIES = [
 STATEMENTS = [
     ("§DROP VIEW v", "expected SET, or CREATE"),
     ("§INSERT INTO t SELECT * FROM sales", "write CREATE VIEW v AS its query"),
-    ("SET §'table.local-time-zone' = 'CET'", "timestamp_zone"),
+    ("SET §'table.local-time-zone' = 'CET'", "SET time_zone"),
     ("SET §'parallelism.default' = '2'", "leave out a setting of Flink"),
     ("§CREATE TABLE t (a INT) WITH ('connector' = 'jdbc'); INSERT INTO t SELECT 1", "params.upsert"),
     ("§CREATE TABLE t (a INT)", "write CREATE SOURCE t (a INT);"),

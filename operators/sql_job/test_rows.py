@@ -73,10 +73,10 @@ class Shapes(Case):
 
     def test_partition_by_on_a_source_converts_only_its_time_column(self):
         sql = """CREATE SOURCE s (t TIMESTAMP, u TIMESTAMP, WATERMARK FOR t AS t) WITH (timestamp_zone = '+02:00');
-                 CREATE SINK out FROM s PARTITION BY HOUR(t) || '-' || HOUR(u);"""
+                 CREATE SINK out FROM s PARTITION BY HOUR(t) || '-' || HOUR(u); SET time_zone = '+03:00';"""
         self.tried(sql, [(None, {"t": "2024-05-01 09:00", "u": "2024-05-01 09:00"})])
         self.assertEqual([(result["key"], result["value"]) for result in self.results],
-                         [("7-9", {"t": "2024-05-01T07:00:00", "u": "2024-05-01 09:00"})])
+                         [("10-10", {"t": "2024-05-01T07:00:00Z", "u": "2024-05-01 09:00"})])
 
 
 class Keys(Case):
@@ -147,15 +147,14 @@ class Times(Case):
                 value = dict(zip("dut", reversed(given), strict=True))
                 self.assertEqual((self.tried(sql, [(None, value)]), self.warnings), ([row], ""))
 
-    def test_nested_times_are_converted_and_the_note_gives_the_local_time(self):
+    def test_nested_times_are_converted_and_convert_tz_gives_the_local_time(self):
         sql = """CREATE SOURCE s (d DATE, "a.b" ROW<t TIMESTAMPTZ, l ARRAY<TIMESTAMP>>, x TIMESTAMP, WATERMARK FOR d AS d)
                  WITH (timestamp_zone = 'Asia/Tokyo'); SET dialect = 'standard'; CREATE VIEW v AS SELECT {} FROM s;""" + SINK
         records = [(None, {"d": "2026-03-01", "a.b": {"t": "2026-03-01 10:00", "l": [None, "2026-03-01"]},
                            "x": "2026-03-01 05:00"})]
         self.assertEqual(self.tried(sql.format('d, "a.b"'), records),
                          [["2026-03-01", {"t": "2026-03-01T01:00:00Z", "l": [None, "2026-02-28T15:00:00"]}]])
-        local = re.search(r"convert_tz\(.*?\)", self.log)[0]
-        self.assertEqual(self.tried(sql.format(f"HOUR({local}) AS h"), records), [[5]])
+        self.assertEqual(self.tried(sql.format("HOUR(convert_tz(x, 'UTC', 'Asia/Tokyo')) AS h"), records), [[5]])
 
     def test_a_session_and_a_version_warn_only_if_a_time_has_microseconds(self):
         sql = "CREATE SOURCE s (k INT, t {}, WATERMARK FOR t AS t); CREATE VIEW v AS SELECT count(*) AS n FROM {};" + SINK

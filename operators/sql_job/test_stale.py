@@ -46,7 +46,7 @@ EDITS = [
     ([("pages AS x", "cents AS x")], {"sums_groups": 'column "total" (sum(x)) has changed', "ranked_join_sums": '"total" has'}),
     ([("total", "summed")], {"sums": 'column "summed" is new', "ranked_join_sums": 'column "summed" is new'}),
     ([("pages + ", "pages * ")], {"newest_last": 'column "y" has', "steps_over": 'column "before"', "seen_distinct": '"p" has'}),
-    ([("CREATE VIEW held", "SET sources.scans.timestamp_zone = 'Asia/Tokyo'; CREATE VIEW held")],
+    ([("cents INT, t TIMESTAMP", "cents INT, t TIMESTAMP WITH (zone = 'Asia/Tokyo')")],
      {"newest_last": 'column "t"', "steps_over": 'column "before"', "pairs_join_b": "its time column"}),
     ([("'2' HOUR", "'3' HOUR")], {"pairs_join_b": "the upper bound"}),
     ([(" WHERE a.cents > 0", "")], {"pairs_join_b": "(WHERE) has changed"}),
@@ -133,7 +133,7 @@ class Stale(harness.TestCase):
         self.job.create_topics("of_v")
         self.put("scans", SCAN | {"u": SCAN["t"]})
         self.job.run()
-        self.edit(("CREATE VIEW v", "SET dialect = 'standard'; CREATE VIEW v"))
+        self.edit(("u TIMESTAMP", "u TIMESTAMP WITH (zone = 'UTC')"))
         self.assertRegex(self.told()["v_groups"], "^stale the zone")
 
     def test_state_stays_stale_until_the_fix_is_followed(self):

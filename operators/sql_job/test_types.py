@@ -124,10 +124,10 @@ class Types(harness.TestCase):
         params = json.loads(self.job.call("compile").stdout)["operators"]["v0_join_c"]["params"]
         self.assertEqual((params["before"], params["after"]), ("10s", "20s"))
 
-    def test_a_session_warns_of_microseconds(self):
-        self.expect(f"CREATE SOURCE s ({TIMED});",
-                    {"SELECT count(*) AS n FROM SESSION(s, t, INTERVAL '1' SECOND) GROUP BY window_end": [1]},
-                    "SESSION goes by whole milliseconds", s=[{"t": at(5)}])
+    def test_a_session_is_refused_for_declared_microseconds(self):
+        self.job.write_file("job.sql", f"CREATE SOURCE s ({TIMED}); CREATE VIEW v AS SELECT count(*) AS n "
+                                       "FROM SESSION(s, t, INTERVAL '1' SECOND) GROUP BY window_end; CREATE SINK out FROM v;")
+        self.assertRegex(self.job.check(code=2), "SESSION goes by whole milliseconds.* precision 3")
 
     def test_nested_values_are_equal_by_their_types(self):
         row = "ROW<n INT, m MAP<TEXT, DOUBLE>, l ARRAY<TEXT>>"

@@ -68,23 +68,23 @@ class Windows(harness.TestCase):
         done = self.job.call("try", f"--input=s={self.job.write_file('s.csv', text)}", "--output", "json")
         self.assertNotIn("level=warn", done.stderr)
         rows = {}
-        for line in harness.objects(re.sub(r'"2024-([-\dT:]+):00"', r'"\1"', done.stdout)):
+        for line in harness.objects(re.sub(r'"2024-([-\dT:]+):00(Z|\+[\d:]+)?"', r'"\1"', done.stdout)):
             rows.setdefault(line["node"].removeprefix("out_"), []).append(tuple(line["value"].values()))
         return {name: sorted(found) for name, found in rows.items()}
 
     def test_each_view_has_the_rows_of_its_query(self):
-        self.write(**{name: query for name, (query, _) in VIEWS.items()})
+        self.write("; SET time_zone = 'UTC'", **{name: query for name, (query, _) in VIEWS.items()})
         self.assertEqual(self.tried(), {name: rows for name, (_, rows) in VIEWS.items()})
 
     def test_the_advice_on_local_time_aligns_the_windows(self):
         query, zone = "SELECT window_start FROM TUMBLE(s, t, {}) WHERE x = 2 GROUP BY 1", " WITH (timestamp_zone = '{}')"
-        for size, name, start in ((DAY, "Asia/Kolkata", "18:30"), ("INTERVAL '6' HOUR", "Asia/Kolkata", "18:30"),
-                                  ("INTERVAL '6' HOUR", "Asia/Tokyo", "15:00")):
+        for size, name, start in ((DAY, "Asia/Kolkata", "00:00"), ("INTERVAL '6' HOUR", "Asia/Kolkata", "00:00"),
+                                  ("INTERVAL '6' HOUR", "Asia/Tokyo", "00:00")):
             with self.subTest(size=size, zone=name):
                 self.write(zone.format(name), v=query.format(size))
-                advice = re.search(r"give the window .*?((time_zone =>|INTERVAL) '.*?')", self.job.check(code=2))[1]
-                self.write(zone.format(name), v=query.format(f"{size}, {advice}"))
-                self.assertEqual(self.tried(), {"v": [(f"10-26T{start}",)]})
+                advice = re.search(r"SET time_zone = '.*?'", self.job.check(code=2))[0]
+                self.write(f"{zone.format(name)}; {advice}", v=query.format(size))
+                self.assertEqual(self.tried(), {"v": [(f"10-27T{start}",)]})
 
     def test_a_local_time_is_converted_where_it_meets_a_bound(self):
         self.write(" WITH (timestamp_zone = 'Asia/Tokyo')",

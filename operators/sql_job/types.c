@@ -23,6 +23,22 @@ const struct type *type_of_kind(enum type_kind kind)
     return &plain_types[kind];
 }
 
+const struct type *type_of_local_time(void)
+{
+    static const struct type local = {TYPE_TIMESTAMP, "TIMESTAMP", "::timestamp", .is_local = true};
+    return &local;
+}
+
+bool type_has_time(const struct type *type)
+{
+    bool found = type_is_time(type) || type->kind == TYPE_CLOCK ||
+                 (type->element != NULL && type_has_time(type->element));
+    for (int i = 0; i < type->fields.count; i++) {
+        found |= type_has_time(type->fields.items[i].type);
+    }
+    return found;
+}
+
 const struct type *type_of_decimal(struct tree *tree, int places)
 {
     struct type *type = tree_allocate(tree, sizeof *type);
@@ -90,6 +106,10 @@ const struct type *type_common(const struct type *one, const struct type *other)
     }
     if (from_one && one->kind == other->kind) {
         return type_from_one(TYPE_JSON);
+    }
+    if ((one->is_local && other->kind == TYPE_DATE) ||
+        (other->is_local && one->kind == TYPE_DATE)) {
+        return type_of_local_time();
     }
     bool related = one->kind == other->kind || (type_is_number(one) && type_is_number(other)) ||
                    (type_is_time(one) && type_is_time(other));
@@ -171,7 +191,7 @@ static const struct type *parse_scalar(struct parser *parser, struct type_remark
     } else if (cast->target == CAST_DECIMAL) {
         type->cast = tree_format(parser->tree, "::decimal(%d,%d)", cast->precision, cast->scale);
         type->places = cast->scale;
-    } else if (type_is_time(type)) {
+    } else if (type_has_time(type)) {
         type->places = cast->precision;
     }
     return type;

@@ -38,12 +38,14 @@ struct type {
     const struct type *element; /* An ARRAY or a MAP has one. */
     LIST(struct row_field) fields;
     bool is_map;
+    bool is_local;        /* This TIMESTAMP is what the clocks of some zone show (calendar.h). */
     bool counts_from_one; /* It is or holds an array of SQL. The index of JSON counts from 0. */
     bool is_canonical;    /* Equal values of this ROW, MAP or ARRAY have equal texts. */
     int places; /* These are the most of a DECIMAL, or the declared ones of a time's seconds. */
 };
 
 const struct type *type_of_kind(enum type_kind kind);
+const struct type *type_of_local_time(void);
 /** The type of a computed DECIMAL. Its cast does not round. */
 const struct type *type_of_decimal(struct tree *tree, int places);
 /** The type that a cast gives. It has no precision, since the cast has applied that. */
@@ -80,5 +82,13 @@ static inline bool type_is_time(const struct type *type)
 {
     return type->kind >= TYPE_DATE && type->kind <= TYPE_INSTANT;
 }
+
+static inline bool type_is_instant(const struct type *type)
+{
+    return type->kind == TYPE_INSTANT || (type->kind == TYPE_TIMESTAMP && !type->is_local);
+}
+
+/** Whether it is a time or a TIME, or has one at any depth. */
+bool type_has_time(const struct type *type);
 
 #endif

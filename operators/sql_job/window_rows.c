@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Gives rows the bounds of their windows. */
+#include "base/periods.h"
 #include "base/stored.h"
 #include "lineage.h"
 #include "narrow.h"
@@ -99,6 +100,7 @@ void window_rows_add_bounds(struct selection *selection, struct relation *relati
     static const char *const names[] = {"", "window_start", "window_end", "window_time"};
     struct job *job = selection->job;
     const struct column *time = find_time(selection, relation, window);
+    windows_settle_zone(job, (struct window_call *)(uintptr_t)window);
     uint32_t hash = windows_hash(lineage_read(time->lineage), window);
     struct columns columns = {0};
     for (int i = 0; i < relation->columns.count; i++) {
@@ -157,6 +159,13 @@ void window_rows_assign(struct selection *selection, struct relation *relation,
     narrow_to_declared(selection, relation);
     if (window->kind == WINDOW_CUMULATE) {
         relation_add_filter(job, relation, tree_format(tree, "%s > " TIMESTAMP_PATH, end));
+    }
+    if (window->kind == WINDOW_CUMULATE && windows_are_local(window) &&
+        window->step_ms < PERIODS_DAY_MS) { /* The clocks may skip a step. */
+        const char *earlier = tree_format(tree, "%s - %" PRId64, to_end, window->step_ms);
+        relation_add_filter(job, relation,
+                            tree_format(tree, "%s > %s", end,
+                                        windows_bound_sql(job, window, TIMESTAMP_PATH, earlier)));
     }
     (void)relation_select(job, relation, selection_name_helper(selection, "windows"),
                           tree_format(tree, "%s, %s, %s", result_sql(job, "record.value", "row"),

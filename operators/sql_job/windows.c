@@ -4,6 +4,7 @@
 
 #include "base/periods.h"
 #include "base/stored.h"
+#include "dialect.h"
 #include "lineage.h"
 
 #include <inttypes.h>
@@ -18,9 +19,8 @@ int64_t windows_period_ms(const struct window_call *window)
 
 int64_t windows_longest_ms(const struct window_call *window)
 {
-    enum { CLOCK_CHANGE_MS = 3 * 3600 * 1000 };
     return window->size_ms + (int64_t)window->months * 31 * PERIODS_DAY_MS +
-           (windows_are_local(window) ? CLOCK_CHANGE_MS : 0);
+           (windows_are_local(window) ? WINDOWS_CLOCK_CHANGE_MS : 0);
 }
 
 static const char *zone_of(const struct window_call *window)
@@ -74,6 +74,25 @@ uint32_t windows_hash(uint32_t hash, const struct window_call *window)
     }
     hash = lineage_mix(stored_hash(hash, zone_of(window)), (uint64_t)window->offset_ms);
     return lineage_mix(hash, (uint64_t)(windows_period_ms(window) - window->months));
+}
+
+void windows_settle_zone(struct job *job, struct window_call *window)
+{
+    leat_zone *zone = NULL;
+    if (window->is_settled || window->kind == WINDOW_SESSION) {
+        return;
+    }
+    window->is_settled = true;
+    /* With an offset that brings it back to Thursday, the user has seen the change. */
+    if (window->counts_weeks && window->offset_ms != 0) {
+        dialect_tell(job, window->at, CHANGED_WEEK, "a window of weeks");
+    }
+    window->zone = window->zone == NULL && job->is_local ? job->zone : window->zone;
+    if (windows_are_local(window) && leat_zone_open(window->zone, &zone) == NULL &&
+        !periods_follow_clocks(zone, windows_period_ms(window), &window->offset_ms)) {
+        window->zone = NULL;
+    }
+    leat_zone_close(zone);
 }
 
 /* ---- Bounds ---- */

@@ -11,11 +11,15 @@
 #include "keys.h"
 #include "relation.h"
 
+enum { WINDOWS_CLOCK_CHANGE_MS = 3 * 3600 * 1000 }; /* No change of the clocks is larger. */
+
 /** Returns how far the starts are apart, or 0 for months. */
 int64_t windows_period_ms(const struct window_call *window);
 /** Returns a length that no window exceeds. */
 int64_t windows_longest_ms(const struct window_call *window);
 bool windows_are_local(const struct window_call *window);
+/** Gives the window the job's zone, unless it has its own. A short one gets an offset instead. */
+void windows_settle_zone(struct job *job, struct window_call *window);
 bool windows_overlap(const struct window_call *window);
 bool windows_are_equal(const struct window_call *one, const struct window_call *other);
 /** Whether both are bounds of equal windows, at one stage. */

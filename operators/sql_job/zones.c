@@ -1,261 +1,263 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "zones.h"
 
-#include "declared_columns.h"
-#include "declared_rows.h"
-#include "messages.h"
+#include "dialect.h"
+#include "foreign_syntax.h"
+#include "record/time/zone.h"
 
 #include <string.h>
-#include <strings.h>
 
-/* An expression whose result depends on the zone of its times. */
-struct zone_use {
-    const struct node *node;
-    struct zoned times;
-    /* The expression also has a time in UTC. If not, it reads a date or a time of day. */
-    bool meets_utc;
-};
+/* ---- What the file says ---- */
 
-struct zones {
-    LIST(struct zone_use) uses;
-    bool meets_utc;
-    bool needs_local; /* A key or the user's own conversion takes the other times as local. */
-};
-
-struct zoned zones_unite(struct zoned one, struct zoned other)
+static const char *expanded(struct job *job, const char *text, const char *at)
 {
-    return (struct zoned){one.zone != NULL ? one.zone : other.zone, one.has_utc || other.has_utc,
-                          one.has_other || other.has_other, one.is_converted || other.is_converted};
+    const char *wrong = text == NULL ? NULL : job->host->expand(job->host, &text);
+    if (wrong != NULL) {
+        refuse(job->tree, at, "%s", wrong);
+    }
+    return text;
 }
 
-/* ---- Sources ---- */
-
-static bool has_timestamp(const struct type *type)
+bool zones_is_local(const char *name)
 {
-    bool found =
-        type->kind == TYPE_TIMESTAMP || (type->element != NULL && has_timestamp(type->element));
-    for (int i = 0; i < type->fields.count; i++) {
-        found |= has_timestamp(type->fields.items[i].type);
+    leat_zone *zone = NULL;
+    bool is_local = name != NULL && leat_zone_open(name, &zone) == NULL && !leat_zone_is_utc(zone);
+    leat_zone_close(zone);
+    return is_local;
+}
+
+static bool has_path(const struct option *option, const char *const *path, int count)
+{
+    bool is_same = option->path.count == count && option->value.kind == ENTRY_TEXT;
+    for (int i = 0; is_same && i < count; i++) {
+        is_same = strcmp(option->path.items[i], path[i]) == 0;
+    }
+    return is_same;
+}
+
+/* Returns the last option of the statement with that path, or else `found`. */
+static const struct option *find_in(const struct job_statement *statement, const char *const *path,
+                                    int count, const struct option *found)
+{
+    for (int i = 0; i < statement->options.count; i++) {
+        found = has_path(&statement->options.items[i], path, count) ? &statement->options.items[i]
+                                                                    : found;
     }
     return found;
 }
 
-/* Release 0.5.0 took a zone only with a time column that is a field of the value. */
-static bool may_stay_local(const struct job *job, const struct definition *source)
+static const struct option *find_set(const struct job *job, const char *const *path, int count,
+                                     const struct option *found)
 {
-    const struct column *time = declared_columns_find_time(&source->relation);
-    return entry_find(declared_rows_node(job, source), "timestamp") != NULL &&
-           (time == NULL || time->derivation == NULL);
+    for (int i = 0; i < job->definitions.count; i++) {
+        const struct job_statement *statement = job->definitions.items[i].statement;
+        found = statement->kind == STATEMENT_SET ? find_in(statement, path, count, found) : found;
+    }
+    return found;
 }
 
-void zones_declare(struct job *job, const struct definition *source)
+static const char *text_of(struct job *job, const struct option *option)
 {
-    const struct entry *node = declared_rows_node(job, source), *zone = declared_rows_zone(node);
-    for (int i = 0; zone != NULL && i < source->relation.columns.count; i++) {
-        const struct column *column = &source->relation.columns.items[i];
-        bool is_other = !column->meaning.is_time && may_stay_local(job, source);
-        if (has_timestamp(column->type) && !column_is_timestamp(column) &&
-            column->derivation == NULL) {
-            column->lineage->zoned = (struct zoned){zone->text, !is_other, is_other};
+    return option == NULL ? NULL : expanded(job, option->value.text, option->at);
+}
+
+const char *zones_find_option(struct job *job, const struct job_statement *source, const char *key)
+{
+    const char *const path[] = {"sources", source->name, key};
+    return source->kind != STATEMENT_SOURCE || source->name == NULL
+               ? NULL
+               : text_of(job, find_set(job, path, 3, find_in(source, &key, 1, NULL)));
+}
+
+static void mention(struct job *job, const char *zone)
+{
+    job->mentioned_zone =
+        job->mentioned_zone == NULL && zones_is_local(zone) ? zone : job->mentioned_zone;
+}
+
+static void find_mentions(struct job *job)
+{
+    static const char *const of_operator[] = {"params", "time_zone"};
+    for (int i = 0; i < job->definitions.count; i++) {
+        const struct job_statement *statement = job->definitions.items[i].statement;
+        mention(job, zones_find_option(job, statement, "timestamp_zone"));
+        mention(job, text_of(job, find_in(statement, of_operator, 2, NULL)));
+        for (int j = 0; j < statement->columns.count; j++) {
+            const struct declared_column *column = &statement->columns.items[j];
+            mention(job, expanded(job, column->zone, column->at));
         }
     }
-    if (zone != NULL && job->zones == NULL) {
-        job->zones = tree_allocate(job->tree, sizeof *job->zones);
-    }
-}
-
-/* ---- Expressions ---- */
-
-static bool is_cast_to(const struct node *node, enum type_kind kind)
-{
-    return node->type == NODE_CAST && type_of_cast(node->cast)->kind == kind;
-}
-
-static bool reads_calendar(const struct node *node)
-{
-    return is_cast_to(node, TYPE_DATE) || is_cast_to(node, TYPE_CLOCK) ||
-           (node_calls(node, "date_trunc datetrunc") && node->count == 2) ||
-           node_calls(node, "date_part datepart year quarter month week weekofyear day dayofmonth "
-                            "dayofyear isodow isoyear hour last_day to_date date time strftime "
-                            "dayofweek date_format to_char dayname monthname #ceil_time");
-}
-
-static bool reads_row(const struct node *node)
-{
-    return node->type == NODE_NAME || node_calls(node, "now");
-}
-
-static bool is_in_utc(const struct type *type, struct zoned value)
-{
-    return (type->kind == TYPE_TIMESTAMP || type->kind == TYPE_INSTANT) && !value.is_converted &&
-           (value.has_utc || !value.has_other);
-}
-
-static void add_use(struct job *job, struct zone_use use)
-{
-    *list_add(job->tree, job->zones->uses) = use;
-    job->zones->meets_utc |= use.meets_utc || use.times.has_utc;
-}
-
-/* The first literal of such a call is the zone that the user takes the time to have. */
-static void follow_conversion(struct job *job, const struct node *call, struct zoned times)
-{
-    const leat_bytes from = call->children[call->children[0]->type != NODE_LITERAL]->text;
-    if (from.size == strlen("'UTC'") && strncasecmp(from.data, "'UTC'", from.size) == 0) {
-        add_use(job, (struct zone_use){call, times, true});
-    } else {
-        zones_note_key(job, times);
-    }
-}
-
-static struct zoned follow_operands(const struct scope *scope, const struct node *node)
-{
-    const struct nodes operands = print_operands(scope->job->tree, node);
-    struct zoned all = {0}, times = {0};
-    bool has_utc =
-        is_cast_to(node, TYPE_INSTANT) || node_calls(node, "epoch epoch_ms epoch_us unixepoch");
-    bool has_literal = false;
-    for (int i = 0; i < operands.count; i++) {
-        const struct node *operand = operands.items[i];
-        const struct zoned own = zones_follow(scope, operand);
-        const struct type *type = infer_type(scope, operand);
-        bool is_literal = !node_contains(operand, reads_row) && type->kind != TYPE_INSTANT;
-        all = zones_unite(all, own);
-        times = type->kind == TYPE_TIMESTAMP ? zones_unite(times, own) : times;
-        has_utc |= !is_literal && is_in_utc(type, own);
-        has_literal |= (is_literal && type->kind != TYPE_NULL) || type->kind == TYPE_DATE;
-    }
-    if (times.zone != NULL && node_calls(node, "convert_tz timezone") && node->count > 1) {
-        if (times.has_other) {
-            follow_conversion(scope->job, node, times);
+    for (struct token token = token_read(job->tree->begin, true); token.kind != TOKEN_END;
+         token = job_next_token(token)) {
+        if (token_is(token, "time_zone") && token_is(job_next_token(token), "=>")) {
+            const struct token name = job_next_token(job_next_token(token));
+            mention(job, name.kind == TOKEN_STRING ? tree_name(job->tree, token_first_step(name))
+                                                   : NULL);
         }
-        return (struct zoned){.is_converted = true};
-    }
-    if (times.has_other && times.is_converted) {
-        zones_note_key(scope->job, times);
-    }
-    bool compares = node->type >= NODE_COMPARE && node->type <= NODE_MATCH;
-    bool meets_utc = times.has_other && has_utc;
-    if (meets_utc || (times.zone != NULL && (reads_calendar(node) || (compares && has_literal)))) {
-        add_use(scope->job, (struct zone_use){node, times, meets_utc});
-    }
-    return all;
-}
-
-struct zoned zones_follow(const struct scope *scope, const struct node *node)
-{
-    if (scope->job->zones == NULL) {
-        return (struct zoned){0};
-    }
-    const struct column *column = scope_column(scope, node);
-    if (column == NULL && (node->type != NODE_NAME || names_is_boolean(node))) {
-        return follow_operands(scope, node);
-    }
-    if (column == NULL) {
-        const struct reference field = names_require(scope->job, scope->columns, node);
-        column = has_timestamp(field.type) ? field.column : NULL;
-    }
-    return column == NULL || column->lineage == NULL ? (struct zoned){0} : column->lineage->zoned;
-}
-
-/* A key that is computed from times of both kinds was wrong, so it may change. */
-void zones_note_key(struct job *job, struct zoned value)
-{
-    if (value.has_other) {
-        job->zones->needs_local |= !value.has_utc;
-        job->zones->meets_utc |= value.has_utc;
     }
 }
 
-/* ---- The choice ---- */
-
-static bool shows_utc(const struct definition *view)
+void zones_begin(struct job *job)
 {
-    bool has_other = false, has_utc = false;
-    for (int i = 0; i < view->relation.columns.count; i++) {
-        const struct column *column = &view->relation.columns.items[i];
-        const struct zoned value = column->lineage->zoned;
-        if (has_timestamp(column->type) && value.has_utc) {
-            return true;
-        }
-        has_other |= has_timestamp(column->type) && value.has_other;
-        has_utc |= is_in_utc(column->type, value);
+    static const char *const key = "time_zone";
+    const struct option *option = find_set(job, &key, 1, NULL);
+    job->zone = text_of(job, option);
+    if (job->zone == NULL) {
+        find_mentions(job);
+        return;
     }
-    return has_other && has_utc;
+    leat_zone *zone = NULL;
+    const char *wrong = leat_zone_open(job->zone, &zone);
+    if (wrong != NULL) {
+        refuse(job->tree, option->at, "time_zone is '%.100s': %s", job->zone, wrong);
+    }
+    const struct zone_offsets offsets = leat_zone_offsets(zone);
+    job->changes_clocks = offsets.least_ms != offsets.most_ms;
+    job->is_local = !leat_zone_is_utc(zone);
+    leat_zone_close(zone);
 }
 
-static void warn_of_use(struct job *job, const struct zone_use *use, bool keeps_local)
+/* ---- Columns ---- */
+
+const char *zones_apply(struct job *job, const char *zone, const char *sql)
 {
-    const struct node *node = use->node;
-    if (use->meets_utc && keeps_local) {
-        job_warn(job, node->text.data,
-                 "in %s, a local time of timestamp_zone is taken for one in UTC; write "
-                 "convert_tz(x, '%s', 'UTC') for each TIMESTAMP but the time column",
-                 sql_quote(node->text).text, use->times.zone);
-    } else if (!use->meets_utc && (use->times.has_utc || !keeps_local)) {
-        job_warn(job, node->text.data,
-                 "in %s, the time is in UTC, since timestamp_zone only says how to read it; write "
-                 "convert_tz(x, 'UTC', '%s') for the local time",
-                 sql_quote(node->text).text, use->times.zone);
+    return tree_format(job->tree, "leat_in_zone(%s, %s)", sql, text_quoted(job->tree, zone, '\''));
+}
+
+/* The source evaluates such a time column before it converts the other columns. */
+static bool computes_time(struct tree *tree, const struct job_statement *statement)
+{
+    bool found = false;
+    for (int i = 0; statement->time != NULL && i < statement->columns.count; i++) {
+        const struct declared_column *column = &statement->columns.items[i];
+        found |= column->expression != NULL && job_is_named(tree, statement->time, column->name);
+    }
+    return found;
+}
+
+static bool is_in_key(struct tree *tree, const struct job_statement *statement, const char *name)
+{
+    bool found = false;
+    for (int i = 0; i < statement->key.count; i++) {
+        found |= job_is_named(tree, statement->key.items[i], name);
+    }
+    return found;
+}
+
+/* `cast` converts the value of the column's path in the zone. */
+static void read_in_zone(struct job *job, struct column *column, const char *cast, const char *zone)
+{
+    column->before = tree_format(job->tree, "leat_in_zone(%s", column->before);
+    column->after = tree_format(job->tree, "%s, %s)%s", cast, text_quoted(job->tree, zone, '\''),
+                                column->type->cast);
+}
+
+void zones_take_unconverted(struct job *job, struct column *column)
+{
+    if (column->zone == NULL || column->may_be_unconverted || column_is_timestamp(column)) {
+        return;
+    }
+    column->may_be_unconverted = true;
+    if (type_is_instant(column->type)) {
+        read_in_zone(job, column, "::timestamptz", column->zone);
     }
 }
 
-/* Returns whether the job reads another TIMESTAMP of the source. */
-static bool settle_source(struct job *job, const struct definition *source, bool keeps_local)
+void zones_declare(struct job *job, const struct job_statement *statement, struct column *column)
 {
-    const char *zone = NULL, *other = NULL, *at = source->statement->name_at;
+    const struct declared_column *declared = column->declaration;
+    const char *zone = expanded(job, declared->zone, declared->at);
+    zone = zone != NULL ? zone : zones_find_option(job, statement, "timestamp_zone");
+    zone = zone != NULL ? zone : job->zone;
+    column->zone = zones_is_local(zone) ? zone : NULL;
+    if (column_is_timestamp(column) && column->type->kind == TYPE_DATE && job->is_local) {
+        read_in_zone(job, column, ")::timestamptz::date", job->zone);
+    }
+    if (statement->kind != STATEMENT_SOURCE || column->derivation != NULL ||
+        is_in_key(job->tree, statement, column->name) || computes_time(job->tree, statement)) {
+        zones_take_unconverted(job, column);
+    }
+}
+
+static bool has_instant(const struct type *type)
+{
+    bool found = type_is_instant(type) || (type->element != NULL && has_instant(type->element));
+    for (int i = 0; i < type->fields.count; i++) {
+        found |= has_instant(type->fields.items[i].type);
+    }
+    return found;
+}
+
+/* 0.6.0 did not convert a column of the key, and chose for the others unless the file had the
+ * standard dialect. */
+static void tell_of_local_columns(struct job *job, const struct definition *source)
+{
+    bool may_stay_local = !job->is_standard && source->statement->time != NULL;
     for (int i = 0; i < source->relation.columns.count; i++) {
         const struct column *column = &source->relation.columns.items[i];
-        const struct zoned value = column->lineage->zoned;
-        zone = value.zone != NULL ? value.zone : zone;
-        other = value.has_other && column->lineage->is_read ? column->name : other;
-        if (value.zone != NULL && column->meaning.key_part != 0 &&
-            (value.has_utc || !keeps_local)) {
-            job_warn(
-                job, at,
-                "timestamp_zone does not apply to the PRIMARY KEY, so there %s stays a local "
-                "time, while other times are in UTC; compare it with convert_tz(x, 'UTC', '%s')",
-                column->name, zone);
+        if (column->zone != NULL && column->declaration->zone == NULL &&
+            has_instant(column->type) && !column_is_timestamp(column) &&
+            (column->meaning.key_part != 0 ||
+             (!column->meaning.is_time && column->lineage->is_read &&
+              (may_stay_local || column->derivation != NULL)))) {
+            dialect_tell(job, column->declaration->at, CHANGED_LOCAL_COLUMN, column->name);
         }
     }
-    if (zone != NULL && keeps_local && may_stay_local(job, source)) {
-        declared_rows_keep_local(job, source);
-    }
-    if (other != NULL && keeps_local) {
-        (job->zones->meets_utc ? job_warn : job_note)(
-            job, at,
-            "with timestamp_zone, queries get the time column of %s in UTC, but each other "
-            "TIMESTAMP, such as %s, in local time; SET dialect = 'standard' gives all in UTC, and "
-            "needs empty state",
-            source->statement->name, other);
-    } else if (zone != NULL) {
-        job_note(job, at,
-                 "with timestamp_zone, queries get the times of %s in UTC; "
-                 "convert_tz(x, 'UTC', '%s') gives the local time",
-                 source->statement->name, zone);
-    }
-    return other != NULL;
 }
 
-struct other_times zones_choose(struct job *job)
+void zones_end(struct job *job)
 {
-    struct zones *zones = job->zones;
-    if (zones == NULL) {
-        return (struct other_times){0};
+    const struct entry *operators = entry_find(&job->root, "operators");
+    for (int i = 0; job_has_zones(job) && i < job->generated.count; i++) {
+        entry_set_literal(job->tree, entry_find(operators, job->generated.items[i]), "ignores_zone",
+                          "true");
     }
-    const struct definition *first = job->definitions.items, *end = first + job->definitions.count;
-    for (const struct definition *view = first; view < end; view++) {
-        zones->meets_utc |=
-            view->statement->kind == STATEMENT_VIEW && view->output != NULL && shows_utc(view);
+    for (int i = 0; i < job->definitions.count; i++) {
+        const struct definition *source = &job->definitions.items[i];
+        if (zones_is_local(zones_find_option(job, source->statement, "timestamp_zone"))) {
+            tell_of_local_columns(job, source);
+        }
     }
-    bool keeps_local = !job->is_standard && (zones->needs_local || !zones->meets_utc);
-    bool is_read = false;
-    for (const struct definition *source = first; source < end; source++) {
-        is_read |=
-            source->statement->kind == STATEMENT_SOURCE && settle_source(job, source, keeps_local);
+}
+
+/* ---- Outputs ---- */
+
+/* Returns the SQL with an offset for each time at or below these steps of its value. */
+static const char *add_offsets(struct job *job, const char *sql, const char *steps,
+                               const struct type *type)
+{
+    struct tree *tree = job->tree;
+    if (type_is_instant(type)) {
+        return tree_format(tree, "leat_with_offset(%s, %s%s)", sql,
+                           text_quoted(tree, job->zone, '\''), steps);
     }
-    for (int i = 0; i < zones->uses.count; i++) {
-        warn_of_use(job, &zones->uses.items[i], keeps_local);
+    if (type->element != NULL) {
+        sql = add_offsets(job, sql, tree_format(tree, "%s, ''", steps), type->element);
     }
-    return (struct other_times){is_read, keeps_local};
+    for (int i = 0; i < type->fields.count; i++) {
+        const struct row_field *field = &type->fields.items[i];
+        sql = add_offsets(job, sql,
+                          tree_format(tree, "%s, %s", steps, text_quoted(tree, field->name, '\'')),
+                          field->type);
+    }
+    return sql;
+}
+
+const char *zones_show(struct job *job, struct relation view, const char *at)
+{
+    struct text results = {0};
+    for (int i = 0; job->zone != NULL && i < view.columns.count; i++) {
+        const struct column *column = &view.columns.items[i];
+        const char *field = column_of_field(job, "value", column->name, column->type).path;
+        const char *sql = add_offsets(job, field, "", column->type);
+        if (sql != field) {
+            text_format(job->tree, &results, ", %s", result_sql(job, sql, column->name));
+        }
+    }
+    if (results.size > 0) {
+        (void)relation_select(job, &view,
+                              job_free_name(job, tree_format(job->tree, "%s__offsets", view.from)),
+                              tree_format(job->tree, "*%s", results.data), "", at);
+    }
+    return view.from;
 }

@@ -118,7 +118,7 @@ static struct stored_key ascending_part(leat_context *ctx, const struct term *te
     leat_bytes text = stored_after(equality_canonical(ctx, json), 1);
     text.size--;
     struct sql_value time;
-    if (term->is_binary || !sql_time_read(text, &time, &(int){0})) {
+    if (term->is_binary || !sql_time_read(text, &time)) {
         return escaped_part(ctx, TEXT, text);
     }
     struct stored_key part = {leat_scratch(ctx, 1 + sizeof time.time_us), 1 + sizeof time.time_us};

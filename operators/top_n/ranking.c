@@ -206,7 +206,7 @@ leat_status ranking_read_window(const struct ranking *ranking, leat_context *ctx
     TRY(expressions_get(ranking->expressions, FIRST_TERM + ranking->term_count, &json));
     json = json.data == NULL ? (leat_bytes){"null", 4} : json;
     const char *text = json.data;
-    if (*text == '"' && sql_time_read((leat_bytes){text + 1, json.size - 2}, &time, &(int){0})) {
+    if (*text == '"' && sql_time_read((leat_bytes){text + 1, json.size - 2}, &time)) {
         *end_ms = time.time_us / 1000;
     } else if (!leat_json_integer(json, 0, end_ms, NULL)) {
         *end_ms = 0;

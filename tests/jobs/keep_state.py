@@ -48,7 +48,7 @@ class KeepState(harness.TestCase):
     def test_what_would_misread_the_state_is_refused(self):
         window = {"window": "tumbling", "size": "1h", "columns": COLUMNS}
         self.begin(job(**window))
-        for change, code in (({"size": "2h"}, 2), ({"offset": "5m"}, 2), ({"time_zone": "Asia/Tokyo"}, 2),
+        for change, code in (({"size": "2h"}, 2), ({"offset": "5m"}, 2), ({"time_zone": "Asia/Kathmandu"}, 2),
                              ({"columns": ["max(n + 0) AS total", COLUMNS[1]]}, 2), ({"columns": COLUMNS[::-1]}, 2),
                              ({"columns": COLUMNS[:1]}, 2), ({"by": None}, 1)):
             with self.subTest(change):

@@ -65,12 +65,11 @@ class LocalDays(ApplicationCase):
                          'node "days".*`time_zone` is "Europe/Atlantis": tzdata has no zone of that name')
 
     def test_other_windows_are_refused(self):
-        for params in ({}, {"window": "session", "gap": "1d"}, {"window": "tumbling", "size": "36h"},
-                       {"window": "hopping", "size": "1d", "advance": "12h"}):
+        for params in ({}, {"window": "session", "gap": "1d"}, {"window": "sliding", "size": "1d"}):
             with self.subTest(params):
                 self.aggregate(time_zone="Europe/Berlin", **params)
                 self.assertRegex(self.app.run_command("check", code=2),
-                                 "days.*`time_zone` needs windows whose `size` and `advance` are whole days")
+                                 "days.*`time_zone` has an effect only with window")
 
 
 if __name__ == "__main__":

@@ -60,7 +60,7 @@ class UtcWindows(Case):
     def test_try_names_the_fix_that_gives_one_local_day(self):
         rides = self.job.write_file("rides.csv", "at,id\n2023-07-04 06:00:00,x\n2023-07-04 23:30:00,x\n")
         self.define(local("America/Chicago"), days=window("a", keys={"by": "id"}))
-        self.assertIn('set "time_zone": "America/Chicago"', self.job.call("try", rides, code=2).stderr)
+        self.assertIn('give the file "time_zone": "America/Chicago"', self.job.call("try", rides, code=2).stderr)
         for zone, counts in ("UTC", [1, 1]), ("America/Chicago", [2]):
             self.define(local("America/Chicago"), days=window("a", keys={"by": "id"}, time_zone=zone))
             done = self.job.call("try", rides, "--output", "json")
@@ -70,13 +70,16 @@ class UtcWindows(Case):
         for given in (window("a", "7d"), window("a", "1mo"), window("a", DAY), window("a", "7d", "hopping", advance="1d"),
                       window("a", offset="23h"), window("a", emit="update")):
             self.define(local("Europe/Berlin"), days=given)
-            self.expect('days: .*aligned to UTC, but source "a" has the "timestamp_zone" Europe/Berlin; set "time_zone"')
+            self.expect('days: .*aligned to UTC, but source "a" has the "timestamp_zone" Europe/Berlin; give the file "time_zone"')
 
-    def test_shorter_windows_get_an_offset(self):
-        for zone, size, fix in (("Asia/Kolkata", "1h", '"30m" in its "params", or'), ("-05:00", "6h", '"5h" in its "params", or'),
-                                ("Europe/Berlin", "8h", '"7h" in its "params" to align them while the clocks show winter')):
-            self.define(local(zone), shifts=window("a", size))
-            self.expect(f'set "offset": {fix}')
+    def test_shorter_windows_get_the_zone_too(self):
+        rides = self.job.write_file("rides.csv", "at,id\n2023-07-04 00:00:00,x\n2023-07-04 00:59:00,x\n")
+        for zone, size in ("Asia/Kolkata", "1h"), ("-05:00", "6h"), ("Europe/Berlin", "8h"):
+            self.define(local(zone), shifts=window("a", size, keys={"by": "id"}))
+            self.expect(f'give the file "time_zone": "{zone}"')
+            [result] = harness.objects(self.job.call("try", rides, "--output", "json", "--set", f"time_zone={zone}").stdout)
+            start = datetime.datetime.fromtimestamp(result["value"]["window_start"] / 1000, datetime.UTC)
+            self.assertEqual((result["value"]["count"], f"{start:%H:%M}"), (2, {"1h": "18:30", "6h": "05:00", "8h": "22:00"}[size]))
 
     def test_windows_with_the_same_bounds_in_the_zone(self):
         for zone, given in (("UTC", window("a")), ("Africa/Abidjan", window("a")), ("Europe/Berlin", window("a", "1h")),
@@ -94,7 +97,7 @@ class UtcWindows(Case):
         self.define(local("Asia/Tokyo"), days=window("a", time_zone="UTC"), months=window("days", "1mo"))
         self.expect()
         self.define(days=window("a", time_zone="Asia/Tokyo"), months=window("days", "1mo"))
-        self.expect('months: .*node "days" has the "time_zone" Asia/Tokyo; set "time_zone"')
+        self.expect('months: .*node "days" has the "time_zone" Asia/Tokyo; give the file "time_zone"')
 
     def test_the_zone_of_a_lookup_table_does_not_count(self):
         self.define(local("Asia/Tokyo"), joined=pair("join_table", "b", "a", history="1d"), days=window("joined"))

@@ -11,12 +11,13 @@ CHANGED = {
     "concat(a::timestamp)": "a space", "CAST(a AS TEXT)": "now gives a text", "coalesce(CAST(a AS TIMESTAMP), b)": "a time",
     "a::text = DATE '2024-05-01'": "::text after both", "substring(a FROM -2)": "from the end",
     "EXTRACT(SECOND FROM a)": "microsecond", "round(a::double)::text": ".0",
-    "(SELECT concat(round(a)) AS key)": "in a key",
+    "(SELECT concat(round(a)) AS key)": "in a key", "a >= '2024-05-01 10:00'": "left(x, 19)",
 }
 SAME = ["a > 1", "a LIKE '%1_'", "a ILIKE 'x%'", "a[1]", "a / 100.0", "a::decimal / b", "a::int / 2", "timestamp / 1000",
         "a // b",
         "a::int % 5", "a::text", "concat(a, b + 1)", "'n' || (a + 1)", "json_array(a, b::boolean)", "hour(CAST(a AS TIMESTAMP))",
-        "substring(a FROM 2)", "EXTRACT(MINUTE FROM a)", "concat(round(a))", "INTERVAL '1 day' / a"]
+        "substring(a FROM 2)", "EXTRACT(MINUTE FROM a)", "concat(round(a))", "INTERVAL '1 day' / a",
+        "a >= '2024-05-01T10:00Z'"]
 
 
 def main():

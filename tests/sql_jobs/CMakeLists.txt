@@ -11,10 +11,12 @@ leat_add_script_test(sql_jobs_idle_table LABEL operator COMMAND ${tester} --seed
 leat_add_script_test(sql_jobs_moved_side_sorted LABEL operator COMMAND ${tester} --seeds 500420 --ways try)
 leat_add_script_test(sql_jobs_moved_side_windowed LABEL operator COMMAND ${tester} --seeds 600230 --ways try
     --constructs interval_join earlier_rows first_or_last fixed_windows sessions lookup)
+leat_add_script_test(sql_jobs_zones LABEL operator COMMAND ${tester} --zones --seeds 1..6 --ways try json)
 if(NOT LEAT_SANITIZE)
     # Each is a part of scripts/prove, which has 30 minutes.
     leat_add_script_test(sql_jobs_more LABEL random_jobs prove TIMEOUT 3600 COMMAND ${tester} --seeds 1..250 --parallel 6)
     leat_add_script_test(sql_jobs_failing LABEL random_jobs prove TIMEOUT 3600 COMMAND ${tester} --failing --seeds 1..60 --parallel 6)
+    leat_add_script_test(sql_jobs_more_zones LABEL random_jobs prove TIMEOUT 3600 COMMAND ${tester} --zones --seeds 1..250 --parallel 6)
     foreach(first RANGE 251 1000 250)
         math(EXPR last "${first} + 249")
         leat_add_script_test(sql_jobs_from_${first} LABEL random_jobs prove TIMEOUT 3600

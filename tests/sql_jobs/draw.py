@@ -7,7 +7,6 @@ import re
 import aggregates
 import declarations
 import duckdb
-import producers
 import queries
 import rankings
 import row_fields
@@ -20,6 +19,8 @@ ROW_LIMIT = 300
 
 
 class Job:
+    is_in_utc = False
+
     def __init__(self, seed, constructs):
         self.chance = random.Random(seed)
         self.database = duckdb.connect(config={"threads": 1})
@@ -46,7 +47,6 @@ class Job:
         if "row_fields" in constructs if constructs else seed % 4 == 1:
             row_fields.add_joins(self, values, seed)
         self.add_last_views(values)
-        self.is_standard = any(map(producers.may_stay_local, self.sources))
         self.database.close()
         self.views = self.relations[len(self.sources):]
         read = {relation.name for view in self.views for relation in view.inputs}
@@ -83,7 +83,7 @@ class Job:
 
     def text(self):
         return "".join(line + "\n" for line in (
-            *["SET dialect = 'standard';"] * self.is_standard,
+            *["SET time_zone = 'UTC';"] * self.is_in_utc,
             *map(sources.declaration, self.sources),
             *(f"CREATE VIEW {view.name} AS {declarations.without_raw_fields(for_leat(view.query), self.sources)};"
               for view in self.views),

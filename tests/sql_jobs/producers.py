@@ -34,12 +34,6 @@ def write_times(chance, source):
                   for name in names if value.get(name)}
 
 
-def may_stay_local(source):
-    """Only the standard dialect always gives a second TIMESTAMP in UTC, as DuckDB has it here."""
-    has_other = any(column.type == TIMESTAMP and column.role != "time" for column in source.columns)
-    return has_other and bool(source.with_role("time")) and any("timestamp_zone" in option for option in source.options)
-
-
 def add_others(chance, source, flaw, values):
     source.flaws += (flaw,)
     for record in chance.sample(source.records, 2):

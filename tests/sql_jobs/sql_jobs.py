@@ -25,15 +25,18 @@ import producers
 import splits
 import upserts
 import ways
+import zones
 from relations import FINE, LONG, ROW, ROWS, TIMESTAMP
 
 WAYS = ways.WAYS | {"edit": edits.with_edit, "split": splits.with_split, "backup": backups.with_backup,
-                    "emit": emitting.with_emit}
+                    "emit": emitting.with_emit, "json": zones.in_json}
 SETTINGS = "SET state.directory = 'state';\n"
 
 
-def plain(value, type_):
-    """DuckDB's value as JSON has it. A fraction of a second loses its last zeros."""
+def plain(value, type_, suffix):
+    """DuckDB's value as JSON has it. A fraction of a second loses its last zeros. Leat's times must end with the suffix."""
+    if type_ == TIMESTAMP and isinstance(value, str):
+        value = value.removesuffix(suffix) if value.endswith(suffix) else f"{value} without {suffix}"
     if type_ in (LONG, FINE) and value is not None:
         return repr(float(value)) if type_ == FINE else f"{decimal.Decimal(getattr(value, 'text', value)):z.30f}"
     if type_ in (ROW, ROWS):
@@ -52,12 +55,12 @@ def is_same(one, other):
     return one == other if isinstance(one, dict) else repr(one) == repr(other)
 
 
-def difference(view, expected, found):
+def difference(view, expected, found, suffix=""):
     names = [column.name for column in view.columns]
     for row in found:
         if not isinstance(row, dict) or list(row) != names:
             return f"the row {row} does not have the columns {names}"
-    missing, found = ([[plain(row[column.name], column.type) for column in view.columns] for row in rows]
+    missing, found = ([[plain(row[column.name], column.type, suffix) for column in view.columns] for row in rows]
                       for rows in (expected, found))
     unexpected = []
     for row in found:
@@ -97,18 +100,22 @@ def failure_of(job, program, way, seed, warnings):
     late = [line for line in log.splitlines() if "came too late for" in line]
     rounded = set(re.findall(r'view "(v\d+)".*keeps only 15 digits in a key', log))
     for rows, view in itertools.product([found, *copies], (view for view in job.sinks if not edits.is_told(view, rounded))):
-        if (wrong := difference(view, job.rows[view.name], rows[view.name])) and not (late and may_miss_rows(view, pauses)):
+        wrong = difference(view, job.rows[view.name], rows[view.name], "Z" * job.is_in_utc)
+        if wrong and not (late and may_miss_rows(view, pauses)):
             return f"{view.name} ({view.construct}){'' if rows is found else ' of the copy'}: {wrong}"
     return f"a false warning: {late[0]}" if late and not any(may_miss_rows(view, pauses) for view in job.views) else None
 
 
 def run_seed(seed, options):
     """Returns the text of a failure or None, the job's constructs, and its warnings."""
-    job, warnings = (failing.Job if options.failing else draw.Job)(seed, options.constructs), {}
+    job, warnings = options.job(seed, options.constructs), {}
     constructs = [view.construct for view in job.views]
     for way in options.ways if job.views else ():
         with harness.Job(file="job.sql") as program:
             program.write_file("job.sql", job.text() + SETTINGS)
+            if not options.zones and not job.is_in_utc and "_zone" in job.text():  # An edit may add a calendar.
+                job.is_in_utc = way == "edit" or "has no time_zone" in program.call("check", code=None).stderr
+                program.write_file("job.sql", job.text() + SETTINGS)
             upserts.create_tables(program, job.sinks)
             if failure := failure_of(job, program, way, seed, warnings):
                 if options.keep:
@@ -123,13 +130,16 @@ def main():
     parser.add_argument("--seeds", required=True, help="N or FIRST..LAST")
     parser.add_argument("--ways", nargs="*", choices=WAYS)
     parser.add_argument("--failing", action="store_true", help="draw jobs with records that fail")
+    parser.add_argument("--zones", action="store_true", help="draw jobs with a time zone")
     parser.add_argument("--constructs", nargs="*", help="draw only these functions of queries.py")
     parser.add_argument("--parallel", type=int, default=2)
     parser.add_argument("--keep", type=pathlib.Path, help="copy the folder of each failed job into this one")
     parser.add_argument("--warnings", action="store_true", help="list the kinds of warning, each with a seed")
     options = parser.parse_args()
+    kind = failing if options.failing else zones if options.zones else draw
+    options.job = kind.Job
     if options.ways is None:
-        options.ways = failing.WAYS if options.failing else list(WAYS)
+        options.ways = [way for way in WAYS if way != "json"] if kind is draw else kind.WAYS
     bounds = [int(number) for number in options.seeds.split("..")]
     seeds = range(bounds[0], bounds[-1] + 1)
     failed, drawn, warned = 0, collections.Counter(), {}

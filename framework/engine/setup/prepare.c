@@ -812,6 +812,7 @@ static enum status check_meanings(const struct survey *survey, struct error *err
     }
     /* A task commits the mark of today's meanings before it opens its nodes. */
     TRY(plan->has_failed_node ? program_check(survey->program, error) : STATUS_OK);
+    TRY(plan->ask_sinks == NULL ? STATUS_OK : plan->ask_sinks(survey->program, error));
     survey->topics->uses_keep_state |= plan->changed_meanings.count > 0;
     return survey->keeps_state ? STATUS_OK : meanings_refuse(plan, error);
 }

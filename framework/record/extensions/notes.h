@@ -36,6 +36,8 @@ enum {
     NODE_READS_TOPIC = 1 << 10,
     /* If the node is strict, its operator finds the late rows by the times in its own state. */
     NODE_FINDS_LATE_ROWS = 1 << 11,
+    /* The keys or the state of the node depend on the job's time zone. */
+    NODE_READS_CALENDAR = 1 << 19,
     /* The node can forward all rows of its table again (continuations.h). */
     NODE_REWRITES_ROWS = 1 << 14
 };

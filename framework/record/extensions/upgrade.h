@@ -13,6 +13,7 @@
 
 #define LEAT_UPGRADE "leat.upgrade/1"
 
+/** A sink plugin has only the first function, and only while it is opened to be asked. */
 struct leat_upgrade {
     void (*declare_changed_meaning)(leat_context *, const char *text);
     void (*declare_outline)(leat_context *, uint32_t outline, const uint32_t *former,

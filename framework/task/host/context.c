@@ -38,6 +38,7 @@
 #include "task/warnings/input_end.h"
 #include "task/work.h"
 #include "topology/sql_quotation.h"
+#include "topology/time_zone.h"
 #include "topology/wire_forms.h"
 
 #include <stdio.h>
@@ -720,6 +721,13 @@ static struct leat_words host_advise_on_column(leat_context *context,
     return wire_forms_advise(instance->task->program->graph, instance->node, misfit);
 }
 
+static struct leat_time_zone host_time_zone(leat_context *context)
+{
+    const struct instance *instance = instance_of(context);
+    const struct program *program = instance->task->program;
+    return time_zone_of_node(program->config, program->graph, instance->node);
+}
+
 static const void *host_extension(leat_context *context, const char *id)
 {
     static const struct leat_wording wording = {wording_is_view, wording_advise, wording_origins,
@@ -730,6 +738,7 @@ static const void *host_extension(leat_context *context, const char *id)
                    : NULL;
     }
     static const struct leat_sightings sightings = {host_sight, input_end_report_empty_window};
+    static const struct leat_time_zones time_zones = {host_time_zone};
     static const struct {
         const char *id;
         const void *table;
@@ -745,6 +754,7 @@ static const void *host_extension(leat_context *context, const char *id)
         {LEAT_WRITE_BUFFER, &write_buffer_extension},
         {LEAT_SPLIT, &key_finder_extension},
         {LEAT_SIGHTINGS, &sightings},
+        {LEAT_TIME_ZONE, &time_zones},
     };
     for (size_t i = 0; i < sizeof extensions / sizeof *extensions; i++) {
         if (strcmp(id, extensions[i].id) == 0) {

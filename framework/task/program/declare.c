@@ -28,10 +28,10 @@ enum {
     INPUT_FLAGS = LEAT_PORT_TABLE | LEAT_PORT_NEEDS_ORDER | LEAT_PORT_ADDS_UP | LEAT_PORT_ANY_KEY,
     OUTPUT_FLAGS = LEAT_PORT_TABLE | LEAT_PORT_KEEPS_KEY | LEAT_PORT_AT_CLOSE,
     NODE_FLAGS = LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE | LEAT_NODE_PURE | NODE_READS_POSITION |
-                 NODE_READS_TOPIC | NODE_IS_STRICT | NODE_FINDS_LATE_ROWS | NODE_SENDS_REQUESTS |
-                 NODE_IGNORES_TIES | NODE_COMPUTES_KEY | NODE_IS_INTERNAL | NODE_MIRRORS_SINK |
-                 NODE_TAKES_MERGED | NODE_FILTERS | NODE_QUERIES_AT_TIMERS | NODE_STATE_BY_FIELD |
-                 NODE_REWRITES_ROWS
+                 NODE_READS_CALENDAR | NODE_READS_TOPIC | NODE_IS_STRICT | NODE_FINDS_LATE_ROWS |
+                 NODE_SENDS_REQUESTS | NODE_IGNORES_TIES | NODE_COMPUTES_KEY | NODE_IS_INTERNAL |
+                 NODE_MIRRORS_SINK | NODE_TAKES_MERGED | NODE_FILTERS | NODE_QUERIES_AT_TIMERS |
+                 NODE_STATE_BY_FIELD | NODE_REWRITES_ROWS
 };
 
 /* Returns where a declaration is recorded, or NULL outside the dry run. It fails the task outside
@@ -116,7 +116,8 @@ void declare_flags(leat_context *context, uint32_t flags)
 {
     struct instance *instance = context->instance;
     struct declared *declared = declared_of(context, "leat_declare_flags");
-    if ((flags & (NODE_IS_STRICT | NODE_READS_TOPIC)) == 0) { /* `over` declares these. */
+    if ((flags & (NODE_IS_STRICT | NODE_READS_TOPIC | NODE_READS_CALENDAR)) ==
+        0) { /* `over` declares these. */
         (void)instance_may_call(instance, "leat_declare_flags", "no declaration");
     }
     if ((flags & ~(uint32_t)NODE_FLAGS) != 0) {

@@ -210,8 +210,12 @@ static const leat_record *check_fields(struct task *task, struct row_check *chec
         }
         watch_time(task, check, &time);
     }
-    if (check->times != NULL) {
-        row_times_convert(check->times, picks, value, &check->edits);
+    const char *wrong =
+        check->times == NULL ? NULL : row_times_convert(check->times, picks, value, &check->edits);
+    if (wrong != NULL) {
+        (void)row_edits_apply(&check->edits, value); /* The next record begins without edits. */
+        (void)task_fail(task, check->node->owner, STATUS_BAD_RECORD, ERROR_OTHER, "%s", wrong);
+        return NULL;
     }
     if (check->has_cells) {
         keep_texts(check, value);

@@ -3,13 +3,15 @@
 
 #include "record/time/time_calendar.h"
 #include "record/time/time_date.h"
+#include "record/utf8.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #define DAY_US (INT64_C(86400) * 1000000)
 
-enum { TEXT_LIMIT = 512 };    /* Any date fits, even if all of it is escaped. */
-enum { DAY_LIMIT = 3000000 }; /* So many days after 1970 are past the year 9999. */
+enum { TEXT_LIMIT = 512 };              /* Any date fits, even if all of it is escaped. */
+enum { DATE_DIGITS_LIMIT = 100000000 }; /* 20240501 and a count of days are less. */
 
 /* As milliseconds, these are the years 1978 and 2286. A number between them is past the year 9999
    as seconds, and in early 1970 in the finer units. */
@@ -19,12 +21,13 @@ static const int64_t milliseconds_to = INT64_C(10000000000000);
 struct time_path {
     struct row_field column;
     const char *steps; /* These lead from the column to the time, each after a dot. */
-    enum column_kind kind;
+    const struct config_column *given;
     bool is_time_column;
 };
 
 struct row_times {
     const struct config_source *source;
+    char error[400];
     struct time_path paths[];
 };
 
@@ -50,11 +53,10 @@ struct row_times *row_times_create(const struct config_source *source)
     for (size_t i = 0; i < given->count; i++) {
         const char *path = given->items[i].name;
         size_t size = size_of_column(&source->row.columns, path);
-        times->paths[i] =
-            (struct time_path){{{path, size}},
-                               path + size,
-                               given->items[i].kind,
-                               source->timestamp != NULL && strcmp(source->timestamp, path) == 0};
+        times->paths[i] = (struct time_path){{{path, size}},
+                                             path + size,
+                                             &given->items[i],
+                                             config_is_time_column(source, &given->items[i])};
     }
     return times;
 }
@@ -66,79 +68,98 @@ void row_times_destroy(struct row_times *times)
 
 /* ---- Reading ---- */
 
-static bool instant_of(const struct config_source *source, const struct time_path *path,
-                       struct date *date, int64_t *us)
+static bool is_in_range(enum column_kind kind, int64_t us)
+{
+    return kind == COLUMN_CLOCK
+               ? us >= 0 && us < DAY_US
+               : us >= calendar_day(0, 1, 1) * DAY_US && us < calendar_day(10000, 1, 1) * DAY_US;
+}
+
+static bool instant_of(const struct config_column *column, struct date *date, int64_t *us)
 {
     int64_t ms = 0;
-    if (path->kind == COLUMN_DATE || ((source->zone == NULL || path->kind == COLUMN_LOCAL) &&
-                                      !date->has_offset && date->abbreviation.size == 0)) {
+    if (column->kind == COLUMN_DATE ||
+        (column->zone == NULL && !date->has_offset && date->abbreviation.size == 0)) {
         date->has_offset = true;
         date->offset_s = 0;
     }
-    return leat_date_instant(date, source->zone, &ms) > 0 &&
+    return leat_date_instant(date, column->zone, &ms) > 0 &&
            !__builtin_mul_overflow(ms, 1000, us) &&
            !__builtin_add_overflow(*us, date->us % 1000, us);
 }
 
-/* A column beside the time column may count milliseconds, whatever the source's unit is. */
-static bool read_number(const struct config_source *source, const struct time_path *path,
-                        leat_bytes text, int64_t *us)
+/* Returns NULL, or why the number is not a time of the column. */
+static const char *read_number(const struct time_path *path, leat_bytes text, int64_t *us)
 {
-    static const int places[] = {[LEAT_TIME_NO_UNIT] = 3,
-                                 [LEAT_TIME_S] = 6,
-                                 [LEAT_TIME_MS] = 3,
-                                 [LEAT_TIME_US] = 0,
-                                 [LEAT_TIME_NS] = -3};
+    static const int places[] = {
+        [LEAT_TIME_NO_UNIT] = 3, [LEAT_TIME_S] = 6,   [LEAT_TIME_MS] = 3,
+        [LEAT_TIME_US] = 0,      [LEAT_TIME_NS] = -3, [CONFIG_UNIT_DAYS] = 0};
+    const struct config_column *column = path->given;
     int64_t number = 0;
-    text.size -= ((const char *)text.data)[text.size - 1] == '.';
-    if (!leat_json_integer(text, 0, &number, NULL)) {
-        return false;
+    (void)leat_json_integer(text, 0, &number, NULL);
+    bool has_no_unit = column->unit == LEAT_TIME_NO_UNIT;
+    if (column->kind == COLUMN_DATE && !column->states_unit &&
+        (has_no_unit || (number != 0 && llabs(number) < DATE_DIGITS_LIMIT))) {
+        return "needs a unit; write DATE WITH (format = '%Y%m%d') for the digits of a date, (unit "
+               "= 'days') for days since 1970, or (unit = 'ms')";
     }
-    /* Debezium counts the days of a DATE, whatever the unit of its other times is. */
-    if (path->kind == COLUMN_DATE && source->formats.value.options.unwrap &&
-        !path->is_time_column && number > -DAY_LIMIT && number < DAY_LIMIT) {
-        *us = number * DAY_US;
-        return true;
+    if (column->kind == COLUMN_CLOCK && has_no_unit) {
+        return "needs a unit; write TIME WITH (unit = 'ms') for milliseconds since midnight, or "
+               "'s', 'us' or 'ns'";
     }
-    bool is_ms = !path->is_time_column && number >= milliseconds_from && number < milliseconds_to;
-    return leat_json_integer(text, places[is_ms ? LEAT_TIME_MS : source->timestamp_unit], us, NULL);
+    /* A column beside the time column may count milliseconds, unless it states its unit. */
+    bool is_ms = !column->states_unit && !path->is_time_column && column->kind != COLUMN_CLOCK &&
+                 number >= milliseconds_from && number < milliseconds_to;
+    bool fits = leat_json_integer(text, places[is_ms ? LEAT_TIME_MS : column->unit], us, NULL) &&
+                (column->unit != CONFIG_UNIT_DAYS || !__builtin_mul_overflow(*us, DAY_US, us)) &&
+                is_in_range(column->kind, *us);
+    return fits ? NULL
+                : "is out of range in its unit; write WITH (unit = 'ms') after the type of the "
+                  "column, or 's', 'us', 'ns' or 'days'";
 }
 
-static bool read_time(const struct config_source *source, const struct time_path *path,
-                      leat_bytes text, int64_t *us)
+/* Sets `*problem` if the text is a number that cannot be read. */
+static bool read_time(const struct time_path *path, leat_bytes text, int64_t *us,
+                      const char **problem)
 {
     /* A cast takes these too, and would read them in UTC. */
     static const char *const loose_formats[] = {
         " %Y-%m-%d %H:%M:%S.%f ", " %Y-%m-%d %H:%M:%S ", " %Y-%m-%d %H:%M ", " %Y-%m-%d ",
         " %Y/%m/%d %H:%M:%S.%f ", " %Y/%m/%d %H:%M:%S ", " %Y/%m/%d %H:%M ", " %Y/%m/%d "};
+    const struct config_column *column = path->given;
     const struct time_text all = {text.data, (const char *)text.data + text.size};
     struct date date;
-    if (source->timestamp_format != NULL &&
-        leat_date_read_format(all, source->timestamp_format, &date) &&
-        instant_of(source, path, &date, us)) {
+    if (column->format != NULL && leat_date_read_format(all, column->format, &date) &&
+        instant_of(column, &date, us)) {
         return true;
     }
-    if (text_peek(&all, 4) != '-' && read_number(source, path, text, us)) {
-        return true;
+    text.size -= all.end[-1] == '.';
+    if (text_peek(&all, 4) != '-' && leat_json_is_number(text)) {
+        *problem = read_number(path, text, us);
+        return *problem == NULL;
     }
-    if (path->kind == COLUMN_LOCAL) { /* A cast reads it, and a ROW in a key keeps its bytes. */
+    if (column->kind == COLUMN_CLOCK) {
         return false;
     }
     bool is_read = leat_date_read_standard(all, &date);
     for (size_t i = 0; !is_read && i < sizeof loose_formats / sizeof *loose_formats; i++) {
         is_read = leat_date_read_format(all, loose_formats[i], &date);
     }
-    return is_read && instant_of(source, path, &date, us);
+    return is_read && instant_of(column, &date, us);
 }
 
 bool row_times_has_microseconds(const struct config_source *source, const leat_json_field *time)
 {
-    const struct time_path path = {.kind = COLUMN_TIMESTAMP, .is_time_column = true};
+    const struct config_column column = {.kind = COLUMN_TIMESTAMP,
+                                         .zone = source->zone,
+                                         .format = source->timestamp_format,
+                                         .unit = source->timestamp_unit};
+    const struct time_path path = {.given = &column, .is_time_column = true};
     int64_t us = 0;
     return (time->kind == LEAT_JSON_STRING || time->kind == LEAT_JSON_NUMBER) &&
            time->text.size > 0 &&
            (source->row.times.count > 0 || memchr(time->text.data, '.', time->text.size) != NULL) &&
-           read_time(source, &path, time->text, &us) && us % 1000 != 0;
+           read_time(&path, time->text, &us, &(const char *){NULL}) && us % 1000 != 0;
 }
 
 /* ---- Writing ---- */
@@ -161,7 +182,9 @@ static void write_time(struct buffer *json, int64_t us, enum column_kind kind)
     char *to = put_digits(put_digits(text, '"', year, 4), '-', month, 2);
     to = put_digits(to, '-', day - calendar_day(year, month, 1) + 1, 2);
     if (kind != COLUMN_DATE) {
-        to = put_digits(put_digits(to, 'T', seconds / 3600, 2), ':', seconds / 60 % 60, 2);
+        to = kind == COLUMN_CLOCK ? put_digits(text, '"', seconds / 3600, 2)
+                                  : put_digits(to, 'T', seconds / 3600, 2);
+        to = put_digits(to, ':', seconds / 60 % 60, 2);
         to = put_digits(to, ':', seconds % 60, 2);
         to = fraction == 0          ? to
              : fraction % 1000 == 0 ? put_digits(to, '.', fraction / 1000, 3)
@@ -174,7 +197,7 @@ static void write_time(struct buffer *json, int64_t us, enum column_kind kind)
     buffer_append(json, text, (size_t)(to - text));
 }
 
-static void convert_time(const struct config_source *source, const struct time_path *path,
+static void convert_time(struct row_times *times, const struct time_path *path,
                          const leat_json_field *field, struct row_edits *edits)
 {
     char plain[TEXT_LIMIT];
@@ -185,17 +208,20 @@ static void convert_time(const struct config_source *source, const struct time_p
     const leat_bytes text =
         field->escaped ? (leat_bytes){plain, leat_json_unescape(field->text, plain)} : field->text;
     int64_t us = 0;
-    if (read_time(source, path, text, &us) && us >= calendar_day(0, 1, 1) * DAY_US &&
-        us < calendar_day(10000, 1, 1) * DAY_US) {
-        write_time(row_edits_replace(edits, field), us, path->kind);
+    const char *problem = NULL;
+    if (read_time(path, text, &us, &problem) && is_in_range(path->given->kind, us)) {
+        write_time(row_edits_replace(edits, field), us, path->given->kind);
+    } else if (problem != NULL) {
+        (void)snprintf(times->error, sizeof times->error, "in the column %.100s, the number %s %s",
+                       path->given->name, leat_utf8_excerpt(text.data, text.size).text, problem);
     }
 }
 
-static void convert_below(const struct config_source *source, const struct time_path *path,
-                          const char *steps, const leat_json_field *field, struct row_edits *edits)
+static void convert_below(struct row_times *times, const struct time_path *path, const char *steps,
+                          const leat_json_field *field, struct row_edits *edits)
 {
     if (*steps == 0) {
-        convert_time(source, path, field, edits);
+        convert_time(times, path, field, edits);
         return;
     }
     leat_json_field name, item;
@@ -208,18 +234,19 @@ static void convert_below(const struct config_source *source, const struct time_
             if ((step.size == 1 && steps[1] == '*') ||
                 (name.kind == LEAT_JSON_STRING &&
                  leat_json_same(name.text, name.escaped, step, false))) {
-                convert_below(source, path, end, &item, edits);
+                convert_below(times, path, end, &item, edits);
             }
         }
     }
 }
 
-void row_times_convert(struct row_times *times, struct leat_picks *picks, leat_bytes value,
-                       struct row_edits *edits)
+const char *row_times_convert(struct row_times *times, struct leat_picks *picks, leat_bytes value,
+                              struct row_edits *edits)
 {
+    times->error[0] = 0;
     for (size_t i = 0; i < times->source->row.times.count; i++) {
         struct time_path *path = &times->paths[i];
-        convert_below(times->source, path, path->steps, row_field_find(&path->column, picks, value),
-                      edits);
+        convert_below(times, path, path->steps, row_field_find(&path->column, picks, value), edits);
     }
+    return times->error[0] == 0 ? NULL : times->error;
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Reads all times of a row by the zone, unit and format of its source, and writes them in ISO 8601,
+ * Reads all times of a row by the zone, unit and format of their column, and writes them in ISO 8601,
  * which a cast takes. A timestamp is then in UTC, as the record's own is, and a date keeps its day.
- * What cannot be read stays as it is, and so fails only in a query that uses it.
+ * A text that cannot be read stays as it is, and so fails only in a query that uses it.
  */
 #ifndef LEAT_TASK_ROW_TIMES_H
 #define LEAT_TASK_ROW_TIMES_H
@@ -16,9 +16,10 @@ struct row_times;
 struct row_times *row_times_create(const struct config_source *source);
 /** Takes NULL. */
 void row_times_destroy(struct row_times *times);
-/** `value` is a JSON object, and `picks` are the same in each call. */
-void row_times_convert(struct row_times *times, struct leat_picks *picks, leat_bytes value,
-                       struct row_edits *edits);
+/** `value` is a JSON object, and `picks` are the same in each call. Returns NULL, or why the record
+ *  fails: a number lacks its unit, or does not fit it. */
+const char *row_times_convert(struct row_times *times, struct leat_picks *picks, leat_bytes value,
+                              struct row_edits *edits);
 /** Returns whether the field of the source's time column lies between two milliseconds. */
 bool row_times_has_microseconds(const struct config_source *source, const leat_json_field *time);
 

@@ -316,9 +316,20 @@ static const struct config_key row_keys[] = {
     {.name = "times",
      .type = KEY_STRINGS,
      COUNTED(struct config_row, times.texts, times.count),
-     .summary =
-         "of a source: the times that are read as its `timestamp` is, each as a path with a "
-         "blank and its kind; the step `*` means all items, and the kind `local` ignores the zone"},
+     .summary = "of a source: the times that are read as its `timestamp` is, each as a path with a "
+                "blank and its kind, which may also be `time`; the step `*` means all items"},
+    {.name = "zones",
+     .type = KEY_STRINGS,
+     COUNTED(struct config_row, zones.texts, zones.count),
+     .summary = "of a source: `PATH=ZONE` for each of `times` that has its own `timestamp_zone`"},
+    {.name = "units",
+     .type = KEY_STRINGS,
+     COUNTED(struct config_row, units.texts, units.count),
+     .summary = "the same for `timestamp_unit`, which here may also be `days`"},
+    {.name = "formats",
+     .type = KEY_STRINGS,
+     COUNTED(struct config_row, formats.texts, formats.count),
+     .summary = "the same for `timestamp_format`"},
     {.name = "whole_ms",
      .type = KEY_BOOLEAN,
      .default_text = "false",
@@ -420,7 +431,8 @@ static const struct config_key source_keys[] = {
     {.name = "timestamp_zone",
      .type = KEY_STRING,
      MEMBER(struct config_source, timestamp_zone),
-     .summary = "time zone of dates that carry none: `UTC`, an offset such as `+01:00`, or a name "
+     .summary = "time zone of dates that carry none, if it is not the file's `time_zone`: `UTC`, "
+                "an offset such as `+01:00`, or a name "
                 "such as `Europe/Berlin`"},
     {.name = "timestamp_format",
      .type = KEY_STRING,
@@ -540,6 +552,12 @@ static const struct config_key operator_keys[] = {
      MEMBER(struct config_operator, fails_late),
      .summary = "`true` lets a late record fail although the node has `grace`, `history` or "
                 "`order`, as a job in SQL does whose `WATERMARK` has no interval"},
+    {.name = "ignores_zone",
+     .type = KEY_BOOLEAN,
+     .default_text = "false",
+     MEMBER(struct config_operator, ignores_zone),
+     .summary = "`true` keeps the file's `time_zone` from the node. A job in SQL sets it on the "
+                "nodes of its views, which name the zone wherever they need it"},
     {.name = "same_key",
      .type = KEY_BOOLEAN,
      .default_text = "false",
@@ -739,6 +757,11 @@ const struct config_key config_keys[] = {
      .type = KEY_PATHS,
      COUNTED(struct config, operator_directories, operator_directory_count),
      .summary = "where operators are looked up first"},
+    {.name = "time_zone",
+     .type = KEY_STRING,
+     MEMBER(struct config, time_zone),
+     .summary = "[the zone](time-zones.md) of the job's calendar, windows and results, such as "
+                "`Europe/Berlin`"},
     {.name = "functions",
      .type = KEY_USES,
      COUNTED(struct config, functions.uses, functions.count),

@@ -8,7 +8,7 @@
 static const char *const kind_names[] = {
     [COLUMN_OTHER] = "other",     [COLUMN_TEXT] = "text",      [COLUMN_NUMBER] = "number",
     [COLUMN_BOOLEAN] = "boolean", [COLUMN_DATE] = "date",      [COLUMN_TIMESTAMP] = "timestamp",
-    [COLUMN_LOCAL] = "local",     [COLUMN_INSTANT] = "instant"};
+    [COLUMN_CLOCK] = "time",      [COLUMN_INSTANT] = "instant"};
 
 /* Reads items of the form "NAME KIND", with the kinds from `first` on. */
 static enum status read_kinds(const struct config_reader *reader, const struct config_node *list,
@@ -29,7 +29,7 @@ static enum status read_kinds(const struct config_reader *reader, const struct c
         }
         if (column->name == NULL) {
             return config_node_error(reader, list, error,
-                                     "expected a name, a blank and %sdate, timestamp, local or "
+                                     "expected a name, a blank and %sdate, timestamp, time or "
                                      "instant, found \"%.100s\"",
                                      first == COLUMN_OTHER ? "text, number, boolean, other, " : "",
                                      text);

@@ -4,6 +4,7 @@
  * the same checks as the file. The tables say what a path means: text, a list or JSON.
  */
 #include "base/try.h"
+#include "base/wording.h"
 #include "topology/config/read.h"
 
 #include <stdio.h>
@@ -269,6 +270,13 @@ static enum status set_broker(const struct config_reader *reader, const char *te
     return status == STATUS_OK ? set_path(&place) : status;
 }
 
+static bool is_read_by_compiler(const struct set *set)
+{
+    return set->count == 1 ? strcmp(set->names[0], "time_zone") == 0
+                           : set->count == 3 && strcmp(set->names[0], "sources") == 0 &&
+                                 strcmp(set->names[2], "timestamp_zone") == 0;
+}
+
 static enum status set_one(const struct config_reader *reader, const char *text,
                            struct error *error)
 {
@@ -285,6 +293,10 @@ static enum status set_one(const struct config_reader *reader, const char *text,
     int size = (int)(set.value - copy - 1);
     set.source = config_format(reader->arena, "--set %.*s%s", size < SHOWN ? size : SHOWN, text,
                                size > SHOWN ? "..." : "");
+    if (wording_is_sql() && is_read_by_compiler(&set)) {
+        return set_error(&set, "this key in the file, since the queries are compiled for it; write "
+                               "a variable such as '${ZONE}' there to choose it at the start");
+    }
     return set_path(&set);
 }
 

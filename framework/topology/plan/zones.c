@@ -8,23 +8,18 @@
  * of *local days*, which are windows of whole days in a zone, have the day's end as their
  * timestamp. So a change of the clocks puts two of them 23 or 25 hours apart.
  */
-#include "base/bounds.h"
 #include "base/bytes.h"
 #include "base/try.h"
-#include "leat/json.h"
+#include "record/time/zone.h"
 #include "topology/plan/descriptors.h"
 #include "topology/plan/findings.h"
+#include "topology/time_zone.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 enum { HOUR_MS = 3600 * 1000, DAY_MS = 24 * HOUR_MS };
-
-/* The least and the largest offset of a zone from UTC. */
-struct zone_offsets {
-    int64_t least_ms, most_ms;
-};
 
 /* What is known of the records that reach a node, or leave it. */
 struct local_time {
@@ -34,20 +29,13 @@ struct local_time {
     bool has_days, has_others; /* Some timestamps are the ends of local days, and some are not. */
 };
 
-/* The year is fixed, so that the plan of a file does not depend on the day. */
 static struct zone_offsets offsets_of(const char *name)
 {
-    const int64_t year_2025_ms = INT64_C(1735689600000);
-    struct zone_offsets offsets = {INT64_MAX, INT64_MIN};
     leat_zone *zone = NULL;
     if (name == NULL || leat_zone_open(name, &zone) != NULL) {
         return (struct zone_offsets){0}; /* The check of the parameter reports a wrong name. */
     }
-    for (int64_t day = 0; day < 365; day += 7) {
-        int64_t ms = year_2025_ms + day * DAY_MS, offset_ms = leat_zone_to_local(zone, ms) - ms;
-        offsets.least_ms = smaller(offsets.least_ms, offset_ms);
-        offsets.most_ms = larger(offsets.most_ms, offset_ms);
-    }
+    const struct zone_offsets offsets = leat_zone_offsets(zone);
     leat_zone_close(zone);
     return offsets;
 }
@@ -131,36 +119,16 @@ static void check_alignment(struct planning *planning, uint32_t node, int64_t st
     if (aligned || !(takes_zone || takes_offset)) {
         return;
     }
-    AUTO(buffer_finish) struct buffer fix = {0};
     const char *named_by = findings_name(planning, local->named_by);
-    bool is_view = wording_is_view(findings_name(planning, node));
-    const char *place = wording_either("in its \"params\"", "in its WITH");
-    if (takes_zone && is_view) {
-        buffer_format(&fix, "give the window the last argument time_zone => '%s'", local->zone);
-    } else if (takes_zone) {
-        buffer_format(&fix, "set %s %s", wording_setting("params.time_zone", local->zone).text,
-                      place);
-    } else {
-        bool all_year = (offsets->most_ms - offsets->least_ms) % step == 0;
-        int64_t winter_ms = (step - offsets->least_ms % step) % step;
-        const struct duration_text offset = findings_duration(winter_ms);
-        if (is_view) {
-            buffer_format(&fix, "give the window the offset INTERVAL '%s' as its last argument",
-                          offset.text);
-        } else {
-            buffer_format(&fix, "set %s %s", wording_setting("params.offset", offset.text).text,
-                          place);
-        }
-        buffer_append_text(&fix,
-                           all_year ? "" : " to align them while the clocks show winter time");
-    }
     findings_add(
         planning, PLAN_ERROR, node, "utc_windows",
-        "its windows are aligned to UTC, but %s has the %s %s; %s, or %s if UTC is meant",
+        wording_either("its windows are aligned to UTC, but %s has the %s %s; give the file "
+                       "\"time_zone\": \"%s\", or \"time_zone\": \"UTC\" if UTC is meant",
+                       "its windows are aligned to UTC, but %s has the %s %s; write SET time_zone "
+                       "= '%s', or SET time_zone = 'UTC' if UTC is meant"),
         (of_source ? wording_format("source \"%s\"", named_by) : wording_node(named_by)).text,
         of_source ? wording_key("timestamp_zone") : wording_key("time_zone"), local->zone,
-        buffer_text(&fix),
-        is_view ? "time_zone => 'UTC'" : wording_setting("params.time_zone", "UTC").text);
+        local->zone);
 }
 
 /* ---- Durations after local days ---- */
@@ -237,9 +205,16 @@ static struct local_time check_node(struct planning *planning, uint32_t node, st
         }
         return in;
     }
-    if (is_given(planning, node, "time_zone")) {
+    if (is_given(planning, node, "time_zone") || planning->graph->config->time_zone != NULL) {
+        const char *zone =
+            is_given(planning, node, "time_zone")
+                ? time_zone_of(planning, node)
+                : time_zone_of_node(planning->graph->config, planning->graph, node).name;
         bool at_close = (flow_output_flags(planning, node, 0) & LEAT_PORT_AT_CLOSE) != 0;
-        struct local_time own = local_time_in(time_zone_of(planning, node), node, step > 0);
+        struct local_time own =
+            local_time_in(zone, node,
+                          step > 0 && step % DAY_MS == 0 &&
+                              given_period(planning, node, "advance") % DAY_MS == 0);
         own.has_days = own.has_days && (at_close || in.has_days);
         own.has_others = !own.has_days;
         return own;

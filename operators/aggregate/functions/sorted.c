@@ -64,7 +64,7 @@ enum text_class { TIME, INTERVAL, PLAIN };
 static enum text_class classify(leat_bytes text, int64_t *us)
 {
     struct sql_value value;
-    if (sql_time_read(text, &value, &(int){0})) {
+    if (sql_time_read(text, &value)) {
         *us = value.time_us;
         return TIME;
     }

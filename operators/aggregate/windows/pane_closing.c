@@ -264,8 +264,9 @@ static leat_status close_key(const struct windows *windows, leat_context *ctx, b
     bool marks = !empty && windows->fill_ms > 0;
     struct total *totals = totals_none(ctx, &windows->columns);
     leat_status status = marks ? LEAT_OK : use_mark(windows, ctx, empty, totals, &filled);
-    /* A window without a length is a day that the time zone has skipped. */
-    reports = reports && !windows->update && (!empty || filled) && from != to;
+    /* The time zone may have skipped a whole window, or the last step of a cumulating one. */
+    int64_t begun = cumulates ? pane_instant(windows, end - windows->advance) : from;
+    reports = reports && !windows->update && (!empty || filled) && begun != to;
     if (status == LEAT_OK && reports && !is_last) {
         struct pane total = {pane_time(start)};
         TRY(cumulating_merge(windows, ctx, merge->key, merge->panes + first, merge->count - first,

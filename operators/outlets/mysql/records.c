@@ -3,6 +3,7 @@
 
 #include "base/try.h"
 #include "outlets/sql/upsert.h"
+#include "record/extensions/upgrade.h"
 #include "values.h"
 
 #include <stdio.h>
@@ -162,15 +163,36 @@ static leat_status prepare_statement(struct records *records, struct session *se
                                  mysql_stmt_param_count(session->statements[SESSION_WRITE + kind]));
 }
 
+/* Until 0.6.0, the session of a statement had the zone of the server. */
+static leat_status declare_changed_zone(struct session *session, leat_context *ctx)
+{
+    static const char question[] = "SELECT 1 FROM DUAL WHERE UNIX_TIMESTAMP('2025-01-15') <> "
+                                   "1736899200 OR UNIX_TIMESTAMP('2025-07-15') <> 1752537600";
+    int64_t one = 0;
+    MYSQL_BIND answer = {.buffer_type = MYSQL_TYPE_LONGLONG, .buffer = &one};
+    bool differs = false;
+    TRY(session_prepare(session, ctx, SESSION_QUESTION, question, NULL));
+    TRY(session_ask(session, ctx, SESSION_QUESTION, &answer, &differs));
+    if (differs) {
+        leat_declare_changed_meaning(
+            ctx,
+            "a time without an offset is now in the job's time_zone or else in UTC, and not in "
+            "the server's zone, and NOW() is in UTC; for the old meaning of times set "
+            "time_zone to the server's zone");
+    }
+    return LEAT_OK;
+}
+
 leat_status records_prepare(struct records *records, struct session *session, leat_context *ctx)
 {
     TRY(describe_statements(records, session, ctx));
     if (stores_counter(records)) {
         TRY(session_run(session, ctx, "SET sql_mode = 'TRADITIONAL,NO_AUTO_VALUE_ON_ZERO'"));
     }
-    if (records->table.name != NULL) {
-        TRY(session_run(session, ctx, "SET time_zone = '+00:00'"));
+    if (records->table.name == NULL && leat_extension(ctx, LEAT_UPGRADE) != NULL) {
+        TRY(declare_changed_zone(session, ctx));
     }
+    TRY(session_run(session, ctx, "SET time_zone = '+00:00'"));
     for (int i = 0; i < STATEMENT_COUNT; i++) {
         if (records->statements.of[i].query.text != NULL) {
             TRY(prepare_statement(records, session, ctx, i));
@@ -188,8 +210,14 @@ static leat_status bind_statement(struct records *records, const struct session 
     const struct query *query = &records->statements.of[kind].query;
     TRY(statement_bind(&records->statements.of[kind], ctx, record, records->values));
     for (size_t i = 0; i < query->count; i++) {
-        TRY(values_convert(ctx, records->places[kind][i], query->parameters[i].name,
-                           &records->values[i], &cells[i]));
+        const struct place place = records->places[kind][i];
+        const char *name = query->parameters[i].name;
+        struct query_value *value = &records->values[i];
+        if (place.time != TIME_NONE && place.bare && value->kind == QUERY_TEXT) {
+            value->bytes = times_settle_offset(
+                ctx, (struct time_place){place.time, SQL_MYSQL, name}, value->bytes);
+        }
+        TRY(values_convert(ctx, place, name, value, &cells[i]));
     }
     return values_check_size(session, ctx, cells, query->count);
 }

@@ -65,6 +65,7 @@ leat_status commands_describe(struct commands *commands, struct session *session
         }
         inference_free(commands->inferences[i]);
         TRY(inference_describe(session, ctx, statement, &commands->inferences[i]));
+        inference_declare_changes(commands->inferences[i], ctx);
     }
     return read_table(commands, session, ctx);
 }

@@ -4,6 +4,7 @@
 #include "inference.h"
 
 #include "base/try.h"
+#include "record/extensions/upgrade.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -128,6 +129,23 @@ static void forget_variants(struct inference *inference)
         free(variant);
     }
     inference->variant_count = 0;
+}
+
+void inference_declare_changes(const struct inference *inference, leat_context *ctx)
+{
+    for (size_t i = 0; i < inference->count; i++) {
+        if (inference->types[i].base == TYPE_TIMESTAMP) {
+            char text[400];
+            const char *name = inference->statement->query.parameters[i].name;
+            (void)snprintf(
+                text, sizeof text,
+                "a time with an offset in %.100s is now converted to the job's time_zone "
+                "or else to UTC, and no longer loses the offset; for the old meaning "
+                "write %.100s::text::timestamp",
+                name, name);
+            leat_declare_changed_meaning(ctx, text);
+        }
+    }
 }
 
 void inference_free(struct inference *inference)

@@ -16,6 +16,8 @@ struct inference;
 /** Has the server check the statement and infer the types. The statement must outlive them. */
 leat_status inference_describe(struct session *session, leat_context *ctx,
                                const struct statement *statement, struct inference **out);
+/** Names each parameter whose offset 0.6.0 has dropped (record/extensions/upgrade.h). */
+void inference_declare_changes(const struct inference *inference, leat_context *ctx);
 /** Takes NULL. */
 void inference_free(struct inference *inference);
 /** A batch begins. The answers of inference_choose are valid until the next one. */

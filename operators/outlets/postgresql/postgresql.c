@@ -9,16 +9,22 @@
 #include "outlets/sql/position.h"
 #include "outlets/sql/statements.h"
 #include "record/extensions/sink_settings.h"
+#include "record/extensions/time_zone.h"
+#include "record/extensions/upgrade.h"
+#include "record/time/zone.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+enum { ZONE_COMMAND_SIZE = 320 };
+
 struct outlet {
     struct session session;
     const char *application, *sink, *table;
     struct commands *commands;
+    char set_zone[ZONE_COMMAND_SIZE];
     bool check_interval; /* the server can notice that a client is gone while it works for it */
 };
 
@@ -55,6 +61,39 @@ static leat_status connect_again(struct outlet *outlet, leat_context *ctx)
     return status;
 }
 
+/* The server would count the text '+01:00' west of Greenwich, but it counts a number east. */
+static void choose_zone(struct outlet *outlet, leat_context *ctx)
+{
+    const struct leat_time_zone zone = leat_time_zone(ctx);
+    if (zone.rules == NULL || leat_zone_is_utc(zone.rules) || strchr("+-", zone.name[0]) == NULL) {
+        (void)snprintf(outlet->set_zone, sizeof outlet->set_zone, "SET LOCAL TIME ZONE $z$%s$z$",
+                       zone.rules == NULL || leat_zone_is_utc(zone.rules) ? "UTC" : zone.name);
+    } else {
+        (void)snprintf(outlet->set_zone, sizeof outlet->set_zone,
+                       "SET LOCAL TIME ZONE INTERVAL '%d seconds'",
+                       zone.rules->periods->type.offset_s);
+    }
+}
+
+/* Until 0.6.0, a session had the zone of the server, which only the server knows. */
+static void declare_changed_zone(struct outlet *outlet, leat_context *ctx)
+{
+    const char *own = PQparameterStatus(outlet->session.server, "TimeZone");
+    const struct leat_time_zone job = leat_time_zone(ctx);
+    leat_zone *zone = NULL;
+    bool is_utc = own != NULL && leat_zone_open(own, &zone) == NULL && leat_zone_is_utc(zone);
+    leat_zone_close(zone);
+    if (own != NULL &&
+        (job.rules == NULL || leat_zone_is_utc(job.rules) ? !is_utc : strcmp(own, job.name) != 0)) {
+        char text[400];
+        (void)snprintf(text, sizeof text,
+                       "a time without an offset is now in the job's time_zone or else in UTC, and "
+                       "not in the server's zone; for the old meaning set time_zone to %.100s",
+                       own);
+        leat_declare_changed_meaning(ctx, text);
+    }
+}
+
 static leat_status open_outlet(leat_context *ctx, void **self)
 {
     if (self == NULL) {
@@ -72,9 +111,13 @@ static leat_status open_outlet(leat_context *ctx, void **self)
     session->timeout_ms = leat_param_int(ctx, "timeout");
     (void)snprintf(session->name, sizeof session->name, "leat/%s/%s", outlet->application,
                    outlet->sink);
+    choose_zone(outlet, ctx);
     leat_status status = leat_sink_setting_status(ctx, session_check(session, ctx));
     status = status == LEAT_OK ? commands_read(ctx, &outlet->commands) : status;
     status = status == LEAT_OK ? connect_again(outlet, ctx) : status;
+    if (status == LEAT_OK && leat_extension(ctx, LEAT_UPGRADE) != NULL) {
+        declare_changed_zone(outlet, ctx);
+    }
     return sink_end_open(outlet, status, self, close_outlet);
 }
 
@@ -181,6 +224,7 @@ static void send_begin(struct outlet *outlet)
     session_begin(session);
     (void)session_send(session, "BEGIN", NULL);
     (void)session_send(session, text, NULL);
+    (void)session_send(session, outlet->set_zone, NULL);
     if (outlet->check_interval) {
         (void)session_send(session, "SET LOCAL client_connection_check_interval = '1s'", NULL);
     }

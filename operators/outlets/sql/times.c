@@ -2,6 +2,7 @@
 #include "outlets/sql/times.h"
 
 #include "record/ascii.h"
+#include "record/extensions/time_zone.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -109,14 +110,16 @@ static enum zone find_zone(leat_bytes text)
     return zone;
 }
 
-/* The fraction is copied, because the reader of times keeps only milliseconds. */
-static bool to_utc(leat_context *ctx, leat_bytes *text)
+/* Writes the time as the clocks of `to` show it. A text without an offset is in `from`. NULL stands
+ * for UTC. The fraction is copied, because the reader of times keeps only milliseconds. */
+static bool convert(leat_context *ctx, const leat_zone *from, const leat_zone *to, leat_bytes *text)
 {
     int64_t ms = 0;
     struct tm date;
-    if (leat_time_parse(*text, &(leat_time_options){0}, &ms) != LEAT_TIME_DATE) {
+    if (leat_time_parse(*text, &(leat_time_options){.zone = from}, &ms) != LEAT_TIME_DATE) {
         return false;
     }
+    ms = to == NULL ? ms : leat_zone_to_local(to, ms);
     const time_t seconds = ms / 1000 - (ms % 1000 < 0);
     if (gmtime_r(&seconds, &date) == NULL || date.tm_year < 1 - 1900) {
         return false;
@@ -136,45 +139,34 @@ static bool to_utc(leat_context *ctx, leat_bytes *text)
     return true;
 }
 
-static void warn_of_offset(leat_context *ctx, struct time_place place, leat_bytes text,
-                           bool converted)
-{
-    char id[ID_SIZE];
-    (void)snprintf(id, sizeof id, "offset:%s", place.name);
-    const struct leat_excerpt time = leat_utf8_excerpt(text.data, text.size);
-    if (!is_column(place)) {
-        leat_warn_once(ctx, id,
-                       "%s: its place has no time zone, so the server drops the offset of %s. For "
-                       "UTC write %s::timestamptz AT TIME ZONE 'UTC', or make the column "
-                       "timestamptz; if the local time is meant, cut the offset off",
-                       place.name, time.text, place.name);
-        return;
-    }
-    leat_warn_once(ctx, id,
-                   "column %s has no time zone, so %s is stored %s. Make the column %s, or cut the "
-                   "offset off if the local time is meant",
-                   place.name, time.text, converted ? "in UTC" : "without its offset",
-                   place.dialect == SQL_MYSQL ? "TIMESTAMP" : "timestamptz");
-}
-
 leat_bytes times_settle_offset(leat_context *ctx, struct time_place place, leat_bytes text)
 {
-    bool mysql = place.dialect == SQL_MYSQL;
-    if (text.size == 0 || (place.kind == TIME_INSTANT && !mysql)) {
+    bool mysql = place.dialect == SQL_MYSQL, is_instant = place.kind == TIME_INSTANT;
+    if (text.size == 0 || (is_instant && !mysql)) {
         return text;
     }
-    /* MariaDB refuses every zone, even Z. The session of `upsert` is in UTC. */
-    if (((const char *)text.data)[text.size - 1] == 'Z') {
-        return (leat_bytes){text.data, text.size - mysql};
-    }
-    enum zone zone = find_zone(text);
-    if (zone == ZONE_NONE || (zone == ZONE_UTC && !mysql)) {
+    const leat_zone *job = leat_time_zone(ctx).rules;
+    bool has_z = ((const char *)text.data)[text.size - 1] == 'Z';
+    enum zone zone = has_z ? ZONE_UTC : find_zone(text);
+    /* MariaDB refuses every zone, even Z, and may not know the job's. So its session is in UTC. */
+    bool needs_other = is_instant ? zone == ZONE_OTHER || (zone == ZONE_UTC && !has_z) ||
+                                        (zone == ZONE_NONE && job != NULL)
+                       : zone == ZONE_NONE ? false
+                       : job != NULL       ? true
+                                           : place.kind == TIME_LOCAL && !has_z;
+    if (needs_other && place.kind != TIME_CLOCK &&
+        convert(ctx, job, is_instant ? NULL : job, &text)) {
         return text;
     }
-    leat_bytes settled = text;
-    bool converted = is_column(place) && place.kind >= TIME_LOCAL && to_utc(ctx, &settled);
-    if (zone == ZONE_OTHER && place.kind != TIME_INSTANT && (converted || !mysql)) {
-        warn_of_offset(ctx, place, text, converted);
+    if (zone == ZONE_OTHER && !mysql && place.kind != TIME_DATE) {
+        char id[ID_SIZE];
+        (void)snprintf(id, sizeof id, "offset:%s", place.name);
+        leat_warn_once(
+            ctx, id,
+            "%s%s has no time zone, so the server drops the offset of %s. Give the "
+            "column a type with a zone, or cut the offset off if the local time is meant",
+            is_column(place) ? "column " : "", place.name,
+            leat_utf8_excerpt(text.data, text.size).text);
     }
-    return settled;
+    return (leat_bytes){text.data, text.size - (mysql && has_z)};
 }

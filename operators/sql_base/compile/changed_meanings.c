@@ -6,6 +6,7 @@
 #include "record/extensions/wording.h"
 #include "sql_base/functions/arithmetic.h"
 #include "sql_base/functions/table.h"
+#include "sql_base/values/times.h"
 
 #include <string.h>
 
@@ -199,6 +200,24 @@ static bool is_number_in_key(const struct node *node)
            node->parent->kinds == KINDS_TEXT;
 }
 
+static bool is_time_without_offset(const struct node *node)
+{
+    struct sql_value time;
+    return node_is_constant(node) && node->value.kind == KIND_TEXT &&
+           sql_time_read(node->value.text, &time) && time.kind != KIND_INSTANT;
+}
+
+static bool compares_field_with_local_time(const struct node *node)
+{
+    bool has_field = false, has_time = false;
+    for (int i = 0; node->type >= NODE_COMPARE && node->type <= NODE_MATCH && i < node->count;
+         i++) {
+        has_field |= node_reads_field(node->children[i]);
+        has_time |= is_time_without_offset(node->children[i]);
+    }
+    return has_field && has_time;
+}
+
 static const struct row {
     const char *meaning;
     const char *former; /* This spells the old meaning. It is NULL if no function has that. */
@@ -253,6 +272,13 @@ static const struct row {
     [CHANGED_NUMBER_IN_KEY] =
         {"the number now has the same text in a key as elsewhere, such as 3 for 3.0",
          "(x)::double::text", is_number_in_key},
+    [CHANGED_OFFSET_OF_PARTNER] = {"a time without an offset is now in the job's time_zone or else "
+                                   "in UTC, and no longer takes the offset of the other text",
+                                   "left(x, 19) for the field", compares_field_with_local_time},
+    [CHANGED_LOCAL_COLUMN] = {"the column is now always converted from the timestamp_zone to UTC",
+                              "WITH (zone = 'UTC') after its type, if the job kept it local"},
+    [CHANGED_WEEK] = {"the window now begins on Monday, and not on Thursday",
+                      "the offset INTERVAL '3' DAY for one week, or the size in days"},
 };
 
 const char *changed_meaning_describe(struct tree *tree, enum changed_meaning meaning,

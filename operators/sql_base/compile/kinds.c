@@ -5,6 +5,7 @@
 #include "sql_base/functions/arithmetic.h"
 #include "sql_base/functions/arrows.h"
 #include "sql_base/functions/table.h"
+#include "time_uses.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -260,4 +261,5 @@ void kinds_infer(struct tree *tree, const struct database *database, struct node
         infer_operation(tree, node);
     }
     meanings_infer(node);
+    time_uses_apply(tree, database, node);
 }

@@ -3,6 +3,7 @@
 
 #include "sql_base/values/calendar.h"
 #include "sql_base/values/times.h"
+#include "zones.h"
 
 #include <math.h>
 #include <string.h>
@@ -62,6 +63,10 @@ unsigned sql_argument_possible_kinds(char letter)
 
 const char *sql_argument_problem(char letter, const struct sql_value *value)
 {
+    if (letter == 'd' && value->kind == KIND_TEXT &&
+        sql_time_read(value->text, &(struct sql_value){0})) {
+        return FOREIGN_TIME_PROBLEM;
+    }
     if (letter == 'd' && sql_is(value, KINDS_NUMBER)) {
         return "does not look like milliseconds since 1970; write to_timestamp(x) for seconds, "
                "to_timestamp_ltz(x, 3) for milliseconds, DATE '1970-01-01' + x for days, or "
@@ -132,10 +137,18 @@ static bool may_be_ms(const struct sql_call *call, const struct sql_value *numbe
 static bool make_time(struct sql_call *call, struct sql_value *value)
 {
     if (value->kind == KIND_TEXT) {
+        if (call->site->constants != NULL && sql_zone_is_foreign(call, value)) {
+            return false;
+        }
+        if (sql_time_read(value->text, value)) {
+            if (value->kind == KIND_TIMESTAMP) {
+                sql_zone_place(call, value);
+            }
+            return true;
+        }
         /* Fewer digits are more likely a date such as 20240501 than milliseconds. */
-        return sql_parse_text(call->context, value, KINDS_TIME) ||
-               (sql_parse_text(call->context, value, KINDS_NUMBER) && sql_double(value) >= 1e12 &&
-                sql_double(value) < 1e13 && sql_time_of_ms(value, value));
+        return sql_parse_text(call->context, value, KINDS_NUMBER) && sql_double(value) >= 1e12 &&
+               sql_double(value) < 1e13 && sql_time_of_ms(value, value);
     }
     return may_be_ms(call, value) && sql_time_of_ms(value, value);
 }
@@ -205,7 +218,8 @@ static bool convert(struct sql_call *call, char letter, struct sql_value *value)
         return make_json(context, value) && leat_json_root(value->text).kind == LEAT_JSON_ARRAY;
     default:
         *value = value->kind == KIND_BOOLEAN ? sql_word_of(value) : *value;
-        return sql_make_text(context, value);
+        return sql_zone_write(context, call->site->zone, false, value) &&
+               sql_make_text(context, value);
     }
 }
 

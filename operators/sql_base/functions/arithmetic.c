@@ -7,6 +7,7 @@
 #include "sql_base/values/decimals.h"
 #include "sql_base/values/long_decimals.h"
 #include "sql_base/values/times.h"
+#include "zones.h"
 
 #include <math.h>
 
@@ -68,13 +69,13 @@ static bool add_interval(struct sql_call *call, int symbol, struct sql_value *a,
     if (a->kind == KIND_INTERVAL) {
         return sql_interval_add(&a->interval, interval);
     }
-    return sql_argument_convert(call, 'd', a) && sql_time_add(a, interval);
+    return sql_argument_convert(call, 'd', a) && sql_zone_add(call, a, interval);
 }
 
-static bool add_days(struct sql_call *call, int symbol, struct sql_value *a, double days)
+static bool add_days(int symbol, struct sql_value *a, double days)
 {
     if (days != trunc(days) || fabs(days) > INT32_MAX ||
-        !add_interval(call, symbol, a, (struct sql_interval){.days = (int32_t)days})) {
+        !sql_time_add(a, (struct sql_interval){.days = (int32_t)(symbol == '-' ? -days : days)})) {
         return false;
     }
     a->kind = KIND_DATE;
@@ -101,12 +102,14 @@ static bool of_times(struct sql_call *call, int symbol, struct sql_value *a,
         return add_interval(call, symbol, a, b->interval);
     }
     if (a->kind == KIND_DATE && sql_is(b, KINDS_NUMBER)) {
-        return add_days(call, symbol, a, sql_double(b));
+        return add_days(symbol, a, sql_double(b));
     }
     if (symbol != '-' || !sql_is(a, KINDS_TIME) || !sql_is(b, KINDS_TIME)) {
         return false;
     }
-    int64_t us = a->time_us - b->time_us;
+    struct sql_value start = *b;
+    sql_zone_meet(call, a, &start);
+    int64_t us = a->time_us - start.time_us;
     const struct sql_interval between = {.days = (int32_t)(us / SQL_DAY_US), .us = us % SQL_DAY_US};
     *a = a->kind == KIND_DATE && b->kind == KIND_DATE && !call->site->gives_interval
              ? sql_integer(between.days)
@@ -150,8 +153,9 @@ static struct sql_value converted(struct sql_call *call, int symbol, struct sql_
     if (other->kind == KIND_INTERVAL && (symbol == '+' || symbol == '-')) {
         kinds = KINDS_TIME | KINDS_INTERVAL;
     }
-    if (sql_is(&value, KINDS_TEXTUAL)) {
-        (void)sql_parse_text(call->context, &value, kinds);
+    if (sql_is(&value, KINDS_TEXTUAL) && sql_parse_text(call->context, &value, kinds) &&
+        value.kind == KIND_TIMESTAMP) {
+        sql_zone_place(call, &value);
     }
     return value;
 }
@@ -167,6 +171,11 @@ static bool keeps_digits(struct sql_call *call, const struct sql_value *given,
 
 __attribute__((noinline)) static bool of_other_kinds(struct sql_call *call, int symbol)
 {
+    for (int i = 0; i < 2; i++) {
+        if (sql_zone_is_foreign(call, &call->given[i])) {
+            return sql_call_mismatch(call, &call->given[i], FOREIGN_TIME_PROBLEM);
+        }
+    }
     const struct sql_value a = converted(call, symbol, call->given[0], &call->given[1]);
     const struct sql_value b = converted(call, symbol, call->given[1], &call->given[0]);
     if (sql_is(&a, KINDS_NUMERIC) && sql_is(&b, KINDS_NUMERIC)) {

@@ -85,7 +85,13 @@ struct sql_site {
     const char *name;    /* The function was called by this name, in lower case. */
     bool gives_interval; /* It subtracts, and an interval is expected of it even for two dates. */
     enum sql_unit unit;
-    bool carries; /* Its result, and the arguments that it chooses from, may be numerals. */
+    const leat_zone *zone; /* It is computed in this zone, or NULL (zones.h). */
+    /* Unless this is NULL, a source has another zone than the job, and only the texts in this arena
+       may lack an offset. */
+    const struct sql_arena *constants;
+    bool takes_local; /* The SQL names the zone of its time, so any text may. */
+    bool writes_utc;  /* Its result is a part of a key. */
+    bool carries;     /* Its result, and the arguments that it chooses from, may be numerals. */
     unsigned compare_options; /* These are for sql_compare on the first two arguments. */
     sqlite3_stmt *in_sqlite;
     void *cache; /* A function may keep a compiled pattern or a time zone here. */

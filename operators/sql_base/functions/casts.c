@@ -4,11 +4,12 @@
 
 #include "arguments.h"
 #include "record/sql_lexer.h"
-#include "record/time/time_calendar.h"
 #include "record/utf8.h"
+#include "sql_base/values/calendar.h"
 #include "sql_base/values/decimals.h"
 #include "sql_base/values/long_decimals.h"
 #include "sql_base/values/times.h"
+#include "zones.h"
 
 #include <ctype.h>
 #include <math.h>
@@ -206,21 +207,25 @@ static int64_t rounded(int64_t time_us, const struct sql_cast *cast)
 static const char *to_time(struct sql_call *call, const struct sql_cast *cast)
 {
     struct sql_value *value = call->result;
-    int offset_s = 0;
     if (cast->target != CAST_DATE && sql_is(value, KINDS_NUMBER) && fabs(sql_double(value)) < 1e9) {
         (void)sql_time_of_ms(value, value);
-    } else if (value->kind != KIND_TEXT || !sql_time_read(value->text, value, &offset_s)) {
+    } else if (value->kind != KIND_TEXT || call->site->zone != NULL ||
+               !sql_time_read(value->text, value)) {
         const char *problem = convert(call, 'd');
         if (problem != NULL) {
             return problem;
         }
     }
     if (cast->target == CAST_DATE) {
+        value->time_us = calendar_divide(sql_local_us(call, value), SQL_DAY_US) * SQL_DAY_US;
         value->kind = KIND_DATE;
-        value->time_us = calendar_divide(value->time_us, SQL_DAY_US) * SQL_DAY_US;
-        return NULL;
+        return sql_time_in_range(value->time_us) ? NULL : "lies outside the years 0 to 9999";
     }
-    value->kind = cast->target == CAST_INSTANT ? KIND_INSTANT : KIND_TIMESTAMP;
+    if (call->site->zone == NULL) {
+        value->kind = cast->target == CAST_INSTANT ? KIND_INSTANT : KIND_TIMESTAMP;
+    } else if (cast->target == CAST_INSTANT || value->kind == KIND_DATE) {
+        sql_zone_place(call, value);
+    }
     (void)sql_time_add(value,
                        (struct sql_interval){.us = rounded(value->time_us, cast) - value->time_us});
     return NULL;
@@ -233,10 +238,17 @@ static const char *to_clock(struct sql_call *call, const struct sql_cast *cast)
     if (value->kind == KIND_INTERVAL) {
         us = value->interval.us % SQL_DAY_US;
     } else if (value->kind != KIND_TEXT || !sql_clock_read(value->text, &us)) {
+        /* 34200000000 is more likely 09:30 in microseconds than a time of 1971. */
+        bool is_count = sql_is(value, KINDS_NUMBER) && call->site->unit != UNIT_EPOCH_MS &&
+                        sql_double(value) > 0 && sql_double(value) < SQL_DAY_US;
+        if (is_count) {
+            return "needs a unit; write (x * INTERVAL '1' MILLISECOND)::time for milliseconds "
+                   "since midnight";
+        }
         if (convert(call, 'd') != NULL) {
             return CLOCK_PROBLEM;
         }
-        us = value->time_us % SQL_DAY_US;
+        us = sql_local_us(call, value) % SQL_DAY_US;
     }
     char text[SQL_TIME_SIZE];
     const size_t date_size = strlen("1970-01-01T");
@@ -305,6 +317,10 @@ unsigned sql_cast_kinds(const struct sql_cast *cast)
 
 bool sql_cast(struct sql_call *call, const struct sql_cast *cast)
 {
+    if (call->site->constants != NULL && cast->target >= CAST_DATE && cast->target <= CAST_CLOCK &&
+        sql_zone_is_foreign(call, call->given)) {
+        return sql_call_mismatch(call, call->given, FOREIGN_TIME_PROBLEM);
+    }
     *call->result = call->given[0];
     const char *problem = targets[cast->target].convert(call, cast);
     if (problem == NULL || call->context->out_of_memory) {

@@ -6,6 +6,7 @@
 #include "record/sql_lexer.h"
 #include "sql_base/values/long_decimals.h"
 #include "sql_base/values/times.h"
+#include "zones.h"
 
 #include <string.h>
 
@@ -52,18 +53,19 @@ static int64_t fraction_ns(leat_bytes time)
     return ns;
 }
 
-/* Compares two texts if both are times. One without an offset takes that of the other. */
-static bool order_as_times(leat_bytes a, leat_bytes b, int *order)
+/* Compares two texts if both are times. */
+static bool order_as_times(const struct sql_call *call, leat_bytes a, leat_bytes b, int *order)
 {
     struct sql_value x, y;
-    int x_offset_s, y_offset_s;
     if (!(sql_may_be_time(a) || first_byte(a) == ' ') ||
-        !(sql_may_be_time(b) || first_byte(b) == ' ') || !sql_time_read(a, &x, &x_offset_s) ||
-        !sql_time_read(b, &y, &y_offset_s)) {
+        !(sql_may_be_time(b) || first_byte(b) == ' ') || !sql_time_read(a, &x) ||
+        !sql_time_read(b, &y)) {
         return false;
     }
-    x.time_us -= x.kind == KIND_INSTANT ? 0 : y_offset_s * SQL_SECOND_US;
-    y.time_us -= y.kind == KIND_INSTANT ? 0 : x_offset_s * SQL_SECOND_US;
+    if (call->site->zone != NULL) {
+        sql_zone_place(call, &x);
+        sql_zone_place(call, &y);
+    }
     *order = ORDER_OF(x.time_us, y.time_us);
     if (*order == 0) {
         int64_t x_ns = fraction_ns(a), y_ns = fraction_ns(b);
@@ -75,8 +77,7 @@ static bool order_as_times(leat_bytes a, leat_bytes b, int *order)
 static bool is_time(leat_bytes text)
 {
     struct sql_value time;
-    int offset_s;
-    return sql_may_be_time(text) && sql_time_read(text, &time, &offset_s);
+    return sql_may_be_time(text) && sql_time_read(text, &time);
 }
 
 /* A constant such as '2024-05' sorts before all times of that month, as it is meant to. */
@@ -161,7 +162,7 @@ static bool order_of_texts(struct sql_call *call, const struct sql_value *a,
 {
     *order = order_of_bytes(a->text, b->text);
     if (*order == 0 || (options & COMPARE_AS_TEXT) != 0 ||
-        order_as_times(a->text, b->text, order) ||
+        order_as_times(call, a->text, b->text, order) ||
         ((options & COMPARE_ORDER) != 0 && order_as_intervals(a->text, b->text, order))) {
         return true;
     }
@@ -200,12 +201,15 @@ static void convert_for(struct sql_call *call, struct sql_value *value,
 }
 
 /* Returns false if the kinds do not meet. */
-static bool order_of_converted(const struct sql_value *a, const struct sql_value *b, int *order)
+static bool order_of_converted(const struct sql_call *call, const struct sql_value *a,
+                               const struct sql_value *b, int *order)
 {
     if (sql_is(a, KINDS_NUMERIC) && sql_is(b, KINDS_NUMERIC)) {
         *order = order_of_numbers(a, b);
     } else if (sql_is(a, KINDS_TIME) && sql_is(b, KINDS_TIME)) {
-        *order = ORDER_OF(a->time_us, b->time_us);
+        struct sql_value x = *a, y = *b;
+        sql_zone_meet(call, &x, &y);
+        *order = ORDER_OF(x.time_us, y.time_us);
     } else if (a->kind == KIND_INTERVAL && b->kind == KIND_INTERVAL) {
         *order = ORDER_OF(sql_interval_length_us(a->interval), sql_interval_length_us(b->interval));
     } else if (a->kind == KIND_BYTES && b->kind == KIND_BYTES) {
@@ -246,13 +250,29 @@ static bool is_marker(const struct sql_value *value, const struct sql_value *oth
     return value->kind == KIND_TEXT && !sql_is(other, KINDS_TEMPORAL);
 }
 
+/* Without time_zone, two texts of the same clocks are compared as they are. */
+static bool lacks_offset(const struct sql_call *call, const struct sql_value *text,
+                         const struct sql_value *other)
+{
+    struct sql_value time = *other;
+    if (!sql_zone_is_foreign(call, text) ||
+        (other->kind == KIND_TEXT && !sql_time_read(other->text, &time))) {
+        return false;
+    }
+    return call->site->zone != NULL || sql_is(&time, KINDS_INSTANT | KINDS_NUMBER);
+}
+
 bool sql_compare(struct sql_call *call, const struct sql_value *a, const struct sql_value *b,
                  unsigned options, int *order)
 {
+    if (call->site->constants != NULL && (options & COMPARE_AS_TEXT) == 0 &&
+        (lacks_offset(call, a, b) || lacks_offset(call, b, a))) {
+        return sql_call_mismatch(call, lacks_offset(call, a, b) ? a : b, FOREIGN_TIME_PROBLEM);
+    }
     if (sql_is(a, KINDS_TEXTUAL) && sql_is(b, KINDS_TEXTUAL)) {
         return order_of_texts(call, a, b, options, order);
     }
-    if (order_of_converted(a, b, order)) {
+    if (order_of_converted(call, a, b, order)) {
         return true;
     }
     if ((options & COMPARE_AS_TEXT) != 0 && (sql_is(a, KINDS_NUMBER) || sql_is(b, KINDS_NUMBER))) {
@@ -264,7 +284,7 @@ bool sql_compare(struct sql_call *call, const struct sql_value *a, const struct 
         struct sql_value *text = sql_is(a, KINDS_TEXTUAL) ? &x : &y, *other = text == &x ? &y : &x;
         convert_for(call, text, other);
         convert_for(call, other, text);
-        if (order_of_converted(&x, &y, order)) {
+        if (order_of_converted(call, &x, &y, order)) {
             return *order != 0 || sql_argument_require_digits(call, &x);
         }
     }

@@ -6,6 +6,7 @@
 #include "call.h"
 #include "sql_base/values/calendar.h"
 #include "sql_base/values/times.h"
+#include "zones.h"
 
 static inline bool sql_return(struct sql_call *call, struct sql_value value)
 {
@@ -44,6 +45,20 @@ static inline bool sql_return_time(struct sql_call *call, enum value_kind kind, 
                : sql_fail_for_time_range(call);
 }
 
+/** Gives a time of these clocks. It is an instant of the site's zone, unless it is computed from a
+ *  local time, whose kind is `from`. */
+static inline bool sql_return_local(struct sql_call *call, enum value_kind from, __int128 local_us)
+{
+    bool keeps_kind = from == KIND_INSTANT && call->site->zone == NULL;
+    if (!sql_return_time(call, keeps_kind ? KIND_INSTANT : KIND_TIMESTAMP, local_us)) {
+        return false;
+    }
+    if (from != KIND_TIMESTAMP) {
+        sql_zone_place(call, call->result);
+    }
+    return true;
+}
+
 static inline void sql_build_begin(struct sql_call *call)
 {
     call->context->builder.size = 0;
@@ -73,6 +88,10 @@ static inline bool sql_build_json(struct sql_call *call, char opening, char sepa
                                   struct sql_value value)
 {
     struct json_text *builder = &call->context->builder;
+    if (value.kind == KIND_INSTANT && !call->site->writes_utc &&
+        !sql_zone_write(call->context, call->site->zone, true, &value)) {
+        return false;
+    }
     sql_build(call, builder->size == 0 ? &opening : &separator, 1);
     const char *wrong = builder->size > SQL_SIZE_LIMIT ? NULL : sql_add_json(builder, &value);
     return wrong == NULL || sql_call_fail(call, "JSON cannot hold %s", wrong);

@@ -29,9 +29,8 @@ static bool read_number(struct sql_call *call, struct sql_value *value)
 /* Converts a value to a time by Leat's rules, or leaves it alone. */
 static bool read_time(struct sql_call *call, struct sql_value *value, bool has_julian_days)
 {
-    int offset_s = 0;
-    if (sql_is(value, KINDS_TIME) ||
-        (value->kind == KIND_TEXT && sql_time_read(value->text, value, &offset_s))) {
+    if (sql_is(value, KINDS_TIME) || (value->kind == KIND_TEXT && call->site->zone == NULL &&
+                                      sql_time_read(value->text, value))) {
         return true;
     }
     bool is_julian_day = has_julian_days && sql_is(value, KINDS_NUMBER) && sql_double(value) >= 0 &&
@@ -139,14 +138,68 @@ static inline bool read_usual_time(struct sql_call *call, int first, int64_t *ti
     return next >= call->count;
 }
 
+/* Hours, minutes and seconds pass as they do. Any other modifier moves the zone's clocks. */
+static bool modify_in_zone(struct sql_call *call, struct sql_value modifier, struct sql_value *time)
+{
+    if (modifier.kind == KIND_TEXT &&
+        memmem(modifier.text.data, modifier.text.size, "day", 3) == NULL &&
+        apply_shift(modifier.text, &time->time_us)) {
+        return true;
+    }
+    struct sql_value local = {KIND_TIMESTAMP, .time_us = sql_local_us(call, time)};
+    if (!apply_modifier(&modifier, &local.time_us)) {
+        struct sql_call pair = *call;
+        pair.count = 2;
+        if (!sql_call_sqlite(&pair, "strftime('%Y-%m-%dT%H:%M:%f', ?1, ?2)",
+                             (struct sql_value[]){local, modifier})) {
+            return false;
+        }
+        if (call->result->kind != KIND_TEXT || !sql_time_read(call->result->text, &local) ||
+            is_modifier(&modifier, "subsec") || is_modifier(&modifier, "subsecond")) {
+            return sql_call_mismatch(call, &modifier,
+                                     "is not a modifier that works with time_zone; write one like "
+                                     "'+1 day' or 'start of month'");
+        }
+    }
+    if (time->kind == KIND_INSTANT) {
+        sql_zone_place(call, &local);
+    }
+    *time = local;
+    return true;
+}
+
+/* Reads the time of a site with a zone, and applies its modifiers. */
+static bool read_in_zone(struct sql_call *call, int first, struct sql_value *time)
+{
+    int next = first + 1;
+    *time = first < call->count ? call->arguments[first] : sql_text("now", strlen("now"));
+    if (time->kind == KIND_TEXT && leat_sql_is_one_of(time->text.data, time->text.size, "now")) {
+        *time = sql_integer((int64_t)(sql_now_us(call->context) / 1000));
+    } else if (next < call->count && is_modifier(&call->arguments[next], "unixepoch") &&
+               read_number(call, time)) {
+        *time = sql_real(sql_double(time) * 1000);
+        next++;
+    }
+    bool is_read =
+        next > first + 1 || first >= call->count || call->arguments[first].kind != time->kind
+            ? sql_time_of_ms(time, time)
+            : sql_argument_convert(call, 'd', time);
+    if (!is_read) {
+        return sql_call_mismatch(call, time, sql_argument_problem('d', time));
+    }
+    while (is_read && next < call->count) {
+        is_read = modify_in_zone(call, call->arguments[next++], time);
+    }
+    return is_read;
+}
+
 /* Returns NULL, or what is doubtful in a time that SQLite has computed the result of. */
 static const char *find_problem(struct sql_call *call, int first)
 {
     struct sql_value time = call->arguments[first];
     bool is_null = call->result->kind == KIND_NULL;
-    int offset_s = 0;
     if (time.kind == KIND_TEXT && sql_may_be_time(time.text) && !is_null) {
-        return sql_time_read((leat_bytes){time.text.data, strlen("YYYY-MM-DD")}, &time, &offset_s)
+        return sql_time_read((leat_bytes){time.text.data, strlen("YYYY-MM-DD")}, &time)
                    ? NULL
                    : "is a day that does not exist; test it with TRY_CAST";
     }
@@ -197,7 +250,14 @@ static inline bool write_part(struct sql_call *call, enum value_kind kind, size_
                               size_t size)
 {
     struct sql_value time = {kind};
-    if (!read_usual_time(call, 0, &time.time_us)) {
+    if (call->site->zone != NULL) {
+        struct sql_value read;
+        if (!read_in_zone(call, 0, &read) ||
+            !sql_return_time(call, kind, sql_local_us(call, &read))) {
+            return false;
+        }
+        time = *call->result;
+    } else if (!read_usual_time(call, 0, &time.time_us)) {
         keep_second(call, 0);
         return compute_in_sqlite(call, 0);
     }
@@ -225,8 +285,34 @@ static bool call_datetime(struct sql_call *call)
     return write_part(call, KIND_TIMESTAMP, 0, strlen("YYYY-MM-DD HH:MM:SS"));
 }
 
+/* Replaces the arguments by the instant that they give in the site's zone, if it has one. */
+static bool resolve_instant(struct sql_call *call)
+{
+    struct sql_value time;
+    if (call->count > 0 && sql_zone_is_foreign(call, call->arguments)) {
+        return sql_call_mismatch(call, call->arguments, FOREIGN_TIME_PROBLEM);
+    }
+    if (call->site->zone == NULL || call->count == 0) {
+        return true;
+    }
+    if (!read_in_zone(call, 0, &time)) {
+        return false;
+    }
+    sql_zone_place(call, &time);
+    call->arguments[0] = time;
+    call->count = 1;
+    return true;
+}
+
 static bool call_unixepoch(struct sql_call *call)
 {
+    if (!resolve_instant(call)) {
+        return false;
+    }
+    if (call->site->zone != NULL && call->count == 1) {
+        return sql_return(call,
+                          sql_integer(calendar_divide(call->arguments->time_us, SQL_SECOND_US)));
+    }
     int64_t time_us = 0;
     if (read_usual_time(call, 0, &time_us)) {
         return sql_return(call, sql_integer(calendar_divide(time_us, SQL_SECOND_US)));
@@ -238,7 +324,13 @@ static bool call_unixepoch(struct sql_call *call)
 static bool call_julianday(struct sql_call *call)
 {
     int64_t time_us = 0;
-    if (!read_usual_time(call, 0, &time_us) || (call->count > 0 && time_us % SQL_SECOND_US != 0)) {
+    if (!resolve_instant(call)) {
+        return false;
+    }
+    if (call->site->zone != NULL && call->count == 1) {
+        time_us = call->arguments->time_us;
+    } else if (!read_usual_time(call, 0, &time_us) ||
+               (call->count > 0 && time_us % SQL_SECOND_US != 0)) {
         return compute_in_sqlite(call, 0);
     }
     int64_t julian_ms = JULIAN_MS_OF_1970 + time_us / 1000;
@@ -258,8 +350,12 @@ static bool strftime_of_duckdb(struct sql_call *call)
     if (pattern == NULL || pattern->problem[0] != 0) {
         return pattern != NULL && sql_call_mismatch(call, &call->given[1], pattern->problem);
     }
+    if (sql_zone_is_foreign(call, &time)) {
+        return sql_call_mismatch(call, &time, FOREIGN_TIME_PROBLEM);
+    }
     return read_time(call, &time, false)
-               ? sql_time_pattern_write(call, pattern->translation.data, time.time_us, 0)
+               ? sql_time_pattern_write(call, pattern->translation.data, time.time_us,
+                                        sql_local_us(call, &time) - time.time_us)
                : sql_call_mismatch(call, &time,
                                    "is not a time; read a text with "
                                    "strptime, and seconds with to_timestamp");
@@ -290,6 +386,14 @@ static bool call_strftime(struct sql_call *call)
     }
     const struct sql_time_pattern *pattern =
         sql_time_pattern_get(call, arguments[0].text, NOTATION_SQLITE);
+    if (pattern != NULL && call->site->zone != NULL) {
+        struct sql_value time;
+        return (pattern->problem[0] == 0 ||
+                sql_call_mismatch(call, call->given, pattern->problem)) &&
+               read_in_zone(call, 1, &time) &&
+               sql_time_pattern_write(call, pattern->translation.data, time.time_us,
+                                      sql_local_us(call, &time) - time.time_us);
+    }
     int64_t time_us = 0;
     if (pattern != NULL && pattern->problem[0] == 0 && read_usual_time(call, 1, &time_us)) {
         return sql_time_pattern_write(call, pattern->translation.data, time_us, 0);
@@ -314,9 +418,9 @@ enum { OF_TIME = FUNCTION_SQLITE_DATE, OF_NOW = FUNCTION_READS_RECORD };
 
 const struct sql_function sql_sqlite_date_functions[] = {
     {"date", "*x", KINDS_TEXT, OF_TIME, call_date, "date(time, modifier, ...)",
-     "Gives the date in UTC as a text.", "date('2024-05-17', 'start of month')", "\"2024-05-01\""},
+     "Gives the date as a text.", "date('2024-05-17', 'start of month')", "\"2024-05-01\""},
     {"time", "*x", KINDS_TEXT, OF_TIME, call_time, "time(time, modifier, ...)",
-     "Gives the time of day in UTC as a text.", "time(1714550400000)", "\"08:00:00\""},
+     "Gives the time of day as a text.", "time(1714550400000)", "\"08:00:00\""},
     {"datetime", "*x", KINDS_TEXT, OF_TIME, call_datetime, "datetime(time, modifier, ...)",
      "Gives both.", "datetime(1714550400, 'unixepoch')", "\"2024-05-01 08:00:00\""},
     {"unixepoch", "*x", KINDS_NUMBER, OF_TIME, call_unixepoch, "unixepoch(time, modifier, ...)",

@@ -53,10 +53,14 @@ static bool write_time(struct sql_call *call, enum time_notation notation)
         return sql_time_pattern_write_interval(call, format.translation,
                                                call->arguments[0].interval);
     }
-    int64_t time_us = call->arguments[0].time_us;
-    return sql_time_pattern_write(call, format.translation, time_us,
-                                  format.zone == NULL ? 0
-                                                      : sql_zone_offset_us(format.zone, time_us));
+    struct sql_value time = call->arguments[0];
+    if (format.zone != NULL) {
+        sql_zone_place(call, &time);
+    }
+    return sql_time_pattern_write(call, format.translation, time.time_us,
+                                  format.zone == NULL
+                                      ? sql_local_us(call, &time) - time.time_us
+                                      : sql_zone_offset_us(format.zone, time.time_us));
 }
 
 static bool call_date_format(struct sql_call *call)
@@ -85,12 +89,12 @@ static bool check_to_char(struct sql_call *call)
 
 static bool call_dayname(struct sql_call *call)
 {
-    return sql_time_pattern_write(call, "%A", call->arguments[0].time_us, 0);
+    return sql_time_pattern_write(call, "%A", sql_local_us(call, call->arguments), 0);
 }
 
 static bool call_monthname(struct sql_call *call)
 {
-    return sql_time_pattern_write(call, "%B", call->arguments[0].time_us, 0);
+    return sql_time_pattern_write(call, "%B", sql_local_us(call, call->arguments), 0);
 }
 
 enum reading { READ_TIME, READ_TIME_OR_NULL, READ_DATE };
@@ -135,7 +139,13 @@ static bool read_time(struct sql_call *call, enum time_notation notation, enum r
     }
     struct date date;
     bool is_time = leat_date_read_format(text, format.translation, &date) &&
-                   make_time(date, format.zone, reading, call->result);
+                   make_time(date, format.zone != NULL ? format.zone : call->site->zone, reading,
+                             call->result);
+    if (is_time && reading != READ_DATE && call->site->constants != NULL &&
+        !call->site->takes_local && format.zone == NULL && !date.has_offset &&
+        date.kind != DATE_EPOCH && call->context->row->record != NULL) {
+        return sql_call_mismatch(call, call->arguments, FOREIGN_TIME_PROBLEM);
+    }
     return is_time || reading == READ_TIME_OR_NULL ||
            sql_call_mismatch(
                call, call->arguments,
@@ -233,7 +243,11 @@ static bool call_unix_timestamp(struct sql_call *call)
                                  "is not a text; write epoch(time) for seconds, or epoch_ms(time)");
     }
     bool is_iso = call->count == 1 && call->arguments[0].kind == KIND_TEXT &&
-                  sql_time_read(call->arguments[0].text, call->result, &(int){0});
+                  sql_time_read(call->arguments[0].text, call->result);
+    if (is_iso && sql_zone_is_foreign(call, call->arguments)) {
+        return sql_call_mismatch(call, call->arguments, FOREIGN_TIME_PROBLEM);
+    }
+    sql_zone_place(call, call->result);
     return (is_iso || with_usual_pattern(call, call->arguments[0], call_parse_timestamp)) &&
            (call->result->kind == KIND_NULL ||
             sql_return(call, sql_integer(calendar_divide(call->result->time_us, SQL_SECOND_US))));
@@ -276,7 +290,7 @@ const struct sql_function sql_time_format_functions[] = {
      "Reads a date by a pattern of PostgreSQL or Java.", "to_date('05/01/2024', 'MM/DD/YYYY')",
      "\"2024-05-01\"", call_to_date},
     {"from_unixtime", "n?t", KINDS_TEXT, 0, call_from_unixtime, "from_unixtime(seconds[, pattern])",
-     "Writes whole epoch seconds in UTC, by a pattern of Java.", "from_unixtime(1714550400)",
+     "Writes whole epoch seconds by a pattern of Java.", "from_unixtime(1714550400)",
      "\"2024-05-01 08:00:00\"", call_from_unixtime},
     {"unix_timestamp", "x?t", KINDS_INTEGER, 0, call_unix_timestamp,
      "unix_timestamp(text[, pattern])", "Reads such a text, and gives epoch seconds.",

@@ -97,11 +97,19 @@ static bool require(struct sql_call *call, struct sql_value *value, unsigned kin
            sql_call_mismatch(call, value, problem);
 }
 
+static int64_t instant_us(const struct sql_call *call, struct sql_value time)
+{
+    if (time.kind == KIND_DATE) {
+        sql_zone_place(call, &time);
+    }
+    return time.time_us;
+}
+
 /* In the epoch of an interval, a year has 365.25 days and any other month has 30. */
-static __int128 epoch_us_of(const struct sql_value *value)
+static __int128 epoch_us_of(const struct sql_call *call, const struct sql_value *value)
 {
     if (value->kind != KIND_INTERVAL) {
-        return value->time_us;
+        return instant_us(call, *value);
     }
     return sql_interval_length_us(value->interval) +
            (__int128)(value->interval.months / 12) * (SQL_DAY_US * 21 / 4);
@@ -130,10 +138,10 @@ static bool extract(struct sql_call *call, const struct part *part, bool keeps_f
         return false;
     }
     bool is_interval = value->kind == KIND_INTERVAL;
-    struct sql_date date = sql_date_of(is_interval ? 0 : value->time_us);
+    struct sql_date date = sql_date_of(is_interval ? 0 : sql_local_us(call, value));
     if (keeps_fraction && part->unit_us != 0) {
         int64_t clock_us = is_interval ? value->interval.us : date.clock_us;
-        __int128 us = part->letter == 's' ? epoch_us_of(value) : clock_us % SQL_MINUTE_US;
+        __int128 us = part->letter == 's' ? epoch_us_of(call, value) : clock_us % SQL_MINUTE_US;
         return sql_return(call, us % part->unit_us == 0
                                     ? sql_integer((int64_t)(us / part->unit_us))
                                     : sql_real((double)us / (double)part->unit_us));
@@ -182,27 +190,36 @@ static __int128 round_down(int64_t time_us, struct sql_interval step, int64_t or
     return (__int128)calendar_day(year, (int)(months - year * 12) + 1, 1) * SQL_DAY_US;
 }
 
+/* A step of up to an hour keeps the offset, so that a repeated hour stays one of its own. */
+static bool return_rounded(struct sql_call *call, const struct sql_value *time,
+                           struct sql_interval step, int64_t origin_us)
+{
+    int64_t local_us = sql_local_us(call, time);
+    __int128 start_us = round_down(local_us, step, origin_us);
+    if (call->site->zone == NULL || time->kind != KIND_INSTANT) {
+        return sql_return_local(call, time->kind, start_us);
+    }
+    if (sql_interval_length_us(step) <= SQL_HOUR_US) {
+        return sql_return_time(call, KIND_INSTANT, time->time_us - (local_us - start_us));
+    }
+    return sql_return_local(call, KIND_INSTANT, start_us);
+}
+
 static bool call_date_trunc(struct sql_call *call)
 {
     const struct sql_interval *unit = unit_at(call, 0);
-    const struct sql_value *time = &call->arguments[1];
-    return unit != NULL &&
-           sql_return_time(call, time->kind == KIND_DATE ? KIND_TIMESTAMP : time->kind,
-                           round_down(time->time_us, *unit, default_origin(*unit)));
+    return unit != NULL && return_rounded(call, &call->arguments[1], *unit, default_origin(*unit));
 }
 
 static bool call_date_trunc_in_zone(struct sql_call *call)
 {
     const struct sql_interval *unit = unit_at(call, 0);
-    const leat_zone *zone = unit == NULL ? NULL : sql_zone_get(call, call->arguments[2].text);
-    if (zone == NULL) {
-        return false;
-    }
-    int64_t time_us = call->arguments[1].time_us, offset_us = sql_zone_offset_us(zone, time_us);
-    int64_t local_us = (int64_t)round_down(time_us + offset_us, *unit, default_origin(*unit));
-    return sql_return_time(call, KIND_INSTANT,
-                           unit->us != 0 ? local_us - offset_us
-                                         : sql_zone_instant_us(zone, local_us, false));
+    struct sql_site site = *call->site;
+    struct sql_call inner = *call;
+    site.zone = unit == NULL ? NULL : sql_zone_get(call, call->arguments[2].text);
+    inner.site = &site;
+    const struct sql_value time = {KIND_INSTANT, .time_us = instant_us(call, call->arguments[1])};
+    return site.zone != NULL && return_rounded(&inner, &time, *unit, default_origin(*unit));
 }
 
 static bool check_unit_and_zone(struct sql_call *call)
@@ -214,8 +231,8 @@ static bool call_ceil_time(struct sql_call *call)
 {
     const struct sql_interval *unit = unit_at(call, 0);
     return unit != NULL && call_date_trunc(call) &&
-           (call->result->time_us == call->arguments[1].time_us ||
-            sql_time_add(call->result, *unit) || sql_fail_for_time_range(call));
+           (call->result->time_us == instant_us(call, call->arguments[1]) ||
+            sql_zone_add(call, call->result, *unit) || sql_fail_for_time_range(call));
 }
 
 static bool call_time_bucket(struct sql_call *call)
@@ -228,10 +245,12 @@ static bool call_time_bucket(struct sql_call *call)
             call, call->given,
             "is not a width; it must be positive, and not mix months with shorter units");
     }
-    __int128 start = round_down(
-        time->time_us, step, call->count > 2 ? call->arguments[2].time_us : default_origin(step));
-    bool needs_clock = time->kind == KIND_DATE && start % SQL_DAY_US != 0;
-    return sql_return_time(call, needs_clock ? KIND_TIMESTAMP : time->kind, start);
+    int64_t origin_us =
+        call->count > 2 ? sql_local_us(call, &call->arguments[2]) : default_origin(step);
+    __int128 start = round_down(time->time_us, step, origin_us);
+    return time->kind == KIND_DATE && start % SQL_DAY_US == 0
+               ? sql_return_time(call, KIND_DATE, start)
+               : return_rounded(call, time, step, origin_us);
 }
 
 /* Jobs in SQL compute the bounds of windows with leat_period_bound(time, length, offset, shift
@@ -247,7 +266,7 @@ static bool call_period_bound(struct sql_call *call)
             return sql_fail_for_time_range(call);
         }
     }
-    if (!months && x[1].integer < (call->count > 4 ? PERIODS_DAY_MS : 1)) {
+    if (!months && x[1].integer < (call->count > 4 ? 1000 : 1)) {
         return sql_call_mismatch(call, &x[1], "is too short for a period");
     }
     const struct periods periods = {months ? -x[1].integer : x[1].integer, months, x[2].integer,
@@ -259,7 +278,7 @@ static bool call_period_bound(struct sql_call *call)
 
 static bool call_last_day(struct sql_call *call)
 {
-    struct sql_date date = sql_date_of(call->arguments[0].time_us);
+    struct sql_date date = sql_date_of(sql_local_us(call, call->arguments));
     return sql_return_time(call, KIND_DATE,
                            calendar_day(date.year, date.month + 1, 0) * SQL_DAY_US);
 }
@@ -292,7 +311,8 @@ static bool call_interval(struct sql_call *call)
 
 static bool return_sum(struct sql_call *call, struct sql_value time, struct sql_interval interval)
 {
-    return sql_time_add(&time, interval) ? sql_return(call, time) : sql_fail_for_time_range(call);
+    return sql_zone_add(call, &time, interval) ? sql_return(call, time)
+                                               : sql_fail_for_time_range(call);
 }
 
 static bool call_date_add(struct sql_call *call)
@@ -309,7 +329,7 @@ static bool call_timestampadd(struct sql_call *call)
         return false;
     }
     if (call->arguments[2].kind == KIND_DATE && unit->us == 0) {
-        call->result->kind = KIND_DATE;
+        return sql_return_time(call, KIND_DATE, sql_local_us(call, call->result));
     }
     return true;
 }
@@ -335,6 +355,18 @@ static int64_t whole_months(struct sql_value earlier, int64_t later_us)
     return months - (earlier.time_us > later_us);
 }
 
+/* Gives two times on one scale: that of the calendar for days and months, or else of the instants. */
+static void align(const struct sql_call *call, bool by_calendar, struct sql_value *start,
+                  struct sql_value *end)
+{
+    if (by_calendar) {
+        start->time_us = sql_local_us(call, start);
+        end->time_us = sql_local_us(call, end);
+    } else {
+        sql_zone_meet(call, start, end);
+    }
+}
+
 static bool call_timestampdiff(struct sql_call *call)
 {
     const struct sql_interval *unit = unit_at(call, 0);
@@ -342,6 +374,7 @@ static bool call_timestampdiff(struct sql_call *call)
     if (unit == NULL) {
         return false;
     }
+    align(call, unit->us == 0, &start, &end);
     int64_t us = end.time_us - start.time_us;
     if (unit->months == 0) {
         return sql_return(call, sql_integer(us / (int64_t)sql_interval_length_us(*unit)));
@@ -366,10 +399,14 @@ static bool call_datesub(struct sql_call *call)
 static bool call_date_diff(struct sql_call *call)
 {
     const struct sql_interval *unit = unit_at(call, 0);
-    int64_t start = call->arguments[1].time_us, end = call->arguments[2].time_us;
     if (unit == NULL) {
         return false;
     }
+    struct sql_value *times = call->arguments + 1;
+    align(call, unit->us == 0, &times[0], &times[1]);
+    /* The hours of a zone may begin between those of UTC. */
+    int64_t shift_us = unit->us == 0 ? 0 : sql_local_us(call, times) - times->time_us;
+    int64_t start = times[0].time_us + shift_us, end = times[1].time_us + shift_us;
     if (unit->months != 0) {
         return sql_return(
             call, sql_integer(months_of(end) / unit->months - months_of(start) / unit->months));
@@ -383,7 +420,8 @@ static bool call_date_diff(struct sql_call *call)
 /* A day that is borrowed comes from the month of the earlier time, as in PostgreSQL. */
 static bool call_age(struct sql_call *call)
 {
-    int64_t end = call->arguments[0].time_us, start = call->arguments[1].time_us;
+    int64_t end = sql_local_us(call, &call->arguments[0]),
+            start = sql_local_us(call, &call->arguments[1]);
     int sign = end < start ? -1 : 1;
     struct sql_date from = sql_date_of(sign < 0 ? end : start),
                     to = sql_date_of(sign < 0 ? start : end);
@@ -435,9 +473,10 @@ static bool call_timezone(struct sql_call *call)
         return sql_return_time(call, kind, to_local ? us + offset_us : us - offset_us);
     }
     const leat_zone *zone = refuse_offset(call) ? sql_zone_get(call, name->text) : NULL;
-    return zone != NULL && sql_return_time(call, kind,
-                                           to_local ? us + sql_zone_offset_us(zone, us)
-                                                    : sql_zone_instant_us(zone, us, true));
+    return zone != NULL &&
+           sql_return_time(call, kind,
+                           to_local ? us + sql_zone_offset_us(zone, us)
+                                    : sql_zone_instant_us(zone, us, call->site->zone == NULL));
 }
 
 static bool check_convert_tz(struct sql_call *call)
@@ -452,8 +491,12 @@ static bool call_convert_tz(struct sql_call *call)
     if (to == NULL) {
         return false;
     }
-    int64_t us = sql_zone_instant_us(from, call->arguments[0].time_us, false);
-    if (call->arguments[0].kind == KIND_INSTANT && us != call->arguments[0].time_us) {
+    const struct sql_value *time = call->arguments;
+    int64_t us = sql_zone_instant_us(from, time->time_us, false);
+    if (time->kind == KIND_INSTANT && call->site->zone != NULL &&
+        time->time_us + sql_zone_offset_us(from, time->time_us) == sql_local_us(call, time)) {
+        us = time->time_us;
+    } else if (time->kind == KIND_INSTANT && us != time->time_us) {
         return sql_call_mismatch(
             call, call->given,
             "is an instant, and not a local time of the first zone; write x AT TIME ZONE zone");
@@ -483,12 +526,15 @@ static bool return_epoch(struct sql_call *call, int64_t unit_us)
 static bool call_to_timestamp(struct sql_call *call)
 {
     struct sql_value *x = call->arguments;
-    if (!require(call, x, KINDS_NUMBER | KINDS_TIME, sql_argument_problem('d', x))) {
-        return false;
+    if (sql_is(x, KINDS_NUMBER) ||
+        (sql_is(x, KINDS_TEXT | KINDS_JSON) && sql_parse_text(call->context, x, KINDS_NUMBER))) {
+        return return_epoch(call, SQL_SECOND_US);
     }
-    return sql_is(x, KINDS_NUMBER)
-               ? return_epoch(call, SQL_SECOND_US)
-               : sql_return_time(call, x->kind == KIND_DATE ? KIND_TIMESTAMP : x->kind, x->time_us);
+    if (!sql_argument_convert(call, 'd', x)) {
+        return sql_call_mismatch(call, x, sql_argument_problem('d', x));
+    }
+    return x->kind == KIND_DATE ? sql_return_local(call, KIND_DATE, x->time_us)
+                                : sql_return(call, *x);
 }
 
 static bool call_to_timestamp_ltz(struct sql_call *call)
@@ -516,25 +562,27 @@ static bool call_epoch_ms(struct sql_call *call)
                                      "to_timestamp_ltz(x, 3) if it is milliseconds");
         }
         return return_epoch(call, 1000) &&
-               sql_return_time(call, KIND_TIMESTAMP, call->result->time_us);
+               (call->site->zone != NULL ||
+                sql_return_time(call, KIND_TIMESTAMP, call->result->time_us));
     }
     if (!sql_argument_require_time_or_interval(call, x)) {
         return false;
     }
     return sql_return(call, sql_integer(x->kind == KIND_INTERVAL
                                             ? (int64_t)(sql_interval_length_us(x->interval) / 1000)
-                                            : calendar_divide(x->time_us, 1000)));
+                                            : calendar_divide(instant_us(call, *x), 1000)));
 }
 
 static bool call_epoch_us(struct sql_call *call)
 {
-    return sql_return(call, sql_integer(call->arguments[0].time_us));
+    return sql_return(call, sql_integer(instant_us(call, call->arguments[0])));
 }
 
 static bool call_to_date(struct sql_call *call)
 {
     return sql_return_time(call, KIND_DATE,
-                           calendar_divide(call->arguments[0].time_us, SQL_DAY_US) * SQL_DAY_US);
+                           calendar_divide(sql_local_us(call, call->arguments), SQL_DAY_US) *
+                               SQL_DAY_US);
 }
 
 static bool call_make_date(struct sql_call *call)
@@ -566,7 +614,7 @@ static bool call_make_timestamp(struct sql_call *call)
 {
     struct sql_interval clock = {0};
     return read_clock(call, &clock) && call_make_date(call) &&
-           return_sum(call, *call->result, clock);
+           sql_return_local(call, KIND_DATE, call->result->time_us + clock.us);
 }
 
 static bool call_make_time(struct sql_call *call)
@@ -580,6 +628,72 @@ static bool call_make_time(struct sql_call *call)
 static bool call_now(struct sql_call *call)
 {
     return sql_return_time(call, KIND_INSTANT, sql_now_us(call->context));
+}
+
+/* ---- What jobs in SQL call ---- */
+
+/* compile/time_uses.c has given the argument's site the zone. */
+static bool call_in_zone(struct sql_call *call)
+{
+    return sql_return(call, call->arguments[0]);
+}
+
+/* Adds JSON, in which the times that the arguments from `step` on lead to get the zone's offset. */
+static bool build_with_offset(struct sql_call *call, const leat_zone *zone, leat_json_field json,
+                              int step)
+{
+    struct sql_value time;
+    if (step == call->count && json.kind == LEAT_JSON_STRING && sql_time_read(json.text, &time)) {
+        time.kind = KIND_INSTANT;
+        if (!sql_zone_write(call->context, zone, true, &time)) {
+            return false;
+        }
+        json.text = time.text;
+    }
+    size_t quote = json.kind == LEAT_JSON_STRING;
+    if (step >= call->count || json.kind < LEAT_JSON_OBJECT) {
+        sql_build(call, "\"", quote);
+        sql_build_text(call, json.text);
+        sql_build(call, "\"", quote);
+        return true;
+    }
+    const leat_bytes wanted = call->arguments[step].text;
+    leat_json_field name, item;
+    bool is_built = true;
+    sql_build(call, json.text.data, 1);
+    for (size_t at = 0, count = 0; is_built && leat_json_next(json.text, &at, &name, &item);) {
+        bool has_name = json.kind == LEAT_JSON_OBJECT;
+        sql_build(call, ",", count > 0);
+        if (has_name) {
+            sql_build(call, "\"", 1);
+            sql_build_text(call, name.text);
+            sql_build(call, "\":", 2);
+        }
+        bool is_wanted = wanted.size == 0 ||
+                         (has_name && leat_json_same(name.text, name.escaped, wanted, false));
+        is_built = build_with_offset(call, zone, item, is_wanted ? step + 1 : call->count + 1);
+        count++;
+    }
+    sql_build(call, json.kind == LEAT_JSON_OBJECT ? "}" : "]", 1);
+    return is_built;
+}
+
+/* leat_with_offset(x, zone, step, ...) writes times of UTC with the zone's offset. Each step names
+ * a field, or is empty for all items. */
+static bool call_with_offset(struct sql_call *call)
+{
+    const leat_zone *zone = sql_zone_get(call, call->arguments[1].text);
+    *call->result = call->arguments[0];
+    if (zone == NULL || (call->count > 2 && call->result->kind == KIND_JSON)) {
+        sql_build_begin(call);
+        return zone != NULL &&
+               build_with_offset(call, zone, leat_json_root(call->result->text), 2) &&
+               sql_return_built(call, KIND_JSON);
+    }
+    if (call->result->kind == KIND_TEXT && sql_time_read(call->result->text, call->result)) {
+        call->result->kind = KIND_INSTANT;
+    }
+    return sql_zone_write(call->context, zone, true, call->result);
 }
 
 enum { KINDS_CLOCK = KINDS_TIMESTAMP | KINDS_INSTANT, OF_LENGTH = FUNCTION_TAKES_INTERVAL };
@@ -615,6 +729,8 @@ const struct sql_function sql_time_functions[] = {
      "Rounds down to a multiple of an interval, counted from Monday, 2000-01-03.",
      "time_bucket('15 minutes', '2024-05-01 10:20')", "\"2024-05-01T10:15:00\""},
     {"leat_period_bound", "iiii?t", KINDS_INTEGER, 0, call_period_bound},
+    {"leat_in_zone", "xt", 0, 0, call_in_zone},
+    {"leat_with_offset", "xt*t", KINDS_FIELD, 0, call_with_offset},
     {"last_day", "d", KINDS_DATE, 0, call_last_day, "last_day(time)",
      "Gives the last day of the month.", "last_day('2024-02-10')", "\"2024-02-29\""},
     {"timestampadd dateadd", "tid", KINDS_TIME, FUNCTION_UNIT_FIRST, call_timestampadd,
@@ -662,8 +778,7 @@ const struct sql_function sql_time_functions[] = {
      "epoch(time)", "Gives epoch seconds, or the seconds of an interval.",
      "epoch(INTERVAL '1.5 minutes')", "90"},
     {"epoch_ms", "x", KINDS_INTEGER | KINDS_TIMESTAMP, OF_LENGTH | FUNCTION_KEEPS_FRACTION,
-     call_epoch_ms, "epoch_ms(x)",
-     "Turns a time into epoch ms, and epoch ms into a local timestamp of UTC.",
+     call_epoch_ms, "epoch_ms(x)", "Turns a time into epoch ms, and epoch ms into a time.",
      "epoch_ms('2024-05-01T08:00:00Z')", "1714550400000"},
     {"epoch_us", "d", KINDS_INTEGER, FUNCTION_KEEPS_FRACTION, call_epoch_us, "epoch_us(time)",
      "Gives epoch microseconds.", "epoch_us('1970-01-01T00:00:01Z')", "1000000"},

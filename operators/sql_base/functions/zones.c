@@ -5,7 +5,9 @@
 #include "record/time/zone.h"
 #include "record/utf8.h"
 #include "sql_base/values/calendar.h"
+#include "sql_base/values/times.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 static bool init_zone(struct sql_call *call, leat_bytes name, unsigned variant, void *object)
@@ -49,6 +51,77 @@ int64_t sql_zone_instant_us(const leat_zone *zone, int64_t local_us, bool picks_
     int64_t later =
         picks_later ? local_us - sql_zone_offset_us(zone, earlier + SQL_DAY_US) : earlier;
     return later > earlier && later + sql_zone_offset_us(zone, later) == local_us ? later : earlier;
+}
+
+bool sql_zone_is_foreign(const struct sql_call *call, const struct sql_value *value)
+{
+    struct sql_value time;
+    return call->site->constants != NULL && !call->site->takes_local && value->kind == KIND_TEXT &&
+           sql_time_read(value->text, &time) && time.kind == KIND_TIMESTAMP &&
+           call->context->row->record != NULL &&
+           !sql_arena_holds(call->site->constants, value->text.data);
+}
+
+void sql_zone_place(const struct sql_call *call, struct sql_value *time)
+{
+    if (call->site->zone != NULL && sql_is(time, KINDS_DATE | KINDS_TIMESTAMP)) {
+        int64_t us = sql_zone_instant_us(call->site->zone, time->time_us, false);
+        *time =
+            (struct sql_value){KIND_INSTANT, .time_us = sql_time_in_range(us) ? us : time->time_us};
+    }
+}
+
+void sql_zone_meet(const struct sql_call *call, struct sql_value *one, struct sql_value *other)
+{
+    if (one->kind == KIND_INSTANT || other->kind == KIND_INSTANT) {
+        sql_zone_place(call, one->kind == KIND_INSTANT ? other : one);
+    }
+}
+
+bool sql_zone_add(const struct sql_call *call, struct sql_value *time, struct sql_interval interval)
+{
+    if (call->site->zone == NULL || time->kind == KIND_TIMESTAMP) {
+        return sql_time_add(time, interval);
+    }
+    struct sql_value sum = *time;
+    if (interval.months != 0 || interval.days != 0) {
+        sum = (struct sql_value){KIND_TIMESTAMP, .time_us = sql_local_us(call, time)};
+        if (!sql_time_add(&sum, (struct sql_interval){interval.months, interval.days})) {
+            return false;
+        }
+    }
+    sql_zone_place(call, &sum);
+    bool fits = sql_time_add(&sum, (struct sql_interval){.us = interval.us});
+    *time = fits ? sum : *time;
+    return fits;
+}
+
+bool sql_zone_write(struct sql_context *context, const leat_zone *zone, bool is_iso,
+                    struct sql_value *value)
+{
+    if (zone == NULL || value->kind != KIND_INSTANT) {
+        return true;
+    }
+    /* The offsets of the 19th century have seconds, which ISO 8601 lacks. */
+    int64_t offset_us = sql_zone_offset_us(zone, value->time_us);
+    bool can_show = offset_us % SQL_MINUTE_US == 0 && sql_time_in_range(value->time_us + offset_us);
+    int minutes = can_show ? (int)(offset_us / SQL_MINUTE_US) : 0;
+    char text[SQL_TIME_SIZE];
+    size_t size = sql_time_write(
+        &(struct sql_value){KIND_TIMESTAMP, .time_us = value->time_us + minutes * SQL_MINUTE_US},
+        text);
+    if (!is_iso) {
+        text[strlen("YYYY-MM-DD")] = ' ';
+        while (value->time_us % SQL_SECOND_US != 0 && text[size - 1] == '0') {
+            size--;
+        }
+    }
+    size += (size_t)snprintf(text + size, sizeof text - size,
+                             is_iso && minutes == 0        ? "Z"
+                             : is_iso || minutes % 60 != 0 ? "%c%02d:%02d"
+                                                           : "%c%02d",
+                             minutes < 0 ? '-' : '+', abs(minutes) / 60, abs(minutes) % 60);
+    return sql_copy(context, KIND_TEXT, (leat_bytes){text, size}, value);
 }
 
 __int128 sql_now_us(struct sql_context *context)

@@ -37,7 +37,8 @@ static bool continues_type(const struct parser *parser, bool any_word)
         return (token.kind == TOKEN_NAME || token.kind == TOKEN_STRING) &&
                !token_is_reserved(token);
     }
-    return token_is(token, "precision varying with without") ||
+    return token_is(token, "precision varying without") ||
+           (token_is(token, "with") && !token_is(parser_peek(parser, 1), "(")) ||
            (token_is(parser->previous, "with without local time") &&
             token_is(token, "local time zone"));
 }

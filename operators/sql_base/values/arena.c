@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "arena.h"
 
+#include <stdint.h>
 #include <stdlib.h>
 
 enum { BLOCK_SIZE = 4000, ALIGNMENT = 8 };
@@ -26,6 +27,15 @@ void *sql_arena_allocate(struct sql_arena *arena, size_t size)
     }
     arena->used += size;
     return arena->blocks->data + arena->used - size;
+}
+
+bool sql_arena_holds(const struct sql_arena *arena, const void *data)
+{
+    const struct sql_block *block = arena->blocks;
+    while (block != NULL && (uintptr_t)data - (uintptr_t)block->data >= block->size) {
+        block = block->older;
+    }
+    return block != NULL;
 }
 
 void sql_arena_reset(struct sql_arena *arena)

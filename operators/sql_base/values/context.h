@@ -4,6 +4,7 @@
 #define LEAT_SQL_CONTEXT_H
 
 #include "arena.h"
+#include "record/extensions/time_zone.h"
 #include "record/regex/pattern_steps.h"
 #include "sql_base/json_text.h"
 #include "value.h"
@@ -45,6 +46,7 @@ struct sql_context {
     sqlite3 *connection;
     sqlite3_stmt *echo; /* This is `SELECT ?`, by which SQLite reads a REAL. */
     struct sql_arena arena;
+    struct leat_time_zone zone;
     struct pattern_steps *pattern_steps; /* The host owns them, and resets them for each record. */
     struct json_text builder; /* A function may build its result here, after setting size to 0. */
     bool clock_read;          /* SQL has asked for the present time. Whoever tests it resets it. */

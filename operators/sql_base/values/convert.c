@@ -82,13 +82,12 @@ bool sql_parse_text(struct sql_context *context, struct sql_value *value, unsign
     leat_bytes text = without_blanks(value->text);
     const char *at = text.data;
     struct sql_interval interval;
-    int offset_s;
     if ((kinds & KINDS_NUMBER) != 0 && is_number(text)) {
         size_t plus = *at == '+';
         read_number(context, (leat_bytes){at + plus, text.size - plus}, value);
         return true;
     }
-    if ((kinds & KINDS_TIME) != 0 && sql_time_read(text, value, &offset_s)) {
+    if ((kinds & KINDS_TIME) != 0 && sql_time_read(text, value)) {
         return true;
     }
     if ((kinds & KINDS_BOOLEAN) != 0 && leat_sql_is_one_of(at, text.size, "true false")) {

@@ -40,7 +40,7 @@ bool sql_clock_read(leat_bytes text, int64_t *clock_us)
 }
 
 /* This is stricter than leat_date_read_standard, since it decides whether any text is a time. */
-bool sql_time_read(leat_bytes text, struct sql_value *time, int *offset_s)
+bool sql_time_read(leat_bytes text, struct sql_value *time)
 {
     struct time_text rest = {text.data, (const char *)text.data + text.size};
     int year = 0, month = 0, day = 0, offset = 0;
@@ -70,7 +70,6 @@ bool sql_time_read(leat_bytes text, struct sql_value *time, int *offset_s)
         return false;
     }
     *time = read;
-    *offset_s = offset;
     return true;
 }
 

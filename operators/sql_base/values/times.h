@@ -13,9 +13,9 @@ static inline bool sql_may_be_time(leat_bytes text)
 }
 
 /** Reads all of an ISO 8601 text, blanks aside: a date, a local timestamp, or with an offset an
- *  instant. Leading zeros may be missing, and the date may have slashes. Sets `*offset_s` to that
- *  offset or to 0. Returns false, and sets nothing, for others. */
-bool sql_time_read(leat_bytes text, struct sql_value *time, int *offset_s);
+ *  instant. Leading zeros may be missing, and the date may have slashes. Returns false,
+ *  and sets nothing, for others. */
+bool sql_time_read(leat_bytes text, struct sql_value *time);
 /** Reads all of a time of day, such as 9:30 or 09:30:00.25, as the time since midnight. */
 bool sql_clock_read(leat_bytes text, int64_t *clock_us);
 /** Makes an instant of a number of epoch ms. Returns false, and sets nothing, if it is out of range

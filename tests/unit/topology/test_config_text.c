@@ -184,7 +184,8 @@ Test(config_text, lines_are_counted_over_all_kinds_of_space)
     cr_expect_str_eq(
         config_bad("\n\r\n\t{\r\n\"a\"\n:\n1}", NULL),
         "topology.json:4: $.a: expected application, instance, broker, clusters, registry, state, "
-        "operator_directories, functions, workers, commit, callback_timeout, limits, idle_advance, "
+        "operator_directories, time_zone, functions, workers, commit, callback_timeout, limits, "
+        "idle_advance, "
         "on_error, dead_letter, internal_topics, http, http_tls, queries, sources, operators, "
         "repartitions "
         "or sinks, "
