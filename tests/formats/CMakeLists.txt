@@ -32,6 +32,9 @@ leat_add_script_test(debezium_events LABEL engine COMMAND "${here}/debezium_even
 leat_add_script_test(debezium_types LABEL unit COMMAND "${here}/debezium_types.py" Codec)
 leat_add_script_test(debezium_sinks LABEL database COMMAND "${here}/debezium_types.py" ${LEAT_DATABASES_PORT} Sinks)
 leat_needs_fixture(debezium_sinks databases)
+leat_add_script_test(zoned_times LABEL database
+    COMMAND "${PROJECT_SOURCE_DIR}/build/tools/peers/bin/python3" -B "${here}/zoned_times.py" ${LEAT_DATABASES_PORT})
+leat_needs_fixture(zoned_times databases)
 
 leat_add_script_test(example_mirror LABEL database COMMAND "${here}/mirror.py" ${LEAT_DATABASES_PORT})
 leat_needs_fixture(example_mirror databases)

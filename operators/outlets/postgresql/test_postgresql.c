@@ -221,7 +221,7 @@ Test(postgresql, stores_the_time_that_was_meant)
     cases_check_times(&db, "timestamp");
     static const char value[] = "{\"at\":\"2024-05-01 12:00:00 CEST\"}";
     cases_expect_warning(&db, PARAMS("write", "UPDATE event SET at = :value.at"), value,
-                         "offset::value.at", "AT TIME ZONE 'UTC'");
+                         "offset::value.at", "Write it in ISO 8601");
     cases_expect_warning(
         &db, PARAMS("write", "UPDATE event SET at = :value.at::timestamptz AT TIME ZONE 'UTC'"),
         value, "offset::value.at", NULL);

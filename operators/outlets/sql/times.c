@@ -163,7 +163,8 @@ leat_bytes times_settle_offset(leat_context *ctx, struct time_place place, leat_
         (void)snprintf(id, sizeof id, "offset:%s", place.name);
         leat_warn_once(
             ctx, id,
-            "%s%s has no time zone, so the server drops the offset of %s. Give the "
+            "%s%s has no time zone, so the server drops the zone of %s. Write it in ISO 8601, give "
+            "the "
             "column a type with a zone, or cut the offset off if the local time is meant",
             is_column(place) ? "column " : "", place.name,
             leat_utf8_excerpt(text.data, text.size).text);
