@@ -267,6 +267,23 @@ static bool convert_and_call(const struct node *node, struct sql_call *call)
     return node->site.function->compute(call);
 }
 
+/* The second half of the node's `arguments` has the given values. */
+static inline bool call_with_given(struct node *node, struct database *database,
+                                   struct sql_value *value, bool has_null)
+{
+    value->kind = KIND_NULL;
+    if (has_null && (node->site.function->traits & FUNCTION_TAKES_NULL) == 0) {
+        return true;
+    }
+    struct sql_call call = {&database->context,
+                            &node->site,
+                            node->count,
+                            node->arguments,
+                            node->arguments + node->count,
+                            value};
+    return convert_and_call(node, &call);
+}
+
 static bool evaluate_call(struct node *node, struct database *database, struct sql_value *value)
 {
     struct sql_value *given = node->arguments + node->count;
@@ -277,13 +294,25 @@ static bool evaluate_call(struct node *node, struct database *database, struct s
         }
         has_null |= given[i].kind == KIND_NULL;
     }
-    value->kind = KIND_NULL;
-    if (has_null && (node->site.function->traits & FUNCTION_TAKES_NULL) == 0) {
+    return call_with_given(node, database, value, has_null);
+}
+
+/* Two integers need no call of the function. */
+static bool evaluate_div(struct node *node, struct database *database, struct sql_value *value)
+{
+    struct node *a = node->children[0], *b = node->children[1];
+    if (!compute(a, database) || !compute(b, database)) {
+        return false;
+    }
+    if (a->value.kind == KIND_INTEGER && b->value.kind == KIND_INTEGER && b->value.integer > 0) {
+        value->kind = KIND_INTEGER;
+        value->integer = a->value.integer / b->value.integer;
         return true;
     }
-    struct sql_call call = {&database->context, &node->site, node->count,
-                            node->arguments,    given,       value};
-    return convert_and_call(node, &call);
+    node->arguments[2] = a->value;
+    node->arguments[3] = b->value;
+    return call_with_given(node, database, value,
+                           a->value.kind == KIND_NULL || b->value.kind == KIND_NULL);
 }
 
 /* The result of such a function has all the digits of its first argument. */
@@ -796,10 +825,11 @@ void evaluate_prepare(struct tree *tree, struct node *node)
     }
     if (node->type == NODE_CALL) {
         prepare_call(tree, node);
+        bool is_exact = node_calls(node, "- abs round floor ceil ceiling trunc truncate");
         node->evaluate = node_calls(node, "nullif") ? evaluate_nullif
-                         : node_calls(node, "- abs round floor ceil ceiling trunc truncate")
-                             ? evaluate_exact_call
-                             : evaluate_call;
+                         : node_calls(node, "div")  ? evaluate_div
+                         : is_exact                 ? evaluate_exact_call
+                                                    : evaluate_call;
     } else if (node->type == NODE_CHECK) {
         checks_prepare(node);
     } else if (is_decimal && (node->type == NODE_CAST ||

@@ -55,8 +55,6 @@ CORRECTIONS = [
     Correction("A record without a key fails in a join", "exit code", says("so the record can match nothing")),
     Correction("Update a test case that quotes it", "exit code", says(r"cases/bad\.jsonl")),
     Correction("says that this is not a number", "rows", only_lines(r"bad_payments.*sum needs a number")),
-    Correction("an operation of SQL fails its record", "exit code",
-               lambda difference: "sql_mismatches=" in difference.old_log and re.search(r": in .*; write ", difference.text)),
     Correction("must state `history`", "exit code", says(r'expected "history" in "params"')),
     Correction("must set `time_zone` before it uses a calendar", "exit code", says(r"but has no time_zone")),
     Correction("Windows that are aligned to UTC are refused", "exit code", says(r"are aligned to UTC|counts 24 hours")),
