@@ -2,7 +2,8 @@
 /*
  * List index: finds the items of a long IN list, or of a long CASE x, that a value must be compared
  * with. These *candidates* are the items that may equal it, and those whose comparison may fail.
- * The evaluator compares them in the order of the list, so the result and the errors are those of a search through all items.
+ * The evaluator compares them in the order of the list, so the result and the errors are those of a
+ * search through all items.
  *
  * For `x IN (1, 'a', y, '1.0')`, the number 1 has the candidates 1, y and '1.0'. The text 'b' has
  * y, and also 1, because a word beside a number is a mismatch.
