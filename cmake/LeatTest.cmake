@@ -123,8 +123,7 @@ endfunction()
 # the gate runs them without it. scripts/prove runs them with it.
 set(LEAT_PLAIN_TESTS aggregate_forms engine_advice engine_changes engine_clauses engine_deletions engine_lookups
     engine_moving_state engine_order engine_plan engine_plugin_timers engine_record_limits engine_reset_losses
-    engine_tombstone_order sql_job_advice sql_job_refusals sql_job_stale release_ea9167e_imported release_ea9167e_killed
-    release_ea9167e_restored release_ea9167e_unread)
+    engine_tombstone_order sql_job_advice sql_job_refusals sql_job_stale)
 
 # leat_add_script_test(NAME LABEL l COMMAND ... [TIMEOUT s]): a script as a test. One in Python can
 # import tests/support/harness.py.

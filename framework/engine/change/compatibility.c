@@ -423,7 +423,8 @@ static void check_signature(const struct check *check, const struct graph_node *
     case SIGNATURE_OLDER:
         raise_verdict(
             change, VERDICT_EXTENDED,
-            "new columns count from now on; the old file cannot read this state afterwards");
+            "%s from now on; the old file cannot read this state afterwards",
+            node->time_use.lookups != 0 ? "it keeps the versions of its rows" : "new columns count");
         break;
     case SIGNATURE_OTHER:
         if (shape_may_keep(check->graph, node, stored, metadata)) {
