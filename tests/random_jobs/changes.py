@@ -303,9 +303,11 @@ class Application:
         self.cause(trouble, option, layout, moved, copied)
         outcome = outcome_of(trouble, option, layout, moved)
         # Once a tool has replaced all present offsets, only those of a removed node tell which file ran last.
-        accept = [ACCEPT] * (trouble == "offsets" and ACCEPT in self.program.check("--online", code=None))
+        done = self.program.call("run", "--until-end", "--continue-from", option, code=None)
+        accept = [ACCEPT] * (trouble == "offsets" and done.returncode == 2 and ACCEPT in done.stderr)
         assert not accept or any(self.unused.values()), "a job that never removed a node is refused"
-        done = self.program.call("run", "--until-end", "--continue-from", option, *accept, code=None)
+        if accept:
+            done = self.program.call("run", "--until-end", "--continue-from", option, ACCEPT, code=None)
         lacks_input = trouble == "changelog" and option == "state" and "nothing was changed" in done.stderr
         assert done.returncode == (outcome.refused or lacks_input), done.stderr
         if done.returncode != 0:
