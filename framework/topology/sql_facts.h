@@ -5,6 +5,7 @@
 #define LEAT_TOPOLOGY_SQL_FACTS_H
 
 #include "record/extensions/sql_job.h"
+#include "record/extensions/upgrade.h"
 
 /** What the user has written for a piece of generated SQL, which a message may quote. */
 struct sql_spelling {
@@ -32,6 +33,7 @@ struct sql_dependent {
 struct sql_facts {
     const struct sql_dependent *dependents;
     const struct sql_spelling *spellings;
+    const struct leat_former_sql *former_sql;
     struct sql_message *messages;
     struct sql_message *changed_meanings;      /* These meant something else in 0.6.0. */
     struct leat_sql_final_select final_select; /* Its node is NULL if the file has none. */

@@ -9,49 +9,43 @@
 /* The limit on steps keeps a start quick. What it cuts off is refused, and never misread. */
 enum { TEXT_SIZE = 4096, FORMER_LIMIT = 1023, OPERAND_LIMIT = 2, STEP_LIMIT = 1000000 };
 
-/* $1 and $2 stand for operands. A row is undone in all expressions of a node, or in none. */
+/* These are the edits with which a user keeps an old meaning. $1 and $2 stand for operands. A row is
+ * undone in all expressions of a node, or in none. */
 static const struct spelling {
     const char *now, *former;
 } spellings[] = {
-    /* These are the edits with which a user keeps an old meaning. */
     {"ILIKE", "LIKE"},
     {"ilike", "like"},
     {"//", "/"},
+    {"div($1, $2)", "$1 / $2"},
     {"::int", ""},
     {"::bigint", ""},
     {"::double", ""},
+    {"::text", ""},
     {"($1)::int", "$1"},
+    {"($1)::int::text", "CAST($1 AS TEXT)"},
+    {"($1)::int::text", "cast($1 as text)"},
+    {"replace($1::text, ' ', 'T')", "CAST($1 AS TEXT)"},
+    {"replace($1::text, ' ', 'T')", "cast($1 as text)"},
+    {"hex($1::text)", "hex($1)"},
+    {"trunc($1) % trunc($2)", "$1 % $2"},
     {"($1 || $2)", "$1 || $2"},
+    {"concat($1, $2)", "$1 || $2"},
+    {"item_at($1, $2)", "$1[$2]"},
     {"[1]", "[0]"},
     {"[2]", "[1]"},
     {"[3]", "[2]"},
-    {"div($1, $2)", "$1 / $2"},
-    /* These are what the compiler of a job in SQL now prints (sql_job/dialect.c). */
-    {"(not like_with_case($1, $2))", "$1 not like $2"},
-    {"like_with_case($1, $2)", "$1 like $2"},
-    {"ucase($1)", "upper($1)"},
-    {"lcase($1)", "lower($1)"},
-    {"mod($1, $2)", "$1 % $2"},
-    {"item_at($1, $2)", "$1[$2]"},
-    {"item_at($1, 1)", "$1[0]"},
-    {"item_at($1, 2)", "$1[1]"},
-    {"'(?-s)' || ($1)", "$1"},
-    {"($1::text)::double", "cast($1::text as double)"},
-    {"($1::text)::bigint", "cast($1::text as bigint)"},
-    {"($1::text)::bigint", "cast($1::text as int)"},
-    {"($1::text)::bigint", "cast($1::text as integer)"},
-    {"($1::text)::decimal($2)", "cast($1::text as decimal($2))"},
-    {"($1::text)::timestamp", "cast($1::text as timestamp)"},
-    {"($1::text)::date", "cast($1::text as date)"},
+    {"[4]", "[3]"},
 };
 
 enum { SPELLING_COUNT = sizeof spellings / sizeof *spellings };
 _Static_assert(SPELLING_COUNT <= 32, "a set of rows has 32 bits");
 
 struct outline {
-    bool omits;      /* The outline itself is asked for. */
-    uint32_t undone; /* These rows are undone. */
-    uint32_t found;  /* These rows have matched some text. */
+    bool omits;                           /* The outline itself is asked for. */
+    uint32_t undone;                      /* These rows are undone. */
+    uint32_t found;                       /* These rows have matched some text. */
+    const struct leat_former_sql *pieces; /* These are always undone first. */
     int steps;
     char text[TEXT_SIZE];
     size_t size;
@@ -140,17 +134,42 @@ static void respell(struct outline *outline, const char *at, const char *end)
     }
 }
 
+/* The longest piece wins, since it contains those of its operands. */
+static void undo_pieces(struct outline *outline, const char *at)
+{
+    while (*at != 0) {
+        const struct leat_former_sql *found = NULL;
+        size_t size = 1;
+        for (const struct leat_former_sql *piece = outline->pieces; piece != NULL;
+             piece = piece->next) {
+            size_t own = piece->generated[0] == *at ? strlen(piece->generated) : 0;
+            if (own > size && strncmp(at, piece->generated, own) == 0) {
+                found = piece;
+                size = own;
+            }
+        }
+        append(outline, found == NULL ? at : found->former,
+               found == NULL ? 1 : strlen(found->former));
+        at += size;
+    }
+}
+
 const char *outline_text(struct outline *outline, const char *expression)
 {
     if (outline == NULL) {
         return expression;
     }
-    outline->size = 0;
-    if (!outline->omits && strlen(expression) < TEXT_SIZE) {
-        respell(outline, expression, expression + strlen(expression));
-    } else if (!outline->omits) {
-        return expression;
+    if (outline->omits || strlen(expression) >= TEXT_SIZE) {
+        return outline->omits ? "" : expression;
     }
+    char former[TEXT_SIZE];
+    outline->size = 0;
+    undo_pieces(outline, expression);
+    size_t size = outline->size;
+    memcpy(former, outline->text, size);
+    former[size] = 0;
+    outline->size = 0;
+    respell(outline, former, former + size);
     outline->text[outline->size] = 0;
     return outline->text;
 }
@@ -160,10 +179,10 @@ void outline_declare(leat_context *ctx, outline_hash *hash, const void *self)
     if (!leat_wants_outline(ctx)) {
         return;
     }
-    struct outline outline = {0};
+    struct outline outline = {.pieces = leat_former_sql(ctx)};
     uint32_t former[FORMER_LIMIT];
     uint32_t count = 0;
-    (void)hash(ctx, self, &outline);
+    former[count++] = hash(ctx, self, &outline);
     const uint32_t found = outline.found;
     /* This steps through the subsets of `found`, from the whole set downwards. */
     for (uint32_t rows = found; rows != 0 && count < FORMER_LIMIT && outline.steps < STEP_LIMIT;

@@ -427,8 +427,26 @@ static enum changed_meaning find_other_change(const struct scope *scope, const s
                : CHANGED_COUNT;
 }
 
+/* The signatures that 0.6.0 has stored are hashes of the SQL without rewrites (base/outline.h). */
+static const char *print_rewrite(const struct scope *scope, const struct node *node,
+                                 const struct rule *rule)
+{
+    struct job *job = scope->job;
+    const char *sql = rule->print(scope, node);
+    if (!job->is_standard) {
+        job->prints_former = true;
+        const char *former = print_unchecked(scope, node);
+        job->prints_former = false;
+        job->host->spell_former(job->host, sql, former);
+    }
+    return sql;
+}
+
 const char *dialect_print(const struct scope *scope, const struct node *node)
 {
+    if (scope->job->prints_former) {
+        return NULL;
+    }
     const struct rule *rule = find_rule(scope, node);
     /* 0.6.0 made the rewrites only in a file that sets the dialect. */
     enum changed_meaning change =
@@ -436,7 +454,7 @@ const char *dialect_print(const struct scope *scope, const struct node *node)
     if (change != CHANGED_COUNT) {
         dialect_tell(scope->job, node->text.data, change, sql_quote(node->text).text);
     }
-    return rule != NULL ? rule->print(scope, node) : NULL;
+    return rule != NULL ? print_rewrite(scope, node, rule) : NULL;
 }
 
 const struct type *dialect_type(const struct scope *scope, const struct node *call)

@@ -162,6 +162,7 @@ struct job {
     bool emits_at_commit; /* The job has SET emit = 'commit'. */
     bool has_dead_letters;
     bool reads_port_of_view; /* A sink or an operator reads an output such as VIEW.late. */
+    bool prints_former;      /* Expressions are printed without the rewrites of dialect.c. */
     bool is_standard;        /* The file states SET dialect = 'standard'. */
     bool follows_error;      /* The refusal comes from an earlier one, so it is not reported. */
 };

@@ -46,6 +46,11 @@ static void spell(struct leat_sql_job *job, const char *view, const char *genera
     ensure(view != NULL && generated != NULL && written != NULL);
 }
 
+static void spell_former(struct leat_sql_job *job, const char *generated, const char *former)
+{
+    spell(job, "", generated, former);
+}
+
 static void tell(struct leat_sql_job *job, size_t offset, bool is_warning, const char *statement,
                  const char *text)
 {
@@ -78,11 +83,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     char *text = strndup(size == 0 ? "" : (const char *)data, size);
     ensure(text != NULL);
-    struct host host = {{text, "job", add_directory, load_functions, .refuse = refuse,
-                         .add_line = add_line, .expand = expand,
-                         .add_dependencies = add_dependencies, .spell = spell, .tell = tell,
-                         .tell_changed_meaning = tell_changed_meaning},
-                        strlen(text)};
+    struct host host = {
+        {text, "job", add_directory, load_functions, .refuse = refuse, .add_line = add_line,
+         .expand = expand, .add_dependencies = add_dependencies, .spell = spell, .tell = tell,
+         .tell_changed_meaning = tell_changed_meaning, .spell_former = spell_former},
+        strlen(text)};
     leat_sql_job_compile_1(&host.job);
     ensure(host.has_error != host.has_line);
     free(text);

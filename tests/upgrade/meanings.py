@@ -39,6 +39,8 @@ IN_SQL = {
     "date_part('second', at)": "extract(microsecond from at) / 1000000.0",
 }
 REFUSED = ("tags[0]",)
+# The hash that 0.6.0 has stored for a column does not show that only these edits were made.
+TWO_STEPS = ("regexp_extract(path, 'x|x/')", "date_part('second', at)")
 
 
 def in_json(place, sql):
@@ -46,8 +48,8 @@ def in_json(place, sql):
             "by": {"use": "aggregate", "by": sql, "params": {"columns": ["count(*) AS x"]}},
             "column": {"use": "aggregate", "params": {"columns": [f"last({sql}) AS x", "count(*) AS c"]}}}[place]
     return json.dumps({"application": "job", "instance": "a", "broker": {"kind": "local", "directory": "data"},
-                       "state": {"directory": "state"}, "sources": {"s": {"topic": "s"}}, "operators": {"v": node | {"from": "s"}},
-                       "sinks": {"out": {"topic": "out", "from": "v"}}}, indent=1)
+                       "state": {"directory": "state"}, "sources": {"s": {"topic": "s"}},
+                       "operators": {"v": node | {"from": "s"}}, "sinks": {"out": {"topic": "out", "from": "v"}}}, indent=1)
 
 
 def in_sql(place, sql):
@@ -66,14 +68,17 @@ def results(job):
 
 
 class Meanings(UpgradeCase):
-    def start(self, file, text):
+    def start(self, file, text, signs=False):
         self.setUp()
         self.job.file = self.job.write_file(file, text)
         self.job.create_topics()
         feed(self.job, ROWS[:6])
         self.job.run()
-        self.upgrade()
+        if signs:
+            self.upgrade()
+            self.job.run("--keep-state")
         feed(self.job, ROWS[6:9])
+        self.upgrade()
 
     def undisturbed(self, file, text):
         with harness.Job(file=file, build=OLD_BUILD) as job:
@@ -85,7 +90,7 @@ class Meanings(UpgradeCase):
             return results(job)
 
     def keep_state(self):
-        self.assertNotIn("level=warn", self.job.run("--keep-state"))
+        self.assertNotRegex(self.job.run("--keep-state"), "level=warn(?!.*has had no effect)")
         feed(self.job, ROWS[9:])
         self.job.run()
 
@@ -105,7 +110,7 @@ class Meanings(UpgradeCase):
                         self.keep_state()
                         self.assertGreater(len(results(self.job)), len(before))
                     if former is not None:
-                        self.start(file, text)
+                        self.start(file, text, signs=place == "column" and sql in TWO_STEPS)
                         self.job.write_file(file, write(place, former))
                         self.keep_state()
                         self.assertEqual(results(self.job), self.undisturbed(file, text))

@@ -421,10 +421,10 @@ static void check_signature(const struct check *check, const struct graph_node *
         raise_verdict(change, VERDICT_KEPT, "%s", "");
         break;
     case SIGNATURE_OLDER:
-        raise_verdict(
-            change, VERDICT_EXTENDED,
-            "%s from now on; the old file cannot read this state afterwards",
-            node->time_use.lookups != 0 ? "it keeps the versions of its rows" : "new columns count");
+        raise_verdict(change, VERDICT_EXTENDED,
+                      "%s from now on; the old file cannot read this state afterwards",
+                      node->time_use.lookups != 0 ? "it keeps the versions of its rows"
+                                                  : "new columns count");
         break;
     case SIGNATURE_OTHER:
         if (shape_may_keep(check->graph, node, stored, metadata)) {
@@ -435,6 +435,16 @@ static void check_signature(const struct check *check, const struct graph_node *
                               : "an expression of its state has changed; undo that, or run once "
                                 "with --keep-state if it still means the same. To compute all "
                                 "results again, " RECOMPUTE);
+            break;
+        }
+        if (check->keeps_state && check->compatibility->has_old_meanings &&
+            signature->outline != 0) {
+            raise_verdict(
+                change, VERDICT_REFUSED,
+                "its parameters changed, and the offsets of 0.6.0 do not tell how. If you "
+                "have only edited expressions, run once with --keep-state before the edit "
+                "and while no input waits, and once after it. To compute all results "
+                "again, " RECOMPUTE);
             break;
         }
         if (node->place->view != NULL) {

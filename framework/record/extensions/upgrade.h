@@ -13,12 +13,19 @@
 
 #define LEAT_UPGRADE "leat.upgrade/1"
 
+/** A piece of SQL that the compiler of a job generates, and what 0.6.0 had in its place. */
+struct leat_former_sql {
+    const struct leat_former_sql *next;
+    const char *generated, *former;
+};
+
 /** A sink plugin has only the first function, and only while it is opened to be asked. */
 struct leat_upgrade {
     void (*declare_changed_meaning)(leat_context *, const char *text);
     void (*declare_outline)(leat_context *, uint32_t outline, const uint32_t *former,
                             uint32_t count);
     bool (*wants_outline)(leat_context *);
+    const struct leat_former_sql *(*former_sql)(leat_context *);
     bool (*has_kept)(leat_context *, uint32_t signature);
 };
 
@@ -37,6 +44,13 @@ static inline bool leat_wants_outline(leat_context *ctx)
 {
     const struct leat_upgrade *upgrade = leat_extension(ctx, LEAT_UPGRADE);
     return upgrade != NULL && upgrade->wants_outline(ctx);
+}
+
+/** Returns the first such piece of the job, or NULL. */
+static inline const struct leat_former_sql *leat_former_sql(leat_context *ctx)
+{
+    const struct leat_upgrade *upgrade = leat_extension(ctx, LEAT_UPGRADE);
+    return upgrade == NULL ? NULL : upgrade->former_sql(ctx);
 }
 
 /** In init, after leat_declare_state. 0.6.0 has committed no outline, so `former` lists signatures

@@ -19,6 +19,7 @@
 #include "task/time/late_records.h"
 #include "task/warnings/guards.h"
 #include "task/work.h"
+#include "topology/sql_facts.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -377,6 +378,12 @@ static bool wants_outline(leat_context *context)
     return declared_of(context, "leat_wants_outline") != NULL;
 }
 
+static const struct leat_former_sql *former_sql(leat_context *context)
+{
+    const struct sql_facts *sql = context->instance->task->program->config->sql;
+    return sql == NULL ? NULL : sql->former_sql;
+}
+
 /* A part has the signature of its node. */
 static bool has_kept(leat_context *context, uint32_t signature)
 {
@@ -388,7 +395,7 @@ static bool has_kept(leat_context *context, uint32_t signature)
 }
 
 const struct leat_upgrade declare_upgrade = {keep_changed_meaning, keep_outline, wants_outline,
-                                             has_kept};
+                                             former_sql, has_kept};
 
 /* Records which of the operator's timer ids Leat treats specially, such as those that expire
    state. */

@@ -161,6 +161,16 @@ static void spell(struct leat_sql_job *job, const char *view, const char *genera
     compilation->facts->spellings = arena_copy(arena, &spelling, sizeof spelling);
 }
 
+static void spell_former(struct leat_sql_job *job, const char *generated, const char *former)
+{
+    const struct compilation *compilation = (struct compilation *)job;
+    struct arena *arena = compilation->reader->arena;
+    const struct leat_former_sql piece = {compilation->facts->former_sql,
+                                          config_copy(arena, generated, strlen(generated)),
+                                          config_copy(arena, former, strlen(former))};
+    compilation->facts->former_sql = arena_copy(arena, &piece, sizeof piece);
+}
+
 static void add_message(const struct compilation *compilation, struct sql_message **link,
                         size_t offset, bool is_warning, const char *statement, const char *text)
 {
@@ -372,7 +382,8 @@ enum status config_read_sql(const struct config_reader *reader, struct bytes sql
         {text + skipped, config_copy(reader->arena, name, strlen(name) - strlen(ending)),
          add_directory, load_functions, .refuse = refuse, .add_line = add_line, .expand = expand,
          .add_dependencies = add_dependencies, .spell = spell, .tell = tell,
-         .show = is_try ? show : NULL, .tell_changed_meaning = tell_changed_meaning},
+         .show = is_try ? show : NULL, .tell_changed_meaning = tell_changed_meaning,
+         .spell_former = spell_former},
         reader,
         .facts = *facts,
         .positions = list_positions(text + skipped, sql.size - skipped)};
