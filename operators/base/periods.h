@@ -6,8 +6,8 @@
 #ifndef LEAT_BASE_PERIODS_H
 #define LEAT_BASE_PERIODS_H
 
+#include "leat/json.h"
 #include "record/time/time_calendar.h"
-#include "record/time/zone.h"
 
 enum { PERIODS_DAY_MS = CALENDAR_DAY_S * 1000 };
 
@@ -31,13 +31,31 @@ static inline int64_t periods_month_of(int64_t time)
     return 12 * (year - 1970) + calendar_month(day, year) - 1;
 }
 
+struct zone_offsets {
+    int64_t least_ms, most_ms;
+};
+
+/** Returns the least and the largest offset of one fixed year, so that the plan of a file does not
+ *  depend on the day. */
+static inline struct zone_offsets periods_zone_offsets(const leat_zone *zone)
+{
+    const int64_t year_2025_ms = INT64_C(1735689600000), week_ms = 7 * INT64_C(86400000);
+    struct zone_offsets offsets = {INT64_MAX, INT64_MIN};
+    for (int64_t ms = year_2025_ms; ms <= year_2025_ms + 52 * week_ms; ms += week_ms) {
+        int64_t offset_ms = leat_zone_to_local(zone, ms) - ms;
+        offsets.least_ms = offset_ms < offsets.least_ms ? offset_ms : offsets.least_ms;
+        offsets.most_ms = offset_ms > offsets.most_ms ? offset_ms : offsets.most_ms;
+    }
+    return offsets;
+}
+
 /** Periods of up to an hour keep their length when the clocks change, so that a repeated hour has
  *  its own. Then this returns false, and moves `*offset_ms` so that they begin on the zone's hours.
  *  Other periods *follow the clocks* of the zone. */
 static inline bool periods_follow_clocks(const leat_zone *zone, int64_t length_ms,
                                          int64_t *offset_ms)
 {
-    const struct zone_offsets offsets = leat_zone_offsets(zone);
+    const struct zone_offsets offsets = periods_zone_offsets(zone);
     int64_t change_ms = offsets.most_ms - offsets.least_ms;
     bool divides_day = length_ms > 0 && PERIODS_DAY_MS % length_ms == 0;
     if (length_ms <= 0 || length_ms > CALENDAR_HOUR_S * INT64_C(1000) ||

@@ -193,7 +193,7 @@ static enum use use_of(const struct scope *scope, const struct node *node)
                                            : NO_USE;
 }
 
-/* With UTC, only these differ from their meaning without a zone. Other SQL keeps its stored text. */
+/* With UTC, few operations differ from those without a zone. The others keep their stored SQL. */
 static bool gets_zone(const struct scope *scope, const struct node *node)
 {
     if (scope->job->zone == NULL || use_of(scope, node) == NO_USE) {

@@ -4,8 +4,8 @@
  * job's. A job without one is refused at such a place if it mentions a zone elsewhere.
  *
  *   instant  a TIMESTAMP or a TIMESTAMPTZ
- *   local    a DATE, or the TIMESTAMP that AT TIME ZONE gives. No zone applies to it, until it meets
- *            an instant.
+ *   local    a DATE, or the TIMESTAMP that AT TIME ZONE gives. No zone applies to it, until it
+ *            meets an instant.
  */
 #ifndef LEAT_SQL_JOB_CALENDAR_H
 #define LEAT_SQL_JOB_CALENDAR_H

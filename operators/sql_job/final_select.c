@@ -90,12 +90,18 @@ void final_select_compile(struct job *job, struct definition *definition)
         .term_count = query->limit.order.count, .offset = final->offset, .limit = final->limit};
     name_expressions(tree, query->selects.items[0]);
     shown.node = job->view = final->statement->name = job_free_name(job, "result");
+    const char *rows = job->zone == NULL
+                           ? shown.node
+                           : job_free_name(job, tree_format(tree, "%s__rows", shown.node));
     definition->relation =
-        select_compile_query(job, query, &(struct surroundings){shown.node, shown.node});
+        select_compile_query(job, query, &(struct surroundings){shown.node, rows});
     definition->is_compiled = true;
-    definition->output = shown.node = zones_show(job, definition->relation, final->statement->at);
     const struct columns columns = definition->relation.columns;
     shown.shown_count = columns.count - shown.term_count;
+    struct relation visible = definition->relation; /* The terms of its order stay in UTC. */
+    visible.columns.count = shown.shown_count;
+    definition->output =
+        job->zone == NULL ? shown.node : zones_show(job, visible, shown.node, final->statement->at);
     for (int i = 0; i < shown.term_count; i++) {
         const struct order_term *term = &query->limit.order.items[i];
         const struct type *type = columns.items[shown.shown_count + i].type;

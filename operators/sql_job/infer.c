@@ -148,7 +148,9 @@ static const struct type *type_of_time_call(const struct scope *scope, const str
                                                          : type_of_local_time();
     }
     if (time->kind != TYPE_TIMESTAMP && time->kind != TYPE_INSTANT) {
-        bool may_be_date = !node_calls(call, "date_trunc #ceil_time date_add") &&
+        bool adds_hours = node_calls(call, "timestampadd dateadd timestampsub") &&
+                          time_uses_days(scope->job->tree, call->children[0]) == DAYS_NEVER;
+        bool may_be_date = !node_calls(call, "date_trunc #ceil_time date_add") && !adds_hours &&
                            (time->kind != TYPE_INTEGER || node_calls(call, "epoch_ms"));
         return type_of_kind(scope->job->zone == NULL || may_be_date ? TYPE_UNKNOWN
                                                                     : TYPE_TIMESTAMP);
@@ -185,7 +187,7 @@ static const struct type *type_of_conversion(const struct scope *scope, const st
     return type_of_kind(is_instant ? TYPE_INSTANT : TYPE_TIMESTAMP);
 }
 
-/* In a job with zones, the type tells a local time from an instant. Returns NULL for other calls. */
+/* In a job with zones, the type tells a local time from an instant. Other calls give NULL. */
 static const struct type *type_in_zone(const struct scope *scope, const struct node *call)
 {
     struct job *job = scope->job;

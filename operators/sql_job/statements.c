@@ -209,7 +209,8 @@ static const char *output_of(struct job *job, const char *name, const char *port
     if (port == NULL && definition->output == NULL) {
         struct relation shown = *relation;
         shown.from = is_view ? table_key_rename(job, shown, at) : NULL;
-        definition->output = is_view ? zones_show(job, shown, at) : definition->statement->name;
+        definition->output =
+            is_view ? zones_show(job, shown, NULL, at) : definition->statement->name;
     }
     if (port == NULL) {
         return definition->output;
@@ -288,7 +289,7 @@ static const char *add_key(struct job *job, const struct job_statement *statemen
                     type->kind == TYPE_BOOLEAN ? "::text" : ""),
         "", at);
     return job_find(job, table, at)->statement->kind == STATEMENT_VIEW
-               ? zones_show(job, relation, at)
+               ? zones_show(job, relation, NULL, at)
                : relation.from;
 }
 

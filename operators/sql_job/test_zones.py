@@ -34,7 +34,8 @@ class Case(harness.TestCase):
 class WithoutTimeZone(Case):
     def test_what_needs_no_calendar_or_has_its_own_zone_is_computed_in_utc(self):
         self.assertEqual(self.tried(ZONED, "SELECT t, u, timestampdiff(MINUTE, t, u) AS m, month(d + INTERVAL '1' MONTH) AS n, "
-                                           "hour(convert_tz(u, 'UTC', 'Asia/Shanghai')) AS h, date_format(t, 'HH', 'Asia/Tokyo') AS f, "
+                                           "hour(convert_tz(u, 'UTC', 'Asia/Shanghai')) AS h, date_format(t, 'HH', "
+                                           "'Asia/Tokyo') AS f, "
                                            "t + INTERVAL '1' HOUR AS l FROM s WHERE t > '2026-03-01T00:00:00Z'"),
                          [["2026-03-01T17:00:00", "2026-03-01T17:20:00", 20, 4, 1, "02", "2026-03-01T18:00:00"]])
 
@@ -52,18 +53,27 @@ class WithoutTimeZone(Case):
 
     def test_weeks_begin_on_monday(self):
         for more, start in ("", "2026-03-02T00:00:00"), (", INTERVAL '3' DAY", "2026-02-26T00:00:00"):
-            self.assertEqual(self.tried(PLAIN, f"SELECT window_start FROM TUMBLE(s, t, INTERVAL '1' WEEK{more}) GROUP BY window_start"),
+            self.assertEqual(self.tried(PLAIN, f"SELECT window_start FROM TUMBLE(s, t, INTERVAL '1' WEEK{more}) GROUP BY "
+                                               "window_start"),
                              [[start]])
 
 
 class WithTimeZone(Case):
     def test_nested_times_and_keys(self):
         head = BERLIN + "CREATE SOURCE s (t TIMESTAMP, r ROW<n INT, times ARRAY<TIMESTAMP>>);"
-        rows = self.tried(head, "SELECT t, max_by(r, t) AS r, array_agg(t) AS l, json_build_object('t', t) AS j FROM s GROUP BY t",
+        rows = self.tried(head, "SELECT t, max_by(r, t) AS r, array_agg(t) AS l, json_build_object('t', t) AS j FROM s GROUP "
+                                "BY t",
                           {"t": "2026-07-01 12:00", "r": {"n": 1, "times": ["2026-01-01 12:00", None]}})
         noon = "2026-07-01T12:00:00+02:00"
         self.assertEqual(rows, [[noon, {"n": 1, "times": ["2026-01-01T12:00:00+01:00", None]}, [noon], {"t": noon}]])
         self.assertEqual(self.keys, ['{"t":"2026-07-01T10:00:00Z"}'])
+
+    def test_a_final_select_is_ordered_by_its_instants(self):
+        self.job.file = self.job.write_file("job.sql", f"{BERLIN} CREATE SOURCE s (t TIMESTAMP); SELECT t FROM s ORDER BY t")
+        done = self.job.call("try", self.job.write_file("s.csv", "t\n2026-10-25T01:10:00Z\n2026-10-25T00:50:00Z\n"), "--output",
+                             "json")
+        self.assertEqual([(result["node"], result["value"]) for result in harness.objects(done.stdout)],
+                         [("result", {"t": "2026-10-25T02:50:00+02:00"}), ("result", {"t": "2026-10-25T02:10:00+01:00"})])
 
     def test_a_time_in_the_primary_key_is_read_in_the_zone(self):
         for value in {"t": "2026-07-01 12:00"}, {}:
@@ -89,7 +99,8 @@ class WithTimeZone(Case):
     def test_refusals_name_what_to_write(self):
         for query, fix in (("SELECT convert_tz(t, 'Asia/Tokyo', 'UTC') AS x FROM s", "AT TIME ZONE"),
                            ("SELECT t FROM s UNION ALL SELECT d FROM s", "CAST to TIMESTAMPTZ"),
-                           ("SELECT count(*) OVER (ORDER BY t RANGE INTERVAL '2' DAY PRECEDING) AS n FROM s", "INTERVAL '48' HOUR")):
+                           ("SELECT count(*) OVER (ORDER BY t RANGE INTERVAL '2' DAY PRECEDING) AS n FROM s",
+                            "INTERVAL '48' HOUR")):
             self.write(BERLIN + PLAIN, query)
             self.assertIn(fix, self.job.check(code=2))
         self.write(PLAIN, "SELECT t FROM s")
@@ -99,7 +110,8 @@ class WithTimeZone(Case):
 
     def test_the_zone_enters_only_the_nodes_that_use_a_calendar(self):
         def stateful_nodes(head, group):
-            self.write(head + PLAIN, f"SELECT count(*) AS n, max(u) AS m FROM TUMBLE(s, t, INTERVAL '1' HOUR) GROUP BY window_end, {group}")
+            self.write(head + PLAIN, f"SELECT count(*) AS n, max(u) AS m FROM TUMBLE(s, t, INTERVAL '1' HOUR) GROUP BY "
+                                     f"window_end, {group}")
             node = json.loads(self.job.call("compile").stdout)["operators"]["v_groups"]
             return node["by"], node["params"]
         self.assertEqual(stateful_nodes(BERLIN, "u"), stateful_nodes("", "u"))
@@ -122,30 +134,35 @@ class Numbers(Case):
     def test_debezium_gives_the_unit(self):
         for type_, number, right in (("DATE", 19844, "2024-05-01"), ("TIME", 34200000000, "09:30:00"),
                                      ("TIME(3)", 34200250, "09:30:00.250"), ("TIMESTAMP", 5, "1970-01-01T00:00:00.005")):
-            self.assertEqual(self.column(type_, {"op": "c", "after": {"x": number}}, " WITH (format.unwrap = 'debezium')"), [[right]])
+            self.assertEqual(self.column(type_, {"op": "c", "after": {"x": number}}, " WITH (format.unwrap = 'debezium')"),
+                             [[right]])
 
     def test_a_number_that_does_not_fit_its_unit_fails(self):
         self.assertIn("out of range", self.column("TIME WITH (unit = 'ms')", {"x": 34200000000}, code=1))
         self.assertIn("needs a unit", self.column("DATE", {"x": 20240501}, " WITH (timestamp_unit = 's')", code=1))
 
     def test_the_time_column_states_its_own_form(self):
-        head = ("CREATE SOURCE s (t TIMESTAMP WITH (unit = 's'), u TIMESTAMP, WATERMARK FOR t AS t) WITH (timestamp_unit = 'us');")
-        self.assertEqual(self.tried(head, "SELECT window_start, max(u) AS u FROM TUMBLE(s, t, INTERVAL '1' HOUR) GROUP BY window_start",
-                                    {"t": 1714550400, "u": 1714550400000001}), [["2024-05-01T08:00:00", "2024-05-01T08:00:00.000001"]])
+        head = "CREATE SOURCE s (t TIMESTAMP WITH (unit = 's'), u TIMESTAMP, WATERMARK FOR t AS t) WITH (timestamp_unit = 'us');"
+        query = "SELECT window_start, max(u) AS u FROM TUMBLE(s, t, INTERVAL '1' HOUR) GROUP BY window_start"
+        self.assertEqual(self.tried(head, query, {"t": 1714550400, "u": 1714550400000001}),
+                         [["2024-05-01T08:00:00", "2024-05-01T08:00:00.000001"]])
 
 
 class InJson(Case):
     def define(self, select, source_zone=None, **keys):
         self.job.write({"application": "j", "broker": {"kind": "local", "directory": "data"}, "state": {"directory": "state"},
-                        "sources": {"s": {"topic": "s", "timestamp": "t"} | ({"timestamp_zone": source_zone} if source_zone else {})},
+                        "sources": {"s": {"topic": "s", "timestamp": "t"}
+                                    | ({"timestamp_zone": source_zone} if source_zone else {})},
                         "operators": {"v": select if isinstance(select, dict) else
                                       {"use": "sql", "from": "s", "params": {"select": f"SELECT {select} FROM record"}}},
                         "sinks": {"out": {"topic": "out", "from": "v"}}} | keys)
 
     def test_a_field_and_the_timestamp_agree(self):
         self.define("month(t) AS a, month(timestamp) AS b, t::timestamp AS c, t = '2026-06-30T22:30:00Z' AS d, "
-                    "datetime(t, 'start of day', '+3 hours') AS e, unixepoch(t) * 1000 = timestamp AS f", time_zone="Europe/Berlin")
-        self.assertEqual(self.run_on({"t": "2026-07-01 00:30"}), [[7, 7, "2026-07-01T00:30:00+02:00", True, "2026-07-01 03:00:00", True]])
+                    "datetime(t, 'start of day', '+3 hours') AS e, unixepoch(t) * 1000 = timestamp AS f",
+                    time_zone="Europe/Berlin")
+        self.assertEqual(self.run_on({"t": "2026-07-01 00:30"}),
+                         [[7, 7, "2026-07-01T00:30:00+02:00", True, "2026-07-01 03:00:00", True]])
 
     def test_a_field_of_another_zone_fails_as_a_time(self):
         for sql in "hour(t)", "TRY_CAST(t AS TIMESTAMP)", "t < '2026-01-01 10:00'", "t + INTERVAL '1' HOUR":
@@ -163,7 +180,8 @@ class InJson(Case):
     def test_another_zone_is_refused_only_for_state_that_depends_on_it(self):
         def node(by, **params):
             return {"use": "aggregate", "from": "s", "by": by, "params": {"columns": ["count(*) AS n"], **params}}
-        for number, (given, code) in enumerate(((node("d"), 0), (node("hour(t)"), 1), (node("d", window="tumbling", size="1d"), 2))):
+        cases = (node("d"), 0), (node("hour(t)"), 1), (node("d", window="tumbling", size="1d"), 2)
+        for number, (given, code) in enumerate(cases):
             self.define(given, time_zone="Europe/Berlin", application=f"j{number}")
             self.job.create_topics(partitions=1)
             self.job.produce("s", [{"key": "k", "value": TRIP}])

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "zones.h"
 
+#include "base/periods.h"
 #include "dialect.h"
 #include "foreign_syntax.h"
 #include "record/time/zone.h"
@@ -111,7 +112,7 @@ void zones_begin(struct job *job)
     if (wrong != NULL) {
         refuse(job->tree, option->at, "time_zone is '%.100s': %s", job->zone, wrong);
     }
-    const struct zone_offsets offsets = leat_zone_offsets(zone);
+    const struct zone_offsets offsets = periods_zone_offsets(zone);
     job->changes_clocks = offsets.least_ms != offsets.most_ms;
     job->is_local = !leat_zone_is_utc(zone);
     leat_zone_close(zone);
@@ -243,7 +244,7 @@ static const char *add_offsets(struct job *job, const char *sql, const char *ste
     return sql;
 }
 
-const char *zones_show(struct job *job, struct relation view, const char *at)
+const char *zones_show(struct job *job, struct relation view, const char *name, const char *at)
 {
     struct text results = {0};
     for (int i = 0; job->zone != NULL && i < view.columns.count; i++) {
@@ -254,10 +255,12 @@ const char *zones_show(struct job *job, struct relation view, const char *at)
             text_format(job->tree, &results, ", %s", result_sql(job, sql, column->name));
         }
     }
-    if (results.size > 0) {
-        (void)relation_select(job, &view,
-                              job_free_name(job, tree_format(job->tree, "%s__offsets", view.from)),
-                              tree_format(job->tree, "*%s", results.data), "", at);
+    if (results.size > 0 || name != NULL) {
+        (void)relation_select(
+            job, &view,
+            name != NULL ? name
+                         : job_free_name(job, tree_format(job->tree, "%s__offsets", view.from)),
+            tree_format(job->tree, "*%s", text_string(&results)), "", at);
     }
     return view.from;
 }

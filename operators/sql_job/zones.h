@@ -28,7 +28,8 @@ const char *zones_apply(struct job *job, const char *zone, const char *sql);
 void zones_declare(struct job *job, const struct job_statement *statement, struct column *column);
 /** Lets the SQL of a declared column do so in any case. */
 void zones_take_unconverted(struct job *job, struct column *column);
-/** Returns a node with the rows of a view, in which the times have the offset of the job's zone. */
-const char *zones_show(struct job *job, struct relation view, const char *at);
+/** Returns a node with the rows of a view, in which the times have the offset of the job's zone.
+ *  With a `name`, it adds a node of that name even if there are no times. */
+const char *zones_show(struct job *job, struct relation view, const char *name, const char *at);
 
 #endif

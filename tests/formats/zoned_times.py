@@ -67,7 +67,8 @@ class ZonedTimes(harness.TestCase):
         for name in ZONES:
             self.prepare(name, "SELECT at FROM s", ["use = 'sqlite', params.file = 'o.db', params.upsert = 't'",
                                                     "format = 'avro', format.framing = 'none', format.schema = 'avro'",
-                                                    "use = 'files', params.folder = 'lake', params.parquet = ARRAY['at timestamp']"])
+                                                    "use = 'files', params.folder = 'lake', "
+                                                    "params.parquet = ARRAY['at timestamp']"])
             self.job.run()
             with contextlib.closing(sqlite3.connect(self.job.folder / "o.db")) as database:
                 texts = [text for (text,) in database.execute("SELECT at FROM t")]

@@ -70,7 +70,8 @@ class UtcWindows(Case):
         for given in (window("a", "7d"), window("a", "1mo"), window("a", DAY), window("a", "7d", "hopping", advance="1d"),
                       window("a", offset="23h"), window("a", emit="update")):
             self.define(local("Europe/Berlin"), days=given)
-            self.expect('days: .*aligned to UTC, but source "a" has the "timestamp_zone" Europe/Berlin; give the file "time_zone"')
+            self.expect('days: .*aligned to UTC, but source "a" has the "timestamp_zone" Europe/Berlin; give the file '
+                        '"time_zone"')
 
     def test_shorter_windows_get_the_zone_too(self):
         rides = self.job.write_file("rides.csv", "at,id\n2023-07-04 00:00:00,x\n2023-07-04 00:59:00,x\n")
@@ -79,7 +80,8 @@ class UtcWindows(Case):
             self.expect(f'give the file "time_zone": "{zone}"')
             [result] = harness.objects(self.job.call("try", rides, "--output", "json", "--set", f"time_zone={zone}").stdout)
             start = datetime.datetime.fromtimestamp(result["value"]["window_start"] / 1000, datetime.UTC)
-            self.assertEqual((result["value"]["count"], f"{start:%H:%M}"), (2, {"1h": "18:30", "6h": "05:00", "8h": "22:00"}[size]))
+            self.assertEqual((result["value"]["count"], f"{start:%H:%M}"),
+                             (2, {"1h": "18:30", "6h": "05:00", "8h": "22:00"}[size]))
 
     def test_windows_with_the_same_bounds_in_the_zone(self):
         for zone, given in (("UTC", window("a")), ("Africa/Abidjan", window("a")), ("Europe/Berlin", window("a", "1h")),

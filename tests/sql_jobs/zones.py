@@ -80,7 +80,8 @@ class Job:
         self.chance = chance = random.Random(seed)
         self.zone = zoneinfo.ZoneInfo(chance.choice(list(ZONES)))
         self.days = [datetime.date.fromisoformat(f"2026-{day}") for day in ZONES[self.zone.key]]
-        self.middle = datetime.datetime.combine(chance.choice(self.days or [datetime.date(2026, 7, 1)]), datetime.time(1), self.zone)
+        self.middle = datetime.datetime.combine(chance.choice(self.days or [datetime.date(2026, 7, 1)]), datetime.time(1),
+                                                self.zone)
         self.database = duckdb.connect(config={"threads": 1})
         self.database.execute(f"SET TimeZone = '{self.zone}'")
         self.is_plain = chance.random() < 0.5  # Its texts are in the job's zone, so a job in JSON can read them too.
@@ -114,12 +115,14 @@ class Job:
         local = time.astimezone(zone).replace(tzinfo=None)
         forms = [time.astimezone(zoneinfo.ZoneInfo(self.chance.choice(list(ZONES)))).isoformat(),
                  (time - EPOCH) // datetime.timedelta(milliseconds=1)]
-        return self.chance.choice(forms[:2 - self.is_plain] + [local.isoformat(self.chance.choice("T "))] * 3 * is_unique(local, zone))
+        return self.chance.choice(forms[:2 - self.is_plain]
+                                  + [local.isoformat(self.chance.choice("T "))] * 3 * is_unique(local, zone))
 
     def draw_source(self, name):
         chance = self.chance
         of_source, *of_columns = (None if self.is_plain or chance.random() < 0.5 else chance.choice(list(ZONES)) for _ in "stu")
-        zones = {column: zoneinfo.ZoneInfo(own or of_source or self.zone.key) for column, own in zip("tu", of_columns, strict=True)}
+        zones = {column: zoneinfo.ZoneInfo(own or of_source or self.zone.key)
+                 for column, own in zip("tu", of_columns, strict=True)}
         t, u = (f" WITH (zone = '{own}')" if own else "" for own in of_columns)
         self.declarations.append(
             f"CREATE SOURCE {name} (id INT, n INT, t {chance.choice(('TIMESTAMP', 'TIMESTAMPTZ'))}{t}, u TIMESTAMP{u}, d DATE, "
@@ -170,14 +173,17 @@ class Job:
         return value.isoformat()
 
     def add_groups(self):
-        [group] = self.draw_columns(1, [(form, type_) for form, type_ in FORMS + TYPED_FORMS if "{x}" in form and type_ != BOOLEAN])
-        columns = [group, Column("count", INT, "count(*)"), Column("newest", INSTANT, "max(u)"), Column("hour", INT, "hour(min(t))")]
+        forms = [(form, type_) for form, type_ in FORMS + TYPED_FORMS if "{x}" in form and type_ != BOOLEAN]
+        [group] = self.draw_columns(1, forms)
+        columns = [group, Column("count", INT, "count(*)"), Column("newest", INSTANT, "max(u)"),
+                   Column("hour", INT, "hour(min(t))")]
         self.add("groups", columns, "FROM s WHERE u IS NOT NULL GROUP BY 1", is_table=True,
                  primary_key=["c0"] if self.chance.random() < 0.5 else None)
 
     def add_windows(self):
         call, bounds = self.chance.choice(WINDOWS)
-        rows = either(call.format(s="s"), f"(SELECT *, b_[1] AS window_start, b_[2] AS window_end FROM (SELECT *, unnest({bounds}) AS b_ FROM s))")
+        rows = either(call.format(s="s"), f"(SELECT *, b_[1] AS window_start, b_[2] AS window_end FROM (SELECT *, "
+                                          f"unnest({bounds}) AS b_ FROM s))")
         columns = [Column("began", INSTANT, "window_start"), Column("ended", INSTANT, "window_end"),
                    Column("day", DATE, "CAST(window_start AS DATE)")]
         if self.chance.random() < 0.7:
@@ -195,7 +201,8 @@ class Job:
 
     def add_chain(self):
         """A time stays what it is on its way from one view to the next."""
-        inner = self.add("typed", self.draw_columns(3, [form for form in FORMS if form[1] in (INSTANT, LOCAL)] + TYPED_FORMS), "FROM s")
+        inner = self.add("typed", self.draw_columns(3, [form for form in FORMS if form[1] in (INSTANT, LOCAL)] + TYPED_FORMS),
+                         "FROM s")
         columns = [Column(f"{part}_{name}", type_, form.format(name)) for name, own, *_ in inner.columns
                    for part, form, type_ in (("hour", "hour({})", INT), ("month", "date_trunc('month', {})", own))]
         self.add("chain", columns, f"FROM {inner.name}")

@@ -43,24 +43,6 @@ struct leat_zone {
     struct zone_period periods[];
 };
 
-struct zone_offsets {
-    int64_t least_ms, most_ms;
-};
-
-/** Returns the least and the largest offset of one fixed year, so that the plan of a file does not
- *  depend on the day. */
-static inline struct zone_offsets leat_zone_offsets(const leat_zone *zone)
-{
-    const int64_t year_2025_ms = INT64_C(1735689600000), week_ms = 7 * INT64_C(86400000);
-    struct zone_offsets offsets = {INT64_MAX, INT64_MIN};
-    for (int64_t ms = year_2025_ms; ms <= year_2025_ms + 52 * week_ms; ms += week_ms) {
-        int64_t offset_ms = leat_zone_to_local(zone, ms) - ms;
-        offsets.least_ms = offset_ms < offsets.least_ms ? offset_ms : offsets.least_ms;
-        offsets.most_ms = offset_ms > offsets.most_ms ? offset_ms : offsets.most_ms;
-    }
-    return offsets;
-}
-
 static inline bool leat_zone_is_utc(const leat_zone *zone)
 {
     return zone->period_count == 1 && !zone->has_rule && zone->periods->type.offset_s == 0;

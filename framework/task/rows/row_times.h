@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Reads all times of a row by the zone, unit and format of their column, and writes them in ISO 8601,
+ * Reads each time of a row by its zone, unit and format, and writes it in ISO 8601,
  * which a cast takes. A timestamp is then in UTC, as the record's own is, and a date keeps its day.
  * A text that cannot be read stays as it is, and so fails only in a query that uses it.
  */

@@ -84,7 +84,7 @@ enum status config_check_brokers(const struct config_reader *reader, const struc
                                  struct error *error);
 
 /* config/times.c */
-/** Checks how the times of each source are written, and opens all zones. The rows have been read. */
+/** Checks how each source's times are written, and opens all zones. The rows have been read. */
 enum status config_open_times(const struct config_reader *reader, struct config *config,
                               struct error *error);
 void config_close_times(struct config *config);

@@ -8,9 +8,10 @@
  * of *local days*, which are windows of whole days in a zone, have the day's end as their
  * timestamp. So a change of the clocks puts two of them 23 or 25 hours apart.
  */
+#include "base/bounds.h"
 #include "base/bytes.h"
 #include "base/try.h"
-#include "record/time/zone.h"
+#include "leat/json.h"
 #include "topology/plan/descriptors.h"
 #include "topology/plan/findings.h"
 #include "topology/time_zone.h"
@@ -21,6 +22,11 @@
 
 enum { HOUR_MS = 3600 * 1000, DAY_MS = 24 * HOUR_MS };
 
+/* The least and the largest offset of a zone from UTC. */
+struct zone_offsets {
+    int64_t least_ms, most_ms;
+};
+
 /* What is known of the records that reach a node, or leave it. */
 struct local_time {
     const char *zone; /* NULL: no node upstream names a zone other than UTC. */
@@ -29,13 +35,20 @@ struct local_time {
     bool has_days, has_others; /* Some timestamps are the ends of local days, and some are not. */
 };
 
+/* The year is fixed, so that the plan of a file does not depend on the day. */
 static struct zone_offsets offsets_of(const char *name)
 {
+    const int64_t year_2025_ms = INT64_C(1735689600000);
+    struct zone_offsets offsets = {INT64_MAX, INT64_MIN};
     leat_zone *zone = NULL;
     if (name == NULL || leat_zone_open(name, &zone) != NULL) {
         return (struct zone_offsets){0}; /* The check of the parameter reports a wrong name. */
     }
-    const struct zone_offsets offsets = leat_zone_offsets(zone);
+    for (int64_t day = 0; day < 365; day += 7) {
+        int64_t ms = year_2025_ms + day * DAY_MS, offset_ms = leat_zone_to_local(zone, ms) - ms;
+        offsets.least_ms = smaller(offsets.least_ms, offset_ms);
+        offsets.most_ms = larger(offsets.most_ms, offset_ms);
+    }
     leat_zone_close(zone);
     return offsets;
 }

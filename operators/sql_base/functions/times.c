@@ -355,7 +355,7 @@ static int64_t whole_months(struct sql_value earlier, int64_t later_us)
     return months - (earlier.time_us > later_us);
 }
 
-/* Gives two times on one scale: that of the calendar for days and months, or else of the instants. */
+/* Puts two times on one scale: the local one for days and months, or else that of instants. */
 static void align(const struct sql_call *call, bool by_calendar, struct sql_value *start,
                   struct sql_value *end)
 {
