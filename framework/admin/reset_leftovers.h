@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The state of earlier files that a reset would leave behind. A reset replaces the offsets that name
- * such a state, and no task of its file empties it. So a later file could take it for its own.
+ * The state of earlier files that a reset would leave behind. A reset replaces the offsets that
+ * name such a state, and no task of its file empties it. So a later file could take it for its own.
  */
 #ifndef LEAT_ADMIN_RESET_LEFTOVERS_H
 #define LEAT_ADMIN_RESET_LEFTOVERS_H

@@ -9,8 +9,8 @@
 /* The limit on steps keeps a start quick. What it cuts off is refused, and never misread. */
 enum { TEXT_SIZE = 4096, FORMER_LIMIT = 1023, OPERAND_LIMIT = 2, STEP_LIMIT = 1000000 };
 
-/* These are the edits with which a user keeps an old meaning. $1 and $2 stand for operands. A row is
- * undone in all expressions of a node, or in none. */
+/* These are the edits with which a user keeps an old meaning. $1 and $2 stand for operands. A row
+ * is undone in all expressions of a node, or in none. */
 static const struct spelling {
     const char *now, *former;
 } spellings[] = {

@@ -70,6 +70,7 @@ class Edits(harness.TestCase):
                 self.assertEqual({entry["node"]: entry["verdict"] for entry in report["changes"]}, kept | verdicts)
                 for node in refused:
                     self.assertRegex(report["mistakes"][0], "removed or renamed.* --accept-loss" if node is None
+                                     else "undo that.*--keep-state.*topology reset" if name == "a changed aggregate"
                                      else f'append.* rename the view "{node.removesuffix("_groups")}"')
 
     def test_the_compiled_file_takes_over_the_state(self):

@@ -185,10 +185,27 @@ static bool is_outdated(const struct check *check, const struct committed_offset
     return false;
 }
 
+/* Returns whether a tool has replaced all offsets of the file's inputs. Nothing then tells whether
+   those of other topics are of the last file that ran. */
+static bool has_only_foreign_inputs(const struct check *check)
+{
+    bool has_foreign = false;
+    FOR_EACH_COMMITTED (committed, check) {
+        if (committed->topic != GRAPH_NONE) {
+            if (committed->metadata.known || committed->metadata.reset) {
+                return false;
+            }
+            has_foreign = true;
+        }
+    }
+    return has_foreign;
+}
+
 /* Marks the offsets that still describe their task's state. Sets `incomplete` if an offset may not
    list all stateful nodes of its task. */
 static void mark_valid_offsets(struct check *check)
 {
+    bool may_be_stale = has_only_foreign_inputs(check) && check->from != CONTINUE_NOTHING;
     FOR_EACH_COMMITTED (committed, check) {
         const struct offset_metadata *metadata = &committed->metadata;
         bool describes_state =
@@ -196,7 +213,7 @@ static void mark_valid_offsets(struct check *check)
             (metadata->stateless && metadata->shape.version > 0 && !metadata->has_task);
         bool matters = committed->topic != GRAPH_NONE || check->current.version == 0;
         check->incomplete = check->incomplete || (matters && metadata->known && !describes_state);
-        committed->valid = metadata->has_task && !is_outdated(check, committed);
+        committed->valid = metadata->has_task && !may_be_stale && !is_outdated(check, committed);
     }
 }
 

@@ -48,8 +48,8 @@ struct change_options {
     bool keeps_state;
 };
 
-/** Checks the file, and fills `compatibility` anew. `topics` is indexed like graph->topics. A refusal is not an error until
- *  compatibility_enforce. */
+/** Checks the file, and fills `compatibility` anew. `topics` is indexed like graph->topics. A
+ *  refusal is not an error until compatibility_enforce. */
 enum status compatibility_check(struct compatibility *compatibility, const struct program *program,
                                 struct broker *broker, const struct topic_facts *topics,
                                 struct change_options options, struct error *error);

@@ -43,8 +43,8 @@ enum status task_shape_write(struct assigned_task *assigned, char metadata[BROKE
 bool task_shape_write_details(struct assigned_task *assigned, char metadata[BROKER_METADATA_SIZE]);
 /** After an import that has gone back, stores the work of task/rewrites.h with the claim. */
 enum status task_shape_store_rewrites(struct assigned_task *assigned, struct error *error);
-/** Stores the signatures that --keep-state accepts (task/stores/kept_signatures.h), as a part of the
- *  claim. */
+/** Stores the signatures that --keep-state accepts (task/stores/kept_signatures.h), as a part of
+ *  the claim. */
 enum status task_shape_store_kept(struct assigned_task *assigned, struct error *error);
 /** Stores the layouts of the task's keyed operators (task/keyed/layouts.h), as a part of its
  *  claim. */

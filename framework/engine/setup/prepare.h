@@ -20,10 +20,10 @@ struct prepared_topics {
     struct compatibility compatibility;
 };
 
-/** Checks the topics and the file. STATUS_FATAL with ERROR_NO_TOPIC (and the command that
- *  creates it) or ERROR_MISMATCH, or the refusal of meanings_refuse or compatibility_enforce. The caller decides on
- *  the losses (compatibility_refuse_losses). `topics` begins as {0} or as an earlier call has left
- *  it, and is to be finished in any case. */
+/** Checks the topics and the file. STATUS_FATAL with ERROR_NO_TOPIC (and the command that creates
+ *  it) or ERROR_MISMATCH, or the refusal of meanings_refuse or compatibility_enforce. The caller
+ *  decides on the losses (compatibility_refuse_losses). `topics` begins as {0} or as an earlier
+ *  call has left it, and is to be finished in any case. */
 enum status prepare_survey(const struct program *program, struct broker *broker,
                            struct change_options options, struct prepared_topics *topics,
                            struct error *error);

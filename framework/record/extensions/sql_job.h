@@ -85,7 +85,8 @@ struct leat_sql_job {
                  const char *text);
     /** Takes the SELECT that ends the file. If this is NULL, the compiler refuses one. */
     void (*show)(struct leat_sql_job *job, const struct leat_sql_final_select *select);
-    /** Takes a construct that meant something else in 0.6.0, as leat_declare_changed_meaning does. */
+    /** Takes a construct that meant something else in 0.6.0, as leat_declare_changed_meaning
+     *  does. */
     void (*tell_changed_meaning)(struct leat_sql_job *job, size_t offset, const char *text);
     /** Takes what 0.6.0 has generated in place of a piece of SQL. */
     void (*spell_former)(struct leat_sql_job *job, const char *generated, const char *former);
