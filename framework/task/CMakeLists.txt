@@ -7,7 +7,7 @@ leat_room(task
         keyed/key_state.c keyed/keyed.c keyed/layouts.c keyed/show.c keyed/timers.c keyed/upgrade.c
         outputs/combiner.c outputs/held_results.c outputs/origins.c outputs/routes.c outputs/schema_headers.c outputs/shared_offsets.c
         program/declare.c program/dry_run.c program/program_functions.c program/program_load.c
-        rows/row_check.c rows/row_edits.c rows/row_key.c rows/row_times.c rows/source_fields.c
+        rows/row_check.c rows/row_edits.c rows/row_key.c rows/row_objects.c rows/row_times.c rows/source_fields.c
         split/heirs.c split/key_finder.c split/placement.c split/waiting.c
         stores/changes.c stores/kept_signatures.c stores/reader.c stores/store_format.c stores/transfer.c stores/write_buffer.c stores/writes.c
         time/closing.c time/disorder.c time/grace.c time/holds.c time/late.c time/late_records.c time/late_rows.c time/node_times.c

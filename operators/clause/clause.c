@@ -12,7 +12,9 @@
 #include "record/extensions/notes.h"
 #include "record/extensions/partials.h"
 #include "record/extensions/parts.h"
+#include "record/extensions/sql_job.h"
 #include "record/extensions/wording.h"
+#include "record/json/json.h"
 #include "sql_base/expressions.h"
 #include "sql_base/statement.h"
 
@@ -23,7 +25,8 @@
 struct clause {
     bool table, join, needs_key, group_header, key_header, refuses_partials;
     bool passes_tombstones;
-    bool routes;                     /* Its only expression is `topic_by`. */
+    bool reads_bare_key; /* `by` reads the column of a PRIMARY KEY, which may be the whole key. */
+    bool routes;         /* Its only expression is `topic_by`. */
     struct expressions *expressions; /* The items of `by`, then the condition. NULL = neither. */
     size_t by_count;                 /* 0 = the key stays. */
     bool *by_settled;                /* The item had a value, or the node has warned of it. */
@@ -94,6 +97,7 @@ static leat_status open_expressions(struct clause *clause, leat_context *ctx)
     for (size_t i = 0; i < count; i++) {
         list[i] = (struct expression){"by", leat_param_item(ctx, "by", i),
                                       count == 1 ? EXPRESSION_KEY : EXPRESSION_ITEM};
+        clause->reads_bare_key |= strstr(list[i].text, LEAT_SQL_BARE_KEY_BEFORE) != NULL;
     }
     list[count] = (struct expression){label, leat_param_string(ctx, label), EXPRESSION_TRUTH,
                                       .of_results = leat_param_given(ctx, "having")};
@@ -337,12 +341,27 @@ static leat_status forward_with_topic(const struct clause *clause, leat_context 
     return forward_with_header(ctx, record, topic);
 }
 
+/* A bare key that is a JSON string stands for its text. */
+static const leat_record *without_quotes(leat_context *ctx, const leat_record *record)
+{
+    leat_json_field string;
+    if (record->key.size == 0 || *(const char *)record->key.data != '"' ||
+        leat_json_check(record->key, &string, &(size_t){0}) != NULL) {
+        return record;
+    }
+    leat_record *copy = leat_scratch(ctx, sizeof *copy);
+    *copy = *record;
+    copy->key = leat_json_bytes(ctx, &string);
+    return copy;
+}
+
 static leat_status clause_process(void *self, leat_context *ctx, const leat_record *record)
 {
     struct clause *clause = self;
     leat_record out = *record;
     if (clause->expressions != NULL) {
-        expressions_bind(clause->expressions, ctx, record);
+        expressions_bind(clause->expressions, ctx,
+                         clause->reads_bare_key ? without_quotes(ctx, record) : record);
     }
     bool deletes = record->value.data == NULL && (clause->table || clause->passes_tombstones);
     if (clause->has_condition && !deletes) {

@@ -233,6 +233,7 @@ static void print_file(struct tree *tree, void *argument)
     struct compiler *compiler = argument;
     updates_warn_of_streams(&compiler->job);
     row_fields_trim(&compiler->job);
+    declared_rows_write_objects(&compiler->job);
     dependencies_report(&compiler->job);
     declared_rows_write_times(&compiler->job);
     updates_apply_emit(&compiler->job);

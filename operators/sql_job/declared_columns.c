@@ -31,6 +31,15 @@ static void read_timestamp(struct job *job, struct column *column)
     }
 }
 
+/* A key that is a JSON string stands for its text. Lineages keep the hash of the plain key. */
+static const char *sql_of_derivation(const struct column *column)
+{
+    return column->derivation != NULL && strcmp(column->derivation, "record.key") == 0
+               ? "CASE WHEN substr(record.key, 1, 1) = '\"' AND json_valid(record.key) THEN "
+                 "record.key ->> '$' ELSE record.key END"
+               : column->derivation;
+}
+
 /* Returns the scope of an expression over the records. It lacks columns that have no type yet. */
 static struct scope scope_of_records(struct job *job, struct columns columns)
 {
@@ -38,7 +47,7 @@ static struct scope scope_of_records(struct job *job, struct columns columns)
     for (int i = 0; i < columns.count; i++) {
         struct column column = columns.items[i];
         if (column.derivation != NULL) {
-            column.path = tree_format(job->tree, "(%s)", column.derivation);
+            column.path = tree_format(job->tree, "(%s)", sql_of_derivation(&column));
         }
         if (column.type != NULL && !column.is_hidden) {
             *list_add(job->tree, scope.columns) = column;
@@ -438,7 +447,7 @@ struct relation declared_columns_derive(struct job *job, struct definition *defi
     bool has_fields = false;
     for (int i = 0; i < relation->columns.count; i++) {
         const struct column *column = &relation->columns.items[i];
-        const char *sql = column->derivation;
+        const char *sql = sql_of_derivation(column);
         has_fields |= sql == NULL && !column_is_timestamp(column);
         if (sql != NULL && column->declaration->expression != NULL) {
             spellings_tell(&records, column->declaration->expression);

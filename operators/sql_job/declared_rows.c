@@ -3,6 +3,7 @@
 
 #include "messages.h"
 #include "record/sql_lexer.h"
+#include "row_fields.h"
 
 #include <string.h>
 
@@ -183,6 +184,58 @@ void declared_rows_write(struct job *job, struct entry *node, const struct relat
         for (int i = 0; i < columns.count; i++) {
             if (columns.items[i].meaning.key_part == part && is_field(&columns.items[i])) {
                 add_item(job, node, "primary_key", columns.items[i].name);
+            }
+        }
+    }
+}
+
+/* Whether a query reads the part of a column that the steps name, or something in it. */
+static bool is_read(const struct lineage *lineage, const char *steps)
+{
+    bool found = false;
+    for (int i = 0; i < lineage->row.used.count; i++) {
+        const char *used = lineage->row.used.items[i];
+        found |= strncmp(used, steps, strlen(used)) == 0;
+    }
+    return found || row_fields_are_used(lineage, steps, true);
+}
+
+/* `steps` stop at an ARRAY or a MAP, and are NULL within one. */
+static void add_objects(struct job *job, struct entry *node, const struct lineage *lineage,
+                        const char *path, const char *steps, const struct type *type)
+{
+    struct tree *tree = job->tree;
+    if (!type_is_container(type) || (steps != NULL && !is_read(lineage, steps))) {
+        return;
+    }
+    if (type->fields.count > 0 || type->is_map) {
+        add_item(job, node, "objects", path);
+    }
+    if (type->element != NULL) {
+        add_objects(job, node, lineage, tree_format(tree, "%s.*", path), NULL, type->element);
+    }
+    for (int i = 0; i < type->fields.count; i++) {
+        const struct row_field *field = &type->fields.items[i];
+        add_objects(job, node, lineage, tree_format(tree, "%s.%s", path, field->name),
+                    steps == NULL ? NULL
+                                  : tree_format(tree, "%s%s", steps, path_step(job, field->name)),
+                    field->type);
+    }
+}
+
+void declared_rows_write_objects(struct job *job)
+{
+    for (int i = 0; i < job->definitions.count; i++) {
+        const struct definition *definition = &job->definitions.items[i];
+        enum statement_kind kind = definition->statement->kind;
+        struct entry *node = kind == STATEMENT_SOURCE || kind == STATEMENT_OPERATOR
+                                 ? declared_rows_node(job, definition)
+                                 : NULL;
+        const struct columns columns = definition->relation.declared;
+        for (int c = 0; entry_find(node, "row") != NULL && c < columns.count; c++) {
+            const struct column *column = &columns.items[c];
+            if (is_field(column) && column->lineage != NULL) {
+                add_objects(job, node, column->lineage, column->name, "", column->type);
             }
         }
     }

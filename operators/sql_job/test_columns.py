@@ -117,9 +117,11 @@ class Columns(Case):
         sql = "CREATE SOURCE s (n INT NOT NULL, m INT NULL); SELECT n FROM s"
         self.assertEqual(self.tried(sql, [{"n": 1}]), [[1]])
         self.assertNotIn("NOT NULL", self.log)
-        for policy, rows in ("", [[1], [None], [None]]), ("SET on_error = 'skip';", [[1]]):
-            self.assertEqual(self.tried(policy + sql, [{"n": 1}, {"n": None}, {}]), rows)
-            self.assertIn("the column n is declared NOT NULL", self.log)
+        self.assertEqual(self.tried("SET on_error = 'skip';" + sql, [{"n": 1}, {"n": None}, {}]), [[1]])
+        self.assertIn("the column n is declared NOT NULL", self.log)
+        self.create(sql.replace("SELECT", "CREATE VIEW v AS SELECT") + ";")
+        self.job.produce("s", [{"value": {}}])
+        self.assertIn("the column n is declared NOT NULL", self.job.run(code=1))
 
     def test_an_edit_of_a_computed_column_makes_its_readers_stale(self):
         sql = "CREATE SOURCE s (n INT, {}); CREATE VIEW v AS SELECT sum(m) AS total FROM s;"

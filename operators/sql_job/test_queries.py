@@ -170,11 +170,11 @@ class Queries(harness.TestCase):
         self.job.write_file("job.sql", """
             CREATE SOURCE a (id INT, PRIMARY KEY (id)); CREATE SOURCE b (id INT, PRIMARY KEY (id));
             CREATE VIEW v AS SELECT * FROM a JOIN b USING (id); CREATE SINK out FROM v;""")
-        for key, warnings in ("1", 0), ('{"id": 1}', 0), ('{"ID": 1}', 1):
+        for key, code in ("1", 0), ('{"id": 1}', 0), ('{"ID": 1}', 1):
             with self.subTest(key):
                 rows = self.job.write_file("rows.jsonl", harness.json_lines([{"key": key, "value": '{"id": 1}'}]))
-                done = self.job.call("try", f"--input=a={rows}", f"--input=b={rows}", "--format", "json")
-                self.assertEqual(min(done.stderr.count('no record had the field "key.id"'), 1), warnings, done.stderr)
+                done = self.job.call("try", f"--input=a={rows}", f"--input=b={rows}", "--format", "json", code=code)
+                self.assertNotIn("no record had the field", done.stderr)
 
     def test_the_columns_of_a_side_without_any_partner_are_not_called_missing(self):
         self.job.write_file("job.sql", """

@@ -17,12 +17,13 @@ class Case(unittest.TestCase):
     def setUp(self):
         self.job = self.enterContext(harness.Job(file="job.sql"))
 
-    def tried(self, sql, given, *options):
+    def tried(self, sql, given, *options, code=0):
         """`given` is CSV, or pairs of key and value. Returns the rows as lists, and sets `log` and `warnings`."""
         self.job.write_file(self.job.file, sql)
         is_csv = isinstance(given, str)
         text = given if is_csv else harness.json_lines({"key": key, "value": harness.text_of(value)} for key, value in given)
-        done = self.job.call("try", self.job.write_file("input", text), "--format", "csv" if is_csv else "json", *options)
+        done = self.job.call("try", self.job.write_file("input", text), "--format", "csv" if is_csv else "json", *options,
+                             code=code)
         self.log, self.warnings = done.stderr, "\n".join(re.findall("level=warn.*", done.stderr))
         self.results = harness.objects(done.stdout)
         return [list(result["value"].values()) for result in self.results if result["node"] == "out"]
@@ -31,23 +32,37 @@ class Case(unittest.TestCase):
 class Shapes(Case):
     MIXED = (("a", ' {"x": 1}'), ("b", None), ("c", '[{"x":2},{"x":3}]'), ("d", "7"), ("e", "null"))
 
-    def test_only_objects_are_rows_and_other_readers_get_all_records(self):
+    def test_only_objects_are_rows_and_other_readers_get_tombstones(self):
         sql = f"""CREATE SOURCE s (x INT); {ALL} CREATE SINK copy FROM s;
                   CREATE OPERATOR o (k TEXT) WITH (use = 'sql', from = 's', params.select = 'SELECT key AS k FROM record');
                   CREATE SINK keys FROM o;"""
         for _ in "sql", "json":
-            self.assertEqual(self.tried(sql, self.MIXED), [[1]])
-            self.assertRegex(self.warnings, 'tombstone of key "b" is skipped.*PRIMARY KEY\n.*is an array')
+            self.assertEqual(self.tried(sql, self.MIXED[:2]), [[1]])
+            self.assertRegex(self.warnings, 'tombstone of key "b" is skipped.*PRIMARY KEY')
             for sink in "copy", "keys":
-                self.assertEqual([result["key"] for result in self.results if result["node"] == sink], list("abcde"))
+                self.assertEqual([result["key"] for result in self.results if result["node"] == sink], list("ab"))
+            self.tried(sql, self.MIXED, code=1)
+            self.assertIn("is an array", self.log)
             sql, self.job.file = self.job.execute("compile", "job.sql").stdout, "job.json"
 
     def test_the_advice_makes_rows_of_each_shape(self):
         for value, rows in ('[{"x":2},{"x":3}]', [[2], [3]]), (json.dumps('{"x":4}'), [[4]]), ("5", [[5]]):
-            self.assertEqual(self.tried(f"CREATE SOURCE s (x INT); {ALL}", [("k", value)]), [])
-            operator = re.search("CREATE OPERATOR.*", self.warnings)[0].replace("...", "o (x INT)")
+            self.assertEqual(self.tried(f"CREATE SOURCE s (x INT); {ALL}", [("k", value)], code=1), [])
+            operator = re.search(r"CREATE OPERATOR.*'\)", self.log)[0].replace("...", "o (x INT)")
             sql = f"CREATE SOURCE s (x INT); {operator}; CREATE VIEW v AS SELECT x FROM o; {SINK}"
             self.assertEqual((self.tried(sql, [("k", value)]), self.warnings), (rows, ""))
+
+    def test_a_row_or_map_that_a_query_reads_is_an_object(self):
+        sql = ("CREATE SOURCE s (n INT, r ROW<a INT, b ROW<c INT>>, m MAP<TEXT, INT>, l ARRAY<ROW<d INT>>);"
+               "CREATE VIEW v AS SELECT {} AS x FROM s;" + SINK)
+        for read, value, named in [("r.a", {"r": '{"a":1}'}, "r"), ("r.b.c", {"r": {"b": [1]}}, "r.b"), ("r", {"r": 5}, "r"),
+                                   ("m['k']", {"m": '{"k":1}'}, "m"), ("l[1].d", {"l": [{"d": 1}, "2"]}, "l.*"),
+                                   ("n", {"r": "x"}, None), ("r.a", {"r": {"b": "x"}}, None), ("r.a", {"r": []}, None)]:
+            with self.subTest(read, value=value):
+                self.tried(sql.format(read), [(None, value)], code=int(named is not None))
+                self.assertEqual(f"the column {named} is a ROW or MAP" in self.log, named is not None, self.log)
+        sql = f"CREATE SOURCE s (x TEXT); CREATE VIEW v AS SELECT x::json->>'field' AS f FROM s; {SINK}"
+        self.assertEqual(self.tried(sql, [(None, {"x": '{"field":"a"}'})]), [["a"]])
 
     def test_another_shape_becomes_a_dead_letter(self):
         self.job.write_file("job.sql", f"CREATE SOURCE s (x INT); {ALL} SET on_error = 'dead_letter'; SET dead_letter = 'bad';")
@@ -84,6 +99,7 @@ class Keys(Case):
         for type_, key, value, shown in [
             ("INT", "07", "7", 7), ("INT", '{ "id": "7", "more": 1}', 7, 7), ("DECIMAL(4,2)", "1.50", 1.5, 1.5),
             ("TEXT", 'a"ö', 'a"ö', 'a"ö'), ("TEXT", '{"id":"\\u00f6"}', "ö", "ö"), ("TEXT", "1.10", "1.10", "1.10"),
+            ("TEXT", '"\\u00f6"', "ö", "ö"), ("INT", '"7"', 7, 7),
             ("BOOLEAN", "TRUE", True, True), ("TIMESTAMP", "2024-05-01 09:00:00", 1714554000000, "2024-05-01T09:00:00"),
         ]:
             with self.subTest(key):
@@ -91,12 +107,29 @@ class Keys(Case):
                 rows = self.tried(f"CREATE SOURCE s (id {type_} PRIMARY KEY); {ALL}", records, "--updates")
                 self.assertEqual((rows, self.warnings), ([[shown]] * 4, ""))
 
-    def test_another_key_warns_and_stops_nothing(self):
+    def test_another_key_warns_in_a_view_without_state(self):
         for columns, key, value in [("id", "order-7", {"id": 7, "n": 1}), ("id", '{"n":1}', {"id": 7, "n": 1}),
                                     ("id, n", "7", {"id": 7, "n": 1}), ("id", "order-7", {"n": 1})]:
             rows = self.tried(f"CREATE SOURCE s (id INT, n INT, PRIMARY KEY ({columns})); {ALL}", [(key, value)])
             self.assertEqual(rows, [[value.get("id"), 1]])
             self.assertIn("PRIMARY KEY", self.warnings)
+
+    def test_another_key_fails_if_a_node_stores_the_table(self):
+        source = "CREATE SOURCE s (id TEXT PRIMARY KEY, n INT); CREATE VIEW v AS SELECT "
+        count, join = "count(*) AS n FROM s;", "a.n FROM s a JOIN s b ON a.id = b.id;"
+        for query, key, code in (count, "ann", 1), (count, "order-7", 0), (join, "order-7", 1), (join, "7", 0):
+            with self.subTest(query, key=key):
+                rows = self.tried(source + query + SINK, [(key, {"id": "7", "n": 1})], code=code)
+                self.assertEqual(rows, [] if code else [[1]])
+                self.assertEqual("is not its PRIMARY KEY" in self.log, key != "7")
+
+    def test_a_key_that_is_a_json_string_has_no_quotes_in_its_column(self):
+        sql = """CREATE SOURCE s (id TEXT PRIMARY KEY, n INT);
+                 CREATE VIEW t AS SELECT id, sum(n) AS total FROM s GROUP BY id;
+                 CREATE VIEW v AS SELECT s.id, total FROM s JOIN t ON s.id = t.id;""" + SINK
+        self.assertEqual(self.tried(sql, [('"ann"', {"n": 1}), ('"bob"', {"n": 2}), ('"bob"', None)]), [["ann", 1]])
+        sql = f"CREATE SOURCE s (k TEXT METADATA FROM 'key', size AS length(k)); {ALL}"
+        self.assertEqual(self.tried(sql, [('"ann"', {}), ('"a', {}), ("b", {})]), [["ann", 3], ['"a', 2], ["b", 1]])
 
     def test_the_advice_on_another_key_gives_all_rows(self):
         records = [("ann", {"id": id_, "t": f"2024-05-0{day}"}) for day, id_ in enumerate((1, 2, 1), 1)]

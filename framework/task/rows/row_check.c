@@ -4,6 +4,7 @@
 #include "base/try.h"
 #include "record/utf8.h"
 #include "task/rows/row_key.h"
+#include "task/rows/row_objects.h"
 #include "task/rows/row_times.h"
 #include "task/work.h"
 
@@ -13,8 +14,7 @@
 struct row_check {
     bool reads_fields; /* More than the shape is checked. */
     bool has_cells;    /* The values are made of the cells of a line. */
-    bool fails_shapes; /* A value of another shape goes to the error policy. */
-    bool warned_of_shape, warned_of_tombstone;
+    bool warned_of_tombstone;
     const struct graph_node *node;
     const struct config_row *row;
     const struct config_source *source; /* It is NULL for an operator. */
@@ -24,10 +24,8 @@ struct row_check {
     struct row_edits edits;
     struct leat_picks own_picks; /* They scan a value that the task's nodes do not share. */
     leat_record changed;
-    struct required_field {
-        struct row_field field;
-        bool has_warned;
-    } required[]; /* There is one for each column of `not_null`. */
+    struct row_object *objects;
+    struct row_field required[]; /* There is one for each column of `not_null`. */
 };
 
 __attribute__((cold)) static struct row_check *create(const struct program *program,
@@ -44,28 +42,28 @@ __attribute__((cold)) static struct row_check *create(const struct program *prog
     check->node = node;
     for (size_t i = 0; i < row->not_null.count; i++) {
         const char *name = row->not_null.items[i].name;
-        check->required[i].field.name = (leat_bytes){name, strlen(name)};
+        check->required[i].name = (leat_bytes){name, strlen(name)};
+    }
+    check->objects = memory_allocate((row->object_count + 1) * sizeof *check->objects);
+    for (size_t i = 0; i < row->object_count; i++) {
+        check->objects[i] = row_object_of(row, row->objects[i] == NULL ? "" : row->objects[i]);
     }
     if (node->kind == GRAPH_SOURCE) {
         check->source = &config->sources[node->config_index];
         check->times = check->row->times.count > 0 ? row_times_create(check->source) : NULL;
         check->has_cells = format_has(check->source->formats.value.options.type, TAKES_COLUMNS);
-        check->fails_shapes = config->on_error != CONFIG_ON_ERROR_FAIL;
         const char *time = check->source->timestamp;
         if (check->row->whole_ms && time != NULL && row->time == NULL) {
             size_t quote = time[0] == '"' && time[1] != 0;
             check->watched.name = (leat_bytes){time + quote, strlen(time) - 2 * quote};
         }
     }
-    /* A failure would also take the record from the readers that want it unchecked. */
-    for (uint32_t i = 0; i < output->edge_count; i++) {
-        check->fails_shapes &= output->edges[i].takes_rows;
-    }
     if (check->row->key.count > 0) {
-        check->key = row_key_create(&check->row->key, program->warnings, node->name, check->source);
+        check->key = row_key_create(&check->row->key, program->warnings, node->name, check->source,
+                                    output->rows_use);
     }
     check->reads_fields = check->key != NULL || check->times != NULL || check->has_cells ||
-                          check->row->whole_ms || row->not_null.count > 0;
+                          check->row->whole_ms || row->not_null.count > 0 || row->object_count > 0;
     return check;
 }
 
@@ -78,6 +76,7 @@ void row_checks_destroy(struct task *task)
             row_times_destroy(check->times);
             row_edits_finish(&check->edits);
             leat_picks_clear(&check->own_picks);
+            free(check->objects);
             free(check);
         }
     }
@@ -98,31 +97,45 @@ static void skip_tombstone(const struct task *task, struct row_check *check,
     }
 }
 
-static void skip_shape(struct task *task, struct row_check *check, const struct graph_node *node,
-                       leat_bytes value)
+static const char *name_of_kind(leat_json_kind kind)
+{
+    return kind == LEAT_JSON_ARRAY    ? "an array"
+           : kind == LEAT_JSON_STRING ? "a string"
+                                      : "a single value";
+}
+
+static void refuse_shape(struct task *task, const struct graph_node *node, leat_bytes value)
 {
     leat_json_field root;
     (void)leat_json_check(value, &root, &(size_t){0});
-    leat_json_kind kind = root.kind;
-    const char *found = kind == LEAT_JSON_ARRAY    ? "an array"
-                        : kind == LEAT_JSON_STRING ? "a string"
-                                                   : "a single value";
-    const struct leat_excerpt excerpt = leat_utf8_excerpt(value.data, value.size);
-    if (check->fails_shapes) {
-        (void)task_fail(task, node->owner, STATUS_BAD_RECORD, ERROR_OTHER,
-                        "a row is a JSON object, but %s is %s", excerpt.text, found);
-    } else if (!check->warned_of_shape) {
-        check->warned_of_shape = true;
-        warnings_once(task->program->warnings, node->name, "row_shape",
-                      "a row is a JSON object, but %s is %s, so all such records are skipped; to "
-                      "make rows of them, read them with CREATE OPERATOR ... WITH (use = 'sql', "
-                      "from = '%s', params.select = 'SELECT %s')",
-                      excerpt.text, found, node->name,
-                      kind == LEAT_JSON_ARRAY
-                          ? "item.value AS value FROM record, json_each(record.value) item"
-                      : kind == LEAT_JSON_STRING ? "value ->> ''$'' AS value FROM record"
-                                                 : "value AS x FROM record");
+    (void)task_fail(
+        task, node->owner, STATUS_BAD_RECORD, ERROR_OTHER,
+        "a row is a JSON object, but %s is %s; to make rows of such records, let the views read "
+        "CREATE OPERATOR ... WITH (use = 'sql', from = '%s', params.select = 'SELECT %s')",
+        leat_utf8_excerpt(value.data, value.size).text, name_of_kind(root.kind), node->name,
+        root.kind == LEAT_JSON_ARRAY
+            ? "item.value AS value FROM record, json_each(record.value) item"
+        : root.kind == LEAT_JSON_STRING ? "record.value ->> ''$'' AS value FROM record"
+                                        : "record.value AS x FROM record");
+}
+
+/* Returns false if the record has failed. */
+static bool check_objects(struct task *task, struct row_check *check, struct leat_picks *picks,
+                          leat_bytes value)
+{
+    for (size_t i = 0; i < check->row->object_count; i++) {
+        const leat_json_field other = row_object_find_other(&check->objects[i], picks, value);
+        if (other.kind != LEAT_JSON_ABSENT) {
+            (void)task_fail(
+                task, check->node->owner, STATUS_BAD_RECORD, ERROR_OTHER,
+                "the column %.100s is a ROW or MAP, and so a JSON object, but %s is %s; to read "
+                "JSON in a string, declare it as TEXT, and write x::json->>'field'",
+                check->row->objects[i], leat_utf8_excerpt(other.text.data, other.text.size).text,
+                name_of_kind(other.kind));
+            return false;
+        }
     }
+    return true;
 }
 
 /* ---- Fields ---- */
@@ -163,26 +176,15 @@ static bool check_not_null(struct task *task, struct row_check *check, struct le
 {
     bool may_lack = check->source != NULL && check->source->formats.value.options.unwrap;
     for (size_t i = 0; i < check->row->not_null.count; i++) {
-        struct required_field *required = &check->required[i];
         const char *name = check->row->not_null.items[i].name;
-        leat_json_kind kind = row_field_find(&required->field, picks, value)->kind;
-        if (required->has_warned ||
-            (kind != LEAT_JSON_NULL && (kind != LEAT_JSON_ABSENT || may_lack))) {
-            continue;
-        }
-        const struct leat_excerpt excerpt = leat_utf8_excerpt(value.data, value.size);
-        if (check->fails_shapes) {
+        leat_json_kind kind = row_field_find(&check->required[i], picks, value)->kind;
+        if (kind == LEAT_JSON_NULL || (kind == LEAT_JSON_ABSENT && !may_lack)) {
             (void)task_fail(task, check->node->owner, STATUS_BAD_RECORD, ERROR_OTHER,
-                            "the column %s is declared NOT NULL, but has no value in %s", name,
-                            excerpt.text);
+                            "the column %s is declared NOT NULL, but has no value in %s; remove "
+                            "NOT NULL to let queries get NULL",
+                            name, leat_utf8_excerpt(value.data, value.size).text);
             return false;
         }
-        AUTO_FREE char *id = memory_format("not_null:%zu", i);
-        required->has_warned = true;
-        warnings_once(task->program->warnings, check->node->name, id,
-                      "the column %s is declared NOT NULL, but has no value in %s, so queries get "
-                      "NULL; remove NOT NULL, and drop such rows with WHERE %s IS NOT NULL",
-                      name, excerpt.text, name);
     }
     return true;
 }
@@ -196,11 +198,16 @@ static const leat_record *check_fields(struct task *task, struct row_check *chec
     if (!leat_picks_scan(picks, value)) {
         return record;
     }
-    if (!check_not_null(task, check, picks, value)) {
+    if (!check_not_null(task, check, picks, value) || !check_objects(task, check, picks, value)) {
         return NULL;
     }
-    if (check->key != NULL) {
-        row_key_check(check->key, record->key, picks, value, &check->edits);
+    const char *wrong = check->key == NULL
+                            ? NULL
+                            : row_key_check(check->key, record->key, picks, value, &check->edits);
+    if (wrong != NULL) {
+        (void)row_edits_apply(&check->edits, value);
+        (void)task_fail(task, check->node->owner, STATUS_BAD_RECORD, ERROR_OTHER, "%s", wrong);
+        return NULL;
     }
     if (check->source != NULL && check->watched.name.data != NULL) {
         leat_json_field time = *row_field_find(&check->watched, picks, value);
@@ -262,7 +269,7 @@ check_fully(struct task *task, const struct graph_output *output, const leat_rec
         return check_fields(task, check, record, (leat_bytes){"{}", 2});
     }
     if (is_json) {
-        skip_shape(task, check, node, value);
+        refuse_shape(task, node, value);
     }
     return is_json ? NULL : record;
 }

@@ -8,6 +8,7 @@
 #include "record/utf8.h"
 #include "topology/wire_forms.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 #include <strings.h>
 
@@ -16,7 +17,9 @@ struct row_key {
     struct warnings *warnings;
     const char *node;
     const struct config_source *source; /* It is NULL for an operator. */
+    enum graph_rows_use use;
     bool has_warned;
+    char *problem;
     leat_zone *utc;
     struct leat_picks picks; /* They scan the keys. */
     struct {
@@ -25,13 +28,15 @@ struct row_key {
 };
 
 struct row_key *row_key_create(const struct config_columns *columns, struct warnings *warnings,
-                               const char *node, const struct config_source *source)
+                               const char *node, const struct config_source *source,
+                               enum graph_rows_use use)
 {
     struct row_key *check = memory_allocate(sizeof *check + columns->count * sizeof *check->parts);
     check->columns = columns;
     check->warnings = warnings;
     check->node = node;
     check->source = source;
+    check->use = use;
     ensure(leat_zone_open("UTC", &check->utc) == NULL);
     for (size_t i = 0; i < columns->count; i++) {
         const char *name = columns->items[i].name;
@@ -46,6 +51,7 @@ void row_key_destroy(struct row_key *check)
     if (check != NULL) {
         leat_zone_close(check->utc);
         leat_picks_clear(&check->picks);
+        free(check->problem);
         free(check);
     }
 }
@@ -120,8 +126,8 @@ static bool copy_part(const struct row_key *check, const struct config_column *c
 
 /* ---- Keys ---- */
 
-__attribute__((cold)) static void warn(struct row_key *check, leat_bytes key, const char *column,
-                                       const leat_json_field *field)
+__attribute__((cold)) static char *describe(const struct row_key *check, leat_bytes key,
+                                            const char *column, const leat_json_field *field)
 {
     AUTO(buffer_finish) struct buffer names = {0};
     for (size_t i = 0; i < check->columns->count; i++) {
@@ -131,45 +137,56 @@ __attribute__((cold)) static void warn(struct row_key *check, leat_bytes key, co
         key.data == NULL
             ? memory_text("no key")
             : memory_format("the key \"%s\"", leat_utf8_excerpt(key.data, key.size).text);
-    check->has_warned = true;
     if (leat_bytes_contain(key, "\"schema\":") && leat_bytes_contain(key, "\"payload\":")) {
-        warnings_once(check->warnings, check->node, "primary_key",
-                      "a key has a schema of Kafka Connect around its PRIMARY KEY (%s), so joins "
-                      "do not find its row; add key_format = 'connect_json' to the source's WITH",
-                      buffer_text(&names));
-        return;
+        return memory_format(
+            "a key has a schema of Kafka Connect around its PRIMARY KEY (%s), so joins "
+            "do not find its row; add key_format = 'connect_json' to the source's WITH",
+            buffer_text(&names));
     }
     const struct leat_words advice = wire_forms_advise_on_key(check->source, key);
     if (advice.text[0] != 0) {
-        warnings_once(check->warnings, check->node, "primary_key",
-                      "%s is not the text of its PRIMARY KEY (%s); %s", found, buffer_text(&names),
-                      advice.text);
-        return;
+        return memory_format("%s is not the text of its PRIMARY KEY (%s); %s", found,
+                             buffer_text(&names), advice.text);
     }
     if (is_missing(field)) {
-        warnings_once(
-            check->warnings, check->node, "primary_key",
+        return memory_format(
             "a record with %s has the column %s of its PRIMARY KEY neither in its key nor in its "
             "value; declare the column with the name and type that the records have",
             found, column);
-        return;
     }
-    warnings_once(
-        check->warnings, check->node, "primary_key",
-        "a row with %s = %s has %s, which is not its PRIMARY KEY (%s). Rows with one key "
-        "replace each other, and joins find a row by its key; write the records with that "
-        "key, or leave PRIMARY KEY out and, if rows change, keep the last one by "
-        "ROW_NUMBER() OVER (PARTITION BY %s ORDER BY the time column DESC)",
-        column, leat_utf8_excerpt(field->text.data, field->text.size).text, found,
-        buffer_text(&names), buffer_text(&names));
+    return memory_format("a row with %s = %s has %s, which is not its PRIMARY KEY (%s), so other "
+                         "rows replace it. Write the records with that "
+                         "key, or leave PRIMARY KEY out and, if rows change, keep the last one by "
+                         "ROW_NUMBER() OVER (PARTITION BY %s ORDER BY the time column DESC)",
+                         column, leat_utf8_excerpt(field->text.data, field->text.size).text, found,
+                         buffer_text(&names), buffer_text(&names));
 }
 
-void row_key_check(struct row_key *check, leat_bytes key, struct leat_picks *picks,
-                   leat_bytes value, struct row_edits *edits)
+/* Whether the key ends with the only column, after a sign such as that of order-7. */
+static bool has_prefix(const struct row_key *check, leat_bytes key, const leat_json_field *field)
+{
+    size_t size = field->text.size;
+    if (check->columns->count > 1 || is_missing(field) || size == 0 || key.size <= size) {
+        return false;
+    }
+    const char *end = (const char *)key.data + key.size - size;
+    return ispunct((unsigned char)end[-1]) && memcmp(end, field->text.data, size) == 0;
+}
+
+static leat_json_field read_bare(leat_bytes key)
+{
+    leat_json_field string;
+    bool is_string = key.size > 0 && *(const char *)key.data == '"' &&
+                     leat_json_check(key, &string, &(size_t){0}) == NULL;
+    return is_string ? string : (leat_json_field){.kind = LEAT_JSON_STRING, .text = key};
+}
+
+const char *row_key_check(struct row_key *check, leat_bytes key, struct leat_picks *picks,
+                          leat_bytes value, struct row_edits *edits)
 {
     size_t count = check->columns->count;
-    const leat_json_field bare = {
-        .kind = key.data != NULL && count == 1 ? LEAT_JSON_STRING : LEAT_JSON_ABSENT, .text = key};
+    const leat_json_field bare =
+        key.data != NULL && count == 1 ? read_bare(key) : (leat_json_field){0};
     check->picks.scanned = NULL;
     bool is_object = key.data != NULL && key.size > 0 &&
                      (*(const char *)key.data == '{' || count > 1) &&
@@ -179,11 +196,21 @@ void row_key_check(struct row_key *check, leat_bytes key, struct leat_picks *pic
         const leat_json_field *field = row_field_find(&check->parts[i].in_value, picks, value);
         const leat_json_field *part =
             is_object ? row_field_find(&check->parts[i].in_key, &check->picks, key) : &bare;
-        bool fits = is_missing(field)
-                        ? copy_part(check, column, part, field, edits)
-                        : check->has_warned || is_same_part(check, column->kind, part, field);
-        if (!fits && !check->has_warned) {
-            warn(check, key, column->name, field);
+        if (is_missing(field) ? copy_part(check, column, part, field, edits)
+                              : is_same_part(check, column->kind, part, field)) {
+            continue;
+        }
+        bool fails = check->use == GRAPH_ROWS_JOINED ||
+                     (check->use == GRAPH_ROWS_STORED && !has_prefix(check, key, field));
+        if (fails || !check->has_warned) {
+            free(check->problem);
+            check->problem = describe(check, key, column->name, field);
+            if (fails) {
+                return check->problem;
+            }
+            check->has_warned = true;
+            warnings_once(check->warnings, check->node, "primary_key", "%s", check->problem);
         }
     }
+    return NULL;
 }

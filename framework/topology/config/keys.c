@@ -343,7 +343,12 @@ static const struct config_key row_keys[] = {
     {.name = "not_null",
      .type = KEY_STRINGS,
      COUNTED(struct config_row, not_null.texts, not_null.count),
-     .summary = "the names of the columns that each record should have, and not as null"},
+     .summary = "the names of the columns that each record must have, and not as null"},
+    {.name = "objects",
+     .type = KEY_STRINGS,
+     COUNTED(struct config_row, objects, object_count),
+     .summary = "the paths that must hold an object or null, as a `ROW` or `MAP` does; the step "
+                "`*` means all items"},
     {.name = "except",
      .type = KEY_STRINGS,
      COUNTED(struct config_row, except, except_count),

@@ -16,6 +16,25 @@ static bool takes_rows(const struct graph *graph, const struct config_row *row, 
     return takes;
 }
 
+static enum graph_rows_use find_use(const struct planning *planning,
+                                    const struct graph_output *output)
+{
+    const struct graph *graph = planning->graph;
+    enum graph_rows_use use = GRAPH_ROWS_PASS;
+    for (uint32_t i = 0; i < graph->node_count; i++) {
+        const struct graph_node *node = &graph->nodes[i];
+        for (uint32_t e = 0; node->has_store && use != GRAPH_ROWS_JOINED && e < output->edge_count;
+             e++) {
+            const struct graph_edge *edge = &output->edges[e];
+            if (edge->takes_rows &&
+                (edge->node == i || graph_reaches(graph, edge->node, i, GRAPH_ANYWHERE))) {
+                use = planning->nodes[i].input_count > 1 ? GRAPH_ROWS_JOINED : GRAPH_ROWS_STORED;
+            }
+        }
+    }
+    return use;
+}
+
 /* The job is right if rows are only inserted, as in an outbox. */
 static void warn_of_changes(struct planning *planning, uint32_t index)
 {
@@ -47,6 +66,7 @@ void findings_on_declared_rows(struct planning *planning)
             output->edges[e].takes_rows = takes_rows(graph, row, output->edges[e].node);
             output->rows_of = output->edges[e].takes_rows ? owner : output->rows_of;
         }
+        output->rows_use = row->key.count > 0 ? find_use(planning, output) : GRAPH_ROWS_PASS;
         if (output->rows_of != NULL && owner->kind == GRAPH_SOURCE) {
             warn_of_changes(planning, i);
         }
