@@ -46,6 +46,7 @@ struct declared {
     char *note;      /* The first text of leat_declare_note, or NULL. */
     char *demand;    /* The first text of leat_demand, or NULL. */
     bool has_failed; /* Its init has failed, so its declarations may be incomplete. */
+    struct leat_key_form key_form;
     struct text_list changed_meanings; /* These are from leat_declare_changed_meaning. */
 };
 

@@ -6,8 +6,8 @@
  * docs/reference/clauses.md describes them.
  */
 #include "base/try.h"
+#include "key_form.h"
 #include "list_key.h"
-#include "lost_keys.h"
 #include "record/extensions/fields.h"
 #include "record/extensions/notes.h"
 #include "record/extensions/partials.h"
@@ -15,6 +15,7 @@
 #include "record/extensions/sql_job.h"
 #include "record/extensions/wording.h"
 #include "record/json/json.h"
+#include "record/utf8.h"
 #include "sql_base/expressions.h"
 #include "sql_base/statement.h"
 
@@ -29,8 +30,12 @@ struct clause {
     bool routes;         /* Its only expression is `topic_by`. */
     struct expressions *expressions; /* The items of `by`, then the condition. NULL = neither. */
     size_t by_count;                 /* 0 = the key stays. */
-    bool *by_settled;                /* The item had a value, or the node has warned of it. */
-    struct lost_keys lost_keys;
+    struct by_item {
+        bool is_settled; /* It had a value, or the node has warned of it. */
+        char form[KEY_FORM_ITEM_SIZE];
+    } * by;
+    bool
+        is_read_back; /* `select` writes the only item, and no warning has said that it loses its kind. */
     bool has_condition;
     char *columns; /* The text of `select`. NULL = none. */
     struct group *group;
@@ -55,7 +60,7 @@ static void clause_close(void *self)
     struct clause *clause = self;
     close_columns(clause);
     expressions_free(clause->expressions);
-    free(clause->by_settled);
+    free(clause->by);
     free(clause);
 }
 
@@ -76,6 +81,31 @@ static leat_status check_by(const struct clause *clause, leat_context *ctx)
     return LEAT_OK;
 }
 
+static void find_forms(struct clause *clause, leat_context *ctx)
+{
+    struct leat_key_form key = {key_form_examine};
+    for (size_t i = 0, size = 0; i < clause->by_count; i++) {
+        char *form = clause->by[i].form;
+        key_form_of(expressions_node(clause->expressions, i), leat_is_view(ctx), form);
+        size += strlen(form);
+        if (size < sizeof key.letters) {
+            (void)stpcpy(strchr(key.letters, 0), form);
+        }
+    }
+    const struct leat_upgrade *upgrade = leat_extension(ctx, LEAT_UPGRADE);
+    if (upgrade == NULL || strspn(key.letters, "k") == strlen(key.letters)) {
+        return;
+    }
+    bool is_real = expressions_node(clause->expressions, 0)->kinds == KINDS_REAL;
+    if (key.letters[1] == 0) {
+        (void)snprintf(key.former, sizeof key.former, "(%.100s)%s::text as its by",
+                       leat_param_item(ctx, "by", 0), is_real ? "::double" : "");
+    } else {
+        (void)stpcpy(key.former, "to_json(x) for that value of the key");
+    }
+    upgrade->declare_key_form(ctx, &key);
+}
+
 static leat_status open_expressions(struct clause *clause, leat_context *ctx)
 {
     const char *label = leat_param_given(ctx, "where") ? "where" : "having";
@@ -89,14 +119,15 @@ static leat_status open_expressions(struct clause *clause, leat_context *ctx)
     if (count == 0 && !clause->has_condition) {
         return LEAT_OK;
     }
-    clause->by_settled = calloc(count + 1, sizeof *clause->by_settled);
-    struct expression *list = clause->by_settled == NULL ? NULL : calloc(count + 1, sizeof *list);
+    clause->by = calloc(count + 1, sizeof *clause->by);
+    struct expression *list = clause->by == NULL ? NULL : calloc(count + 1, sizeof *list);
     if (list == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
     }
     for (size_t i = 0; i < count; i++) {
         list[i] = (struct expression){"by", leat_param_item(ctx, "by", i),
-                                      count == 1 ? EXPRESSION_KEY : EXPRESSION_ITEM};
+                                      count == 1 ? EXPRESSION_KEY : EXPRESSION_ITEM,
+                                      .has_plain_numbers = true};
         clause->reads_bare_key |= strstr(list[i].text, LEAT_SQL_BARE_KEY_BEFORE) != NULL;
     }
     list[count] = (struct expression){label, leat_param_string(ctx, label), EXPRESSION_TRUTH,
@@ -108,7 +139,9 @@ static leat_status open_expressions(struct clause *clause, leat_context *ctx)
         expressions_drop_tombstones(clause->expressions, count)) {
         leat_declare_parts(ctx, LEAT_PARTS_ENDS_TOMBSTONES, 0);
     }
-    return status == LEAT_OK ? check_by(clause, ctx) : status;
+    TRY(status);
+    find_forms(clause, ctx);
+    return check_by(clause, ctx);
 }
 
 static leat_status open_route(struct clause *clause, leat_context *ctx)
@@ -170,11 +203,10 @@ static leat_status read_later_select(struct clause *clause, leat_context *ctx)
 {
     leat_status status = open_columns(clause, ctx, "group_select");
     clause->database.dry_run = true;
-    clause->lost_keys.is_read_back =
-        status == LEAT_OK &&
-        statement_prepare_columns(&clause->select, &clause->database, ctx, "select",
-                                  clause->columns) == LEAT_OK &&
-        clause->select.writes_group;
+    clause->is_read_back = status == LEAT_OK &&
+                           statement_prepare_columns(&clause->select, &clause->database, ctx,
+                                                     "select", clause->columns) == LEAT_OK &&
+                           clause->select.writes_group;
     close_columns(clause);
     return status;
 }
@@ -263,7 +295,7 @@ static void observe_item(const struct clause *clause, leat_context *ctx, size_t 
                              ? "; SQL's date functions read only ISO 8601, such as 2024-05-01"
                              : "");
     }
-    clause->by_settled[index] = !leat_expect(ctx, id, !is_null);
+    clause->by[index].is_settled = !leat_expect(ctx, id, !is_null);
 }
 
 /* The record fails here, since no edit of `where` or `by` reaches it after the repartition. */
@@ -276,6 +308,35 @@ static leat_status refuse_null(leat_context *ctx, size_t index)
                      "node has state",
                      leat_param_item(ctx, "by", index),
                      leat_words_either(ctx, "\"where\"", "where in the WITH"));
+}
+
+static void warn_of_kind(struct clause *clause, leat_context *ctx, leat_bytes item)
+{
+    bool is_text = expressions_gave_text(clause->expressions, 0);
+    const char *by = leat_param_item(ctx, "by", 0), *quote = is_text ? "\"" : "";
+    clause->is_read_back = false;
+    leat_warn_once(ctx, "key_kind",
+                   "select: %.100s is %s%s%s in a record, but a key has no type, so the result has "
+                   "%s; write %s(%.100s)::text%s in select, or make it a column with first(%.100s)",
+                   by, quote, leat_utf8_excerpt(item.data, item.size).text, quote,
+                   is_text ? "it without quotes" : "it as a text", is_text ? "" : "json(", by,
+                   is_text ? "" : ")", by);
+}
+
+/* Where NULL is a key, the text null gets quotes, as do the texts that this would give. */
+static leat_bytes single_key(struct clause *clause, leat_context *ctx, leat_bytes item)
+{
+    if (group_key_is_null(item) && !clause->join && !clause->needs_key &&
+        expressions_gave_text(clause->expressions, 0)) {
+        char *quoted = memset(leat_scratch(ctx, item.size + 2), '"', item.size + 2);
+        memcpy(quoted + 1, item.data, item.size);
+        return (leat_bytes){quoted, item.size + 2};
+    }
+    if (clause->is_read_back &&
+        group_key_is_text(item) != expressions_gave_text(clause->expressions, 0)) {
+        warn_of_kind(clause, ctx, item);
+    }
+    return item;
 }
 
 /* Leaves `*key` alone if `by` only regroups. */
@@ -291,21 +352,21 @@ static leat_status compute_key(struct clause *clause, leat_context *ctx, leat_by
         if (items[i].data == NULL && clause->needs_key) {
             return refuse_null(ctx, i);
         }
-        if (!clause->by_settled[i]) {
+        if (!clause->by[i].is_settled) {
             observe_item(clause, ctx, i, items[i].data == NULL);
         }
         has_null = has_null || items[i].data == NULL;
+        if (key_form_concerns(clause->by[i].form, items[i]) &&
+            (clause->by_count > 1 || !expressions_gave_text(clause->expressions, 0))) {
+            TRY(key_form_apply(ctx, clause->by[i].form, &items[i]));
+        }
     }
     if (has_null && clause->join) {
         *key = (leat_bytes){0};
     } else if (clause->by_count > 1) {
         *key = list_key(ctx, items, clause->by_count);
     } else {
-        *key = has_null ? (leat_bytes){"null", 4} : items[0];
-        if (!clause->join && lost_keys_concern(&clause->lost_keys, items[0])) {
-            lost_keys_observe(&clause->lost_keys, ctx, items[0],
-                              expressions_gave_text(clause->expressions, 0));
-        }
+        *key = has_null ? (leat_bytes){"null", 4} : single_key(clause, ctx, items[0]);
     }
     return LEAT_OK;
 }

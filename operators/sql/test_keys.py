@@ -41,11 +41,34 @@ class Keys(harness.TestCase):
                 self.assertTrue(usual[0])
                 self.assertEqual(repr(empty[0]), repr(usual[0]).replace("A", ""))
 
-    def test_the_text_null_beside_null_warns(self):
-        self.expect_warning('the text "null"', ["null", None])
-        self.expect_warning(None, ["null", "a"])
-        self.expect_warning(None, [None, "a"])
-        self.expect_warning(None, ["null", None], by="to_json(x)")
+    def groups(self, texts, by, **node):
+        """Each text is the JSON of x. Returns the last value of each key."""
+        self.job.write({"application": "t", "sources": {"in": {"topic": "in"}}, "sinks": {"out": {"topic": "out", "from": "n"}},
+                        "operators": {"n": {"from": "in", "use": "aggregate", "by": by, "params": COUNT, **node}}})
+        lines = self.job.write_file("in.jsonl", "".join(f'{{"x": {text}, "y": "a"}}\n' for text in texts))
+        done = self.job.call("try", lines, "--output", "json")
+        self.assertNotIn("level=warn", done.stderr)
+        return {row["key"]: row["value"] for row in harness.objects(done.stdout)}
+
+    def test_equal_values_have_one_key(self):
+        equal = {"21": ["21", "21.0", "2.1e1", "2100E-2"], "0": ["0", "-0.0", "0e5"], "-0.05": ["-0.050", "-5e-2"],
+                 "1000": ["1e3", "1000.00"], "1.5e+60": ["15e59", "1.50E60"], "1e-50": ["1e-50", "0.1e-49"],
+                 "12345678901234567890.1": ["12345678901234567890.10"], "12345678901234567890.2": ["12345678901234567890.2"],
+                 '{"a":[1,"ö"],"b":null}': ['{"b": null, "a": [1.0, "\\u00f6"]}', '{"a":[1,"ö"],"b":null}']}
+        texts = [text for spellings in equal.values() for text in spellings]
+        for by, key in ("x", "{}"), (["y", "x"], '["a",{}]'):
+            self.assertEqual(self.groups(texts, by), {key.format(plain): {"n": len(same)} for plain, same in equal.items()})
+        for by, key in ("x * 1", "21"), ("round(x)", "21"), ("json_object('y', y, 'x', x)", '{"y":"a","x":21}'):
+            self.assertEqual(self.groups(equal["21"], by), {key: {"n": 4}})
+
+    def test_a_text_keeps_its_digits(self):
+        self.assertCountEqual(self.groups(['"1.10"', '"1.1"'], "x"), ["1.10", "1.1"])
+        self.assertCountEqual(self.groups(["21", "21.0"], "x::text"), ["21", "21.0"])
+        self.assertCountEqual(self.groups(["21", "21.0"], ["y", "to_json(x)"]), ['["a",21]', '["a",21.0]'])
+
+    def test_the_text_null_is_not_null(self):
+        self.assertEqual(self.groups(["null", '"null"', r'"\"null\""'], "x", select="x, n"),
+                         {"null": {"x": None, "n": 1}, '"null"': {"x": "null", "n": 1}, '""null""': {"x": '"null"', "n": 1}})
 
     def test_select_warns_if_an_item_of_by_loses_its_kind(self):
         self.expect_warning('x is "10115"', ["01067", "10115"], select="x, n")

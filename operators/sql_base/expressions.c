@@ -3,6 +3,7 @@
 
 #include "base/decimal.h"
 #include "base/try.h"
+#include "compile/origins.h"
 #include "compile/tombstones.h"
 #include "functions/zones.h"
 #include "statement.h"
@@ -65,6 +66,7 @@ static leat_status compile(struct expressions *expressions, leat_context *ctx,
         TRY(statement_prepare_scalar(&item->statement, database, ctx, item->label, expression.text,
                                      item->form == EXPRESSION_TRUTH));
         item->field = item->statement.columns->field;
+        item->statement.columns->key_forms = expression.has_plain_numbers ? KINDS_NUMBER : 0;
         item->takes_bare_key = node_contains(item->statement.tree->query, falls_back_to_key);
         return LEAT_OK;
     }
@@ -125,19 +127,6 @@ void expressions_bind(struct expressions *expressions, leat_context *ctx, const 
     database_show(&expressions->database, ctx, record);
 }
 
-/* Once a key was an INTEGER, only a number that ends in ".0" can show a second form. */
-static inline void check_form_of_key(struct compiled *item, const leat_json_field *number)
-{
-    struct database *database = item->statement.database;
-    const char *end = (const char *)number->text.data + number->text.size;
-    unsigned seen = item->statement.columns->key_forms;
-    if (((seen & KINDS_INTEGER) == 0 || (end[-2] == '.' && end[-1] == '0')) &&
-        sql_value_of_json(&database->context, number, false, &database->result)) {
-        /* A field alone keeps all its digits, so it cannot fail. */
-        (void)statement_check_key(&item->statement, 0, &database->result);
-    }
-}
-
 /* A field alone keeps its text. */
 static leat_status get_field(struct database *database, struct compiled *item, leat_bytes *result)
 {
@@ -151,9 +140,6 @@ static leat_status get_field(struct database *database, struct compiled *item, l
         return LEAT_OK;
     }
     leat_bytes text = pick->value.text;
-    if (pick->value.kind == LEAT_JSON_NUMBER && is_key(item)) {
-        check_form_of_key(item, &pick->value);
-    }
     if (item->form == EXPRESSION_KEY) {
         item->gave_text = pick->value.kind == LEAT_JSON_STRING;
         *result = leat_json_bytes(ctx, &pick->value);
@@ -282,6 +268,11 @@ bool expressions_are_unchanged(struct expressions *expressions, size_t count)
         gaps += own;
     }
     return gaps > 0;
+}
+
+const struct node *expressions_node(const struct expressions *expressions, size_t index)
+{
+    return origins_expression(expressions->items[index].statement.tree->select, 0);
 }
 
 unsigned expressions_uses(const struct expressions *expressions, size_t index)

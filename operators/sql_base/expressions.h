@@ -36,11 +36,13 @@ struct expression {
     bool of_results;    /* The records are the node's own results. */
     /* The records are results of this group, or NULL. The first item sets it. */
     const struct group *group;
-    bool reads_output;   /* The operator tests its own output. The first item sets it. */
-    bool has_all_digits; /* A double is written as all_digits writes it. */
+    bool reads_output;      /* The operator tests its own output. The first item sets it. */
+    bool has_plain_numbers; /* The caller writes 21.0 in a key as 21. */
+    bool has_all_digits;    /* A double is written as all_digits writes it. */
 };
 
 struct expressions;
+struct node;
 
 /** In init. Copies the list and its texts. A mistake is LEAT_ERR_FATAL with the label and the place
  *  in the text; so is an aggregate or window function outside a subquery. Then `*made` is NULL. */
@@ -69,6 +71,8 @@ leat_status expressions_field(struct expressions *expressions, size_t index,
 bool expressions_are_unchanged(struct expressions *expressions, size_t count);
 /** How many unchanged columns one expression reads, or -1 if it reads more than those and keys. */
 int expressions_count_unchanged(const struct expressions *expressions, size_t index);
+/** The tree of one expression, which is no field or member. */
+const struct node *expressions_node(const struct expressions *expressions, size_t index);
 /** The flags of `enum uses` for one expression. A field or member has none. */
 unsigned expressions_uses(const struct expressions *expressions, size_t index);
 /** Whether a condition is a field, or is never true for a tombstone. */

@@ -78,6 +78,7 @@ leat_bytes group_read_key(const struct group *group, leat_context *ctx, leat_byt
         *to++ = '[';
         to = stpcpy(mempcpy(to, key.data, key.size), "]");
     } else {
+        key = group_key_is_null(key) ? (leat_bytes){(const char *)key.data + 1, key.size - 2} : key;
         to = stpcpy(to, "[\"");
         to = stpcpy(to + leat_json_escape(key, to), "\"]");
     }

@@ -9,6 +9,8 @@
 
 #include "leat/operator.h"
 
+#include <string.h>
+
 struct group_column {
     const char *name;
     const char *sql; /* This is the column without AS, such as `count(*)`, or an empty text. */
@@ -28,6 +30,15 @@ struct group {
 struct group *group_create(leat_context *ctx, const char *by, size_t column_limit,
                            size_t text_size);
 bool group_has_column(const struct group *group, const char *name);
+/** Returns whether the text is null, within any number of pairs of double quotes. */
+static inline bool group_key_is_null(leat_bytes text)
+{
+    const char *at = text.data;
+    for (; text.size > 4 && at[0] == '"' && at[text.size - 1] == '"'; text.size -= 2) {
+        at++;
+    }
+    return text.size == 4 && memcmp(at, "null", 4) == 0;
+}
 /** Returns whether the key of a single item is read as a text. */
 bool group_key_is_text(leat_bytes key);
 /** Returns the items in a key as a JSON array, in scratch memory. A single item has lost its kind:

@@ -123,6 +123,9 @@ static bool add_computed(struct statement *statement, int index)
     }
     const struct node *origin =
         node_origin(statement->tree->select->columns.items[index].expression);
+    origin = origin != NULL && origin->type == NODE_CASE
+                 ? node_origin(origin->children[origin->count - 1])
+                 : origin;
     bool is_key = origin != NULL && origin->type == NODE_PART && origin->operation == PART_KEY;
     return sql_fail(context, "\"%s\" is %s, which JSON cannot hold%s", column->name, wrong,
                     is_key ? "; if the key is binary, give its source a key_format, such as long"

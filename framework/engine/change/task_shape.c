@@ -20,6 +20,7 @@
 #include "engine/change/later_import.h"
 #include "engine/change/meanings.h"
 #include "engine/change/shape.h"
+#include "engine/change/stored_keys.h"
 #include "engine/setup/sink_order.h"
 #include "engine/stores/checkpoint.h"
 #include "policy/continuation.h"
@@ -357,6 +358,14 @@ enum status task_shape_store_rewrites(struct assigned_task *assigned, struct err
     }
     return continuations_begin_rewrites(assigned->task,
                                         time_ms < 0 ? env_wall_ms(own->env) : time_ms, error);
+}
+
+enum status task_shape_check_keys(struct assigned_task *assigned, struct error *error)
+{
+    const struct task_shape *own = assigned->shape;
+    return own->had_state && !meanings_are_marked(own->metadata)
+               ? stored_keys_check(assigned->task, error)
+               : STATUS_OK;
 }
 
 enum status task_shape_store_kept(struct assigned_task *assigned, struct error *error)

@@ -466,6 +466,7 @@ static enum status write_claim(struct reconciler *reconciler, bool started, bool
     }
     if (reconciler->replacement == NULL) {
         TRY(task_shape_store_layouts(assigned, error));
+        TRY(task_shape_check_keys(assigned, error));
         TRY(task_shape_store_kept(assigned, error));
         TRY(task_store_grace(assigned->task, error));
         TRY(try_operators(reconciler, error));

@@ -19,6 +19,14 @@ struct leat_former_sql {
     const char *generated, *former;
 };
 
+enum leat_stored_key { LEAT_STORED_KEY_PLAIN, LEAT_STORED_KEY_OTHER, LEAT_STORED_KEY_QUOTED };
+
+/** With this, the host finds a key that 0.6.0 has stored and that `by` no longer gives. */
+struct leat_key_form {
+    enum leat_stored_key (*examine)(const char *letters, leat_bytes key);
+    char letters[64], former[160]; /* `former` says how to write the old keys. */
+};
+
 /** A sink plugin has only the first function, and only while it is opened to be asked. */
 struct leat_upgrade {
     void (*declare_changed_meaning)(leat_context *, const char *text);
@@ -27,6 +35,7 @@ struct leat_upgrade {
     bool (*wants_outline)(leat_context *);
     const struct leat_former_sql *(*former_sql)(leat_context *);
     bool (*has_kept)(leat_context *, uint32_t signature);
+    void (*declare_key_form)(leat_context *, const struct leat_key_form *);
 };
 
 /** In init. Names a construct of the node that meant something else in 0.6.0. The text says what it

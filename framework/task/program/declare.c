@@ -394,8 +394,16 @@ static bool has_kept(leat_context *context, uint32_t signature)
         task, owner->name, host_signature(task->program->plugins[owner->config_index], signature));
 }
 
+static void keep_key_form(leat_context *context, const struct leat_key_form *form)
+{
+    struct declared *declared = declared_of(context, "declare_key_form");
+    if (declared != NULL) {
+        declared->key_form = *form;
+    }
+}
+
 const struct leat_upgrade declare_upgrade = {keep_changed_meaning, keep_outline, wants_outline,
-                                             former_sql, has_kept};
+                                             former_sql, has_kept, keep_key_form};
 
 /* Records which of the operator's timer ids Leat treats specially, such as those that expire
    state. */

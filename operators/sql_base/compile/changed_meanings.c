@@ -4,6 +4,7 @@
 #include "origins.h"
 #include "record/extensions/upgrade.h"
 #include "record/extensions/wording.h"
+#include "record/regex/changed.h"
 #include "sql_base/functions/arithmetic.h"
 #include "sql_base/functions/table.h"
 #include "sql_base/values/times.h"
@@ -218,6 +219,43 @@ static bool compares_field_with_local_time(const struct node *node)
     return has_field && has_time;
 }
 
+/* 0.6.0 gave a pattern with one of these additions to PCRE2. */
+static bool has_syntax_of_perl(const char *at)
+{
+    for (const char *class = NULL; *at != 0 && at[1] != 0; at++) {
+        bool is_letter = (unsigned)((at[1] | 0x20) - 'a') < 26;
+        if (*at == '\\' ? (class == NULL ? is_letter && strchr("wWsSbB", at[1]) == NULL
+                                         : strchr("dDwWsSpPhtnrfx", at[1]) != NULL ||
+                                               (at[1] == '-' && at[2] != ']'))
+                        : class == NULL && at[1] == '?' && strchr("(*+?}", *at) != NULL) {
+            return true;
+        }
+        class = class == NULL              ? (*at == '[' ? at + 1 + (at[1] == '^') : NULL)
+                : *at == ']' && at > class ? NULL
+                                           : class;
+        at += *at == '\\';
+    }
+    return false;
+}
+
+static bool is_pattern_of_posix(const struct node *node)
+{
+    if (!node_calls(node, "regexp regexp_extract regexp_substr") || node->count < 2) {
+        return false;
+    }
+    const struct node *pattern = node->children[!node_calls(node, "regexp")], *first = pattern;
+    while (first->type == NODE_CARRY || first->type == NODE_CHECK || node_calls(first, "||")) {
+        first = first->children[0];
+    }
+    char text[1024];
+    if (first->type != NODE_LITERAL || first->value.kind != KIND_TEXT ||
+        first->value.text.size >= sizeof text) {
+        return true;
+    }
+    *(char *)mempcpy(text, first->value.text.data, first->value.text.size) = 0;
+    return !has_syntax_of_perl(text) && (first != pattern || leat_regex_has_changed(text));
+}
+
 static const struct row {
     const char *meaning;
     const char *former; /* This spells the old meaning. It is NULL if no function has that. */
@@ -239,6 +277,7 @@ static const struct row {
     [CHANGED_PATTERN] = {"a dot now matches one character but no line break, and | takes the "
                          "first alternative that matches",
                          "(?s) at the start of the pattern, and the longer alternative first"},
+    [CHANGED_POSIX] = {REGEX_CHANGED_MEANING, REGEX_FORMER_MEANING, is_pattern_of_posix},
     [CHANGED_TIME_AS_TEXT] = {"the text of a TIMESTAMP now has a space in place of the T",
                               "replace(x::text, ' ', 'T')", is_time_as_text, true},
     [CHANGED_BOOLEAN_AS_TEXT] = {"the text of a BOOLEAN is now true or false", "x::int::text",
