@@ -101,7 +101,10 @@ static void find_forms(struct clause *clause, leat_context *ctx)
         (void)snprintf(key.former, sizeof key.former, "(%.100s)%s::text as its by",
                        leat_param_item(ctx, "by", 0), is_real ? "::double" : "");
     } else {
-        (void)stpcpy(key.former, "to_json(x) for that value of the key");
+        (void)stpcpy(key.former,
+                     key.letters[0] == '('
+                         ? "to_json(x) for that value of the key"
+                         : "json(x::text) for that item of by, or to_json(x) if it is computed");
     }
     upgrade->declare_key_form(ctx, &key);
 }
@@ -446,7 +449,7 @@ static leat_status clause_process(void *self, leat_context *ctx, const leat_reco
         return forward_with_group(clause, ctx, &out);
     } else if (clause->columns != NULL) {
         uint64_t count;
-        database_bind(&clause->database, ctx, record);
+        TRY(database_bind(&clause->database, ctx, record));
         return statement_forward(&clause->select, ctx, record, &count);
     }
     TRY(clause->group_header ? LEAT_OK : compute_key(clause, ctx, &out.key));

@@ -274,8 +274,12 @@ static enum leat_stored_key examine_item(const char *form, const leat_json_field
     }
     bool differs = output.size > 0 && !output.has_failed &&
                    !leat_bytes_equal(item->text, (leat_bytes){output.data, output.size});
+    char *room = differs ? reserve(&output, item->text.size) : NULL;
+    bool is_spaced = room != NULL && leat_json_compact(item->text, room) < item->text.size;
     free(output.data);
-    return differs ? LEAT_STORED_KEY_OTHER : LEAT_STORED_KEY_PLAIN;
+    return is_spaced ? LEAT_STORED_KEY_SPACED
+           : differs ? LEAT_STORED_KEY_OTHER
+                     : LEAT_STORED_KEY_PLAIN;
 }
 
 static const char *next_form(const char *form)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* sql: runs one SELECT for each record and forwards its rows. See README.md. */
 #include "base/stored.h"
+#include "base/try.h"
 #include "record/extensions/fields.h"
 #include "record/extensions/notes.h"
 #include "record/extensions/parts.h"
@@ -99,7 +100,7 @@ static leat_status sql_process(void *self, leat_context *ctx, const leat_record 
     if (sql->table && record->value.data == NULL) {
         return leat_forward(ctx, OUT, record);
     }
-    database_bind(&sql->database, ctx, record);
+    TRY(database_bind(&sql->database, ctx, record));
     leat_status status = statement_forward(&sql->select, ctx, record, &count);
     if (status != LEAT_OK || count > 0) {
         return status;

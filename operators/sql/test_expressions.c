@@ -286,7 +286,8 @@ static void expect_same_rows(uint64_t *dice, const char *select)
         cr_assert_eq(leat_driver_send(drivers[1], NULL, &record), status, "%s of %s", select,
                      value);
         /* SQLite computes all columns before Leat checks the key, so another error may be first. */
-        if (strstr(leat_driver_error(drivers[0]), "key is the REAL") == NULL) {
+        if (strstr(leat_driver_error(drivers[0]), "key is the REAL") == NULL &&
+            strstr(leat_driver_error(drivers[0]), "an earlier key") == NULL) {
             cr_assert_str_eq(leat_driver_error(drivers[0]), leat_driver_error(drivers[1]));
         }
         leat_record rows[2] = {0};

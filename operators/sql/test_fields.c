@@ -172,24 +172,44 @@ Test(sql_fields, refuses_more_fields_than_it_has_columns_for)
     sqlite3_free(select);
 }
 
-Test(sql_fields, warns_of_a_missing_field_and_of_a_column_that_hides_one)
+Test(sql_fields, warns_of_a_missing_field)
 {
     leat_driver *driver = open_select(
         "SELECT shop.nme, key.ID, qty, json_type(value) AS t FROM record "
         "WHERE timestamp > 0 AND record.offset >= 0 AND value->>'qty' > 0 AND topic <> ''");
     send_text(driver, "{\"id\":1}", "{\"qty\":1,\"shop\":{\"name\":1,\"topic\":1}}");
-    expect_warning(driver, "column:timestamp", NULL);
-    send_text(driver, "{\"id\":1}", "{\"timestamp\":1,\"offset\":1,\"value\":1}");
+    send_text(driver, "{\"id\":1}", "{\"offset\":1,\"value\":1}");
     leat_driver_end(driver);
-    expect_warning(driver, "column:timestamp",
-                   "value.timestamp for the field, or record.timestamp");
-    expect_warning(driver, "column:offset", NULL);
-    expect_warning(driver, "column:value", NULL);
-    expect_warning(driver, "column:topic", NULL);
     expect_warning(driver, "field:shop.nme", "the most similar name is shop.name");
     expect_warning(driver, "field:key.ID", "the most similar name is key.id");
     expect_warning(driver, "field:qty", NULL);
     leat_driver_destroy(driver);
+}
+
+Test(sql_fields, fail_a_record_whose_field_a_column_hides)
+{
+    static const char *const cases[][3] = {
+        {"SELECT 1 AS n FROM record WHERE value > 40", "{\"value\":41}",
+         "value.value for the field, or record.value"},
+        {"SELECT timestamp FROM record", "{\"timestamp\":1}", "value.timestamp"},
+        {"SELECT upper(topic) AS key FROM record", "{\"topic\":\"a\"}", "value.topic"},
+        {"SELECT 1 AS n FROM record WHERE value IS NOT NULL", "{\"value\":null}", "value.value"},
+        {"SELECT 1 AS n FROM record WHERE value IS NOT NULL", "{\"value\":1}"},
+        {"SELECT key, value FROM record", "{\"key\":1,\"value\":1}"},
+        {"SELECT key AS k, value.value AS v, record.topic AS t FROM record",
+         "{\"key\":1,\"value\":1,\"topic\":1}"},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        leat_driver *driver = open_select(cases[i][0]);
+        for (int repeat = 0; repeat < 2; repeat++) {
+            if (cases[i][2] == NULL) {
+                send_text(driver, "k", cases[i][1]);
+            } else {
+                expect_bad_record(driver, "k", cases[i][1], cases[i][2]);
+            }
+        }
+        leat_driver_destroy(driver);
+    }
 }
 
 Test(sql_fields, give_a_row_without_the_record_although_a_plain_condition_fails)

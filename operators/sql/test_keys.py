@@ -79,10 +79,13 @@ class Keys(harness.TestCase):
         self.expect_warning(None, ["10115"], select="n")
         self.expect_warning(None, ["a", 7, 1.5, True, None], select="x, n")
 
-    def test_times_with_and_without_an_offset_warn(self):
+    def test_two_forms_of_one_key_fail_where_they_cannot_be_made_one(self):
         times = ["2024-05-01T10:00:00Z", "2024-05-01 11:00:00"]
-        self.expect_warning("::timestamptz", times, by="date_trunc('day', x)")
         self.expect_warning(None, times, by="date_trunc('day', x)::timestamptz")
+        for node, values, advice in [({"use": "aggregate", "by": "date_trunc('day', x)"}, times, "::timestamptz"),
+                                     ({"use": "sql", "params": {"select": "SELECT x AS key FROM record"}}, [21, 21.0], "::int")]:
+            with self.subTest(node), self.assertRaisesRegex(AssertionError, f"another form than an earlier key.*{advice}"):
+                self.attempt([{"x": x} for x in values], n=node)
 
     def test_the_end_of_a_state_warns_of_a_field_that_it_cannot_have(self):
         params = {"state": "json_object('at', timestamp)", "until": "state.at + 1", "end": "SELECT key AS id FROM record"}

@@ -123,7 +123,7 @@ bool checks_numeral_in_key(struct node *carry, struct database *database,
                           leat_utf8_excerpt(digits.data, digits.size).text));
 }
 
-void checks_form_of_key(struct sql_site *site, struct database *database, unsigned *seen,
+bool checks_form_of_key(struct sql_site *site, struct database *database, unsigned *seen,
                         const struct sql_value *value)
 {
     leat_context *ctx = database->row.ctx;
@@ -131,15 +131,16 @@ void checks_form_of_key(struct sql_site *site, struct database *database, unsign
     bool is_time = sql_is(value, KINDS_TIME);
     char id[256];
     (void)snprintf(id, sizeof id, "key_forms:%s", sql_quote(site->text).text);
-    *seen |= 1U << value->kind;
-    unsigned forms = sightings == NULL ? *seen : sightings->add(ctx, id, *seen);
-    if (__builtin_popcount(forms & (is_time ? KINDS_TIME : KINDS_NUMBER)) > 1) {
-        leat_warn_once(ctx, id, "%s %s", sql_describe(value).text,
-                       is_time
-                           ? "has another form than an earlier key, and a time with an offset, "
-                             "one without and a date are never one key; write (x)::timestamptz, "
-                             "(x)::timestamp or (x)::date"
-                           : "has another form than an earlier key, and 21 and 21.0 are two "
-                             "keys; write (x)::int or (x)::double");
+    unsigned kinds = is_time ? KINDS_TIME : KINDS_NUMBER, own = 1U << value->kind;
+    if (((sightings == NULL ? *seen : sightings->add(ctx, id, 0)) & kinds & ~own) == 0) {
+        *seen |= sightings == NULL ? own : sightings->add(ctx, id, own) & own;
+        return true;
     }
+    return sql_call_mismatch(
+        &(struct sql_call){&database->context, site}, value,
+        is_time ? "has another form than an earlier key, and a time with an offset, "
+                  "one without and a date are never one key; write (x)::timestamptz, "
+                  "(x)::timestamp or (x)::date"
+                : "has another form than an earlier key, and 21 and 21.0 would be two "
+                  "keys; write (x)::int or (x)::double, or set the key with by");
 }

@@ -22,9 +22,9 @@ bool checks_examine(struct node *check, struct database *database, struct sql_va
 /** Checks that a number which a NODE_CARRY passes into a key equals its written digits. */
 bool checks_numeral_in_key(struct node *carry, struct database *database,
                            const struct sql_value *number, leat_bytes digits);
-/** Notes that a key was a whole number or a time of this kind, and warns once it has had two
- *  forms. `*seen` is 0 at first, and collects the kinds. */
-void checks_form_of_key(struct sql_site *site, struct database *database, unsigned *seen,
+/** Notes that a key was a whole number or a time of this kind, and fails if it has had
+ *  another form. `*seen` is 0 at first, and collects the kinds. */
+bool checks_form_of_key(struct sql_site *site, struct database *database, unsigned *seen,
                         const struct sql_value *value);
 
 #endif

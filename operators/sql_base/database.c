@@ -160,10 +160,10 @@ void database_show(struct database *database, leat_context *ctx, const leat_reco
     record_fields_forget(database->fields);
 }
 
-void database_bind(struct database *database, leat_context *ctx, const leat_record *record)
+leat_status database_bind(struct database *database, leat_context *ctx, const leat_record *record)
 {
     database_show(database, ctx, record);
-    record_fields_observe(database->fields, ctx, record, 0);
+    return record_fields_observe(database->fields, ctx, record, 0);
 }
 
 static bool declare_again(struct database *database)

@@ -220,7 +220,7 @@ leat_status expressions_get(struct expressions *expressions, size_t index, leat_
     *result = (leat_bytes){0};
     leat_bytes key = database->row.record->key;
     if (!item->takes_bare_key || (key.size > 0 && *(const char *)key.data == '{')) {
-        record_fields_observe(database->fields, ctx, database->row.record, index);
+        TRY(record_fields_observe(database->fields, ctx, database->row.record, index));
     }
     if (item->field >= 0) {
         return get_field(database, item, result);

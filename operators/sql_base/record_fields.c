@@ -3,6 +3,7 @@
 
 #include "base/fields.h"
 #include "base/scratch.h"
+#include "record/extensions/wording.h"
 #include "record/json/picks.h"
 #include "record/utf8.h"
 
@@ -18,11 +19,9 @@ struct field {
     struct leat_json_pick *path, *member;
 };
 
-enum watch_kind { WATCH_MISSING, WATCH_HIDDEN };
-
-/* A warning that is not settled yet. */
+/* A field that is looked for in each record, until the matter is settled. */
 struct watch {
-    enum watch_kind kind;
+    enum field_watch_kind kind;
     struct watch *next;
     struct field field;
     struct field_watch missing;
@@ -98,7 +97,7 @@ static bool is_same(const struct field *a, const struct field *b)
     return a->path == b->path && a->member == b->member;
 }
 
-static bool add_watch(struct record_fields *fields, struct field field, enum watch_kind kind,
+static bool add_watch(struct record_fields *fields, struct field field, enum field_watch_kind kind,
                       const char *table, const char *name)
 {
     struct watch **last = &fields->watches;
@@ -181,13 +180,13 @@ bool record_fields_expect(struct record_fields *fields, enum field_source source
            add_watch(fields, field, WATCH_MISSING, NULL, name);
 }
 
-bool record_fields_suspect(struct record_fields *fields, const char *table, const char *column)
+bool record_fields_suspect(struct record_fields *fields, enum field_watch_kind kind,
+                           const char *table, const char *column)
 {
     struct field field = {.source = FIELD_OF_VALUE};
     char quoted[32];
     (void)snprintf(quoted, sizeof quoted, "\"%s\"", column);
-    return add_path(fields, column, true, &field) &&
-           add_watch(fields, field, WATCH_HIDDEN, table, quoted);
+    return add_path(fields, column, true, &field) && add_watch(fields, field, kind, table, quoted);
 }
 
 /* ---- Reading ---- */
@@ -303,29 +302,37 @@ static bool observe_expected(struct record_fields *fields, struct source *source
     return watch->missing.settled;
 }
 
-/* Most records never settle this warning. Unless fields need a scan anyway, a search for the name
+/* Most records never settle this. Unless fields need a scan anyway, a search for the name
    spares the record a scan. */
 static bool observe_suspected(struct record_fields *fields, struct source *source,
-                              leat_context *ctx, const struct watch *watch, leat_bytes text)
+                              leat_context *ctx, const struct watch *watch, leat_bytes text,
+                              leat_status *status)
 {
     size_t size = strlen(watch->name);
     if ((!source->has_fields && memmem(text.data, text.size, watch->name, size) == NULL) ||
         !scan(fields, source, text) || find(source, &watch->field) == NULL) {
         return false;
     }
-    char id[48];
+    if (leat_is_view(ctx) || (watch->kind == WATCH_NULL_TEST &&
+                              find(source, &watch->field)->value.kind != LEAT_JSON_NULL)) {
+        return leat_is_view(ctx); /* A view names each declared column by its path. */
+    }
     int name_size = (int)size - 2;
     const char *name = watch->name + 1;
-    (void)snprintf(id, sizeof id, "column:%.*s", name_size, name);
-    leat_warn_once(ctx, id,
-                   "%.*s is read as the column of %s, but a record has a field of that name; write "
+    (void)snprintf(fields->message, sizeof fields->message,
+                   "%.*s is both a column of %s and a field of the record; write "
                    "value.%.*s for the field, or %s.%.*s for the column",
                    name_size, name, watch->table, name_size, name, watch->table, name_size, name);
-    return true;
+    if (watch->kind == WATCH_DOUBTFUL) {
+        leat_warn_once(ctx, watch->name, "%s, which is read here", fields->message);
+    } else {
+        *status = leat_fail(ctx, LEAT_ERR_RECORD, "%s", fields->message);
+    }
+    return watch->kind == WATCH_DOUBTFUL;
 }
 
 static bool observe(struct record_fields *fields, leat_context *ctx, struct watch *watch,
-                    const leat_record *record)
+                    const leat_record *record, leat_status *status)
 {
     struct source *source = &fields->sources[watch->field.source];
     leat_bytes text = watch->field.source == FIELD_OF_KEY ? record->key : record->value;
@@ -333,20 +340,24 @@ static bool observe(struct record_fields *fields, leat_context *ctx, struct watc
         return false;
     }
     watch->record = fields->record;
-    return watch->kind == WATCH_MISSING ? observe_expected(fields, source, ctx, watch, text)
-                                        : observe_suspected(fields, source, ctx, watch, text);
+    return watch->kind == WATCH_MISSING
+               ? observe_expected(fields, source, ctx, watch, text)
+               : observe_suspected(fields, source, ctx, watch, text, status);
 }
 
-void record_fields_observe(struct record_fields *fields, leat_context *ctx,
-                           const leat_record *record, size_t group)
+leat_status record_fields_observe(struct record_fields *fields, leat_context *ctx,
+                                  const leat_record *record, size_t group)
 {
+    leat_status status = LEAT_OK;
     for (struct watch **link = &fields->watches; *link != NULL;) {
         struct watch *watch = *link;
-        if ((watch->groups >> group % 64 & 1) != 0 && observe(fields, ctx, watch, record)) {
+        if ((watch->groups >> group % 64 & 1) != 0 &&
+            observe(fields, ctx, watch, record, &status)) {
             *link = watch->next;
             free(watch);
         } else {
             link = &watch->next;
         }
     }
+    return status;
 }

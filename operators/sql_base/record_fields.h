@@ -19,6 +19,13 @@ enum field_source {
     FIELD_SOURCES
 };
 
+enum field_watch_kind {
+    WATCH_MISSING,
+    WATCH_HIDDEN,    /* A record fails if it has a field with the name of the column. */
+    WATCH_NULL_TEST, /* It fails only if that field is null, since both give one result otherwise. */
+    WATCH_DOUBTFUL   /* It only warns. The column is renamed, or is one of json_each. */
+};
+
 struct record_fields;
 
 /** `shared` is the task's, or NULL. Returns NULL if memory is short. */
@@ -45,15 +52,16 @@ void record_fields_read_results(struct record_fields *fields);
  *  `path`. A name may have several paths, of which one suffices. False if memory is short. */
 bool record_fields_expect(struct record_fields *fields, enum field_source source, const char *name,
                           const char *path);
-/** Asks for a warning if a value has a member of the name of this column, which belongs to `table`.
+/** Watches for a member of a value with the name of this column, which belongs to `table`.
  *  The name of the table is static. False if memory is short. */
-bool record_fields_suspect(struct record_fields *fields, const char *table, const char *column);
+bool record_fields_suspect(struct record_fields *fields, enum field_watch_kind kind,
+                           const char *table, const char *column);
 
 /** Forgets the record before. */
 void record_fields_forget(struct record_fields *fields);
-/** Looks at the record for the warnings of one group. */
-void record_fields_observe(struct record_fields *fields, leat_context *ctx,
-                           const leat_record *record, size_t group);
+/** Looks at the record for one group. LEAT_ERR_RECORD: a column hides one of its fields. */
+leat_status record_fields_observe(struct record_fields *fields, leat_context *ctx,
+                                  const leat_record *record, size_t group);
 /** Finds the field in `text`, the column that holds it. `*found` is NULL if the field is absent.
  *  Returns NULL, or a message if the text is no JSON. */
 const char *record_fields_read(struct record_fields *fields, int field, leat_bytes text,

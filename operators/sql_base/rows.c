@@ -9,9 +9,26 @@
 #include "statement.h"
 
 #include <inttypes.h>
+#include <math.h>
 #include <string.h>
 
 /* ---- Key, value, timestamp and headers ---- */
+
+/* A field alone keeps its text. Once a key was an INTEGER, only a point shows a second form. */
+static bool check_field_as_key(struct statement *statement, int index, leat_bytes text)
+{
+    const struct result_column *column = &statement->columns[index];
+    const struct leat_json_pick *pick = NULL;
+    struct sql_value number;
+    if ((column->key_forms & KINDS_INTEGER) != 0 && memchr(text.data, '.', text.size) == NULL) {
+        return true;
+    }
+    (void)record_table_field(statement->database, column->field, &pick);
+    return pick == NULL || pick->value.kind != LEAT_JSON_NUMBER ||
+           !sql_value_of_json(&statement->database->context, &pick->value, false, &number) ||
+           fabs(number.kind == KIND_REAL ? number.real : 0) >= 0x1p63 ||
+           statement_check_key(statement, index, &number);
+}
 
 static bool read_bytes(struct statement *statement, int index, leat_bytes *bytes)
 {
@@ -22,6 +39,10 @@ static bool read_bytes(struct statement *statement, int index, leat_bytes *bytes
     }
     if (column->role == COLUMN_KEY && sql_is(value, KINDS_NUMBER | KINDS_TIME) &&
         !statement_check_key(statement, index, value)) {
+        return false;
+    }
+    if (column->role == COLUMN_KEY && column->field >= 0 && value->kind == KIND_TEXT &&
+        !check_field_as_key(statement, index, value->text)) {
         return false;
     }
     if (value->kind == KIND_BOOLEAN && column->role != COLUMN_KEY) {

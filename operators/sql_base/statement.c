@@ -94,7 +94,7 @@ bool statement_check_key(struct statement *statement, int column, const struct s
     }
     if (!sql_is(value, key->key_forms) &&
         (value->kind != KIND_REAL || value->real == trunc(value->real))) {
-        checks_form_of_key(&key->site, statement->database, &key->key_forms, value);
+        return checks_form_of_key(&key->site, statement->database, &key->key_forms, value);
     }
     return true;
 }

@@ -27,7 +27,6 @@ struct keyed {
     struct database database;
     struct statement state, select, until, end; /* but for `state` they may be missing */
     leat_store *store;
-    bool warned_of_null;
     bool has_open_fields; /* `until` or `end` may read a field that no state has had yet. */
     bool settled_fields[FIELD_LIMIT];
 };
@@ -147,9 +146,10 @@ static leat_status keep_value(struct keyed *keyed, leat_context *ctx, struct sql
                : statement_fail(&keyed->state);
 }
 
-/* Returns whether a state stays although `state` has given NULL. It does if a computation with it
- * lacked a value. Where the NULL may be meant but need not be, the state goes with a warning. */
-static bool survives_null(struct keyed *keyed, leat_context *ctx)
+/* Decides on a state for which `state` has given NULL. It stays if a computation with it lacked a
+ * value. Where the NULL may be meant but need not be, the record fails. */
+static leat_status take_null(struct keyed *keyed, leat_context *ctx, leat_bytes before,
+                             leat_bytes *state)
 {
     const struct database *database = &keyed->database;
     const struct statement_nulls *nulls = &keyed->state.nulls;
@@ -157,25 +157,24 @@ static bool survives_null(struct keyed *keyed, leat_context *ctx)
     bool is_null_field = keyed->state.columns->field >= 0 && !missing->is_absent;
     if (missing->wrote_null || database->row.record->value.data == NULL || is_null_field ||
         (nulls->is_implied && !missing->has_field)) {
-        return false;
+        return LEAT_OK;
     }
-    bool stays = nulls->reads_state && !nulls->is_implied &&
-                 (!nulls->copies || (nulls->computes && missing->is_absent));
+    if (nulls->reads_state && !nulls->is_implied &&
+        (!nulls->copies || (nulls->computes && missing->is_absent))) {
+        *state = before;
+        return LEAT_OK;
+    }
     char cause[256] = "although it has no NULL";
     if (missing->has_field) {
         (void)snprintf(cause, sizeof cause, "since the field %.200s is %s",
                        record_fields_name(database->fields, ctx, missing->field),
                        missing->is_absent ? "absent" : "null");
     }
-    if (!keyed->warned_of_null) {
-        keyed->warned_of_null = true;
-        leat_warn_once(ctx, "null_state",
-                       "state: the expression gave NULL for a record, %s, and the key's state %s; "
-                       "write coalesce(..., state) to keep the state, or CASE WHEN ... THEN NULL "
-                       "ELSE ... END to remove it",
-                       cause, stays ? "stays as it was" : "was removed");
-    }
-    return stays;
+    return leat_fail(ctx, LEAT_ERR_RECORD,
+                     "state: the expression gives NULL, %s, which would remove the key's state; "
+                     "write coalesce(..., state) to keep the state, or CASE WHEN ... THEN NULL "
+                     "ELSE ... END to remove it",
+                     cause);
 }
 
 /* What the parameter `state` makes of the record and of the state before. */
@@ -188,8 +187,8 @@ static leat_status find_state(struct keyed *keyed, leat_context *ctx, leat_bytes
     *state = (leat_bytes){0};
     if (status == LEAT_OK && value.kind != KIND_NULL) {
         status = keep_value(keyed, ctx, &value, state);
-    } else if (status == LEAT_OK && before.data != NULL && survives_null(keyed, ctx)) {
-        *state = before;
+    } else if (status == LEAT_OK && before.data != NULL) {
+        status = take_null(keyed, ctx, before, state);
     }
     statement_reset(&keyed->state);
     return status;
@@ -332,7 +331,7 @@ static leat_status keyed_process(void *self, leat_context *ctx, const leat_recor
     if (keyed->until.tree != NULL && record->timestamp_ms < 0) {
         return leat_fail(ctx, LEAT_ERR_RECORD, "the record has no timestamp; \"until\" needs one");
     }
-    database_bind(&keyed->database, ctx, record);
+    TRY(database_bind(&keyed->database, ctx, record));
     leat_report_key(ctx, record->key, LEAT_KEY_STATE);
     leat_status status = find_before(keyed, ctx, record, &before, &end_ms);
     if (status == LEAT_OK) {

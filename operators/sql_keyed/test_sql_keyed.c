@@ -442,32 +442,34 @@ Test(sql_keyed, keeps_the_same_states_with_and_without_a_shortcut)
 Test(sql_keyed, a_missing_value_removes_no_state_in_silence)
 {
     static const struct {
-        const char *state, *record, *stored, *warning;
+        const char *state, *record, *stored, *failure;
     } cases[] = {
-        {"coalesce(state, 0) + n", "{}", "5", "field n is absent, and the key's state stays"},
-        {"coalesce(state, 0) + n", "{\"n\":null}", "5", "field n is null"},
-        {"coalesce(state, 0) + (value->>'n')", "{}", "5", "stays as it was"},
+        {"coalesce(state, 0) + n", "{}", "5", NULL},
+        {"coalesce(state, 0) + n", "{\"n\":null}", "5", NULL},
+        {"coalesce(state, 0) + (value->>'n')", "{}", "5", NULL},
         {"coalesce(state, 0) + n", NULL, NULL, NULL},
-        {"CASE WHEN gone THEN NULL ELSE coalesce(state, 0) + n END", "{}", "5",
-         "field n is absent"},
+        {"CASE WHEN gone THEN NULL ELSE coalesce(state, 0) + n END", "{}", "5", NULL},
         {"CASE WHEN gone THEN NULL ELSE coalesce(state, 0) + n END", "{\"gone\":1}", NULL, NULL},
         {"CASE WHEN n > 0 THEN n END", "{\"n\":0}", NULL, NULL},
-        {"CASE WHEN n > 0 THEN n END", "{}", NULL, "was removed"},
+        {"CASE WHEN n > 0 THEN n END", "{}", "5", "would remove"},
         {"nullif(coalesce(state, 0) + coalesce(m, n), 0)", "{\"n\":-5}", NULL, NULL},
-        {"max(coalesce(state, -1), n)", "{\"n\":null}", "5", "stays as it was"},
-        {"coalesce(state + n, n)", "{}", "5", "stays as it was"},
-        {"CASE WHEN state IS NULL THEN n ELSE state + n END", "{}", "5", "stays as it was"},
+        {"max(coalesce(state, -1), n)", "{\"n\":null}", "5", NULL},
+        {"coalesce(state + n, n)", "{}", "5", NULL},
+        {"CASE WHEN state IS NULL THEN n ELSE state + n END", "{}", "5", NULL},
         {"json_object('sum', coalesce(state.sum + n, state.sum, n))", "{}", "{\"sum\":5}", NULL},
         {"json_object('step', n - state.last)", "{\"n\":6}", "{\"step\":null}", NULL},
         {"n", "{\"n\":null}", NULL, NULL},
-        {"n", "{}", NULL, "field n is absent, and the key's state was removed"},
+        {"n", "{}", "5", "field n is absent"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         leat_driver *driver = open_driver(PARAMS("state", cases[i].state, "select", ""));
         send_text(driver, "k", "{\"n\":5}");
-        send_text(driver, "k", cases[i].record);
+        if (cases[i].failure == NULL) {
+            send_text(driver, "k", cases[i].record);
+        } else {
+            expect_bad_record(driver, "k", cases[i].record, cases[i].failure);
+        }
         expect_stored(driver, "state", "k", cases[i].stored);
-        expect_warning(driver, "null_state", cases[i].warning);
         leat_driver_destroy(driver);
     }
 }

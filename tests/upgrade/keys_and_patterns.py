@@ -28,9 +28,9 @@ class Case(UpgradeCase):
 class Keys(Case):
     def test_the_named_by_keeps_the_old_keys(self):
         for by, text, advice, edited in [("x", "21.0", "(x)::text", "(x)::text"), ("x", '"1.10"', "(x)::text", "(x)::text"),
-                                         ("x", '{"b": 1, "a": 2}', "(x)::text", "(x)::text"),
+                                         ("x", '{"b":1,"a":2}', "(x)::text", "(x)::text"),
                                          ("round(x)", "21", "(round(x))::double::text", "(round(x))::double::text"),
-                                         (["y", "x"], "1.50", "to_json(x)", ["y", "to_json(x)"]),
+                                         (["y", "x"], "1.50", "json(x::text)", ["y", "json(x::text)"]),
                                          ("json_array(y, x)", "2.0", "to_json(x)", "json_array(y, to_json(x))")]:
             with self.subTest(by, text=text):
                 self.begin_anew(job(n=COUNT | {"by": by}), records(text))
@@ -41,6 +41,10 @@ class Keys(Case):
                 self.job.run("--keep-state")
                 self.assertEqual(list(self.table("out").values()), [{"n": 2}])
                 self.job.run()
+
+    def test_only_a_reset_replaces_an_object_with_spaces(self):
+        self.begin_anew(job(n=COUNT | {"by": "x"}), records('{"a": 1}'))
+        self.assertRegex(self.job.run(code=2), "now has no spaces.*topology reset")
 
     def test_each_kind_of_store_is_searched(self):
         keyed = {"use": "sql_keyed", "params": {"state": "1", "select": "SELECT 1 AS n"}}
@@ -79,7 +83,7 @@ class Patterns(Case):
                     self.check(topology, is_marked)
 
     def test_a_pattern_that_pcre2_has_read_is_not(self):
-        for test in r"y REGEXP '\d.'", r"y REGEXP '[\w.]'", "y REGEXP '(?i)a|b'", "y ~ 'a|b'", "y REGEXP ('(?s)' || y)":
+        for test in r"y REGEXP '\d.'", r"y REGEXP '[\w.]'", "y REGEXP '(?i)a|b'", "y ~ 'a|b'", "y REGEXP ('(?s)' || trim(y))":
             with self.subTest(test):
                 self.check(job(n=COUNT | {"where": test}), False)
         sql = "SET dialect = 'standard'; CREATE SOURCE s (y TEXT) WITH (topic = 'in'); CREATE VIEW v AS {}; CREATE SINK out FROM v;"

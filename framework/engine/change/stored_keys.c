@@ -28,6 +28,13 @@ static enum status check_key(const struct look *look, leat_bytes key, struct err
         return STATUS_OK;
     }
     const char *name = look->node->name;
+    if (found == LEAT_STORED_KEY_SPACED) {
+        return error_set(
+            error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+            "%s has stored the key %s, but an object or array in a key now has no spaces. If that "
+            "was a text, write %s, and run once with --keep-state. Otherwise " RESET,
+            wording_node(name).text, leat_utf8_excerpt(key.data, key.size).text, form->former);
+    }
     if (found == LEAT_STORED_KEY_QUOTED) {
         return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
                          "%s has stored the key %s, but a key that is a JSON string now gives its "

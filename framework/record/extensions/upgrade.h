@@ -19,7 +19,12 @@ struct leat_former_sql {
     const char *generated, *former;
 };
 
-enum leat_stored_key { LEAT_STORED_KEY_PLAIN, LEAT_STORED_KEY_OTHER, LEAT_STORED_KEY_QUOTED };
+enum leat_stored_key {
+    LEAT_STORED_KEY_PLAIN,
+    LEAT_STORED_KEY_OTHER,
+    LEAT_STORED_KEY_SPACED, /* No expression gives this key or the next one any more. */
+    LEAT_STORED_KEY_QUOTED
+};
 
 /** With this, the host finds a key that 0.6.0 has stored and that `by` no longer gives. */
 struct leat_key_form {

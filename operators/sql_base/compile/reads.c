@@ -222,9 +222,21 @@ static bool is_bare(const struct node *node)
 static void suspect(const struct statement *statement, const struct node *node, const char *table)
 {
     struct tree *tree = statement->tree;
-    if (is_bare(node)) {
-        const char *name = tree_name(tree, token_first_step(node->token));
-        tree_require_memory(tree, record_fields_suspect(statement->database->fields, table, name));
+    const struct node *user = node->parent;
+    bool is_copied = user->type == NODE_RESULT && token_is(node->token, "key value") &&
+                     (node_above(user, NODE_SELECT) != tree->select ||
+                      (tree->form != TREE_EXPRESSION && tree->form != TREE_CONDITION));
+    const char *name = is_bare(node) ? tree_name(tree, token_first_step(node->token)) : NULL;
+    if (name != NULL &&
+        !(is_copied && (user->alias.kind == TOKEN_END || token_is(user->alias, name)))) {
+        bool tests_null =
+            node->type == NODE_PART && node->operation == PART_VALUE && user->type == NODE_IS_NULL;
+        tree_require_memory(tree, record_fields_suspect(statement->database->fields,
+                                                        is_copied || node->type != NODE_PART
+                                                            ? WATCH_DOUBTFUL
+                                                        : tests_null ? WATCH_NULL_TEST
+                                                                     : WATCH_HIDDEN,
+                                                        table, name));
     }
 }
 
