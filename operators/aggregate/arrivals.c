@@ -68,3 +68,14 @@ leat_status arrivals_take(struct arrivals *arrivals, leat_context *ctx,
     begin_item(arrivals);
     return status;
 }
+
+leat_status arrivals_explain_failure(const struct columns *columns, leat_context *ctx,
+                                     leat_status status)
+{
+    bool is_explained = status != LEAT_ERR_RECORD;
+    for (size_t i = 0; status != LEAT_OK && i < columns->count; i++) {
+        is_explained |= columns->column[i].has_refused;
+        columns->column[i].has_refused = false;
+    }
+    return is_explained ? status : arrivals_explain_overflow(ctx, status);
+}

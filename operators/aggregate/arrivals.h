@@ -55,4 +55,8 @@ static inline leat_status arrivals_explain_overflow(leat_context *ctx, leat_stat
                      LEAT_NUMBER_DIGITS);
 }
 
+/** As arrivals_explain_overflow, unless a column has given another reason. */
+leat_status arrivals_explain_failure(const struct columns *columns, leat_context *ctx,
+                                     leat_status status);
+
 #endif

@@ -39,8 +39,5 @@ void columns_close(struct columns *columns);
 size_t columns_of_hash(const struct columns *columns, leat_context *ctx, uint32_t hash);
 /** LEAT_ERR_FATAL, for a row that leaves a group which does not have it. */
 leat_status columns_refuse_loss(leat_context *ctx);
-/** As arrivals_explain_overflow, unless a column has given another reason. */
-leat_status columns_explain_overflow(const struct columns *columns, leat_context *ctx,
-                                     leat_status status);
 
 #endif

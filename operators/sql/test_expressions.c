@@ -283,11 +283,14 @@ static void expect_same_rows(uint64_t *dice, const char *select)
         const leat_record record = {.key = {key, key == NULL ? 0 : strlen(key)},
                                     .value = {value, strlen(value)}};
         leat_status status = leat_driver_send(drivers[0], NULL, &record);
-        cr_assert_eq(leat_driver_send(drivers[1], NULL, &record), status, "%s of %s", select,
-                     value);
+        leat_status other = leat_driver_send(drivers[1], NULL, &record);
+        /* Only the first driver notes the form of a key whose record then fails in a column. */
+        if (status != LEAT_OK && strstr(leat_driver_error(drivers[0]), "an earlier key") != NULL) {
+            break;
+        }
+        cr_assert_eq(other, status, "%s of %s", select, value);
         /* SQLite computes all columns before Leat checks the key, so another error may be first. */
-        if (strstr(leat_driver_error(drivers[0]), "key is the REAL") == NULL &&
-            strstr(leat_driver_error(drivers[0]), "an earlier key") == NULL) {
+        if (strstr(leat_driver_error(drivers[0]), "key is the REAL") == NULL) {
             cr_assert_str_eq(leat_driver_error(drivers[0]), leat_driver_error(drivers[1]));
         }
         leat_record rows[2] = {0};

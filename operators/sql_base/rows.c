@@ -20,10 +20,12 @@ static bool check_field_as_key(struct statement *statement, int index, leat_byte
     const struct result_column *column = &statement->columns[index];
     const struct leat_json_pick *pick = NULL;
     struct sql_value number;
-    if ((column->key_forms & KINDS_INTEGER) != 0 && memchr(text.data, '.', text.size) == NULL) {
+    const struct node *field = statement->tree->select->columns.items[index].expression;
+    if (field == NULL || field->type != NODE_FIELD || !field->as_bytes ||
+        ((column->key_forms & KINDS_INTEGER) != 0 && memchr(text.data, '.', text.size) == NULL)) {
         return true;
     }
-    (void)record_table_field(statement->database, column->field, &pick);
+    (void)record_table_field(statement->database, field->field, &pick);
     return pick == NULL || pick->value.kind != LEAT_JSON_NUMBER ||
            !sql_value_of_json(&statement->database->context, &pick->value, false, &number) ||
            fabs(number.kind == KIND_REAL ? number.real : 0) >= 0x1p63 ||
@@ -41,8 +43,9 @@ static bool read_bytes(struct statement *statement, int index, leat_bytes *bytes
         !statement_check_key(statement, index, value)) {
         return false;
     }
-    if (column->role == COLUMN_KEY && column->field >= 0 && value->kind == KIND_TEXT &&
-        !check_field_as_key(statement, index, value->text)) {
+    if (column->role == COLUMN_KEY &&
+        !sql_is(value, KINDS_NUMBER | KINDS_TIME | KINDS_BOOLEAN | KINDS_INTERVAL) &&
+        value->kind != KIND_NULL && !check_field_as_key(statement, index, value->text)) {
         return false;
     }
     if (value->kind == KIND_BOOLEAN && column->role != COLUMN_KEY) {

@@ -217,7 +217,7 @@ static const leat_record *check_fields(struct task *task, struct row_check *chec
         }
         watch_time(task, check, &time);
     }
-    const char *wrong =
+    wrong =
         check->times == NULL ? NULL : row_times_convert(check->times, picks, value, &check->edits);
     if (wrong != NULL) {
         (void)row_edits_apply(&check->edits, value); /* The next record begins without edits. */
