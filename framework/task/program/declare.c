@@ -403,7 +403,7 @@ static void keep_key_form(leat_context *context, const struct leat_key_form *for
 }
 
 const struct leat_upgrade declare_upgrade = {keep_changed_meaning, keep_outline, wants_outline,
-                                             former_sql, has_kept, keep_key_form};
+                                             former_sql,           has_kept,     keep_key_form};
 
 /* Records which of the operator's timer ids Leat treats specially, such as those that expire
    state. */
