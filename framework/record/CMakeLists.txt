@@ -16,6 +16,6 @@ if(leat_whole_plugin)
 endif()
 
 # Regular expressions are apart, so that leat::json needs no other library.
-add_library(leat_regex STATIC regex/automaton.c regex/outline.c regex/program.c regex/search.c regex/tree.c)
+add_library(leat_regex STATIC regex/automaton.c regex/outline.c regex/search.c)
 set_target_properties(leat_regex PROPERTIES POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden)
 target_link_libraries(leat_regex PUBLIC leat_json PRIVATE leat_flags PCRE2::PCRE2)

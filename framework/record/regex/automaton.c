@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
+ *   program the tree by Thompson's construction. It reads a match from its end.
  *   thread  an instruction at which a partial match goes on
  *   state   a set of threads, with the kind of byte that lies behind them. In each state, a new
  *           match may also begin.
@@ -17,14 +18,45 @@
 #include <string.h>
 
 enum {
+    INSTRUCTIONS_PER_NODE = 3, /* No copy of a node takes more. */
+    INSTRUCTION_LIMIT = 1 << 28,
     CACHE_SIZE = 4 << 20,
     BUCKET_COUNT_AT_FIRST = 16,
-    FREE_STEPS = 4096,   /* The first moves of a search are nearly always in the cache. */
     STEPS_PER_MOVE = 16, /* Each instruction that a new move visits adds STEPS_PER_VISIT. */
     STEPS_PER_VISIT = 3,
     SKIPPED_THREADS_PER_VISIT = 8,
     BYTES_PER_STEP = 2
 };
+
+enum regex_operation {
+    OPERATION_ACCEPT,
+    OPERATION_SET,    /* It takes a byte of the set of the node `argument`. */
+    OPERATION_ANCHOR, /* The anchor `argument` must hold. */
+    OPERATION_SPLIT   /* It goes on at both `next` and `other`. */
+};
+
+struct regex_instruction {
+    enum regex_operation operation;
+    int32_t argument, next, other;
+};
+
+struct regex_program {
+    const struct regex_tree *tree;
+    struct regex_instruction *instructions;
+    int32_t count, entry;
+    /* Each lookahead has the instructions before its `end`, and those of the root come last. */
+    struct {
+        int32_t entry, end;
+    } lookaheads[REGEX_LOOKAHEAD_LIMIT];
+};
+
+/* What lies on one side of a position in the text. */
+enum regex_side { SIDE_EDGE, SIDE_WORD, SIDE_OTHER, SIDE_BREAK };
+
+static enum regex_side regex_side_of(unsigned byte)
+{
+    return byte == '\n' ? SIDE_BREAK : regex_is_word(byte) ? SIDE_WORD : SIDE_OTHER;
+}
 
 struct move {
     struct state *target; /* It is NULL until the move is made. */
@@ -53,7 +85,6 @@ struct regex_automaton {
     size_t bucket_count, state_count, cache_size;
 
     struct pattern_steps *steps;
-    int64_t free_steps;
     uint32_t round;
     size_t round_size;
     enum regex_outcome failure;
@@ -63,6 +94,97 @@ struct regex_automaton {
     uint64_t *visited, *taken, stamp;
     int32_t thread_count, visit_count;
 };
+
+/* ---- The program ---- */
+
+static int32_t add(struct regex_program *program, struct regex_instruction instruction)
+{
+    program->instructions[program->count] = instruction;
+    return program->count++;
+}
+
+static int32_t add_split(struct regex_program *program, int32_t next, int32_t other)
+{
+    return add(program, (struct regex_instruction){OPERATION_SPLIT, 0, next, other});
+}
+
+/* Each function takes the instruction that follows its node, and returns the node's first one.
+   PCRE2 has limited the depth of the tree. */
+/* NOLINTBEGIN(misc-no-recursion) */
+static int32_t translate(struct regex_program *program, int32_t index, int32_t next);
+
+static int32_t translate_repeat(struct regex_program *program, const struct regex_node *node,
+                                int32_t next)
+{
+    int32_t entry = next;
+    if (node->most == REGEX_UNBOUNDED) {
+        entry = add_split(program, 0, next);
+        program->instructions[entry].next = translate(program, node->first, entry);
+    }
+    for (int32_t i = node->least; i < node->most; i++) {
+        entry = add_split(program, translate(program, node->first, entry), next);
+    }
+    for (int32_t i = 0; i < node->least; i++) {
+        entry = translate(program, node->first, entry);
+    }
+    return entry;
+}
+
+static int32_t translate_choice(struct regex_program *program, const struct regex_node *node,
+                                int32_t next)
+{
+    const struct regex_node *nodes = program->tree->nodes;
+    int32_t entry = translate(program, node->first, next);
+    for (int32_t child = nodes[node->first].next; child != 0; child = nodes[child].next) {
+        entry = add_split(program, translate(program, child, next), entry);
+    }
+    return entry;
+}
+
+static int32_t translate(struct regex_program *program, int32_t index, int32_t next)
+{
+    const struct regex_node *nodes = program->tree->nodes;
+    const struct regex_node *node = &nodes[index];
+    int32_t number = node->number;
+    switch (node->kind) {
+    case REGEX_SET:
+        return add(program, (struct regex_instruction){OPERATION_SET, index, next, 0});
+    case REGEX_ANCHOR:
+        number ^= number < ANCHOR_BOUNDARY;
+        return add(program, (struct regex_instruction){OPERATION_ANCHOR, number, next, 0});
+    case REGEX_CHOICE:
+        return translate_choice(program, node, next);
+    case REGEX_REPEAT:
+        return translate_repeat(program, node, next);
+    case REGEX_SEQUENCE:
+        break;
+    }
+    for (int32_t child = node->first; child != 0; child = nodes[child].next) {
+        next = translate(program, child, next);
+    }
+    return next;
+}
+/* NOLINTEND(misc-no-recursion) */
+
+static bool init_program(struct regex_program *program, const struct regex_tree *tree)
+{
+    double most = 1 + INSTRUCTIONS_PER_NODE * regex_tree_size(tree);
+    *program = (struct regex_program){.tree = tree};
+    if (most < INSTRUCTION_LIMIT) {
+        program->instructions = malloc((size_t)most * sizeof *program->instructions);
+    }
+    if (program->instructions == NULL) {
+        return false;
+    }
+    const struct regex_instruction accept = {OPERATION_ACCEPT, 0, 0, 0};
+    for (int32_t i = 0; i < tree->lookahead_count; i++) {
+        program->lookaheads[i].entry =
+            translate(program, tree->lookaheads[i], add(program, accept));
+        program->lookaheads[i].end = program->count;
+    }
+    program->entry = translate(program, tree->root, add(program, accept));
+    return true;
+}
 
 /* ---- Moves ---- */
 
@@ -95,8 +217,15 @@ struct pass {
 static bool anchor_holds(int32_t anchor, const struct pass *pass)
 {
     int32_t number = anchor - ANCHOR_LOOKAHEAD;
-    return number < 0 ? leat_regex_anchor_holds(anchor, pass->behind, pass->ahead)
-                      : (int32_t)(pass->matched >> number / 2 & 1) != number % 2;
+    if (number >= 0) {
+        return (int32_t)(pass->matched >> number / 2 & 1) != number % 2;
+    }
+    if (anchor >= ANCHOR_BOUNDARY) {
+        return ((pass->behind == SIDE_WORD) != (pass->ahead == SIDE_WORD)) ==
+               (anchor == ANCHOR_BOUNDARY);
+    }
+    enum regex_side outer = anchor % 2 == 0 ? pass->behind : pass->ahead;
+    return outer == SIDE_EDGE || (anchor >= ANCHOR_LINE_BEGIN && outer == SIDE_BREAK);
 }
 
 /* Returns whether a thread of the state, or a new one at `entry`, reaches the end of the program. */
@@ -299,10 +428,8 @@ __attribute__((noinline)) static const struct move *use_move(struct regex_automa
         move->target->round = automaton->round;
         automaton->round_size += state_size(automaton, move->target->thread_count);
     }
-    automaton->free_steps -= move->steps;
     automaton->failure = REGEX_PAST_LIMIT;
-    return automaton->free_steps >= 0 || pattern_steps_take(automaton->steps, move->steps) ? move
-                                                                                           : NULL;
+    return pattern_steps_take(automaton->steps, move->steps) ? move : NULL;
 }
 
 static inline const struct move *find_move(struct regex_automaton *automaton, struct state *state,
@@ -354,7 +481,7 @@ static void destroy_automaton(struct regex_automaton *automaton)
         return;
     }
     clear_cache(automaton);
-    leat_regex_program_finish(&automaton->program);
+    free(automaton->program.instructions);
     free((void *)automaton->buckets);
     free(automaton->stack);
     free(automaton->threads);
@@ -367,7 +494,7 @@ static void destroy_automaton(struct regex_automaton *automaton)
 static struct regex_automaton *create_automaton(const struct regex_tree *tree)
 {
     struct regex_automaton *automaton = calloc(1, sizeof *automaton);
-    if (automaton == NULL || !leat_regex_program_init(&automaton->program, tree)) {
+    if (automaton == NULL || !init_program(&automaton->program, tree)) {
         free(automaton);
         return NULL;
     }
@@ -392,7 +519,6 @@ static struct state *begin_search(struct regex_automaton *automaton, struct patt
         clear_cache(automaton);
     }
     automaton->steps = steps;
-    automaton->free_steps = FREE_STEPS;
     automaton->round++;
     automaton->round_size = 0;
     automaton->thread_count = 0;

@@ -8,7 +8,7 @@
 
 #include "leat/operator.h"
 #include "record/regex/pattern_steps.h"
-#include "record/regex/program.h"
+#include "record/regex/tree.h"
 
 struct regex_automaton;
 

@@ -18,6 +18,7 @@ enum {
     ASCII_COUNT = 128,
     CODE_POINT_COUNT = 0x110000,
     SIZE_LIMIT = 100000,
+    NODE_LIMIT = 1 << 24,
     STEPS_PER_QUESTION = 20
 };
 static const char digits[] = "0123456789";
@@ -34,6 +35,79 @@ struct parser {
     bool is_quoting;                   /* The position is between \Q and \E. */
     bool has_failed;
 };
+
+/* ---- The tree. Adding returns the new node, or 0 once memory is short. A child may be 0. ---- */
+
+static bool make_room(struct regex_tree *tree)
+{
+    if (tree->count < tree->capacity) {
+        return true;
+    }
+    int32_t capacity = tree->capacity == 0 ? 16 : 2 * tree->capacity;
+    struct regex_node *nodes =
+        capacity > NODE_LIMIT ? NULL : realloc(tree->nodes, (size_t)capacity * sizeof *nodes);
+    tree->out_of_memory = nodes == NULL;
+    if (nodes != NULL) {
+        tree->count += tree->count == 0;
+        tree->nodes = nodes;
+        tree->capacity = capacity;
+    }
+    return nodes != NULL;
+}
+
+static int32_t tree_add(struct regex_tree *tree, enum regex_kind kind, int32_t number)
+{
+    if (tree->out_of_memory || !make_room(tree)) {
+        return 0;
+    }
+    tree->nodes[tree->count] = (struct regex_node){.kind = kind, .number = number, .size = 1};
+    return tree->count++;
+}
+
+static int32_t tree_add_set(struct regex_tree *tree, struct regex_set set)
+{
+    int32_t node = tree_add(tree, REGEX_SET, 0);
+    if (node != 0) {
+        tree->nodes[node].set = set;
+    }
+    return node;
+}
+
+static int32_t tree_add_range(struct regex_tree *tree, unsigned first, unsigned last)
+{
+    struct regex_set set = {0};
+    regex_set_add(&set, first, last);
+    return tree_add_set(tree, set);
+}
+
+static void tree_append(struct regex_tree *tree, int32_t parent, int32_t child)
+{
+    if (tree->out_of_memory || child == 0) {
+        return;
+    }
+    struct regex_node *above = &tree->nodes[parent];
+    *(above->last == 0 ? &above->first : &tree->nodes[above->last].next) = child;
+    above->last = child;
+    above->size += tree->nodes[child].size;
+}
+
+static int32_t tree_add_repeat(struct regex_tree *tree, int32_t child, int32_t least, int32_t most)
+{
+    int32_t index = tree_add(tree, REGEX_REPEAT, 0);
+    tree_append(tree, index, child);
+    if (tree->out_of_memory) {
+        return 0;
+    }
+    struct regex_node *node = &tree->nodes[index];
+    double optional = most > least ? most - least : most == REGEX_UNBOUNDED;
+    double copies = least + optional > 0 ? least + optional : 1;
+    node->least = least;
+    node->most = most;
+    node->size = (node->size - 1) * copies + optional;
+    return index;
+}
+
+/* ---- The parser ---- */
 
 static int32_t give_up(struct parser *parser)
 {
@@ -64,18 +138,18 @@ static bool skip_ignored(struct parser *parser)
 static int32_t add_pair(struct regex_tree *tree, enum regex_kind kind, int32_t first,
                         int32_t second)
 {
-    int32_t pair = leat_regex_tree_add(tree, kind, 0);
-    leat_regex_tree_append(tree, pair, first);
-    leat_regex_tree_append(tree, pair, second);
+    int32_t pair = tree_add(tree, kind, 0);
+    tree_append(tree, pair, first);
+    tree_append(tree, pair, second);
     return pair;
 }
 
 static int32_t add_bytes(struct regex_tree *tree, const void *bytes, size_t size)
 {
-    int32_t sequence = leat_regex_tree_add(tree, REGEX_SEQUENCE, 0);
+    int32_t sequence = tree_add(tree, REGEX_SEQUENCE, 0);
     for (size_t i = 0; i < size; i++) {
         unsigned byte = ((const unsigned char *)bytes)[i];
-        leat_regex_tree_append(tree, sequence, leat_regex_tree_add_range(tree, byte, byte));
+        tree_append(tree, sequence, tree_add_range(tree, byte, byte));
     }
     return sequence;
 }
@@ -84,7 +158,7 @@ static int32_t add_bytes(struct regex_tree *tree, const void *bytes, size_t size
 static int32_t leave_out(struct parser *parser)
 {
     parser->inexact_count++;
-    return leat_regex_tree_add(parser->tree, REGEX_SEQUENCE, 0);
+    return tree_add(parser->tree, REGEX_SEQUENCE, 0);
 }
 
 static int32_t add_lookahead(struct parser *parser, int32_t body, bool is_negative)
@@ -95,7 +169,7 @@ static int32_t add_lookahead(struct parser *parser, int32_t body, bool is_negati
     }
     int32_t number = tree->lookahead_count++;
     tree->lookaheads[number] = body;
-    return leat_regex_tree_add(tree, REGEX_ANCHOR, ANCHOR_LOOKAHEAD + 2 * number + is_negative);
+    return tree_add(tree, REGEX_ANCHOR, ANCHOR_LOOKAHEAD + 2 * number + is_negative);
 }
 
 /* ---- Items ---- */
@@ -176,11 +250,11 @@ static void add_wide(struct parser *parser, struct item item, int32_t choice, si
         const uint8_t *lowest = wide[first].data, *highest = wide[end - 1].data;
         int32_t bytes = add_bytes(tree, lowest, known);
         for (size_t i = known; i < wide[first].size; i++) {
-            leat_regex_tree_append(tree, bytes,
-                                   i == 0 ? leat_regex_tree_add_range(tree, *lowest, *highest)
-                                          : leat_regex_tree_add_range(tree, 0x80, 0xbf));
+            tree_append(tree, bytes,
+                        i == 0 ? tree_add_range(tree, *lowest, *highest)
+                               : tree_add_range(tree, 0x80, 0xbf));
         }
-        leat_regex_tree_append(tree, choice, bytes);
+        tree_append(tree, choice, bytes);
     }
 }
 
@@ -197,7 +271,7 @@ static int32_t add_item(struct parser *parser, const char *text)
             regex_set_add(&set, byte, byte);
         }
     }
-    int32_t node = leat_regex_tree_add_set(parser->tree, set);
+    int32_t node = tree_add_set(parser->tree, set);
     node = parser->wide_count == 0 ? node : add_pair(parser->tree, REGEX_CHOICE, node, 0);
     for (size_t i = 0; i < parser->wide_count && !parser->has_failed;
          i = end_of_prefix(parser, i, 0)) {
@@ -262,13 +336,12 @@ static int32_t parse_escape(struct parser *parser)
     }
     if (c == 'Z') {
         struct regex_tree *tree = parser->tree;
-        int32_t line_break = leat_regex_tree_add_repeat(tree, add_bytes(tree, "\n", 1), 0, 1);
-        int32_t end = leat_regex_tree_add(tree, REGEX_ANCHOR, ANCHOR_TEXT_END);
+        int32_t line_break = tree_add_repeat(tree, add_bytes(tree, "\n", 1), 0, 1);
+        int32_t end = tree_add(tree, REGEX_ANCHOR, ANCHOR_TEXT_END);
         return add_lookahead(parser, add_pair(tree, REGEX_SEQUENCE, line_break, end), false);
     }
     if (ascii_is_among(c, signs)) {
-        return leat_regex_tree_add(parser->tree, REGEX_ANCHOR,
-                                   (int32_t)anchors[strchr(signs, c) - signs]);
+        return tree_add(parser->tree, REGEX_ANCHOR, (int32_t)anchors[strchr(signs, c) - signs]);
     }
     if (ascii_is_among(c, "pPx") && *parser->at == '{') {
         parser->at += strcspn(parser->at, "}");
@@ -371,17 +444,15 @@ static int32_t parse_anchor(struct parser *parser)
     struct regex_tree *tree = parser->tree;
     bool by_lines = (parser->options & PCRE2_MULTILINE) != 0;
     if (*parser->at++ == '$') {
-        return leat_regex_tree_add(tree, REGEX_ANCHOR,
-                                   by_lines ? ANCHOR_LINE_END : ANCHOR_TEXT_END);
+        return tree_add(tree, REGEX_ANCHOR, by_lines ? ANCHOR_LINE_END : ANCHOR_TEXT_END);
     }
-    int32_t text_begin = leat_regex_tree_add(tree, REGEX_ANCHOR, ANCHOR_TEXT_BEGIN);
+    int32_t text_begin = tree_add(tree, REGEX_ANCHOR, ANCHOR_TEXT_BEGIN);
     if (!by_lines) {
         return text_begin;
     }
     /* No line begins after a line break that ends the text. */
-    int32_t line_begin = leat_regex_tree_add(tree, REGEX_ANCHOR, ANCHOR_LINE_BEGIN);
-    int32_t goes_on =
-        add_lookahead(parser, leat_regex_tree_add(tree, REGEX_ANCHOR, ANCHOR_TEXT_END), true);
+    int32_t line_begin = tree_add(tree, REGEX_ANCHOR, ANCHOR_LINE_BEGIN);
+    int32_t goes_on = add_lookahead(parser, tree_add(tree, REGEX_ANCHOR, ANCHOR_TEXT_END), true);
     return add_pair(tree, REGEX_CHOICE, text_begin,
                     add_pair(tree, REGEX_SEQUENCE, line_begin, goes_on));
 }
@@ -426,20 +497,20 @@ static int32_t parse_repeat(struct parser *parser, int32_t node)
     if (skip_ignored(parser) && ascii_is_among(*parser->at, "?+")) {
         parser->inexact_count += *parser->at++ == '+';
     }
-    return leat_regex_tree_add_repeat(parser->tree, node, least, most);
+    return tree_add_repeat(parser->tree, node, least, most);
 }
 
 static int32_t parse_choice(struct parser *parser)
 {
     struct regex_tree *tree = parser->tree;
-    int32_t choice = leat_regex_tree_add(tree, REGEX_CHOICE, 0);
+    int32_t choice = tree_add(tree, REGEX_CHOICE, 0);
     for (bool more = true; more; parser->at += more) {
-        int32_t sequence = leat_regex_tree_add(tree, REGEX_SEQUENCE, 0);
+        int32_t sequence = tree_add(tree, REGEX_SEQUENCE, 0);
         while (!parser->has_failed &&
                !(skip_ignored(parser) && ascii_is_among(*parser->at, "|)")) && *parser->at != 0) {
-            leat_regex_tree_append(tree, sequence, parse_repeat(parser, parse_atom(parser)));
+            tree_append(tree, sequence, parse_repeat(parser, parse_atom(parser)));
         }
-        leat_regex_tree_append(tree, choice, sequence);
+        tree_append(tree, choice, sequence);
         more = *parser->at == '|';
     }
     return choice;
@@ -455,13 +526,12 @@ bool leat_regex_outline(struct regex_outline *outline, const char *pattern, uint
     struct regex_tree *tree = &outline->tree;
     struct parser parser = {outline, tree, pattern, pattern, options, .steps = steps};
     parser.has_failed = newline != PCRE2_NEWLINE_LF || !find_wide_characters(&parser, text);
-    tree->root = leat_regex_tree_add(tree, REGEX_SEQUENCE, 0);
-    leat_regex_tree_append(tree, tree->root, parse_choice(&parser));
+    tree->root = tree_add(tree, REGEX_SEQUENCE, 0);
+    tree_append(tree, tree->root, parse_choice(&parser));
     if ((options & PCRE2_ENDANCHORED) != 0) {
-        leat_regex_tree_append(tree, tree->root,
-                               leat_regex_tree_add(tree, REGEX_ANCHOR, ANCHOR_TEXT_END));
+        tree_append(tree, tree->root, tree_add(tree, REGEX_ANCHOR, ANCHOR_TEXT_END));
     }
     free(parser.wide);
-    return !parser.has_failed && *parser.at == 0 && !regex_tree_has_failed(tree) &&
+    return !parser.has_failed && *parser.at == 0 && !tree->out_of_memory &&
            regex_tree_size(tree) <= SIZE_LIMIT;
 }

@@ -44,7 +44,6 @@ struct regex {
     int64_t steps_per_call;
     pcre2_match_context *context;
     pcre2_match_data *found;
-    bool has_searched;
 
     struct regex_outline outline;
     bool has_outline;
@@ -97,6 +96,7 @@ struct regex *leat_regex_create(leat_bytes pattern, unsigned options, struct reg
     }
     if (regex != NULL && regex->plain != NULL) {
         (void)pcre2_set_heap_limit(regex->context, MEMORY_MIB * 1024);
+        (void)pcre2_jit_compile(regex->plain, PCRE2_JIT_COMPLETE);
         (void)pcre2_set_callout(regex->context, count_item, regex);
         regex->found = pcre2_match_data_create_from_pattern(regex->plain, NULL);
         if (regex->found != NULL) {
@@ -284,10 +284,6 @@ static int match_short(struct regex *regex, leat_bytes text, size_t at)
         return PCRE2_ERROR_MATCHLIMIT;
     }
     regex->steps->used += estimate;
-    if (!regex->has_searched) {
-        regex->has_searched = true;
-        (void)pcre2_jit_compile(regex->plain, PCRE2_JIT_COMPLETE);
-    }
     (void)pcre2_set_match_limit(regex->context, SHORT_MATCH_LIMIT);
     int64_t patience = regex->patience; /* The pattern may have callbacks of its own. */
     regex->patience = INT64_MAX;
