@@ -45,6 +45,7 @@ def integer(drawing, flow):
 
 
 def grouping(drawing, flow):
-    """A `by` that gives few keys."""
+    """A `by` that gives few keys. In the list, a number has two spellings."""
     group, number = field(drawing, flow, "group") or "key", f"{field(drawing, flow, 'integer') or 1} % 3"
-    return drawing.random.choice((group, group, group, "key", number, [group, number], "'all'"))
+    spelled = f"iif(timestamp % 2 = 0, {number}, {number} * 1.0)"
+    return drawing.random.choice((group, group, group, "key", number, [group, spelled], "'all'"))

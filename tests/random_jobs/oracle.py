@@ -115,6 +115,7 @@ def regrouped(record, by, on_join):
         return record
     if isinstance(by, list):
         items = [evaluate(item, record) for item in by]
+        items = [int(item) if isinstance(item, float) and item.is_integer() else item for item in items]
         return record._replace(key=None if on_join and None in items else key_text(items))
     key = key_text(evaluate(by, record))
     return record._replace(key="null" if key is None and not on_join else key)

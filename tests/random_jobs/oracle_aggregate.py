@@ -31,8 +31,10 @@ def parse_column(text):
 
 
 def rounded(number):
-    """To 9 places, half to even."""
-    number = round(Fraction(number), 9)
+    """To 9 places, half to even, unless that changes the number by more than a millionth."""
+    exact, number = Fraction(number), round(Fraction(number), 9)
+    if abs(number - exact) * 10**6 > abs(exact):
+        raise Undetermined("a result that keeps more than 9 places")
     return int(number) if number.denominator == 1 else Decimal(number.numerator) / number.denominator
 
 
@@ -98,7 +100,7 @@ def compute(column, records, of_rows):
         edge_ms = (min if function in ("first", "earliest") else max)(item.timestamp for item in items)
         return in_order(item for item in items if item.timestamp == edge_ms)[0].value
     if len(values) > LIST_LIMIT:
-        raise Undetermined("a list that is cut")
+        raise Undetermined("a list that fails its record")
     if function == "descending_list":
         return sorted(values, reverse=True)
     values = sorted(values) if of_rows else [item.value for item in in_order(items)]

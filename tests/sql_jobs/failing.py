@@ -67,8 +67,8 @@ class Job(draw.Job):
         self.guards_come_first = self.chance.random() < 0.3
         self.guards = ""
         for source in self.sources:
-            # With `on_error`, a value of another shape is a failed record too.
-            source.flaws = tuple(flaw for flaw in source.flaws if flaw != "shape")
+            for record in source.records:
+                record["others"] = [*record.get("others", ()), *record.get("shapes", ())]
             if source is self.unguarded:
                 add_bad_records(self.chance, source, [{source.columns[1].name: value} for value in (MARK, MARK, "dear")])
                 continue

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Writes the records of a source as different producers would: with local times, other shapes and other keys.
 
-The rows that DuckDB gets stay the same. So only a wrong key excuses a job, and it must then warn of its PRIMARY KEY.
+The rows that DuckDB gets stay the same. So only a wrong key excuses a job, which must then stop or warn for its PRIMARY KEY.
+A value of another shape fails, so only a job of failing.py gets the `shapes` of a record.
 """
 import datetime
 import random
@@ -13,7 +14,7 @@ from relations import TIMESTAMP
 EPOCH = datetime.datetime(1970, 1, 1, tzinfo=datetime.UTC)
 ZONES = ("Europe/Berlin", "America/St_Johns", "Pacific/Kiritimati")
 PATTERN = "%d.%m.%Y %H:%M:%S.%f"
-WARNINGS = {"key": "its PRIMARY KEY", "shape": "a row is a JSON object", "tombstone": "a stream has no deletions"}
+WARNINGS = {"key": "its PRIMARY KEY", "tombstone": "a stream has no deletions"}
 
 
 def values_of(source):
@@ -34,10 +35,9 @@ def write_times(chance, source):
                   for name in names if value.get(name)}
 
 
-def add_others(chance, source, flaw, values):
-    source.flaws += (flaw,)
+def add_others(chance, source, name, values):
     for record in chance.sample(source.records, 2):
-        record["others"] = [*record.get("others", ()), chance.choice(values)]
+        record[name] = [*record.get(name, ()), chance.choice(values)]
 
 
 def vary(source):
@@ -46,9 +46,10 @@ def vary(source):
     if chance.random() < 0.3:
         write_times(chance, source)
     if not source.is_table and chance.random() < 0.2:
-        add_others(chance, source, "tombstone", [None])
+        source.flaws += ("tombstone",)
+        add_others(chance, source, "others", [None])
     if not source.with_role("time") and chance.random() < 0.4:  # With a time column, such a record fails for its time.
-        add_others(chance, source, "shape", ['[{"a": 1}]', '"{\\"a\\": 1}"', "7", "null"])
+        add_others(chance, source, "shapes", ['[{"a": 1}]', '"{\\"a\\": 1}"', "7", "null"])
     if source.is_table and chance.random() < 0.3:
         for value in values_of(source):
             del value[chance.choice(source.key)]

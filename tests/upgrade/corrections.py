@@ -44,6 +44,12 @@ def has_two_durations(difference):
     return any(durations(name) > 1 for name in nodes)
 
 
+def has_two_spellings(difference):
+    """The job groups by a list with a whole number that may end in .0, and the last release has shown such a key."""
+    has_shown = "21 and 21.0 are two keys" in difference.old_log or ".0]" in difference.text
+    return re.search(r'"by": \[[^]]* \* 1\.0\)"\]', json.dumps(difference.topology)) and has_shown
+
+
 CORRECTIONS = [
     Correction("A record fails if an item of `by` is NULL", "rows", left_out(r"by: .* is NULL")),
     Correction("Behind a duration in `order`, the next duration", "rows", has_two_durations),
@@ -55,6 +61,9 @@ CORRECTIONS = [
     Correction("A record without a key fails in a join", "exit code", says("so the record can match nothing")),
     Correction("Update a test case that quotes it", "exit code", says(r"cases/bad\.jsonl")),
     Correction("says that this is not a number", "rows", only_lines(r"bad_payments.*sum needs a number")),
+    Correction("`21` and `21.0` were two groups", "rows", has_two_spellings),
+    Correction("is now written otherwise", "exit code", says(r"has stored the key")),
+    Correction("A field without a function differs within its group", "exit code", says(r"differs within a group")),
     Correction("must state `history`", "exit code", says(r'expected "history" in "params"')),
     Correction("must set `time_zone` before it uses a calendar", "exit code", says(r"but has no time_zone")),
     Correction("Windows that are aligned to UTC are refused", "exit code", says(r"are aligned to UTC|counts 24 hours")),
