@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The columns in the parameter `exact` keep the digits beyond `places`, and all columns that could be
- * there do so for small numbers (numbers.h). Such a number is rounded
- * down to `places`, and what that loses is kept beside it. Nothing is kept if nothing is lost, so
- * state that was stored without the parameter stays valid.
+ * The columns in the parameter `exact` keep the digits beyond `places`, and all columns that could
+ * be there do so for small numbers (numbers.h). Such a number is rounded down to `places`, and what
+ * that loses is kept beside it. Nothing is kept if nothing is lost, so older state stays valid.
  *
  *   rest    what a sum has beyond `places`, as a whole number of REST_PLACES further places
  *   digits  the JSON text of a number that min, max or a rank compares. Of two values with the same
@@ -38,7 +37,7 @@ leat_status exact_add(const struct numbers *numbers, leat_context *ctx, struct e
                       struct exact_sum more);
 /** Rounds a result half to even, unless it is small. */
 struct exact_sum exact_round(const struct numbers *numbers, struct exact_sum precise);
-/** A mean that is small, or of an exact column, has 18 places, or more if it needs them for 16 digits. */
+/** A mean that is small, or of an exact column, has at least 18 places and 16 digits. */
 struct exact_sum exact_mean(const struct numbers *numbers, struct exact_sum sum, uint64_t count);
 size_t exact_write(const struct numbers *numbers, struct exact_sum sum, char text[EXACT_SIZE]);
 

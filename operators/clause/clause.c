@@ -35,7 +35,7 @@ struct clause {
         char form[KEY_FORM_ITEM_SIZE];
     } * by;
     bool
-        is_read_back; /* `select` writes the only item, and no warning has said that it loses its kind. */
+        is_read_back; /* `select` writes the item, and has not been warned of. */
     bool has_condition;
     char *columns; /* The text of `select`. NULL = none. */
     struct group *group;

@@ -106,7 +106,7 @@ static char *place_point(char *digits, size_t count, long point)
 {
     if (point - (long)count > ZERO_LIMIT || point < -ZERO_LIMIT) {
         char *end = place_point(digits, count, 1);
-        return end + sprintf(end, "e%+ld", point - 1);
+        return end + snprintf(end, ZERO_LIMIT, "e%+ld", point - 1);
     }
     if (point >= (long)count) {
         memset(digits + count, '0', (size_t)point - count);

@@ -22,7 +22,7 @@ enum field_source {
 enum field_watch_kind {
     WATCH_MISSING,
     WATCH_HIDDEN,    /* A record fails if it has a field with the name of the column. */
-    WATCH_NULL_TEST, /* It fails only if that field is null, since both give one result otherwise. */
+    WATCH_NULL_TEST, /* It fails only if that field is null, where the two results differ. */
     WATCH_DOUBTFUL   /* It only warns. The column is renamed, or is one of json_each. */
 };
 

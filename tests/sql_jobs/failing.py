@@ -67,7 +67,9 @@ class Job(draw.Job):
         self.guards_come_first = self.chance.random() < 0.3
         self.guards = ""
         for source in self.sources:
+            source.flaws = tuple(flaw for flaw in source.flaws if flaw != "key")  # Each of its records would fail.
             for record in source.records:
+                record.pop("sent_key", None)
                 record["others"] = [*record.get("others", ()), *record.get("shapes", ())]
             if source is self.unguarded:
                 add_bad_records(self.chance, source, [{source.columns[1].name: value} for value in (MARK, MARK, "dear")])

@@ -61,8 +61,9 @@ class Keys(Case):
     def test_declared_columns_keep_their_keys_unless_they_had_the_quotes_of_a_key(self):
         sql = "CREATE SOURCE s ({}) WITH (topic = 'in'); CREATE VIEW v AS SELECT {}; CREATE SINK out FROM v;"
         groups, join = "x, count(*) AS n FROM s GROUP BY x", "a.x FROM s a JOIN s b ON a.id = b.id"
-        for columns, query, key, code in [("x DOUBLE", groups, "k", 0), ("x DECIMAL(4,2)", groups, "k", 0), ("x JSON", groups, "k", 2),
-                                          ("id TEXT PRIMARY KEY, x INT", join, "k", 0), ("id TEXT PRIMARY KEY, x INT", join, '"k"', 2)]:
+        table = "id TEXT PRIMARY KEY, x INT"
+        for columns, query, key, code in [("x DOUBLE", groups, "k", 0), ("x DECIMAL(4,2)", groups, "k", 0),
+                                          ("x JSON", groups, "k", 2), (table, join, "k", 0), (table, join, '"k"', 2)]:
             with self.subTest(columns, key=key):
                 self.begin_anew(sql.format(columns, query), [{"key": key, "value": '{"x": 21.0}'}])
                 self.assertEqual("has stored the key" in self.job.run(code=code), code == 2)
@@ -74,19 +75,21 @@ class Patterns(Case):
         self.assertEqual("is now one of PCRE2" in self.job.run(code=2 if is_marked else 0), is_marked)
 
     def test_a_pattern_of_posix_is_marked_if_it_may_match_otherwise(self):
-        for pattern, is_marked in ("(x|y)", True), ("(x.)", True), ("([^a])", True), (r"(\w)", True), ("([xö])", True), ("([x-z]+)", False):
+        marked = "(x|y)", "(x.)", "([^a])", r"(\w)", "([xö])"
+        for pattern in *marked, "([x-z]+)":
             for topology in (job(n={"use": "filter", "params": {"match": "regex", "pattern": pattern}}),
                              job({"format": {"type": "regex", "pattern": pattern, "columns": ["x"]}}, n=COUNT),
                              job(n=COUNT | {"where": f"y REGEXP '{pattern}'"}),
                              job(n=COUNT | {"by": f"regexp_extract(y, '{pattern}', 1)"})):
                 with self.subTest(topology):
-                    self.check(topology, is_marked)
+                    self.check(topology, pattern in marked)
 
     def test_a_pattern_that_pcre2_has_read_is_not(self):
         for test in r"y REGEXP '\d.'", r"y REGEXP '[\w.]'", "y REGEXP '(?i)a|b'", "y ~ 'a|b'", "y REGEXP ('(?s)' || trim(y))":
             with self.subTest(test):
                 self.check(job(n=COUNT | {"where": test}), False)
-        sql = "SET dialect = 'standard'; CREATE SOURCE s (y TEXT) WITH (topic = 'in'); CREATE VIEW v AS {}; CREATE SINK out FROM v;"
+        sql = """SET dialect = 'standard'; CREATE SOURCE s (y TEXT) WITH (topic = 'in');
+                 CREATE VIEW v AS {}; CREATE SINK out FROM v;"""
         self.check(sql.format("SELECT regexp_extract(y, 'a|b.') AS m FROM s"), False)
         self.check(sql.format("SELECT y FROM s WHERE y REGEXP 'a|b.'"), True)
 

@@ -228,7 +228,7 @@ static bool anchor_holds(int32_t anchor, const struct pass *pass)
     return outer == SIDE_EDGE || (anchor >= ANCHOR_LINE_BEGIN && outer == SIDE_BREAK);
 }
 
-/* Returns whether a thread of the state, or a new one at `entry`, reaches the end of the program. */
+/* Returns whether a thread of the state, or a new one at `entry`, reaches the program's end. */
 static bool follow(struct regex_automaton *automaton, const struct state *state, int32_t entry,
                    struct pass pass)
 {

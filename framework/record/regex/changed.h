@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The patterns that 0.6.0 may have matched in another way, if it read them by the rules of POSIX. */
+/* The patterns that 0.6.0 may have matched in another way, if it read them by POSIX. */
 #ifndef LEAT_RECORD_REGEX_CHANGED_H
 #define LEAT_RECORD_REGEX_CHANGED_H
 

@@ -22,7 +22,8 @@ struct row_key *row_key_create(const struct config_columns *columns, struct warn
                                enum graph_rows_use use);
 /** Takes NULL. */
 void row_key_destroy(struct row_key *check);
-/** `value` is a JSON object, and `picks` are the same in each call. Returns NULL, or why the record fails. */
+/** `value` is a JSON object, and `picks` are the same in each call. Returns NULL, or why
+ *  the record fails. */
 const char *row_key_check(struct row_key *check, leat_bytes key, struct leat_picks *picks,
                           leat_bytes value, struct row_edits *edits);
 

@@ -39,7 +39,8 @@ leat_status percentile_add(const struct call *call, const struct total *later)
     return LEAT_OK;
 }
 
-/* The number at `part` / `whole` of the way from `low` to `high`. Their distance times `part` may exceed 128 bits, so it is multiplied in two pieces. */
+/* The number at `part` / `whole` of the way from `low` to `high`. Their distance
+ * times `part` may exceed 128 bits, so it is multiplied in two pieces. */
 static struct exact_sum interpolate(decimal low, decimal high, uint64_t part)
 {
     uint128 distance = (uint128)high - (uint128)low, small = distance % whole * part;
