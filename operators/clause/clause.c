@@ -34,8 +34,7 @@ struct clause {
         bool is_settled; /* It had a value, or the node has warned of it. */
         char form[KEY_FORM_ITEM_SIZE];
     } * by;
-    bool
-        is_read_back; /* `select` writes the item, and has not been warned of. */
+    bool is_read_back; /* `select` writes the item, and has not been warned of. */
     bool has_condition;
     char *columns; /* The text of `select`. NULL = none. */
     struct group *group;

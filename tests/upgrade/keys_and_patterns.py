@@ -51,7 +51,8 @@ class Keys(Case):
         join = {"use": "join_streams", "from": {"left": "in", "right": "in"}, "by": {"left": "x", "right": "x"},
                 "params": {"before": "1h", "after": "1h"}}
         shapes = [{"n": node | {"by": "x"}} for node in (HOURLY, COUNT | {"table": True}, {"use": "distinct"}, keyed)]
-        shapes += [{"n": join}, {"s": {"use": "sql", "by": "x", "params": {"select": "SELECT y FROM record"}}, "n": COUNT | {"from": "s"}}]
+        select = {"use": "sql", "by": "x", "params": {"select": "SELECT y FROM record"}}
+        shapes += [{"n": join}, {"s": select, "n": COUNT | {"from": "s"}}]
         for nodes in shapes:
             for texts, code in (("7", "21.0"), 2), (("7", "21.5", '"a"'), 0):
                 with self.subTest(nodes, texts=texts):
@@ -67,6 +68,17 @@ class Keys(Case):
             with self.subTest(columns, key=key):
                 self.begin_anew(sql.format(columns, query), [{"key": key, "value": '{"x": 21.0}'}])
                 self.assertEqual("has stored the key" in self.job.run(code=code), code == 2)
+
+
+class Arguments(Case):
+    def test_a_field_that_now_needs_quotes_keeps_its_state(self):
+        given = [{"key": "k", "value": {"v*": 2}}]
+        self.begin_anew(job(n={"use": "aggregate", "params": {"columns": ["sum(v*) AS total"]}}), given)
+        self.assertIn("double quotes", self.job.run(code=2))
+        self.edit("operators.n.params.columns", ['sum("v*") AS total'])
+        self.job.produce("in", given)
+        self.job.run()
+        self.assertEqual(self.table("out"), {"k": {"total": 4}})
 
 
 class Patterns(Case):

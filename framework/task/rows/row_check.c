@@ -63,7 +63,8 @@ __attribute__((cold)) static struct row_check *create(const struct program *prog
                                     output->rows_use);
     }
     check->reads_fields = check->key != NULL || check->times != NULL || check->has_cells ||
-                          check->row->whole_ms || row->not_null.count > 0 || (check->source == NULL && row->object_count > 0);
+                          check->row->whole_ms || row->not_null.count > 0 ||
+                          (check->source == NULL && row->object_count > 0);
     return check;
 }
 
@@ -278,8 +279,10 @@ check_fully(struct task *task, const struct graph_output *output, const leat_rec
 static inline bool has_plain_objects(struct task *task, struct row_check *check, leat_bytes value)
 {
     for (size_t i = 0; i < check->row->object_count; i++) {
-        leat_json_kind kind = row_field_find(&check->objects[i].column, &task->shared.picks, value)->kind;
-        if (kind != LEAT_JSON_ABSENT && kind != LEAT_JSON_NULL && (kind != LEAT_JSON_OBJECT || *check->objects[i].steps != 0)) {
+        leat_json_kind kind =
+            row_field_find(&check->objects[i].column, &task->shared.picks, value)->kind;
+        if (kind != LEAT_JSON_ABSENT && kind != LEAT_JSON_NULL &&
+            (kind != LEAT_JSON_OBJECT || *check->objects[i].steps != 0)) {
             return false;
         }
     }
@@ -292,6 +295,7 @@ const leat_record *row_check_declared(struct task *task, const struct graph_outp
     struct row_check *check =
         task->row_checks == NULL ? NULL : task->row_checks[output->rows_of->owner];
     bool is_plain = check != NULL && !check->reads_fields && record->value.data != NULL &&
-                    record->value.size > 0 && *(const char *)record->value.data == '{' && has_plain_objects(task, check, record->value);
+                    record->value.size > 0 && *(const char *)record->value.data == '{' &&
+                    has_plain_objects(task, check, record->value);
     return is_plain ? record : check_fully(task, output, record);
 }
