@@ -95,7 +95,8 @@ static void find_forms(struct clause *clause, leat_context *ctx)
     if (upgrade == NULL || strspn(key.letters, "k") == strlen(key.letters)) {
         return;
     }
-    bool is_real = expressions_node(clause->expressions, 0)->kinds == KINDS_REAL;
+    const struct node *first = expressions_node(clause->expressions, 0);
+    bool is_real = first->kinds == KINDS_REAL || first->places.is_fixed;
     if (key.letters[1] == 0) {
         (void)snprintf(key.former, sizeof key.former, "(%.100s)%s::text as its by",
                        leat_param_item(ctx, "by", 0), is_real ? "::double" : "");

@@ -34,10 +34,10 @@ class Keys(Case):
                                          ("json_array(y, x)", "2.0", "to_json(x)", "json_array(y, to_json(x))")]:
             with self.subTest(by, text=text):
                 self.begin_anew(job(n=COUNT | {"by": by}), records(text))
+                self.job.produce("in", records(text))
                 for words in (), ("--keep-state",):
                     self.assertIn(advice, self.job.run(*words, code=2))
                 self.edit("operators.n.by", edited)
-                self.job.produce("in", records(text))
                 self.job.run("--keep-state")
                 self.assertEqual(list(self.table("out").values()), [{"n": 2}])
                 self.job.run()

@@ -94,6 +94,12 @@ class Meanings(UpgradeCase):
         feed(self.job, ROWS[9:])
         self.job.run()
 
+    def keep_keys(self, file, write, place, sql):
+        """A remainder was stored as a key such as 2.0, which only a text still gives."""
+        if place == "by" and file == "job.json" and "%" in sql and "LIKE" not in sql:
+            self.assertRegex(self.job.run("--keep-state", code=2), r"has stored the key \d\.0.*::text")
+            self.job.write_file(file, write(place, f"({sql})::double::text"))
+
     def follow(self, file, write, constructs):
         for place in ("select", "by", "column"):
             for sql, former in constructs.items():
@@ -107,11 +113,13 @@ class Meanings(UpgradeCase):
                         self.assertIn("--keep-state", self.job.check("--online", code=2))
                         self.assertIn("--keep-state", self.job.run(code=2))
                         self.assertEqual(results(self.job), before)
+                        self.keep_keys(file, write, place, sql)
                         self.keep_state()
                         self.assertGreater(len(results(self.job)), len(before))
                     if former is not None:
                         self.start(file, text, signs=place == "column" and sql in TWO_STEPS)
                         self.job.write_file(file, write(place, former))
+                        self.keep_keys(file, write, place, former)
                         self.keep_state()
                         self.assertEqual(results(self.job), self.undisturbed(file, text))
 

@@ -20,7 +20,6 @@
 #include "engine/change/later_import.h"
 #include "engine/change/meanings.h"
 #include "engine/change/shape.h"
-#include "engine/change/stored_keys.h"
 #include "engine/setup/sink_order.h"
 #include "engine/stores/checkpoint.h"
 #include "policy/continuation.h"
@@ -360,12 +359,16 @@ enum status task_shape_store_rewrites(struct assigned_task *assigned, struct err
                                         time_ms < 0 ? env_wall_ms(own->env) : time_ms, error);
 }
 
-enum status task_shape_check_keys(struct assigned_task *assigned, struct error *error)
+bool task_shape_has_old_keys(const struct assigned_task *assigned)
 {
     const struct task_shape *own = assigned->shape;
-    return own->had_state && !meanings_are_marked(own->metadata)
-               ? stored_keys_check(assigned->task, error)
-               : STATUS_OK;
+    const struct task *task = assigned->task;
+    bool has_form = false;
+    for (size_t i = 0; i < task->instance_count; i++) {
+        const struct graph_node *node = task->instances[i].graph_node;
+        has_form |= node->has_store && node->key_form.examine != NULL;
+    }
+    return has_form && own->had_state && !meanings_are_marked(own->metadata);
 }
 
 enum status task_shape_store_kept(struct assigned_task *assigned, struct error *error)

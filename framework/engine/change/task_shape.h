@@ -49,7 +49,7 @@ enum status task_shape_store_kept(struct assigned_task *assigned, struct error *
 /** Stores the layouts of the task's keyed operators (task/keyed/layouts.h), as a part of its
  *  claim. */
 enum status task_shape_store_layouts(struct assigned_task *assigned, struct error *error);
-/** In the claim of a task that 0.6.0 or older has last run: looks at its keys (stored_keys.h). */
-enum status task_shape_check_keys(struct assigned_task *assigned, struct error *error);
+/** Whether 0.6.0 or older has last run the task, and its keys need a look (stored_keys.h). */
+bool task_shape_has_old_keys(const struct assigned_task *assigned);
 
 #endif

@@ -3,6 +3,7 @@
 
 #include "base/log.h"
 #include "base/wording.h"
+#include "engine/change/stored_keys.h"
 #include "engine/change/task_shape.h"
 #include "engine/keys/key_watch.h"
 #include "engine/recovery/chosen_offset.h"
@@ -466,7 +467,8 @@ static enum status write_claim(struct reconciler *reconciler, bool started, bool
     }
     if (reconciler->replacement == NULL) {
         TRY(task_shape_store_layouts(assigned, error));
-        TRY(task_shape_check_keys(assigned, error));
+        TRY(task_shape_has_old_keys(assigned) ? stored_keys_check(assigned->task, error)
+                                              : STATUS_OK);
         TRY(task_shape_store_kept(assigned, error));
         TRY(task_store_grace(assigned->task, error));
         TRY(try_operators(reconciler, error));

@@ -622,8 +622,14 @@ static bool may_claim(const struct assigned_task *assigned)
     return assigned->state == TASK_READY && !assigned->override.waits;
 }
 
+/* No task begins before the keys of 0.6.0 are examined, since it would send new ones. */
 static bool has_task_to_claim(const struct recovery *recovery)
 {
+    FOR_EACH_TASK (assigned, recovery->assignment) {
+        if (assigned->state == TASK_RESTORING && task_shape_has_old_keys(assigned)) {
+            return false;
+        }
+    }
     FOR_EACH_TASK (assigned, recovery->assignment) {
         if (may_claim(assigned)) {
             return true;
