@@ -4,7 +4,7 @@ add_library(operators_aggregate STATIC
     arguments.c arrivals.c call.c columns.c declarations.c entries.c equality.c exact.c formulas.c groups.c leaders.c numbers.c
     merged.c old_rows.c
     parameters.c precisions.c reader.c record_keys.c result_fields.c results.c syntax.c tables.c totals.c ttl.c values.c
-    shared_entries.c
+    shared_entries.c time_order.c
     functions/deviation.c functions/distinct.c functions/extremes.c functions/functions.c functions/list_cache.c
     functions/lists.c functions/ordered.c functions/percentile.c functions/ranks.c functions/sorted.c functions/top.c
     functions/sums.c functions/truths.c

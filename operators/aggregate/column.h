@@ -9,6 +9,7 @@
 #include "arguments.h"
 #include "exact.h"
 #include "record/extensions/wording.h"
+#include "time_order.h"
 #include "values.h"
 
 /** The members of a total that the store keeps, in this order. */
@@ -89,6 +90,7 @@ enum { COLUMN_TERM_LIMIT = 4 };
 struct column_term {
     struct column_argument argument;
     bool descending, nulls_first, is_field;
+    struct time_order times;
     size_t last_shape; /* ordered.c notes here how the last number was written. */
 };
 
@@ -120,6 +122,7 @@ struct column {
     size_t term_count;
     char *separator; /* The separator of string_agg, with JSON's escapes, or NULL. */
     struct numbers numbers;
+    struct time_order times;       /* This is for min and max. */
     struct list_cache *list_cache; /* It may be NULL. */
     /* A release accepted the column, and read its argument as the name of a field. */
     bool released;

@@ -10,6 +10,7 @@
 #define LEAT_OVER_COLUMNS_H
 
 #include "aggregate/exact.h"
+#include "aggregate/time_order.h"
 #include "base/outline.h"
 
 enum { OVER_COLUMN_LIMIT = 100, OVER_ROW_LIMIT = 100000, OVER_UNBOUNDED = -1 };
@@ -32,6 +33,7 @@ struct over_column {
     struct numbers numbers;
 
     /* over.c writes these. */
+    struct time_order times;
     uint8_t place;
     size_t argument_index, fallback_index, name_index; /* These index the node's expressions. */
 

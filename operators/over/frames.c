@@ -306,7 +306,8 @@ static bool beats(leat_context *ctx, struct over_column *column, leat_bytes valu
         }
         return is_number(value);
     }
-    int order = leat_bytes_compare(sorted_order(ctx, value), sorted_order(ctx, other));
+    int order = leat_bytes_compare(sorted_order(ctx, &column->times, value),
+                                   sorted_order(ctx, &column->times, other));
     return column->function == OVER_MAX ? order >= 0 : order <= 0;
 }
 
@@ -360,6 +361,7 @@ static leat_status advance_extreme(leat_context *ctx, struct over_column *column
             leat_map_remove(ctx, MAP, slot_name(ctx, column, candidates.first++));
         }
     }
+    TRY(time_order_check(&column->times, ctx, row.value));
     bool wins = column->has_current && !is_null(row.value) &&
                 (is_null(best.value) || beats(ctx, column, row.value, best.value));
     *result = wins ? row.value : best.value;

@@ -67,6 +67,7 @@ static leat_status read_columns(struct over *over, leat_context *ctx)
         struct over_column *column = &over->columns[i];
         column->place = (uint8_t)i;
         TRY(over_column_read(ctx, leat_param_item(ctx, "columns", i), column));
+        column->times = time_order_open(ctx, false);
         exact += column->numbers.is_exact;
         int64_t reach_ms = column->rows == OVER_BY_TIME ? column->range_us / 1000 + 2 : INT64_MAX;
         over->reach_ms = reach_ms > over->reach_ms ? reach_ms : over->reach_ms;

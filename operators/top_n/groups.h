@@ -13,7 +13,7 @@
 
 /** It lasts for one callback. */
 struct group {
-    const struct ranking *ranking;
+    struct ranking *ranking;
     leat_context *ctx;
     leat_store *store;
     leat_bytes key, prefix;

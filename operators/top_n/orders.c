@@ -7,7 +7,6 @@
 #include "base/scratch.h"
 #include "record/json/json.h"
 #include "record/sql_lexer.h"
-#include "sql_base/values/times.h"
 
 #include <stdlib.h>
 
@@ -96,7 +95,7 @@ static struct stored_key number_part(leat_context *ctx, leat_bytes json)
                                                 : (int)(exponent + count);
     part.data[0] = (unsigned char)(ZERO + sign * (magnitude - SMALL + 1));
     if (magnitude == SMALL || magnitude == LARGE) {
-        return escaped_part(ctx, part.data[0], sorted_order(ctx, json));
+        return escaped_part(ctx, part.data[0], sorted_order(ctx, &(struct time_order){0}, json));
     }
     for (int64_t i = 0; i < count; i += 2) {
         int pair = (digits[i] - '0') * 10 + (i + 1 < count ? digits[i + 1] - '0' : 0);
@@ -117,13 +116,13 @@ static struct stored_key ascending_part(leat_context *ctx, const struct term *te
     }
     leat_bytes text = stored_after(equality_canonical(ctx, json), 1);
     text.size--;
-    struct sql_value time;
-    if (term->is_binary || !sql_time_read(text, &time)) {
+    int64_t us = 0;
+    if (term->is_binary || !time_order_read(&term->times, text, &us)) {
         return escaped_part(ctx, TEXT, text);
     }
-    struct stored_key part = {leat_scratch(ctx, 1 + sizeof time.time_us), 1 + sizeof time.time_us};
+    struct stored_key part = {leat_scratch(ctx, 1 + sizeof us), 1 + sizeof us};
     part.data[0] = TIME;
-    stored_put(part.data + 1, (uint64_t)time.time_us ^ sign_bit, sizeof time.time_us);
+    stored_put(part.data + 1, (uint64_t)us ^ sign_bit, sizeof us);
     return part;
 }
 

@@ -8,6 +8,7 @@
 #ifndef LEAT_TOP_N_ORDERS_H
 #define LEAT_TOP_N_ORDERS_H
 
+#include "aggregate/time_order.h"
 #include "base/outline.h"
 #include "leat/operator.h"
 
@@ -15,6 +16,7 @@ struct term {
     char *expression;
     bool is_binary; /* Its texts go by their bytes, even if they look like times. */
     bool descending, nulls_first;
+    struct time_order times;
 };
 
 /** In init. The caller frees the expression. */

@@ -63,7 +63,7 @@ static leat_status load_row(const struct rows *rows, leat_context *ctx, leat_byt
 
 /* Takes the group from the header that `by` has appended, and removes that header. It makes all
  * checks, since the second half must not refuse a row that this half has stored. */
-static leat_status read_row(const struct ranking *ranking, leat_context *ctx, leat_record *record,
+static leat_status read_row(struct ranking *ranking, leat_context *ctx, leat_record *record,
                             const struct row *old, struct row *row)
 {
     if (record->header_count == 0 ||
@@ -94,7 +94,7 @@ static leat_status send_change(leat_context *ctx, leat_record change, const stru
 
 static leat_status rows_process(void *self, leat_context *ctx, const leat_record *record)
 {
-    const struct rows *rows = self;
+    struct rows *rows = self;
     const struct row none = {{0}};
     struct row old = none, row = none;
     leat_record change = *record;

@@ -10,6 +10,7 @@
 #include "record/sql_lexer.h"
 #include "record/utf8.h"
 #include "sql_base/expressions.h"
+#include "sql_base/syntax/tree.h"
 #include "sql_base/values/times.h"
 
 #include <stdlib.h>
@@ -138,7 +139,14 @@ leat_status ranking_init(struct ranking *ranking, leat_context *ctx)
                                             .has_all_digits = true};
     }
     list[count] = (struct expression){"window_end", window_end, EXPRESSION_JSON};
-    return expressions_compile(ctx, list, count + ranking->has_windows, &ranking->expressions);
+    TRY(expressions_compile(ctx, list, count + ranking->has_windows, &ranking->expressions));
+    for (size_t i = 0; i < ranking->term_count; i++) {
+        unsigned kinds = expressions_node(ranking->expressions, FIRST_TERM + i)->kinds;
+        if (!ranking->terms[i].is_binary && (kinds & KINDS_TEXT) != 0) {
+            ranking->terms[i].times = time_order_open(ctx, true);
+        }
+    }
+    return LEAT_OK;
 }
 
 void ranking_declare_state(const struct ranking *ranking, leat_context *ctx)
@@ -161,8 +169,8 @@ void ranking_finish(struct ranking *ranking)
 
 /* ---- Rows ---- */
 
-leat_status ranking_read_row(const struct ranking *ranking, leat_context *ctx,
-                             const leat_record *record, leat_bytes *order)
+leat_status ranking_read_row(struct ranking *ranking, leat_context *ctx, const leat_record *record,
+                             leat_bytes *order)
 {
     const leat_json_field *taken = NULL;
     const leat_bytes note = unchanged_note(record);
@@ -193,6 +201,7 @@ leat_status ranking_read_row(const struct ranking *ranking, leat_context *ctx,
                              leat_spell(ctx, ranking->terms[i].expression, "").text,
                              leat_utf8_excerpt(json.data, json.size).text);
         }
+        TRY(time_order_check(&ranking->terms[i].times, ctx, json));
         *order = joined_bytes(ctx, *order, order_of_value(ctx, &ranking->terms[i], json));
     }
     return LEAT_OK;

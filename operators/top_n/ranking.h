@@ -38,8 +38,8 @@ void ranking_finish(struct ranking *ranking);
 /* The bytes that these functions give are in scratch memory. */
 
 /** Checks a row, and gives its order without the bytes that break ties. */
-leat_status ranking_read_row(const struct ranking *ranking, leat_context *ctx,
-                             const leat_record *record, leat_bytes *order);
+leat_status ranking_read_row(struct ranking *ranking, leat_context *ctx, const leat_record *record,
+                             leat_bytes *order);
 /** Gives the end of the window of the row that was read last. */
 leat_status ranking_read_window(const struct ranking *ranking, leat_context *ctx, int64_t *end_ms);
 /** LEAT_ERR_RECORD if the store cannot take the order in this group. */

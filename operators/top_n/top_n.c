@@ -23,7 +23,7 @@ struct top_n {
 };
 
 /* Loads the group with whose prefix `place` begins. */
-static leat_status load_at(const struct top_n *top, leat_context *ctx, leat_bytes place,
+static leat_status load_at(struct top_n *top, leat_context *ctx, leat_bytes place,
                            struct group *group, int64_t *end_ms)
 {
     *group = (struct group){&top->ranking, ctx, top->store};
@@ -106,7 +106,7 @@ static leat_status process_change(struct group *group, const leat_record *record
 
 static leat_status process_row(struct group *group, const leat_record *record)
 {
-    const struct ranking *ranking = group->ranking;
+    struct ranking *ranking = group->ranking;
     leat_context *ctx = group->ctx;
     struct change change = {.row = record->value};
     int64_t end_ms = 0;
@@ -131,7 +131,7 @@ static leat_status process_row(struct group *group, const leat_record *record)
 
 static leat_status top_n_process(void *self, leat_context *ctx, const leat_record *record)
 {
-    const struct top_n *top = self;
+    struct top_n *top = self;
     struct group group = {&top->ranking, ctx, top->store, record->key};
     if (record->value.data == NULL) {
         if (!leat_param_given(ctx, "table")) {
@@ -194,7 +194,7 @@ static leat_bytes after_prefix(leat_context *ctx, leat_bytes prefix)
 
 static leat_status top_n_read(void *self, leat_context *ctx, leat_bytes from, leat_bytes to)
 {
-    const struct top_n *top = self;
+    struct top_n *top = self;
     to = bound_of(ctx, to);
     for (from = bound_of(ctx, from);;) {
         leat_cursor *cursor = NULL;
@@ -226,7 +226,7 @@ static leat_status rewrite_group(void *self, leat_context *ctx, const leat_recor
 static leat_status top_n_resume(void *self, leat_context *ctx, const leat_record *record,
                                 leat_bytes position)
 {
-    const struct top_n *top = self;
+    struct top_n *top = self;
     return rewrite_step(&(struct rewrite){&top->store, 1, rewrite_group, self}, ctx, record,
                         position);
 }

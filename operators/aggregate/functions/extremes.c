@@ -71,12 +71,14 @@ leat_status extreme_read(const struct call *call, const leat_json_field *field)
                                    &call->total->text);
     }
     call->total->text = column_json(field);
-    return LEAT_OK;
+    return time_order_check(&column->times, call->ctx, call->total->text);
 }
 
-static int compare_texts(leat_context *ctx, leat_bytes one, leat_bytes other)
+static int compare_texts(const struct call *call, leat_bytes one, leat_bytes other)
 {
-    int order = leat_bytes_compare(sorted_order(ctx, one), sorted_order(ctx, other));
+    const struct time_order *times = &call->column->times;
+    int order = leat_bytes_compare(sorted_order(call->ctx, times, one),
+                                   sorted_order(call->ctx, times, other));
     return order != 0 ? order : leat_bytes_compare(one, other);
 }
 
@@ -98,7 +100,7 @@ static leat_status add_with_text(const struct call *call, const struct total *la
     }
     if (!has_string(later)) {
         take_number(call, later);
-    } else if (!total->set || (compare_texts(call->ctx, later->text, total->text) > 0) ==
+    } else if (!total->set || (compare_texts(call, later->text, total->text) > 0) ==
                                   column_is_upper(call->column)) {
         total->set = true;
         total->text.size = 0;
@@ -138,7 +140,8 @@ leat_bytes extreme_entry(const struct call *call)
     }
     call->column->had_text |= has_string(call->total);
     unsigned char first = column_is_upper(call->column) ? BELOW_NUMBERS : ABOVE_NUMBERS;
-    struct stored_key order = stored_key_begin(call->ctx, sorted_order(call->ctx, json), 0);
+    struct stored_key order =
+        stored_key_begin(call->ctx, sorted_order(call->ctx, &call->column->times, json), 0);
     struct total entry = {.text = has_string(call->total) ? (leat_bytes){&first, 1}
                                                           : sorted_number(call)};
     total_append(call->ctx, &entry, stored_key_bytes(&order));

@@ -103,7 +103,8 @@ static void append_order(leat_context *ctx, struct total *order, const struct co
     total_append(ctx, order, (leat_bytes){&first, 1});
     size_t from = order->text.size;
     if (field != NULL) {
-        struct stored_key made = stored_key_begin(ctx, sorted_order(ctx, column_json(field)), 0);
+        struct stored_key made =
+            stored_key_begin(ctx, sorted_order(ctx, &term->times, column_json(field)), 0);
         total_append(ctx, order, stored_key_bytes(&made));
     }
     for (size_t i = from; term->descending && i < order->text.size; i++) {
@@ -149,6 +150,9 @@ leat_status ordered_read(const struct call *call, const leat_json_field *field)
         }
         if (by != NULL && column->terms[i].is_field && !column->found_conflict) {
             check_quoted_number(call, &column->terms[i], by);
+        }
+        if (by != NULL) {
+            TRY(time_order_check(&column->terms[i].times, call->ctx, column_json(by)));
         }
         append_order(call->ctx, &order, &column->terms[i], by);
     }

@@ -59,13 +59,12 @@ static leat_bytes order_of_number(leat_context *ctx, leat_bytes canonical)
 /* Strings are ordered by their class first. */
 enum text_class { TIME, INTERVAL, PLAIN };
 
-/* Sets `*us` to the instant of a time, as UTC if it has no offset, or to the length of an interval
- * in ISO 8601, which is how SQL writes one. */
-static enum text_class classify(leat_bytes text, int64_t *us)
+/* Sets `*us` to the instant of a time, or to the length of an interval in ISO 8601, which is how
+ * SQL writes one. */
+static enum text_class classify(const struct time_order *times, leat_bytes text, int64_t *us)
 {
     struct sql_value value;
-    if (sql_time_read(text, &value)) {
-        *us = value.time_us;
+    if (time_order_read(times, text, us)) {
         return TIME;
     }
     if (!sql_interval_read_iso(text, &value.interval)) {
@@ -76,7 +75,7 @@ static enum text_class classify(leat_bytes text, int64_t *us)
     return INTERVAL;
 }
 
-leat_bytes sorted_order(leat_context *ctx, leat_bytes json)
+leat_bytes sorted_order(leat_context *ctx, const struct time_order *times, leat_bytes json)
 {
     leat_bytes canonical = equality_canonical(ctx, json);
     char first = *(const char *)json.data;
@@ -86,7 +85,7 @@ leat_bytes sorted_order(leat_context *ctx, leat_bytes json)
     size_t quote = first == '"';
     leat_bytes text = {(const char *)canonical.data + quote, canonical.size - 2 * quote};
     int64_t us = 0;
-    enum text_class class = quote > 0 ? classify(text, &us) : PLAIN;
+    enum text_class class = quote > 0 ? classify(times, text, &us) : PLAIN;
     unsigned char head[2 + sizeof us] = {quote > 0 ? STRING : OTHER, (unsigned char)class};
     stored_put(head + 2, (uint64_t)us ^ sign_bit, sizeof us);
     struct total order = {.text = {head, class == PLAIN ? 2 : sizeof head}};

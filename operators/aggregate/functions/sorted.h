@@ -22,6 +22,6 @@ leat_bytes sorted_read_json(leat_context *ctx, leat_bytes value, leat_bytes *ord
 
 /** The order of a JSON value for ORDER BY, min and max. Among the strings, times come first, by
  *  their instant, and then intervals, by their length. */
-leat_bytes sorted_order(leat_context *ctx, leat_bytes json);
+leat_bytes sorted_order(leat_context *ctx, const struct time_order *times, leat_bytes json);
 
 #endif
