@@ -17,11 +17,6 @@ static bool is_local(const struct type *type)
     return type->kind == TYPE_DATE || type->is_local;
 }
 
-static bool is_untyped(const struct type *type)
-{
-    return type->kind == TYPE_TEXT || type->kind == TYPE_UNKNOWN || type->kind == TYPE_JSON;
-}
-
 /* Returns the kind of time that a string is, or KIND_NULL. */
 static enum value_kind kind_of_literal(struct tree *tree, const struct node *node)
 {
@@ -29,6 +24,14 @@ static enum value_kind kind_of_literal(struct tree *tree, const struct node *nod
     struct sql_value time = {KIND_NULL};
     (void)sql_time_read((leat_bytes){text, strlen(text)}, &time);
     return time.kind;
+}
+
+/* Returns whether it is a string of a time without an offset, or a TEXT that may be one. */
+static bool is_local_text(const struct scope *scope, const struct node *node)
+{
+    enum value_kind literal = kind_of_literal(scope->job->tree, node);
+    return node_is_constant(node) ? literal == KIND_DATE || literal == KIND_TIMESTAMP
+                                  : infer_type(scope, node)->kind == TYPE_TEXT;
 }
 
 static bool is_shipped_call(const struct scope *scope, const struct node *node)
@@ -43,16 +46,24 @@ static bool is_conversion(const struct scope *scope, const struct node *node)
     return node_calls(node, "timezone convert_tz") && is_shipped_call(scope, node);
 }
 
+/* These have no type unless their argument is a TEXT, but of a time they make a text too. */
+static bool edits_text(const struct node *node)
+{
+    return node_calls(node, "substr substring replace");
+}
+
 /* Without `time_zone`, some functions on times have no type, since that would change stored SQL. */
 static bool gives_instant(const struct scope *scope, const struct node *node)
 {
     const struct type *type = infer_type(scope, node);
     if (type->kind != TYPE_UNKNOWN || scope_column(scope, node) != NULL ||
-        is_conversion(scope, node)) {
+        is_conversion(scope, node) || edits_text(node)) {
         return type_is_instant(type);
     }
     const struct nodes operands = print_operands(scope->job->tree, node);
-    bool found = node_calls(node, "to_timestamp");
+    bool found = node_calls(node, "to_timestamp") ||
+                 (node_calls(node, "array_max array_min list_max list_min item_at") &&
+                  node->count > 0 && zones_has_instant(infer_type(scope, node->children[0])));
     for (int i = 0; !found && i < operands.count; i++) {
         found = gives_instant(scope, operands.items[i]);
     }
@@ -83,8 +94,8 @@ static enum use use_of_cast(const struct scope *scope, const struct node *node)
     if (to->kind == TYPE_DATE || to->kind == TYPE_CLOCK) {
         return gives_instant(scope, operand) || type_is_number(from) || literal == KIND_INSTANT
                    ? CERTAIN
-               : is_untyped(from) && operand->type != NODE_LITERAL ? POSSIBLE
-                                                                   : NO_USE;
+               : type_is_untyped(from) && operand->type != NODE_LITERAL ? POSSIBLE
+                                                                        : NO_USE;
     }
     if (!type_is_instant(to) || literal == KIND_INSTANT) {
         return NO_USE;
@@ -93,7 +104,7 @@ static enum use use_of_cast(const struct scope *scope, const struct node *node)
         return to->kind == TYPE_INSTANT ? CERTAIN : from->is_local ? NO_USE : POSSIBLE;
     }
     return from->kind == TYPE_TEXT ? use_of_making(scope, node)
-           : is_untyped(from)      ? POSSIBLE
+           : type_is_untyped(from) ? POSSIBLE
                                    : NO_USE;
 }
 
@@ -128,7 +139,7 @@ static enum use use_of_arithmetic(const struct scope *scope, const struct node *
 
 /* What a call has as those arguments that may be times. */
 struct time_arguments {
-    bool has_instant, has_local, has_number, has_text;
+    bool has_instant, has_local, has_number, has_text, has_local_text;
 };
 
 static struct time_arguments find_times(const struct scope *scope, const struct node *call,
@@ -142,8 +153,9 @@ static struct time_arguments find_times(const struct scope *scope, const struct 
             const struct type *type = infer_type(scope, argument);
             times.has_instant |= gives_instant(scope, argument);
             times.has_local |= is_local(type);
+            times.has_local_text |= is_local_text(scope, argument);
             times.has_number |= type_is_number(type);
-            times.has_text |= is_untyped(type);
+            times.has_text |= type_is_untyped(type);
         }
     }
     return times;
@@ -160,9 +172,9 @@ static enum use use_of_call(const struct scope *scope, const struct node *call)
     const struct time_arguments times = find_times(scope, call, use == USES_NO_TIME);
     switch (use) {
     case USES_NO_TIME: /* An instant becomes a text, or a part of JSON. */
-        return !times.has_instant || chooses(call)          ? NO_USE
-               : infer_type(scope, call)->kind == TYPE_TEXT ? CERTAIN
-                                                            : POSSIBLE;
+        return !times.has_instant || chooses(call)                              ? NO_USE
+               : infer_type(scope, call)->kind == TYPE_TEXT || edits_text(call) ? CERTAIN
+                                                                                : POSSIBLE;
     case USES_LOCAL_TEXT:
         return call->count == 1 && (times.has_number || times.has_instant)
                    ? NO_USE
@@ -179,9 +191,9 @@ static enum use use_of_call(const struct scope *scope, const struct node *call)
     case USES_CONVERSION:
         return POSSIBLE;
     default:
-        return times.has_local && times.has_instant ? CERTAIN
-               : times.has_local || times.has_text  ? POSSIBLE
-                                                    : NO_USE;
+        return (times.has_local || times.has_local_text) && times.has_instant ? CERTAIN
+               : times.has_local || times.has_text                            ? POSSIBLE
+                                                                              : NO_USE;
     }
 }
 
@@ -206,19 +218,41 @@ static bool gets_zone(const struct scope *scope, const struct node *node)
 
 /* ---- Operands that meet an instant ---- */
 
+/* Returns whether the operand is one of the values of a choice that gives an instant. */
+static bool is_chosen_as_instant(const struct scope *scope, const struct node *operand)
+{
+    const struct node *node = operand->parent;
+    bool has_conditions = node->type == NODE_CASE || node_calls(node, "if iif");
+    for (int i = 0; has_conditions && i + 1 < node->count; i += 2) {
+        if (node->children[i] == operand) {
+            return false;
+        }
+    }
+    return scope->job->is_local && node->type != NODE_ARITHMETIC &&
+           type_is_instant(infer_type(scope, node));
+}
+
 static enum use use_of_operand(const struct scope *scope, const struct node *operand)
 {
     const struct node *node = operand->parent;
-    bool compares = node->type >= NODE_COMPARE && node->type <= NODE_MATCH;
+    bool searches = node_calls(node, "array_contains array_position array_remove") &&
+                    operand != node->children[0];
+    bool compares = searches || (node->type >= NODE_COMPARE && node->type <= NODE_MATCH);
     if (!compares && node->type != NODE_CASE && node->type != NODE_CASE_OF && !chooses(node) &&
         (node->type != NODE_ARITHMETIC || node->operation != '-')) {
         return NO_USE;
     }
     const struct type *type = infer_type(scope, operand);
-    enum value_kind literal = kind_of_literal(scope->job->tree, operand);
-    enum use use = is_local(type) || literal == KIND_DATE || literal == KIND_TIMESTAMP ? CERTAIN
-                   : compares && is_untyped(type) && operand->type != NODE_LITERAL     ? POSSIBLE
-                                                                                       : NO_USE;
+    bool may_be_time = compares ? type_is_untyped(type) && operand->type != NODE_LITERAL
+                                : (type_is_untyped(type) || type_is_number(type)) &&
+                                      is_chosen_as_instant(scope, operand);
+    enum use use = is_local(type) || is_local_text(scope, operand) ? CERTAIN
+                   : may_be_time                                   ? POSSIBLE
+                                                                   : NO_USE;
+    if (searches) {
+        const struct type *item = infer_type(scope, node->children[0])->element;
+        return item != NULL && type_is_instant(item) ? use : NO_USE;
+    }
     for (int i = 0; use != NO_USE && i < node->count; i++) {
         if (node->children[i] != operand && gives_instant(scope, node->children[i])) {
             return use;
@@ -227,10 +261,26 @@ static enum use use_of_operand(const struct scope *scope, const struct node *ope
     return NO_USE;
 }
 
+/* The times within a ROW, an ARRAY or a MAP are texts in UTC, which only their type marks as such. */
+static bool loses_type(const struct scope *scope, const struct node *node,
+                       const struct node *operand)
+{
+    const struct type *type = scope->job->is_local ? infer_type(scope, operand) : NULL;
+    if (type == NULL || type_is_instant(type) || !zones_has_instant(type)) {
+        return false;
+    }
+    return (node->type == NODE_CALL || node->type == NODE_CAST || node->type == NODE_CASE ||
+            node->type == NODE_CASE_OF) &&
+           !zones_has_instant(infer_type(scope, node));
+}
+
 const char *calendar_print_operand(const struct scope *scope, const struct node *node,
                                    const struct node *operand)
 {
     struct job *job = scope->job;
+    if (loses_type(scope, node, operand)) {
+        return zones_add_offsets(job, print_unchecked(scope, operand), infer_type(scope, operand));
+    }
     bool meets_instant = job->is_local && use_of_operand(scope, operand) != NO_USE;
     if (!meets_instant && (job->zone == NULL || !gets_zone(scope, node) ||
                            !type_is_instant(infer_type(scope, operand)))) {

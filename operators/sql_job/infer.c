@@ -25,13 +25,25 @@ bool infer_is_aggregate(const struct job *job, const struct node *node)
                             : foreign_syntax_aggregate_fix(node) != NULL;
 }
 
+/* Returns the type of a choice between the two, or NULL. In a local zone, a text or a number
+   beside an instant becomes one, since a result of unknown type would show the clocks of UTC. */
+static const struct type *with_choice(const struct scope *scope, const struct type *one,
+                                      const struct type *other)
+{
+    const struct type *time = type_is_instant(one) ? one : other, *rest = time == one ? other : one;
+    return scope->job->is_local && type_is_instant(time) &&
+                   (type_is_untyped(rest) || type_is_number(rest))
+               ? time
+               : type_common(one, other);
+}
+
 /* The type of the children from `first` on, in steps. */
 static const struct type *common_type(const struct scope *scope, const struct node *node, int first,
                                       int step)
 {
     const struct type *type = type_of_kind(TYPE_NULL);
     for (int i = first; i < node->count && type != NULL; i += step) {
-        type = type_common(type, infer_type(scope, node->children[i]));
+        type = with_choice(scope, type, infer_type(scope, node->children[i]));
     }
     return type == NULL ? type_of_kind(TYPE_UNKNOWN) : type;
 }
@@ -40,7 +52,7 @@ static const struct type *type_of_case(const struct scope *scope, const struct n
 {
     const struct type *type = common_type(scope, node, 1, node->type == NODE_CASE_OF ? 1 : 2);
     if (node->type != NODE_CASE_OF && node->count % 2 == 1) {
-        type = type_common(type, infer_type(scope, node->children[node->count - 1]));
+        type = with_choice(scope, type, infer_type(scope, node->children[node->count - 1]));
     }
     return type == NULL ? type_of_kind(TYPE_UNKNOWN) : type;
 }

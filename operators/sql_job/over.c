@@ -4,6 +4,7 @@
 #include "calendar.h"
 #include "narrow.h"
 #include "precision.h"
+#include "zones.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -95,14 +96,25 @@ static const char *print_lag(const struct scope *scope, const struct node *call,
         refuse(tree, call->children[1]->token.at, "LAG looks back too far; write at most %d rows",
                JOB_ROW_LIMIT);
     }
-    for (int i = 0; i < count; i++) {
-        text_format(tree, &sql, i == 1 ? "%s%s" : "%s(%s)", i == 0 ? "lag(" : ", ",
-                    exact_sql(scope->job, print_result(scope, call->children[i]),
-                              infer_type(scope, call->children[i])));
-    }
     *type = infer_type(scope, call->children[0]);
-    const struct type *common =
-        count < 3 ? *type : type_common(*type, infer_type(scope, call->children[2]));
+    const struct type *fallback = count < 3 ? *type : infer_type(scope, call->children[2]);
+    bool places_default =
+        scope->job->is_local && type_is_instant(*type) && !type_is_instant(fallback);
+    if (scope->job->is_local && !type_is_instant(*type) && type_is_instant(fallback)) {
+        refuse(tree, call->token.at,
+               "only the default of this LAG is a TIMESTAMP; add a CAST to TIMESTAMPTZ to its "
+               "first argument");
+    }
+    for (int i = 0; i < count; i++) {
+        const char *argument = exact_sql(scope->job, print_result(scope, call->children[i]),
+                                         infer_type(scope, call->children[i]));
+        if (i == 2 && places_default) {
+            argument = zones_apply(scope->job, scope->job->zone,
+                                   tree_format(tree, "(%s)::timestamptz", argument));
+        }
+        text_format(tree, &sql, i == 1 ? "%s%s" : "%s(%s)", i == 0 ? "lag(" : ", ", argument);
+    }
+    const struct type *common = count < 3 || places_default ? *type : type_common(*type, fallback);
     *type = common != NULL ? common : *type;
     return tree_format(tree, "%s)", text_string(&sql));
 }

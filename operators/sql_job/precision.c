@@ -173,7 +173,7 @@ void precision_aggregate_by(struct job *job, struct entry *node, const struct co
     }
 }
 
-/* Lets the sources of a time column warn if it has microseconds. */
+/* Lets the sources of a time column fail a record in which it has microseconds. */
 static void watch_sources(struct job *job, struct lineage *time)
 {
     if (time == NULL || time->is_truncated) {

@@ -24,7 +24,8 @@ const struct column *precision_find_time(const struct relation *relation);
 /** These let a sorter, or an `aggregate`, order by the microseconds of a column. They take NULL. */
 void precision_sort_by(struct job *job, struct entry *node, const struct column *time);
 void precision_aggregate_by(struct job *job, struct entry *node, const struct column *time);
-/** Refuses a time that is declared with more places, for a construct that goes by milliseconds. */
+/** For a construct that goes by milliseconds: refuses a time that is declared with more places. If
+ *  it is declared with none, a record that has more will fail. */
 void precision_check_milliseconds(struct job *job, const struct relation *relation,
                                   const char *construct, const char *at);
 

@@ -5,6 +5,7 @@
 #include "precision.h"
 #include "row_fields.h"
 #include "windows.h"
+#include "zones.h"
 
 #include <string.h>
 #include <strings.h>
@@ -313,7 +314,10 @@ static void add_branch(struct job *job, struct relation *all, const struct relat
                    "a CAST to TIMESTAMPTZ there",
                    column->name);
         }
-        if (type == NULL) {
+        /* Without their type, instants would show the clocks of UTC. */
+        bool loses_zone = type != NULL && job->is_local && !zones_has_instant(type) &&
+                          (zones_has_instant(column->type) || zones_has_instant(other->type));
+        if (type == NULL || loses_zone) {
             refuse(job->tree, at, "the column \"%s\" is %s here, but %s before; add a CAST",
                    column->name, other->type->name, column->type->name);
         }

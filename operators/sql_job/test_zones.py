@@ -42,7 +42,7 @@ class WithoutTimeZone(Case):
     def test_a_calendar_is_refused_with_both_zones(self):
         for sql in ("hour(u)", "CAST(t AS DATE)", "t > TIMESTAMP '2026-03-02 00:00:00'", "t > d", "t + INTERVAL '1' DAY",
                     "date_trunc('day', t)", "'at ' || t", "hour(to_timestamp(epoch(t)))", "t AT TIME ZONE 'Asia/Shanghai'",
-                    "convert_tz(u, 'Asia/Shanghai', 'UTC')"):
+                    "convert_tz(u, 'Asia/Shanghai', 'UTC')", "u > concat(d)", "substr(u, 1, 10)", "timestampdiff(HOUR, '2026-03-02 00:00', u)"):
             self.write(ZONED, f"SELECT {sql} AS x FROM s")
             self.assertRegex(self.job.check(code=2), "SET time_zone = 'Asia/Shanghai', or SET time_zone = 'UTC'", sql)
 
@@ -148,6 +148,24 @@ class Numbers(Case):
                          [["2024-05-01T08:00:00", "2024-05-01T08:00:00.000001"]])
 
 
+class MixedTypes(Case):
+    HEAD = BERLIN + "CREATE SOURCE s (t TIMESTAMP, w TIMESTAMP, x TEXT, a ARRAY<TIMESTAMP>, j JSON, WATERMARK FOR t AS t);"
+    TEXT, SHOWN = "2026-03-02 00:30", "2026-03-02T00:30:00+01:00"
+
+    def test_an_instant_keeps_its_zone_beside_a_text_and_within_an_array(self):
+        row = {"t": self.TEXT, "w": None, "x": self.TEXT, "a": [self.TEXT], "j": {"q": self.TEXT}}
+        times = (f"coalesce(t, '{self.TEXT}')", "coalesce(w, x)", "if(j.no, w, j.q)", "CASE WHEN true THEN t ELSE x END", "coalesce(t, 1772380800000)",
+                 "array_max(a)", "array_join(a, ',')", "a->>0", f"lag(t, 1, '{self.TEXT}') OVER (ORDER BY t)")
+        columns = ", ".join(f"{sql} AS c{i}" for i, sql in enumerate(times))
+        self.assertEqual(self.tried(self.HEAD, f"SELECT {columns}, hour(coalesce(t, x)) AS h, array_contains(a, t) AS b, "
+                                               "array_contains(a, x) AS c, substr(t, 1, 10) = '2026-03-02' AS d FROM s", row),
+                         [[self.SHOWN] * len(times) + [0, True, True, True]])
+
+    def test_a_union_with_an_unknown_type_needs_a_cast(self):
+        self.write(self.HEAD, "SELECT t FROM s UNION ALL SELECT j.q FROM s")
+        self.assertIn("add a CAST", self.job.check(code=2))
+
+
 class InJson(Case):
     def define(self, select, source_zone=None, **keys):
         self.job.write({"application": "j", "broker": {"kind": "local", "directory": "data"}, "state": {"directory": "state"},
@@ -170,6 +188,18 @@ class InJson(Case):
             self.assertIn("its source names another zone", self.run_on(TRIP, code=1), sql)
         self.define("hour(timestamp) AS x, timestamp > '2026-03-01 16:59' AS y", "Asia/Tokyo", time_zone="Europe/Berlin")
         self.assertEqual(self.run_on(TRIP), [[17, True]])
+
+    def test_a_text_without_an_offset_is_sorted_in_the_zone_of_the_job(self):
+        early, late = "2026-03-02 08:00", "2026-03-02T01:00:00Z"
+        for use, params, column in (("aggregate", {"columns": ["min(u) AS m"]}, 0), ("aggregate", {"columns": ["min_by(u, u) AS m"]}, 0),
+                                    ("over", {"columns": ["min(u) OVER (ROWS BETWEEN 5 PRECEDING AND CURRENT ROW) AS m"]}, -1),
+                                    ("top_n", {"order_by": ["u"], "limit": 1}, 1)):
+            node = {"use": use, "from": "s", "params": params}
+            records = [{"t": late, "u": late}, {"t": late, "u": early}]
+            self.define(node, time_zone="Asia/Tokyo")
+            self.assertEqual(self.run_on(*records, key="k")[-1][column], early, params)
+            self.define(node, "Asia/Tokyo")
+            self.assertIn("give the file that time_zone", self.run_on(*records, key="k", code=1), params)
 
     def test_a_calendar_needs_the_zone_of_the_job(self):
         self.define("month(t) AS x", "Asia/Tokyo")

@@ -88,6 +88,12 @@ static inline bool type_is_instant(const struct type *type)
     return type->kind == TYPE_INSTANT || (type->kind == TYPE_TIMESTAMP && !type->is_local);
 }
 
+/** Whether a value of it may be the text of a time. */
+static inline bool type_is_untyped(const struct type *type)
+{
+    return type->kind == TYPE_TEXT || type->kind == TYPE_UNKNOWN || type->kind == TYPE_JSON;
+}
+
 /** Whether it is a time or a TIME, or has one at any depth. */
 bool type_has_time(const struct type *type);
 

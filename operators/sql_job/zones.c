@@ -180,11 +180,12 @@ void zones_declare(struct job *job, const struct job_statement *statement, struc
     }
 }
 
-static bool has_instant(const struct type *type)
+bool zones_has_instant(const struct type *type)
 {
-    bool found = type_is_instant(type) || (type->element != NULL && has_instant(type->element));
+    bool found =
+        type_is_instant(type) || (type->element != NULL && zones_has_instant(type->element));
     for (int i = 0; i < type->fields.count; i++) {
-        found |= has_instant(type->fields.items[i].type);
+        found |= zones_has_instant(type->fields.items[i].type);
     }
     return found;
 }
@@ -197,7 +198,7 @@ static void tell_of_local_columns(struct job *job, const struct definition *sour
     for (int i = 0; i < source->relation.columns.count; i++) {
         const struct column *column = &source->relation.columns.items[i];
         if (column->zone != NULL && column->declaration->zone == NULL &&
-            has_instant(column->type) && !column_is_timestamp(column) &&
+            zones_has_instant(column->type) && !column_is_timestamp(column) &&
             (column->meaning.key_part != 0 ||
              (!column->meaning.is_time && column->lineage->is_read &&
               (may_stay_local || column->derivation != NULL)))) {
@@ -244,13 +245,18 @@ static const char *add_offsets(struct job *job, const char *sql, const char *ste
     return sql;
 }
 
+const char *zones_add_offsets(struct job *job, const char *sql, const struct type *type)
+{
+    return add_offsets(job, sql, "", type);
+}
+
 const char *zones_show(struct job *job, struct relation view, const char *name, const char *at)
 {
     struct text results = {0};
     for (int i = 0; job->zone != NULL && i < view.columns.count; i++) {
         const struct column *column = &view.columns.items[i];
         const char *field = column_of_field(job, "value", column->name, column->type).path;
-        const char *sql = add_offsets(job, field, "", column->type);
+        const char *sql = zones_add_offsets(job, field, column->type);
         if (sql != field) {
             text_format(job->tree, &results, ", %s", result_sql(job, sql, column->name));
         }

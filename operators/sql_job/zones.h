@@ -31,5 +31,9 @@ void zones_take_unconverted(struct job *job, struct column *column);
 /** Returns a node with the rows of a view, in which the times have the offset of the job's zone.
  *  With a `name`, it adds a node of that name even if there are no times. */
 const char *zones_show(struct job *job, struct relation view, const char *name, const char *at);
+/** Returns whether the type is an instant, or has one at any depth. */
+bool zones_has_instant(const struct type *type);
+/** Returns the SQL of the value in which each instant has the offset of the job's zone. */
+const char *zones_add_offsets(struct job *job, const char *sql, const struct type *type);
 
 #endif
