@@ -207,11 +207,11 @@ static enum status compute(const struct config_source *source, struct source_rea
     int64_t us = 0;
     bool has_time = source->computed_time->compute(source->computed_time, record, &us, &wrong);
     ensure(has_time || !wrong.is_fatal); /* The framework, too, ends when memory is short. */
-    if (source->row.whole_ms && us % 1000 != 0 && reading.warnings != NULL) {
-        warnings_once(reading.warnings, source->name, "whole_ms",
-                      "the time column %s has microseconds, but SESSION and AS OF go by whole "
-                      "milliseconds; CAST it to the precision 3 if that is enough",
-                      source->timestamp);
+    if (has_time && source->row.whole_ms && us % 1000 != 0) {
+        return error_set(error, STATUS_BAD_RECORD, ERROR_OTHER,
+                         "the time column %s has microseconds, but SESSION and AS OF go by whole "
+                         "milliseconds; CAST it to the precision 3 if that is enough",
+                         source->timestamp);
     }
     if (has_time && us >= 0) {
         *ms = us / 1000;

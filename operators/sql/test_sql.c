@@ -97,15 +97,13 @@ Test(sql, sets_the_timestamp)
     expect_bad("SELECT '5' AS timestamp", "", "timestamp is \"5\"");
 }
 
-Test(sql, warns_of_a_timestamp_that_looks_like_seconds)
+Test(sql, fails_a_timestamp_that_looks_like_seconds)
 {
-    leat_driver *driver =
-        open_driver(PARAMS("select", "SELECT value->>'t' AS timestamp FROM record"));
-    send_text(driver, "k", "{\"t\":1700000000000}");
-    expect_warning(driver, "seconds", NULL);
-    send_text(driver, "k", "{\"t\":1700000000}");
-    expect_warning(driver, "seconds", "multiply it by 1000");
-    leat_driver_destroy(driver);
+    expect_bad("SELECT 1700000000 AS timestamp", "", "multiply it by 1000");
+    cr_assert_eq(timestamp_of("SELECT to_timestamp(1700000000 / 1000.0) AS timestamp", 1),
+                 1700000000);
+    cr_assert_eq(timestamp_of("SELECT timestamp + 5 AS timestamp FROM record", 1700000000),
+                 1700000005);
 }
 
 Test(sql, replaces_and_removes_headers)

@@ -62,12 +62,20 @@ static bool read_bytes(struct statement *statement, int index, leat_bytes *bytes
     return true;
 }
 
+static bool looks_like_seconds(int64_t ms)
+{
+    return ms >= 1000000000 && ms < 10000000000;
+}
+
 static bool read_timestamp(struct statement *statement, int index, int64_t *timestamp_ms)
 {
     struct database *database = statement->database;
     struct sql_value *value = &database->result;
-    if (!statement_column(statement, index, value) ||
-        !statement_make_ms(statement, "timestamp", value)) {
+    if (!statement_column(statement, index, value)) {
+        return false;
+    }
+    bool is_number = value->kind == KIND_INTEGER;
+    if (!statement_make_ms(statement, "timestamp", value)) {
         return false;
     }
     if (value->kind == KIND_NULL) {
@@ -80,12 +88,14 @@ static bool read_timestamp(struct statement *statement, int index, int64_t *time
                         "\"; expected an INTEGER of ms since 1970, or NULL",
                         value->integer);
     }
-    if (value->integer >= 1000000000 && value->integer < 10000000000) {
-        leat_warn_once(database->row.ctx, "seconds",
-                       "the column timestamp is %" PRId64
-                       ", which is in 1970 as milliseconds; if it "
-                       "counts seconds, multiply it by 1000",
-                       value->integer);
+    /* The record's own time shows whether the job is at home in 1970. */
+    if (is_number && looks_like_seconds(value->integer) &&
+        (database->row.record == NULL || !looks_like_seconds(database->row.record->timestamp_ms))) {
+        return sql_fail(
+            &database->context,
+            "the column timestamp is %" PRId64 ", which is in 1970 as milliseconds; if it "
+            "counts seconds, multiply it by 1000, and else write to_timestamp(x / 1000.0)",
+            value->integer);
     }
     *timestamp_ms = value->integer > 0 ? value->integer : *timestamp_ms;
     return true;

@@ -189,14 +189,14 @@ class Times(Case):
                          [["2026-03-01", {"t": "2026-03-01T01:00:00Z", "l": [None, "2026-02-28T15:00:00"]}]])
         self.assertEqual(self.tried(sql.format("HOUR(convert_tz(x, 'UTC', 'Asia/Tokyo')) AS h"), records), [[5]])
 
-    def test_a_session_and_a_version_warn_only_if_a_time_has_microseconds(self):
+    def test_a_session_and_a_version_fail_only_if_a_time_has_microseconds(self):
         sql = "CREATE SOURCE s (k INT, t {}, WATERMARK FOR t AS t); CREATE VIEW v AS SELECT count(*) AS n FROM {};" + SINK
         for rows in ("SESSION(s, t, INTERVAL '1' HOUR) GROUP BY window_end",
                      "s JOIN (SELECT k, t AS u FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY k ORDER BY t DESC) AS r FROM s) "
                      "WHERE r = 1) FOR SYSTEM_TIME AS OF s.t AS l USING (k)"):
-            for type_, part, warns in ("TIMESTAMP", "0009", True), ("TIMESTAMP", "009", False), ("TIMESTAMP(3)", "0009", False):
-                self.tried(sql.format(type_, rows), f"k,t\n1,2024-05-01 09:00:00.{part}\n")
-                self.assertEqual("go by whole milliseconds" in self.warnings, warns, rows)
+            for type_, part, code in ("TIMESTAMP", "0009", 1), ("TIMESTAMP", "009", 0), ("TIMESTAMP(3)", "0009", 0):
+                self.tried(sql.format(type_, rows), f"k,t\n1,2024-05-01 09:00:00.{part}\n", code=code)
+                self.assertEqual("go by whole milliseconds" in self.log, code == 1, rows)
 
 
 class Files(Case):

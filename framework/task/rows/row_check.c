@@ -20,7 +20,7 @@ struct row_check {
     const struct config_source *source; /* It is NULL for an operator. */
     struct row_key *key;                /* It is NULL for a stream. */
     struct row_times *times;            /* It is NULL if no time is converted. */
-    struct row_field watched; /* It has a name while the time column is checked for microseconds. */
+    struct row_field watched; /* It has a name if the time column is checked for microseconds. */
     struct row_edits edits;
     struct leat_picks own_picks; /* They scan a value that the task's nodes do not share. */
     leat_record changed;
@@ -158,17 +158,24 @@ static void keep_texts(struct row_check *check, leat_bytes value)
     }
 }
 
-static void watch_time(const struct task *task, struct row_check *check,
-                       const leat_json_field *time)
+/* Returns false if the record has failed. */
+static bool check_whole_ms(struct task *task, struct row_check *check, struct leat_picks *picks,
+                           leat_bytes value)
 {
-    if (row_times_has_microseconds(check->source, time)) {
-        check->watched.name = (leat_bytes){0};
-        warnings_once(task->program->warnings, check->source->name, "whole_ms",
-                      "the time %s has microseconds, but SESSION and AS OF go by whole "
-                      "milliseconds; declare %s with the precision 3 if that is enough",
-                      leat_utf8_excerpt(time->text.data, time->text.size).text,
-                      check->source->timestamp);
+    leat_json_field time = *row_field_find(&check->watched, picks, value);
+    if (time.kind == LEAT_JSON_ABSENT) { /* The time lies within a ROW. */
+        time = (leat_json_field){.name = check->source->timestamp, .path = true};
+        (void)leat_json_find(value, &time, 1, &(size_t){0});
     }
+    if (row_times_has_microseconds(check->source, &time)) {
+        (void)task_fail(task, check->node->owner, STATUS_BAD_RECORD, ERROR_OTHER,
+                        "the time %s has microseconds, but SESSION and AS OF go by whole "
+                        "milliseconds; declare %s with the precision 3 if that is enough",
+                        leat_utf8_excerpt(time.text.data, time.text.size).text,
+                        check->source->timestamp);
+        return false;
+    }
+    return true;
 }
 
 /* Returns false if the record has failed. A change event may lack a large, unchanged column. */
@@ -199,7 +206,8 @@ static const leat_record *check_fields(struct task *task, struct row_check *chec
     if (!leat_picks_scan(picks, value)) {
         return record;
     }
-    if (!check_not_null(task, check, picks, value) || !check_objects(task, check, picks, value)) {
+    if (!check_not_null(task, check, picks, value) || !check_objects(task, check, picks, value) ||
+        (check->watched.name.data != NULL && !check_whole_ms(task, check, picks, value))) {
         return NULL;
     }
     const char *wrong = check->key == NULL
@@ -209,14 +217,6 @@ static const leat_record *check_fields(struct task *task, struct row_check *chec
         (void)row_edits_apply(&check->edits, value);
         (void)task_fail(task, check->node->owner, STATUS_BAD_RECORD, ERROR_OTHER, "%s", wrong);
         return NULL;
-    }
-    if (check->source != NULL && check->watched.name.data != NULL) {
-        leat_json_field time = *row_field_find(&check->watched, picks, value);
-        if (time.kind == LEAT_JSON_ABSENT) { /* The time lies within a ROW. */
-            time = (leat_json_field){.name = check->source->timestamp, .path = true};
-            (void)leat_json_find(value, &time, 1, &(size_t){0});
-        }
-        watch_time(task, check, &time);
     }
     wrong =
         check->times == NULL ? NULL : row_times_convert(check->times, picks, value, &check->edits);

@@ -334,8 +334,7 @@ static const struct config_key row_keys[] = {
      .type = KEY_BOOLEAN,
      .default_text = "false",
      MEMBER(struct config_row, whole_ms),
-     .summary =
-         "of a source: warn if its `timestamp` has microseconds, which a node downstream ignores"},
+     .summary = "of a source: a record fails if its `timestamp` has microseconds"},
     {.name = "time",
      .type = KEY_STRING,
      MEMBER(struct config_row, time),

@@ -214,8 +214,8 @@ static leat_status bind_statement(struct records *records, const struct session 
         const char *name = query->parameters[i].name;
         struct query_value *value = &records->values[i];
         if (place.time != TIME_NONE && place.bare && value->kind == QUERY_TEXT) {
-            value->bytes = times_settle_offset(
-                ctx, (struct time_place){place.time, SQL_MYSQL, name}, value->bytes);
+            TRY(times_settle_offset(ctx, (struct time_place){place.time, SQL_MYSQL, name},
+                                    &value->bytes));
         }
         TRY(values_convert(ctx, place, name, value, &cells[i]));
     }
@@ -231,9 +231,8 @@ static leat_status bind_row(struct records *records, const struct session *sessi
         struct place place = records->column_places[row->columns[i]];
         const struct upsert_column *column = &records->table.columns[row->columns[i]];
         if (place.time != TIME_NONE) {
-            row->values[i].bytes =
-                times_settle_offset(ctx, (struct time_place){place.time, SQL_MYSQL, column->name},
-                                    row->values[i].bytes);
+            TRY(times_settle_offset(ctx, (struct time_place){place.time, SQL_MYSQL, column->name},
+                                    &row->values[i].bytes));
         }
         TRY(values_convert(ctx, place, column->name, &row->values[i], &cells[i]));
         if (column->key) {

@@ -219,12 +219,12 @@ Test(postgresql, upsert_takes_identity_columns_and_deferrable_keys)
 Test(postgresql, stores_the_time_that_was_meant)
 {
     cases_check_times(&db, "timestamp");
-    static const char value[] = "{\"at\":\"2024-05-01 12:00:00 CEST\"}";
-    cases_expect_warning(&db, PARAMS("write", "UPDATE event SET at = :value.at"), value,
-                         "offset::value.at", "Write it in ISO 8601");
-    cases_expect_warning(
-        &db, PARAMS("write", "UPDATE event SET at = :value.at::timestamptz AT TIME ZONE 'UTC'"),
-        value, "offset::value.at", NULL);
+    static const char record[] = "1 {\"at\":\"2024-05-01 12:00:00 CEST\"}";
+    cases_expect(&db, PARAMS("write", "UPDATE event SET at = :value.at"), record,
+                 "failed at 0: would drop that of");
+    cases_expect(&db,
+                 PARAMS("write", "UPDATE event SET at = :value.at::timestamptz AT TIME ZONE 'UTC'"),
+                 record, "written");
     (void)database_ask("CREATE TABLE many (id int PRIMARY KEY, ats timestamp[])");
     cases_expect(&db, PARAMS("upsert", "many"), "1 {\"ats\":[\"2024-05-01T12:00+02\",null]}",
                  "written");

@@ -217,8 +217,7 @@ static leat_status settle_time(Oid base, leat_context *ctx, const char *name,
 {
     const struct time_place place = {time_of(base), SQL_POSTGRESQL, name};
     leat_status status = times_check_number(ctx, place, value);
-    value->bytes = times_settle_offset(ctx, place, value->bytes);
-    return status;
+    return status == LEAT_OK ? times_settle_offset(ctx, place, &value->bytes) : status;
 }
 
 /* The literal of an array while it is written. */

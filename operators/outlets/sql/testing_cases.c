@@ -418,8 +418,8 @@ void cases_check_times(const struct database *database, const char *local)
                  "5 {\"at\":\"2024-02-29T23:30:00.123456\"}",
                  "written");
     cases_expect_answer(database, "SELECT DISTINCT at FROM event", "2024-02-29 23:30:00.123456");
-    cases_expect_warning(database, upsert, "{\"id\":1,\"at\":\"2024-03-01T01:30:00+02:00\"}",
-                         "offset:at", NULL);
+    cases_expect(database, upsert, "1 {\"clock\":\"01:30:00+02:00\"}",
+                 "failed at 0: column clock has no time zone");
     cases_expect_rows(database, "UPDATE event SET at = :value.at WHERE id = 2",
                       "2 {\"at\":\"2024-03-01T01:30:00.123456+02:00\"}",
                       "SELECT at FROM event WHERE id = 2", "2024-02-29 23:30:00.123456");

@@ -3,6 +3,7 @@
 
 #include "record/ascii.h"
 #include "record/extensions/time_zone.h"
+#include "record/time/zone.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -139,35 +140,37 @@ static bool convert(leat_context *ctx, const leat_zone *from, const leat_zone *t
     return true;
 }
 
-leat_bytes times_settle_offset(leat_context *ctx, struct time_place place, leat_bytes text)
+leat_status times_settle_offset(leat_context *ctx, struct time_place place, leat_bytes *text)
 {
     bool mysql = place.dialect == SQL_MYSQL, is_instant = place.kind == TIME_INSTANT;
-    if (text.size == 0 || (is_instant && !mysql)) {
-        return text;
+    if (text->size == 0 || (is_instant && !mysql)) {
+        return LEAT_OK;
     }
     const leat_zone *job = leat_time_zone(ctx).rules;
-    bool has_z = ((const char *)text.data)[text.size - 1] == 'Z';
-    enum zone zone = has_z ? ZONE_UTC : find_zone(text);
+    bool has_z = ((const char *)text->data)[text->size - 1] == 'Z';
+    enum zone zone = has_z ? ZONE_UTC : find_zone(*text);
     /* MariaDB refuses every zone, even Z, and may not know the job's. So its session is in UTC. */
     bool needs_other = is_instant ? zone == ZONE_OTHER || (zone == ZONE_UTC && !has_z) ||
                                         (zone == ZONE_NONE && job != NULL)
                        : zone == ZONE_NONE ? false
                        : job != NULL       ? true
                                            : place.kind == TIME_LOCAL && !has_z;
-    if (needs_other && place.kind != TIME_CLOCK &&
-        convert(ctx, job, is_instant ? NULL : job, &text)) {
-        return text;
+    if (needs_other && convert(ctx, job, is_instant ? NULL : job, text)) {
+        return LEAT_OK;
     }
-    if (zone == ZONE_OTHER && !mysql && place.kind != TIME_DATE) {
-        char id[ID_SIZE];
-        (void)snprintf(id, sizeof id, "offset:%s", place.name);
-        leat_warn_once(
-            ctx, id,
-            "%s%s has no time zone, so the server drops the zone of %s. Write it in ISO 8601, give "
-            "the "
-            "column a type with a zone, or cut the offset off if the local time is meant",
+    /* Without time_zone, a date is the one that the text shows. */
+    bool loses_zone = zone == ZONE_OTHER
+                          ? job != NULL || place.kind != TIME_DATE
+                          : zone == ZONE_UTC && job != NULL && !leat_zone_is_utc(job);
+    if (loses_zone && !is_instant) {
+        return leat_fail(
+            ctx, LEAT_ERR_RECORD,
+            "%s%s has no time zone, and would drop that of %s; %sgive the column a type "
+            "with a zone, or cut the zone off if the local time is meant",
             is_column(place) ? "column " : "", place.name,
-            leat_utf8_excerpt(text.data, text.size).text);
+            leat_utf8_excerpt(text->data, text->size).text,
+            needs_other ? "write a date and a time in ISO 8601, " : "");
     }
-    return (leat_bytes){text.data, text.size - (mysql && has_z)};
+    text->size -= mysql && has_z;
+    return LEAT_OK;
 }

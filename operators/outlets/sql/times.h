@@ -26,8 +26,8 @@ struct time_place {
  * one that may be. */
 leat_status times_check_number(leat_context *ctx, struct time_place place,
                                const struct query_value *value);
-/** Returns the text for the server. A time with an offset becomes the local time of the job's zone,
- * or of UTC, if its place has no zone. It warns of a text that it cannot convert. */
-leat_bytes times_settle_offset(leat_context *ctx, struct time_place place, leat_bytes text);
+/** Sets the text for the server. A time with an offset becomes the local time of the job's zone, or
+ * of UTC, if its place has no zone. LEAT_ERR_RECORD for a zone that the server would drop. */
+leat_status times_settle_offset(leat_context *ctx, struct time_place place, leat_bytes *text);
 
 #endif
