@@ -34,7 +34,7 @@ struct clause {
         bool is_settled; /* It had a value, or the node has warned of it. */
         char form[KEY_FORM_ITEM_SIZE];
     } * by;
-    bool is_read_back; /* `select` writes the item, and has not been warned of. */
+    bool is_read_back; /* `select` writes the item, with the kind that its key suggests. */
     bool has_condition;
     char *columns; /* The text of `select`. NULL = none. */
     struct group *group;
@@ -302,58 +302,59 @@ static void observe_item(const struct clause *clause, leat_context *ctx, size_t 
 }
 
 /* The record fails here, since no edit of `where` or `by` reaches it after the repartition. */
-static leat_status refuse_null(leat_context *ctx, size_t index)
+static leat_status refuse_null(const struct clause *clause, leat_context *ctx, size_t index)
 {
-    return leat_fail(ctx, LEAT_ERR_RECORD,
-                     "by: \"%.100s\" is NULL, but the node needs a key to tell its records apart; "
-                     "leave such records out with %s on the node. If NULL is a value like any "
-                     "other, write coalesce(x, '') for that item, and run topology reset if the "
-                     "node has state",
-                     leat_param_item(ctx, "by", index),
-                     leat_words_either(ctx, "\"where\"", "where in the WITH"));
+    return leat_fail(
+        ctx, LEAT_ERR_RECORD,
+        "by: \"%.100s\" is NULL, but the node needs a key to tell its records apart; "
+        "leave such records out with %s on the node. If NULL is a value like any "
+        "other, write %s if the node has state",
+        leat_param_item(ctx, "by", index), leat_words_either(ctx, "\"where\"", "where in the WITH"),
+        clause->by_count > 1 ? "json_array(a, b) in place of the list, with to_json(x) for a field "
+                               "that is true or false, and run once with --keep-state"
+                             : "coalesce(x, ''), and run topology reset");
 }
 
-static void warn_of_kind(struct clause *clause, leat_context *ctx, leat_bytes item)
+static leat_status refuse_kind(leat_context *ctx, leat_bytes item, bool is_text)
 {
-    bool is_text = expressions_gave_text(clause->expressions, 0);
     const char *by = leat_param_item(ctx, "by", 0), *quote = is_text ? "\"" : "";
-    clause->is_read_back = false;
-    leat_warn_once(ctx, "key_kind",
-                   "select: %.100s is %s%s%s in a record, but a key has no type, so the result has "
-                   "%s; write %s(%.100s)::text%s in select, or make it a column with first(%.100s)",
-                   by, quote, leat_utf8_excerpt(item.data, item.size).text, quote,
-                   is_text ? "it without quotes" : "it as a text", is_text ? "" : "json(", by,
-                   is_text ? "" : ")", by);
+    return leat_fail(ctx, LEAT_ERR_RECORD,
+                     "select: %.100s is %s%s%s, but a key has no type, so the result would have "
+                     "%s; write %s(%.100s)::text%s for it in select, which keeps the state",
+                     by, quote, leat_utf8_excerpt(item.data, item.size).text, quote,
+                     is_text ? "it without quotes" : "it as a text", is_text ? "" : "json(", by,
+                     is_text ? "" : ")");
 }
 
 /* Where NULL is a key, the text null gets quotes, as do the texts that this would give. */
-static leat_bytes single_key(struct clause *clause, leat_context *ctx, leat_bytes item)
+static leat_status single_key(const struct clause *clause, leat_context *ctx, leat_bytes item,
+                              leat_bytes *key)
 {
+    *key = item;
     if (group_key_is_null(item) && !clause->join && !clause->needs_key &&
         expressions_gave_text(clause->expressions, 0)) {
         char *quoted = memset(leat_scratch(ctx, item.size + 2), '"', item.size + 2);
         memcpy(quoted + 1, item.data, item.size);
-        return (leat_bytes){quoted, item.size + 2};
+        *key = (leat_bytes){quoted, item.size + 2};
+    } else if (clause->is_read_back &&
+               group_key_is_text(item) != expressions_gave_text(clause->expressions, 0)) {
+        return refuse_kind(ctx, item, !group_key_is_text(item));
     }
-    if (clause->is_read_back &&
-        group_key_is_text(item) != expressions_gave_text(clause->expressions, 0)) {
-        warn_of_kind(clause, ctx, item);
-    }
-    return item;
+    return LEAT_OK;
 }
 
 /* Leaves `*key` alone if `by` only regroups. */
 static leat_status compute_key(struct clause *clause, leat_context *ctx, leat_bytes *key)
 {
     if (clause->by_count == 0) {
-        return clause->needs_key && key->data == NULL ? refuse_null(ctx, 0) : LEAT_OK;
+        return clause->needs_key && key->data == NULL ? refuse_null(clause, ctx, 0) : LEAT_OK;
     }
     leat_bytes *items = leat_scratch(ctx, clause->by_count * sizeof *items);
     bool has_null = false;
     for (size_t i = 0; i < clause->by_count; i++) {
         TRY(expressions_get(clause->expressions, i, &items[i]));
         if (items[i].data == NULL && clause->needs_key) {
-            return refuse_null(ctx, i);
+            return refuse_null(clause, ctx, i);
         }
         if (!clause->by[i].is_settled) {
             observe_item(clause, ctx, i, items[i].data == NULL);
@@ -368,8 +369,10 @@ static leat_status compute_key(struct clause *clause, leat_context *ctx, leat_by
         *key = (leat_bytes){0};
     } else if (clause->by_count > 1) {
         *key = list_key(ctx, items, clause->by_count);
+    } else if (has_null) {
+        *key = (leat_bytes){"null", 4};
     } else {
-        *key = has_null ? (leat_bytes){"null", 4} : single_key(clause, ctx, items[0]);
+        return single_key(clause, ctx, items[0], key);
     }
     return LEAT_OK;
 }

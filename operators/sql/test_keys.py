@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""An empty text is a key like any other, and a key that loses a kind, or a name that cannot exist, gives a warning."""
+"""An empty text is a key like any other, equal values have one key, and a key that loses its kind fails."""
 
+import json
+import re
 import unittest
 
 import harness
@@ -70,12 +72,13 @@ class Keys(harness.TestCase):
         self.assertEqual(self.groups(["null", '"null"', r'"\"null\""'], "x", select="x, n"),
                          {"null": {"x": None, "n": 1}, '"null"': {"x": "null", "n": 1}, '""null""': {"x": '"null"', "n": 1}})
 
-    def test_select_warns_if_an_item_of_by_loses_its_kind(self):
-        self.expect_warning('x is "10115"', ["01067", "10115"], select="x, n")
-        self.expect_warning('x is "true"', ["true"], select="json_object('x', x) AS value")
-        self.expect_warning("x is 18446744073709551615", [2**64 - 1], select="x, n")
-        self.expect_warning(None, [2**64 - 1], select="json(x::text) AS x, n")
-        self.expect_warning(None, ["10115"], select="x::text AS x, n")
+    def test_a_record_fails_if_select_would_lose_the_kind_of_its_item(self):
+        for text, select, advice in [('"10115"', "{} AS x", "(x)::text"), ('"true"', "json_object('x', {}) AS value", "(x)::text"),
+                                     (str(2**64 - 1), "{} AS x", "json((x)::text)"), ('{"a":1}', "{} AS x", "json((x)::text)")]:
+            with self.subTest(text):
+                with self.assertRaisesRegex(AssertionError, re.escape(f"x is {text}") + ".*write " + re.escape(advice)):
+                    self.groups([text], "x", select=select.format("x"))
+                self.assertEqual(list(self.groups([text], "x", select=select.format(advice)).values()), [{"x": json.loads(text)}])
         self.expect_warning(None, ["10115"], select="n")
         self.expect_warning(None, ["a", 7, 1.5, True, None], select="x, n")
 

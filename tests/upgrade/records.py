@@ -144,11 +144,32 @@ class MissingKeys(Case):
         self.assertEqual(self.numbers(), [1, 2])
 
     def test_coalesce_and_a_reset_keep_an_optional_item(self):
-        self.begin(job({"use": "distinct", "from": "in", "by": ["key", "n"]}), {"in": [record("a", None)]})
+        self.begin(job({"use": "distinct", "from": "in", "by": "n"}), {"in": [record("a", None)]})
         self.job.produce("in", [record("a", None), record("a", 1)])
         self.stops('by: "n" is NULL.*coalesce.*topology reset')
-        self.edit("operators.n.by", ["key", "coalesce(n, '')"])
+        self.edit("operators.n.by", "coalesce(n, '')")
         self.assertEqual([value["n"] for value in self.after_reset()], [None, 1])
+
+    def test_json_array_keeps_the_keys_of_a_list(self):
+        for item, values in ("n", [None, 1, 1.5, "1", 'ö"\n', ""]), ("to_json(n)", [None, True, False]):
+            with self.subTest(item):
+                self.setUp()
+                given = [record("a", n) for n in values]
+                self.begin(job({"use": "distinct", "from": "in", "by": ["key", "n"]}), {"in": given})
+                self.job.produce("in", [*given, record("b", None)])
+                self.stops(r'by: "n" is NULL.*json_array\(a, b\).*to_json\(x\).*--keep-state')
+                self.edit("operators.n.by", f"json_array(key, {item})")
+                self.job.run("--keep-state")
+                self.assertCountEqual(self.numbers(), [*values, None])
+
+    def test_a_cast_in_select_keeps_a_text_and_the_state(self):
+        given = [{"key": "a", "value": {"zip": "10115", "n": 1}}]
+        self.begin(job(SUM | {"by": "zip", "select": "zip, n"}), {"in": given})
+        self.job.produce("in", given)
+        self.stops(r'zip is "10115".*write \(zip\)::text')
+        self.edit("operators.n.select", "(zip)::text AS zip, n")
+        self.job.run()
+        self.assertEqual(self.table("out"), {"10115": {"zip": "10115", "n": 2}})
 
     def test_where_or_by_serve_a_join(self):
         join = {"use": "join_table", "from": {"left": "in", "right": "rows"}, "select": "left.n AS n"}
