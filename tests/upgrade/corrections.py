@@ -6,8 +6,9 @@ import pathlib
 import re
 
 # A run of this build that is unlike one of the last release. `kind` is "exit code", "rows" or "topics". `text` has what
-# differs, and the logs are those of both runs. `topology` is the job, if it is in JSON.
-Difference = collections.namedtuple("Difference", "kind text old_log new_log topology")
+# differs, and the logs are those of both runs. `topology` is the job, if it is in JSON. `has_new_meanings` says that
+# the file has run unedited, although its upgrade lists places that change their meaning.
+Difference = collections.namedtuple("Difference", "kind text old_log new_log topology has_new_meanings", defaults=[False])
 # `quote` is from the changelog's entry. `explains` says whether a Difference of this kind is what that entry announces.
 Correction = collections.namedtuple("Correction", "quote kind explains")
 
@@ -31,6 +32,14 @@ def was_passed(difference):
 def left_out(pattern):
     """Records have failed with such a message in this build only, and `on_error` has let the job go on."""
     return lambda difference: re.search(pattern, difference.new_log) and not re.search(pattern, difference.old_log)
+
+
+def was_mismatch(difference):
+    """A value does not fit, and the last release has warned of the same problem. A refusal needs no record that shows it."""
+    problem = r"(?:is not a (?:whole )?number|is neither true nor false)"
+    said = difference.text if difference.kind == "exit code" else difference.new_log
+    return (any(re.search(rf"level=warn.* {found}", difference.old_log) for found in re.findall(problem, said))
+            or re.search(rf'exit code 2.*\n.* in .*\'(.*)\'.*, the text "\1" {problem}, at line', difference.text))
 
 
 def has_two_durations(difference):
@@ -64,6 +73,9 @@ CORRECTIONS = [
     Correction("`21` and `21.0` were two groups", "rows", has_two_spellings),
     Correction("is now written otherwise", "exit code", says(r"has stored the key")),
     Correction("A field without a function differs within its group", "exit code", says(r"differs within a group")),
+    Correction("an operation of SQL fails its record", "exit code", was_mismatch),
+    Correction("an operation of SQL fails its record", "rows", was_mismatch),
+    Correction("There is one SQL", "rows", lambda difference: difference.has_new_meanings),
     Correction("must state `history`", "exit code", says(r'expected "history" in "params"')),
     Correction("must set `time_zone` before it uses a calendar", "exit code", says(r"but has no time_zone")),
     Correction("Windows that are aligned to UTC are refused", "exit code", says(r"are aligned to UTC|counts 24 hours")),

@@ -31,6 +31,11 @@ if [ "$1" = run ] && [ ! -e "$KEPT/ran" ]; then
     "$FIRST" run "$2" --until-end 2>> "$KEPT/log"
 fi
 [ ! -e "$KEPT/ran" ] || program=$SECOND
+# Of the expressions that change their meaning, only LIKE needs an edit in an example.
+if [ "$1" = run ] && [ "$FIRST" != "$SECOND" ] && "$program" check "$2" --online 2>&1 | grep -q -e --keep-state; then
+    sed -i 's/ LIKE / ILIKE /g' "$2"
+    set -- "$@" --keep-state
+fi
 "$program" "$@" > "$KEPT/out" 2> "$KEPT/err"
 code=$?
 cat "$KEPT/err" >> "$KEPT/log"

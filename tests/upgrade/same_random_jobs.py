@@ -8,9 +8,11 @@ import argparse
 import collections
 import functools
 import importlib
+import json
 import multiprocessing
 import os
 import pathlib
+import re
 import subprocess
 import sys
 
@@ -29,8 +31,8 @@ data, oracle, results, running, tester, ways = map(importlib.import_module,
 KINDS = ("oracle", "swarm", "plugins", "keyed", "graphs", "plugin_graphs", "deletions", "emit")
 PLUGINS = {"timed": ["timed.c"], "timed_with_table": ["timed.c", "-DWITH_TABLE"],
            "keyed": ["keyed.c"], "keyed_pair": ["keyed.c", "-DTWO_INPUTS"]}
-# `error` is the message of a command that has failed. The run then has no rows.
-Outcome = collections.namedtuple("Outcome", "rows topics error log")
+# `error` is the message of a command that has failed. The run then has no rows. `places` have changed their meaning.
+Outcome = collections.namedtuple("Outcome", "rows topics error log places")
 
 
 def build_plugins():
@@ -44,16 +46,53 @@ def build_plugins():
                         "-o", folder / f"{name}.so", *flags], check=True)
 
 
+def with_whole_operands(sql):
+    """The last % outside of brackets and strings is the operator."""
+    depth = at = 0
+    for token in re.finditer(r"'[^']*'|[()%]", sql):
+        depth += (token[0] == "(") - (token[0] == ")")
+        at = token.start() if token[0] == "%" and depth == 0 else at
+    return f"trunc({sql[:at].strip()}) % trunc({sql[at + 1:].strip()})"
+
+
+# These follow the advice for the old meaning. Other places stay as they are, so their results must not differ.
+FORMER = {"ILIKE": lambda sql: sql.replace(" LIKE ", " ILIKE "), "// in place of /": lambda sql: sql.replace(" / ", " // "),
+          "trunc(x) % trunc(y)": with_whole_operands, "(x)::int": lambda sql: f"({sql})::int"}
+
+
+def with_old_meanings(node, places):
+    """The longest place comes first, since it may contain others."""
+    text = json.dumps(node, ensure_ascii=False)
+    for sql, advice in sorted(set(places), key=lambda place: -len(place[0])):
+        if advice in FORMER:
+            text = re.sub(rf"(?<![\w.]){re.escape(sql)}(?![\w.])", lambda found, spell=FORMER[advice]: spell(found[0]), text)
+    return json.loads(text)
+
+
 class Trial(running.Trial):
     """The first build creates the topics and runs the first round, and the second runs the last."""
 
     def __init__(self, job, first, second):
         super().__init__(job)
         self.program.program, self.second = first / "topology", second
+        self.places = []
 
     def before_round(self, round_):
-        if round_["until"] is None:
+        if round_["until"] is None and self.program.program != self.second / "topology":
             self.program.program = self.second / "topology"
+            self.keep_meanings()
+
+    def keep_meanings(self):
+        """Follows the refusal of expressions that change their meaning, before the round's input arrives."""
+        said = self.program.call("check", "--online", code=None).stderr
+        self.places = re.findall(r'upgrade \S+ node "(\w+)": in (.*), [^,]*? now .*?(?:; for the old meaning write (.*))?$',
+                                 said, re.M)
+        if self.places:
+            file = self.file()
+            for name, node in file["operators"].items():
+                file["operators"][name] = with_old_meanings(node, [place[1:] for place in self.places if place[0] == name])
+            self.program.write(file)
+            self.log += self.program.run("--keep-state")
 
     def topics(self):
         return {line.split()[0] for line in self.program.call("topics", "list").stdout.splitlines()}
@@ -62,10 +101,10 @@ class Trial(running.Trial):
 def run(job, way, first, second):
     with Trial(job, first, second) as trial:
         try:
-            return Outcome(trial.run(way), trial.topics(), None, trial.log)
+            return Outcome(trial.run(way), trial.topics(), None, trial.log, trial.places)
         except AssertionError as error:
             said = [line for line in str(error).splitlines() if "level=info" not in line]
-            return Outcome(None, None, "\n".join(said), trial.log)
+            return Outcome(None, None, "\n".join(said), trial.log, trial.places)
 
 
 def tables_of(job):
@@ -75,8 +114,9 @@ def tables_of(job):
     return {topic for topic, records in oracle.expected(job).items() if isinstance(records, results.Table)}
 
 
-def differences(job, old, new):
-    found = functools.partial(Difference, old_log=old.log, new_log=new.log, topology=job["topology"])
+def differences(job, old, new, has_new_meanings):
+    found = functools.partial(Difference, old_log=old.log, new_log=new.log, topology=job["topology"],
+                              has_new_meanings=has_new_meanings)
     if new.error:
         yield found("exit code", new.error)
         return
@@ -102,8 +142,10 @@ def compare(case):
     if old.error:
         return collections.Counter({"jobs that the last release stops": 1}), []
     counts, faults = collections.Counter(jobs=1, rows=sum(map(len, old.rows.values()))), []
-    for name, first in (("this build", NEW_BUILD), ("an upgrade", OLD_BUILD)):
-        for difference in differences(job, old, run(job, way, first, NEW_BUILD)):
+    upgraded = run(job, way, OLD_BUILD, NEW_BUILD)
+    counts["upgrades that ended with the old meanings written out"] += bool(upgraded.places and not upgraded.error)
+    for name, new in (("this build", run(job, way, NEW_BUILD, NEW_BUILD)), ("an upgrade", upgraded)):
+        for difference in differences(job, old, new, new is not upgraded and bool(upgraded.places)):
             if quote := corrections.explanation(difference):
                 counts[f"differences in {difference.kind}: {quote}"] += 1
             else:
