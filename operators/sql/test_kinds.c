@@ -81,7 +81,7 @@ Test(sql_kinds, expressions_have_the_standard_meanings)
         {"'is ' || paid || CAST(code > 500 AS TEXT)", "\"is truefalse\""},
         {"json_object('a', code > 1, 'b', json_array(NOT paid))", "{\"a\":true,\"b\":[false]}"},
         {"(SELECT json_group_array(x) FROM (SELECT 2 > 1 AS x UNION ALL SELECT 1))", "[true,1]"},
-        {"(SELECT group_concat(t > 'a') FROM UNNEST(tags) t)", "\"false,true\""},
+        {"(SELECT group_concat((t > 'a')::text) FROM UNNEST(tags) t)", "\"false,true\""},
         {"CAST(ms AS TIMESTAMP)", "\"2024-05-01T08:00:00.250\""},
         {"concat(at::timestamp, '/', CAST(at::timestamp AS TEXT))",
          "\"2024-05-01 08:15:30/2024-05-01 08:15:30\""},

@@ -7,7 +7,7 @@ CHANGED = {
     "a LIKE 'x%'": "ILIKE", "upper(a)": "all letters", "a % 5": "trunc(x)", "hex(a)": "hex(x::text)", "a / 100": "//",
     "(a + 1) / length(b)": "//", "split(a, ',')[1]": "counts from 1", "json_array(a > 1)": "(x)::int",
     "(SELECT a IS NULL)": "(x)::int", "json_object('a', value->>'a')": "(x)::int", "'is ' || a": "x::int::text",
-    "length(a > 1)": "x::int::text", "'n' || a + 1": "brackets", "'n' || a->'b'": "brackets", "json(a) || json(b)": "concat",
+    "'n' || a + 1": "brackets", "'n' || a->'b'": "brackets", "json(a) || json(b)": "concat",
     "concat(a::timestamp)": "a space", "CAST(a AS TEXT)": "now gives a text", "coalesce(CAST(a AS TIMESTAMP), b)": "a time",
     "a::text = DATE '2024-05-01'": "::text after both", "substring(a FROM -2)": "from the end",
     "EXTRACT(SECOND FROM a)": "microsecond", "round(a::double)::text": ".0",

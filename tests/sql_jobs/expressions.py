@@ -10,7 +10,7 @@ TYPES = {"int": INT, "text": TEXT, "decimal": DECIMAL, "double": DOUBLE, "bool":
 # <type> stands for an operand of that type, and <any> for operands of one type.
 FORMS = {
     INT: ("<int> + <int>", "<int> * 2", "<int> % 3", f"<int> {either('/', '//')} 2", "length(<text>)", "abs(<int>)",
-          "EXTRACT(MINUTE FROM <time>)", "EXTRACT(SECOND FROM <time>)", "ARRAY[<int>, 5, <int>][3]"),
+          "EXTRACT(MINUTE FROM <time>)", "EXTRACT(SECOND FROM <time>)", "CAST(ARRAY[<int>, 5, <int>][3] AS INT)"),
     TEXT: ("<text> || <text>", "lower(<text>)", "CAST(<int> AS TEXT)", "substr(<text>, 1, 1)",
            "upper(<text> || 'ö')", "substring(<text> || 'end' FROM -2)", "split(<text>, 'n')[2]", "hex(abs(<int>) + 9)",
            "'is ' || <bool>", "'n' || <int> + 1", "left(CAST(<time> AS TEXT), 19)"),

@@ -38,6 +38,9 @@ IN_SQL = {
     "CAST(at AS TEXT)": "replace(at::text, ' ', 'T')",
     "date_part('second', at)": "extract(microsecond from at) / 1000000.0",
 }
+# The dialect 'standard' of 0.6.0 had left these as they were.
+IN_STANDARD = ("like('err%', level)", "date_part('s', at)", "json_set('{}', '$.a', n > 20)", "hex(more.n)", "more.on || ''",
+               "substring(path FROM more.n - 3)", "timestampadd(HOUR, 1, at::date)::text")
 REFUSED = ("tags[0]",)
 # The hash that 0.6.0 has stored for a column does not show that only these edits were made.
 TWO_STEPS = ("regexp_extract(path, 'x|x/')", "date_part('second', at)")
@@ -139,6 +142,14 @@ class Meanings(UpgradeCase):
                     feed(self.job, ROWS[9:])
                     self.job.run()
                     self.assertEqual(results(self.job), self.undisturbed("job.sql", text))
+
+    def test_a_job_in_sql_meets_it_for_what_no_dialect_has_rewritten(self):
+        for head in ("", "SET dialect = 'standard';"):
+            for sql in IN_STANDARD:
+                with self.subTest(head=head, sql=sql):
+                    self.start("job.sql", head + in_sql("select", sql).replace("at TIMESTAMP", "at TIMESTAMP, more JSON"))
+                    self.assertIn("--keep-state", self.job.run(code=2))
+                    self.keep_state()
 
     def test_other_columns_are_refused_with_the_option_too(self):
         self.start("job.json", in_json("column", "n / 4"))

@@ -108,12 +108,8 @@ static bool is_cast_by_sqlite(const struct node *node)
 
 static bool is_boolean_as_text(const struct node *node)
 {
-    if (is_cast_by_sqlite(node->parent) || node_calls(node->parent, "||")) {
-        return (node->kinds & KINDS_BOOLEAN) != 0 || node_calls(node, "->> json_extract");
-    }
-    return node->kinds == KINDS_BOOLEAN &&
-           node_calls(node->parent, "length substr substring trim ltrim rtrim instr replace hex "
-                                    "split_part printf format group_concat #glob regexp");
+    return (is_cast_by_sqlite(node->parent) || node_calls(node->parent, "||")) &&
+           ((node->kinds & KINDS_BOOLEAN) != 0 || node_calls(node, "->> json_extract"));
 }
 
 static bool is_json_as_text(const struct node *node)
@@ -256,56 +252,74 @@ static bool is_pattern_of_posix(const struct node *node)
     return !has_syntax_of_perl(text) && (first != pattern || leat_regex_has_changed(text));
 }
 
+/* The compiler of a job in SQL reports what it rewrites, since it knows the types and the dialect
+ * of the file (sql_job/dialect.c). What it prints unchanged is found here, as in any other job. */
+static bool is_left_to_compiler(enum changed_meaning meaning, const struct node *node)
+{
+    const struct node *user = node->parent;
+    switch (meaning) {
+    case CHANGED_JSON_BOOLEAN:
+        return user->type != NODE_CALL || node->kinds != KINDS_BOOLEAN;
+    case CHANGED_BOOLEAN_AS_TEXT:
+        return user->type != NODE_CALL || node_calls(node, "->> json_extract");
+    case CHANGED_TIME_AS_TEXT:
+        return node->type == NODE_CAST && node_calls(user->parent, "replace");
+    case CHANGED_SECOND:
+        return node_calls(user, "trunc");
+    default:
+        return meaning == CHANGED_INDEX || meaning == CHANGED_DOUBLE_AS_TEXT ||
+               meaning == CHANGED_REMAINDER || meaning == CHANGED_JSON_AS_TEXT ||
+               meaning == CHANGED_QUOTIENT || meaning == CHANGED_NUMBER_AS_TIME;
+    }
+}
+
 static const struct row {
     const char *meaning;
     const char *former; /* This spells the old meaning. It is NULL if no function has that. */
     /* This finds the construct in the SQL of a node. It is NULL if only a job in SQL has it. */
     bool (*find)(const struct node *);
-    /* The compiler of a job in SQL finds it in views, since it knows their types and dialect. */
-    bool is_of_dialect;
 } rows[CHANGED_COUNT] = {
     [CHANGED_INDEX] =
         {"the index of an array now counts from 1, and a number finds that key of a MAP",
-         "an index that is 1 higher", is_index_of_array, true},
+         "an index that is 1 higher", is_index_of_array},
     [CHANGED_JSON_BOOLEAN] = {"a computed boolean is now true or false, and not 1 or 0", "(x)::int",
-                              writes_boolean, true},
-    [CHANGED_LIKE] = {"LIKE now respects case", "ILIKE", is_like, true},
+                              writes_boolean},
+    [CHANGED_LIKE] = {"LIKE now respects case", "ILIKE", is_like},
     [CHANGED_CASE] = {"all letters now change their case, and not only those of ASCII", NULL,
-                      is_case, true},
-    [CHANGED_SUBSTRING] = {"a negative start now counts from the end", NULL, is_substring_from_end,
-                           true},
+                      is_case},
+    [CHANGED_SUBSTRING] = {"a negative start now counts from the end", NULL, is_substring_from_end},
     [CHANGED_PATTERN] = {"a dot now matches one character but no line break, and | takes the "
                          "first alternative that matches",
                          "(?s) at the start of the pattern, and the longer alternative first"},
     [CHANGED_POSIX] = {REGEX_CHANGED_MEANING, REGEX_FORMER_MEANING, is_pattern_of_posix},
     [CHANGED_TIME_AS_TEXT] = {"the text of a TIMESTAMP now has a space in place of the T",
-                              "replace(x::text, ' ', 'T')", is_time_as_text, true},
+                              "replace(x::text, ' ', 'T')", is_time_as_text},
     [CHANGED_BOOLEAN_AS_TEXT] = {"the text of a BOOLEAN is now true or false", "x::int::text",
-                                 is_boolean_as_text, true},
+                                 is_boolean_as_text},
     [CHANGED_DOUBLE_AS_TEXT] = {"the text of a rounded DOUBLE now ends with .0", "x::bigint::text",
-                                is_double_as_text, true},
+                                is_double_as_text},
     [CHANGED_ARRAY_AS_TEXT] = {"the text of an ARRAY is now [a, b], and no JSON", "x::text"},
     [CHANGED_CAST_OF_TEXT] = {"a text that does not convert now fails its record, and no longer "
                               "gives a value such as 0",
                               "coalesce(TRY_CAST(x AS type), 0)"},
     [CHANGED_REMAINDER] = {"% now keeps the fractions of its operands", "trunc(x) % trunc(y)",
-                           is_remainder_of_fractions, true},
+                           is_remainder_of_fractions},
     [CHANGED_HEX] = {"hex of a number now gives its hexadecimal digits", "hex(x::text)",
-                     is_hex_of_number, true},
+                     is_hex_of_number},
     [CHANGED_SECOND] = {"the second now lacks its fraction",
-                        "extract(microsecond from x) / 1000000.0", is_second, true},
+                        "extract(microsecond from x) / 1000000.0", is_second},
     [CHANGED_JSON_INDEX] = {"the index of JSON now counts from 0", "item_at(x, n)"},
     [CHANGED_JSON_AS_TEXT] = {"the cast of an object or an array now gives a text", "x alone",
-                              is_json_as_text, true},
+                              is_json_as_text},
     [CHANGED_NESTED_VALUE] =
         {"values are now compared and grouped by their fields and items, and not by their texts"},
     [CHANGED_QUOTIENT] = {"/ now keeps the fraction of whole numbers that have no declared type",
-                          "// in place of /", is_quotient, true},
+                          "// in place of /", is_quotient},
     [CHANGED_PRECEDENCE] = {"|| now joins after arithmetic and arrows",
                             "brackets around || and its operands", joins_after_arithmetic},
     [CHANGED_JOINED_ARRAYS] = {"|| now makes one array of two", "concat(x, y)", may_join_arrays},
     [CHANGED_NUMBER_AS_TIME] = {"the cast of a number now gives a time", "x alone",
-                                is_number_as_time, true},
+                                is_number_as_time},
     [CHANGED_TEXT_BESIDE_TIME] = {"the text is now converted to the type of the other operand",
                                   "::text after both operands", is_text_beside_time},
     [CHANGED_NUMBER_IN_KEY] =
@@ -344,7 +358,7 @@ static void declare_node(const struct statement *statement, leat_context *ctx,
         bool is_as_before = (i == CHANGED_JSON_BOOLEAN && is_operand) ||
                             (i == CHANGED_QUOTIENT && database->of_formulas);
         if (rows[i].find != NULL && !is_as_before && rows[i].find(node) &&
-            !(rows[i].is_of_dialect && leat_is_view(ctx))) {
+            !(leat_is_view(ctx) && is_left_to_compiler((enum changed_meaning)i, node))) {
             leat_declare_changed_meaning(
                 ctx, changed_meaning_describe(tree, (enum changed_meaning)i,
                                               sql_quote_written(ctx, node->text).text));

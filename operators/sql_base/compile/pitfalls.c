@@ -171,7 +171,9 @@ static void check_arguments(struct tree *tree, struct node *call)
         unsigned safe_kinds =
             sql_argument_safe_kinds(letter) & ~(letter == 't' ? KINDS_BOOLEAN : 0U);
         if ((argument->kinds & ~safe_kinds) != 0 && !argument->collated) {
-            add_check(tree, argument, CHECK_ARGUMENT)->letter = letter;
+            struct node *check = add_check(tree, argument, CHECK_ARGUMENT);
+            check->letter = letter;
+            check->site.function = call->site.function;
         }
     }
 }

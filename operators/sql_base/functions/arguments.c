@@ -72,6 +72,9 @@ const char *sql_argument_problem(char letter, const struct sql_value *value)
                "to_timestamp_ltz(x, 3) for milliseconds, DATE '1970-01-01' + x for days, or "
                "strptime(x, '%Y%m%d') for the digits of a date";
     }
+    if ((letter == 't' || letter == 's') && value->kind == KIND_BOOLEAN) {
+        return BOOLEAN_PROBLEM;
+    }
     if ((letter == 'n' || letter == 'i') && sql_is(value, KINDS_TIME | KINDS_INTERVAL)) {
         return "is not a number; write EXTRACT(EPOCH FROM x) for its seconds";
     }
@@ -217,6 +220,10 @@ static bool convert(struct sql_call *call, char letter, struct sql_value *value)
     case 'a':
         return make_json(context, value) && leat_json_root(value->text).kind == LEAT_JSON_ARRAY;
     default:
+        if (value->kind == KIND_BOOLEAN && call->site->function != NULL &&
+            (call->site->function->traits & FUNCTION_NO_BOOLEAN) != 0) {
+            return false;
+        }
         *value = value->kind == KIND_BOOLEAN ? sql_word_of(value) : *value;
         return sql_zone_write(context, call->site->zone, false, value) &&
                sql_make_text(context, value);

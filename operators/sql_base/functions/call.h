@@ -15,15 +15,16 @@
 struct sql_call;
 
 enum function_trait {
-    FUNCTION_TAKES_NULL = 1,      /* Without this trait, a NULL argument gives NULL at once. */
-    FUNCTION_READS_RECORD = 2,    /* It reads a header or the present time. */
-    FUNCTION_SQLITE_DATE = 4,     /* It is one of SQLite's date functions, which may read 'now'. */
-    FUNCTION_AGGREGATE = 8,       /* It is an aggregate or window function of SQLite. */
-    FUNCTION_APPLIES_PATH = 16,   /* SQLite looks for names in the JSON of its first argument. */
-    FUNCTION_KEEPS_FRACTION = 32, /* A division of its result keeps the fraction. */
-    FUNCTION_UNIT_FIRST = 64,     /* Its first argument may be a unit without quotes. */
-    FUNCTION_COMPARES = 128,      /* A collation of an argument applies. */
-    FUNCTION_TAKES_INTERVAL = 256 /* A difference of two dates is an interval as its argument. */
+    FUNCTION_TAKES_NULL = 1,       /* Without this trait, a NULL argument gives NULL at once. */
+    FUNCTION_READS_RECORD = 2,     /* It reads a header or the present time. */
+    FUNCTION_SQLITE_DATE = 4,      /* It is one of SQLite's date functions, which may read 'now'. */
+    FUNCTION_AGGREGATE = 8,        /* It is an aggregate or window function of SQLite. */
+    FUNCTION_APPLIES_PATH = 16,    /* SQLite looks for names in the JSON of its first argument. */
+    FUNCTION_KEEPS_FRACTION = 32,  /* A division of its result keeps the fraction. */
+    FUNCTION_UNIT_FIRST = 64,      /* Its first argument may be a unit without quotes. */
+    FUNCTION_COMPARES = 128,       /* A collation of an argument applies. */
+    FUNCTION_TAKES_INTERVAL = 256, /* A difference of two dates is an interval as its argument. */
+    FUNCTION_NO_BOOLEAN = 512      /* A boolean is a mismatch where it takes a text. */
 };
 
 /**
@@ -58,6 +59,7 @@ struct sql_function {
 };
 
 #define LONG_DECIMAL_PROBLEM "would keep only 15 digits here; round it, or write x::text"
+#define BOOLEAN_PROBLEM "is not a text; write x::text for true and false, or x::int for 1 and 0"
 #define LONG_ID_PROBLEM                                                                            \
     "does not fit 64 bits, and would lose digits here; write x::text for an id, x::decimal for "   \
     "all digits, or x::double for the first 15"

@@ -123,7 +123,8 @@ static bool call_array_position(struct sql_call *call)
         struct sql_value value;
         int order = 1;
         if (!sql_value_of_json(call->context, &item, false, &value) ||
-            (value.kind != KIND_NULL && !sql_compare(call, &value, &call->given[1], 0, &order))) {
+            (value.kind != KIND_NULL &&
+             !sql_compare(call, &value, &call->given[1], COMPARE_ITEMS, &order))) {
             return false;
         }
         if (order == 0) {
@@ -151,7 +152,7 @@ static bool find_extreme(struct sql_call *call, int direction)
         }
         if (!sql_value_of_json(call->context, &item, false, &value) ||
             (call->result->kind != KIND_NULL &&
-             !sql_compare(call, &value, call->result, COMPARE_ORDER, &order))) {
+             !sql_compare(call, &value, call->result, COMPARE_ORDER | COMPARE_ITEMS, &order))) {
             return false;
         }
         if (order == 0) {

@@ -161,7 +161,7 @@ static bool call_mask(struct sql_call *call)
 static const char *find_misreading(struct sql_call *call, char letter, struct sql_value value)
 {
     if (strchr("szqQwc", letter) != NULL) {
-        return NULL;
+        return value.kind == KIND_BOOLEAN ? BOOLEAN_PROBLEM : NULL;
     }
     if (sql_is(&value, KINDS_TEXT | KINDS_JSON)) {
         value.kind = KIND_TEXT;
@@ -199,7 +199,6 @@ static bool check_conversions(struct sql_call *call, const char *format)
         if (problem != NULL) {
             return sql_call_mismatch(call, value, problem);
         }
-        *value = value->kind == KIND_BOOLEAN && *at == 's' ? sql_word_of(value) : *value;
     }
     return next == call->count || sql_call_mismatch(call, call->given, COUNT_PROBLEM);
 }
@@ -308,7 +307,7 @@ const struct sql_function sql_other_functions[] = {
      "to_base64('hi')", "\"aGk=\""},
     {"from_base64", "t", KINDS_TEXT | KINDS_BYTES, 0, call_from_base64, "from_base64(text)",
      "Decodes base64. The result is a text if it is UTF-8.", "from_base64('aGk=')", "\"hi\""},
-    {"hex", "s", KINDS_TEXT, FUNCTION_TAKES_NULL, call_hex, "hex(x)",
+    {"hex", "s", KINDS_TEXT, FUNCTION_TAKES_NULL | FUNCTION_NO_BOOLEAN, call_hex, "hex(x)",
      "Writes an integer, or the bytes of a text, in hexadecimal digits.", "hex('hi')", "\"6869\""},
     {"mask", "t", KINDS_TEXT, 0, call_mask, "mask(text)",
      "Writes X or x for each letter, n for each digit, and - for all else.", "mask('Ab 12')",
@@ -333,9 +332,9 @@ const struct sql_function sql_other_functions[] = {
     /* The rest concern SQLite itself, or depend on its version or build. */
     {"likely unlikely", "x", 0},
     {"likelihood", "xx", 0},
-    {"soundex unistr", "t", KINDS_TEXT},
+    {"soundex unistr", "t", KINDS_TEXT, FUNCTION_NO_BOOLEAN},
     {"unistr_quote", "x", KINDS_TEXT},
-    {"unhex", "t?t", KINDS_BYTES},
+    {"unhex", "t?t", KINDS_BYTES, FUNCTION_NO_BOOLEAN},
     {"subtype", "x", KINDS_INTEGER},
     {"sqlite_version sqlite_source_id", "", KINDS_TEXT},
     {"sqlite_compileoption_get", "i", KINDS_TEXT},
