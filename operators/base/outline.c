@@ -17,6 +17,7 @@ static const struct spelling {
     {"ILIKE", "LIKE"},
     {"ilike", "like"},
     {"//", "/"},
+    {" // ", "/"},
     {"div($1, $2)", "$1 / $2"},
     {"::int", ""},
     {"::bigint", ""},
@@ -32,6 +33,8 @@ static const struct spelling {
     {"($1 || $2)", "$1 || $2"},
     {"concat($1, $2)", "$1 || $2"},
     {"item_at($1, $2)", "$1[$2]"},
+    {"cardinality(", "length("},
+    {"extract(dow from $1) + 1", "(extract(dow from $1) + 1)"},
     {"[1]", "[0]"},
     {"[2]", "[1]"},
     {"[3]", "[2]"},
@@ -45,7 +48,7 @@ struct outline {
     bool omits;                           /* The outline itself is asked for. */
     uint32_t undone;                      /* These rows are undone. */
     uint32_t found;                       /* These rows have matched some text. */
-    const struct leat_former_sql *pieces; /* These are always undone first. */
+    const struct leat_former_sql *pieces; /* These are undone first. */
     int steps;
     char text[TEXT_SIZE];
     size_t size;
@@ -174,21 +177,32 @@ const char *outline_text(struct outline *outline, const char *expression)
     return outline->text;
 }
 
+/* Writes a signature for each subset of the rows that match, and returns their count. */
+static uint32_t list_former(leat_context *ctx, outline_hash *hash, const void *self,
+                            struct outline *outline, uint32_t former[FORMER_LIMIT])
+{
+    uint32_t count = 0;
+    former[count++] = hash(ctx, self, outline);
+    const uint32_t found = outline->found;
+    for (uint32_t rows = found; rows != 0 && count < FORMER_LIMIT && outline->steps < STEP_LIMIT;
+         rows = (rows - 1) & found) {
+        outline->undone = rows;
+        former[count++] = hash(ctx, self, outline);
+    }
+    return count;
+}
+
 void outline_declare(leat_context *ctx, outline_hash *hash, const void *self)
 {
     if (!leat_wants_outline(ctx)) {
         return;
     }
+    uint32_t former[2 * FORMER_LIMIT];
     struct outline outline = {.pieces = leat_former_sql(ctx)};
-    uint32_t former[FORMER_LIMIT];
-    uint32_t count = 0;
-    former[count++] = hash(ctx, self, &outline);
-    const uint32_t found = outline.found;
-    /* This steps through the subsets of `found`, from the whole set downwards. */
-    for (uint32_t rows = found; rows != 0 && count < FORMER_LIMIT && outline.steps < STEP_LIMIT;
-         rows = (rows - 1) & found) {
-        outline.undone = rows;
-        former[count++] = hash(ctx, self, &outline);
+    uint32_t count = list_former(ctx, hash, self, &outline, former);
+    if (outline.pieces != NULL) { /* With the dialect 'standard', 0.6.0 made the rewrites too. */
+        outline = (struct outline){0};
+        count += list_former(ctx, hash, self, &outline, former + count);
     }
     outline.omits = true;
     leat_declare_outline(ctx, hash(ctx, self, &outline), former, count);

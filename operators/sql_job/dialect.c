@@ -433,12 +433,10 @@ static const char *print_rewrite(const struct scope *scope, const struct node *n
 {
     struct job *job = scope->job;
     const char *sql = rule->print(scope, node);
-    if (!job->is_standard) {
-        job->prints_former = true;
-        const char *former = print_unchecked(scope, node);
-        job->prints_former = false;
-        job->host->spell_former(job->host, sql, former);
-    }
+    job->prints_former = true;
+    const char *former = print_unchecked(scope, node);
+    job->prints_former = false;
+    job->host->spell_former(job->host, sql, former);
     return sql;
 }
 

@@ -8,7 +8,8 @@ import harness
 from upgrade_case import OLD_BUILD, UpgradeCase
 
 ROWS = [{"shop": "ab"[n % 2], "level": ["ERROR", "error", "Köln"][n % 3], "n": 7 * n + 1, "d": n + 0.5, "text": str(n),
-         "path": f"x/{n % 3}/y", "tags": [f"t{n % 3}", "z"], "at": f"2024-05-01T10:00:0{n % 10}.250"} for n in range(12)]
+         "path": f"x/{n % 3}/y", "tags": [f"t{n % 3}", "z"], "at": f"2024-05-01T10:00:0{n % 10}.250",
+         "more": {"n": n, "on": n > 5}} for n in range(12)]
 SOURCE = """CREATE SOURCE s (shop TEXT, level TEXT, n INT, d DOUBLE, text TEXT, path TEXT, tags ARRAY<TEXT>, at TIMESTAMP);"""
 
 # Each construct has the spelling of its old meaning, or None.
@@ -150,6 +151,18 @@ class Meanings(UpgradeCase):
                     self.start("job.sql", head + in_sql("select", sql).replace("at TIMESTAMP", "at TIMESTAMP, more JSON"))
                     self.assertIn("--keep-state", self.job.run(code=2))
                     self.keep_state()
+
+    def test_the_edit_of_a_column_that_a_message_names_keeps_the_state(self):
+        edits = [("job.sql", in_sql("column", old), in_sql("column", new)) for old, new in (
+            ("dayofweek(at)", "EXTRACT(DOW FROM at) + 1"), ("length(tags)", "cardinality(tags)"))]
+        edits += [("job.json", in_json("column", "n/4"), in_json("column", "n // 4")),
+                  ("job.sql", in_sql("column", "lower(level)"), "SET dialect = 'standard';" + in_sql("column", "lower(level)"))]
+        for file, old, new in edits:
+            with self.subTest(new=new):
+                self.start(file, old)
+                self.job.write_file(file, new)
+                self.keep_state()
+                self.assertEqual([row["c"] for row in self.table("out").values()], [6, 6])
 
     def test_other_columns_are_refused_with_the_option_too(self):
         self.start("job.json", in_json("column", "n / 4"))
