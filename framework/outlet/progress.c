@@ -2,6 +2,7 @@
 #include "outlet/progress.h"
 
 #include "base/hash.h"
+#include "topology/plan.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -25,7 +26,8 @@ void progress_write(const struct progress *progress, const char *instance,
     *offset = (struct broker_offset){progress->topic, progress->partition, progress->offset, ""};
     /* `topology lag` shows the instance, which must come last. */
     (void)snprintf(offset->metadata, sizeof offset->metadata,
-                   "position=%" PRId64 " mark=%" PRId64 "@%" PRId64 "%s%s%s%s instance=%s",
+                   "position=%" PRId64 " mark=%" PRId64 "@%" PRId64 "%s%s%s%s" PLAN_MEANINGS_OF_SINK
+                   " instance=%s",
                    progress->position, progress->mark, progress->mark_ms,
                    progress->has_time < 0 ? ""
                    : progress->has_time   ? " timed=1"

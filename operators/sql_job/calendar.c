@@ -261,7 +261,7 @@ static enum use use_of_operand(const struct scope *scope, const struct node *ope
     return NO_USE;
 }
 
-/* The times within a ROW, an ARRAY or a MAP are texts in UTC, which only their type marks as such. */
+/* The times within a ROW, an ARRAY or a MAP are texts in UTC, which only their type tells. */
 static bool loses_type(const struct scope *scope, const struct node *node,
                        const struct node *operand)
 {

@@ -14,7 +14,7 @@
 
 /** Refuses an operation that lacks its zone. Returns whether it is computed in the job's. */
 bool calendar_check(const struct scope *scope, const struct node *node);
-/** Returns the SQL of an operand that must become an instant or get offsets first, and else NULL. */
+/** Returns the SQL of an operand that must become an instant or get offsets, and else NULL. */
 const char *calendar_print_operand(const struct scope *scope, const struct node *node,
                                    const struct node *operand);
 /** Returns whether the SQL of the operation itself depends on the job's zone. */

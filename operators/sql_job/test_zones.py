@@ -154,8 +154,8 @@ class MixedTypes(Case):
 
     def test_an_instant_keeps_its_zone_beside_a_text_and_within_an_array(self):
         row = {"t": self.TEXT, "w": None, "x": self.TEXT, "a": [self.TEXT], "j": {"q": self.TEXT}}
-        times = (f"coalesce(t, '{self.TEXT}')", "coalesce(w, x)", "if(j.no, w, j.q)", "CASE WHEN true THEN t ELSE x END", "coalesce(t, 1772380800000)",
-                 "array_max(a)", "array_join(a, ',')", "a->>0", f"lag(t, 1, '{self.TEXT}') OVER (ORDER BY t)")
+        times = (f"coalesce(t, '{self.TEXT}')", "coalesce(w, x)", "if(j.no, w, j.q)", "CASE WHEN true THEN t ELSE x END",
+                 "coalesce(t, 1772380800000)", "array_max(a)", "array_join(a, ',')", "a->>0", f"lag(t, 1, '{self.TEXT}') OVER (ORDER BY t)")
         columns = ", ".join(f"{sql} AS c{i}" for i, sql in enumerate(times))
         self.assertEqual(self.tried(self.HEAD, f"SELECT {columns}, hour(coalesce(t, x)) AS h, array_contains(a, t) AS b, "
                                                "array_contains(a, x) AS c, substr(t, 1, 10) = '2026-03-02' AS d FROM s", row),
@@ -191,7 +191,8 @@ class InJson(Case):
 
     def test_a_text_without_an_offset_is_sorted_in_the_zone_of_the_job(self):
         early, late = "2026-03-02 08:00", "2026-03-02T01:00:00Z"
-        for use, params, column in (("aggregate", {"columns": ["min(u) AS m"]}, 0), ("aggregate", {"columns": ["min_by(u, u) AS m"]}, 0),
+        for use, params, column in (("aggregate", {"columns": ["min(u) AS m"]}, 0),
+                                    ("aggregate", {"columns": ["min_by(u, u) AS m"]}, 0),
                                     ("over", {"columns": ["min(u) OVER (ROWS BETWEEN 5 PRECEDING AND CURRENT ROW) AS m"]}, -1),
                                     ("top_n", {"order_by": ["u"], "limit": 1}, 1)):
             node = {"use": use, "from": "s", "params": params}

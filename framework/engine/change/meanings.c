@@ -2,7 +2,10 @@
 #include "engine/change/meanings.h"
 
 #include "base/log.h"
+#include "base/try.h"
 #include "engine/offset_metadata.h"
+
+#include <string.h>
 
 bool meanings_are_marked(const char *metadata)
 {
@@ -12,6 +15,27 @@ bool meanings_are_marked(const char *metadata)
 void meanings_mark(char metadata[BROKER_METADATA_SIZE])
 {
     (void)metadata_add(metadata, METADATA_MEANINGS, 0, 1);
+}
+
+enum status meanings_of_sinks(const struct graph *graph, struct broker *broker, bool *are_old,
+                              struct error *error)
+{
+    AUTO(arena_finish) struct arena arena;
+    arena_init(&arena, 0);
+    bool has_run = false, is_marked = false;
+    for (size_t s = 0; s < graph->config->sink_count; s++) {
+        const char *group = graph->config->sinks[s].group;
+        const struct broker_group_offset *offsets = NULL;
+        size_t count = 0;
+        TRY(group == NULL ? STATUS_OK
+                          : broker_group_offsets(broker, group, &arena, &offsets, &count, error));
+        for (size_t i = 0; i < count; i++) {
+            has_run |= strstr(offsets[i].metadata, "position=") != NULL;
+            is_marked |= strstr(offsets[i].metadata, PLAN_MEANINGS_OF_SINK) != NULL;
+        }
+    }
+    *are_old = has_run && !is_marked;
+    return STATUS_OK;
 }
 
 enum status meanings_refuse(const struct plan *plan, struct error *error)

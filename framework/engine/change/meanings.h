@@ -14,6 +14,9 @@
 bool meanings_are_marked(const char *metadata);
 /** Appends that mark. */
 void meanings_mark(char metadata[BROKER_METADATA_SIZE]);
+/** For a job without tasks: finds out whether only an older release has moved its sinks. */
+enum status meanings_of_sinks(const struct graph *graph, struct broker *broker, bool *are_old,
+                              struct error *error);
 /** Logs each place of the plan as an error, and returns STATUS_BAD_CONFIG if there is one. */
 enum status meanings_refuse(const struct plan *plan, struct error *error);
 

@@ -807,7 +807,11 @@ static enum status check_all(const struct survey *survey, enum continue_from fro
 static enum status check_meanings(const struct survey *survey, struct error *error)
 {
     const struct plan *plan = survey->program->plan;
-    if (!survey->topics->compatibility.has_old_meanings) {
+    bool are_old = survey->topics->compatibility.has_old_meanings;
+    if (survey->graph->sub_topology_count == 0) {
+        TRY(meanings_of_sinks(survey->graph, survey->broker, &are_old, error));
+    }
+    if (!are_old) {
         return STATUS_OK;
     }
     /* A task commits the mark of today's meanings before it opens its nodes. */
