@@ -83,12 +83,13 @@ class Columns(Case):
                 self.assertEqual(self.tried(f"{source} SELECT {query}", values), rows)
                 self.assertNotIn("level=warn", self.log)
 
-    def test_a_session_warns_of_the_microseconds_of_a_computed_time(self):
-        sql = """CREATE SOURCE s (m ROW<at TIMESTAMP>, t AS {}, WATERMARK FOR t AS t);
+    def test_a_session_fails_at_the_microseconds_of_a_computed_time(self):
+        sql = """CREATE SOURCE s (m ROW<at TIMESTAMP{}>, t AS {}, WATERMARK FOR t AS t);
                  SELECT count(*) FROM SESSION(s, t, INTERVAL '1' HOUR) GROUP BY window_end"""
-        for time, warns in ("m.at", True), ("coalesce(m.at, m.at)", True), ("CAST(m.at AS TIMESTAMP(3))", False):
-            self.assertEqual(self.tried(sql.format(time), [{"m": {"at": "2024-05-01 09:00:00.000001"}}]), [[1]])
-            self.assertEqual("has microseconds" in self.log, warns)
+        for places, time, code in (("", "m.at", 1), ("(3)", "m.at", 0), ("", "coalesce(m.at, m.at)", 1),
+                                   ("", "CAST(m.at AS TIMESTAMP(3))", 0)):
+            rows = self.tried(sql.format(places, time), [{"m": {"at": "2024-05-01 09:00:00.000001"}}], code=code)
+            self.assertEqual((rows, "has microseconds" in self.log), ([], True) if code else ([[1]], False))
 
     def test_an_operator_has_computed_columns(self):
         sql = """CREATE SOURCE s (e INT); CREATE OPERATOR o (e INT, t AS TO_TIMESTAMP_LTZ(e, 0), WATERMARK FOR t AS t)

@@ -42,7 +42,8 @@ class WithoutTimeZone(Case):
     def test_a_calendar_is_refused_with_both_zones(self):
         for sql in ("hour(u)", "CAST(t AS DATE)", "t > TIMESTAMP '2026-03-02 00:00:00'", "t > d", "t + INTERVAL '1' DAY",
                     "date_trunc('day', t)", "'at ' || t", "hour(to_timestamp(epoch(t)))", "t AT TIME ZONE 'Asia/Shanghai'",
-                    "convert_tz(u, 'Asia/Shanghai', 'UTC')", "u > concat(d)", "substr(u, 1, 10)", "timestampdiff(HOUR, '2026-03-02 00:00', u)"):
+                    "convert_tz(u, 'Asia/Shanghai', 'UTC')", "u > concat(d)", "substr(u, 1, 10)",
+                    "timestampdiff(HOUR, '2026-03-02 00:00', u)"):
             self.write(ZONED, f"SELECT {sql} AS x FROM s")
             self.assertRegex(self.job.check(code=2), "SET time_zone = 'Asia/Shanghai', or SET time_zone = 'UTC'", sql)
 
@@ -155,7 +156,8 @@ class MixedTypes(Case):
     def test_an_instant_keeps_its_zone_beside_a_text_and_within_an_array(self):
         row = {"t": self.TEXT, "w": None, "x": self.TEXT, "a": [self.TEXT], "j": {"q": self.TEXT}}
         times = (f"coalesce(t, '{self.TEXT}')", "coalesce(w, x)", "if(j.no, w, j.q)", "CASE WHEN true THEN t ELSE x END",
-                 "coalesce(t, 1772380800000)", "array_max(a)", "array_join(a, ',')", "a->>0", f"lag(t, 1, '{self.TEXT}') OVER (ORDER BY t)")
+                 "coalesce(t, 1772380800000)", "array_max(a)", "array_join(a, ',')", "a->>0",
+                 f"lag(t, 1, '{self.TEXT}') OVER (ORDER BY t)")
         columns = ", ".join(f"{sql} AS c{i}" for i, sql in enumerate(times))
         self.assertEqual(self.tried(self.HEAD, f"SELECT {columns}, hour(coalesce(t, x)) AS h, array_contains(a, t) AS b, "
                                                "array_contains(a, x) AS c, substr(t, 1, 10) = '2026-03-02' AS d FROM s", row),

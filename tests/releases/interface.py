@@ -10,6 +10,8 @@ from harness import HANG_SECONDS, ROOT, objects, wait_until
 
 # Only speed and memory depend on this default.
 TUNED = {"broker.prefetch"}
+# Without this parameter, windows follow the job's time_zone. Without that they are in UTC, as before.
+INHERITED = {'plugin aggregate parameter time_zone default "UTC"'}
 # Structs that are copied by value or stand in arrays without a stride. The others may grow at their ends.
 FROZEN = {"leat_bytes", "leat_header", "leat_record", "leat_timer", "leat_position", "leat_json_field"}
 
@@ -145,6 +147,6 @@ def check(release, unbuilt=()):
                 if not (line.startswith("plugin ") and line.split()[1] in unbuilt)}
     released.update(header_names(release.include))
     live = {line for line in released if line.startswith(("status ", "metric "))}
-    gone = released - program_names(release, live) - set(header_names(ROOT / "include"))
+    gone = released - INHERITED - program_names(release, live) - set(header_names(ROOT / "include"))
     assert not gone, f"gone since {release.name}:\n" + "\n".join(sorted(gone))
     print(f"all {len(released)} names of {release.name} are there" + "".join(f"; {name} is not built" for name in unbuilt))

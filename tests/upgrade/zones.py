@@ -38,6 +38,13 @@ class Zones(UpgradeCase):
         self.change("WEEK", f"WEEK, {offset}")
         self.assertEqual(self.finish(), [{"window_start": "2026-02-26T00:00:00", "n": 2}])
 
+    def test_a_session_goes_on_with_the_advised_precision(self):
+        self.start("", "SELECT count(*) AS n FROM SESSION(s, t, INTERVAL '1' HOUR) GROUP BY window_end")
+        self.job.produce("s", [{"key": "k", "value": {"t": "2026-03-02 01:00:00.000001"}}])
+        self.assertIn("declare t with the precision 3", self.job.run(code=1))
+        self.change("t TIMESTAMP", "t TIMESTAMP(3)")
+        self.assertEqual(self.finish(), [{"n": 3}])
+
     def test_local_windows_get_their_dates_with_the_zone_of_the_job(self):
         self.start(SHANGHAI, "SELECT CAST(window_start AS DATE) AS day, count(*) AS n, max(t) AS m FROM TUMBLE(s, t, "
                              "INTERVAL '1' DAY, time_zone => 'Asia/Shanghai') GROUP BY window_start")
