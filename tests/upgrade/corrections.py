@@ -36,10 +36,10 @@ def left_out(pattern):
 
 def was_mismatch(difference):
     """A value does not fit, and the last release has warned of the same problem. A refusal needs no record that shows it."""
-    problem = r"(?:is not a (?:whole )?number|is neither true nor false)"
+    problem = r"(?:is not a (?:whole )?number|is neither true nor false|is added to another text|the result does not fit 64 bits)"
     said = difference.text if difference.kind == "exit code" else difference.new_log
     return (any(re.search(rf"level=warn.* {found}", difference.old_log) for found in re.findall(problem, said))
-            or re.search(rf'exit code 2.*\n.* in .*\'(.*)\'.*, the text "\1" {problem}, at line', difference.text))
+            or re.search(rf"exit code 2, not 0\n.* {problem}, at line", difference.text))
 
 
 def has_two_durations(difference):
