@@ -34,7 +34,7 @@ class Jobs(harness.TestCase):
             self.write(columns, **params)
             done = self.job.call("run", "--until-end", code=None)
             self.assertNotEqual(done.returncode, 0)
-            self.assertIn("one of these: columns, places", done.stderr)
+            self.assertIn("--keep-state" if "lag(-x) AS l" in columns else "one of these: columns, places", done.stderr)
         self.write([LAG, SUM.replace("CURRENT ROW", "1 PRECEDING")])
         self.assertEqual(self.feed(3, 3000), {"x": 3, "l": 2, "s": 2})
         self.assertIn('{"rows":3}', self.job.call("state", "scan", "o").stdout)

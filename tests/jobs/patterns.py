@@ -11,7 +11,7 @@ import harness
 
 KAFKA = os.environ.get("LEAT_TEST_KAFKA")
 COUNT = {"use": "aggregate", "from": "in", "by": "key", "partitions": 2}
-NAMED = {"use": "sql", "from": "in", "params": {"select": "SELECT topic AS value FROM record"}}
+NAMED = {"use": "sql", "from": "in", "params": {"select": "SELECT record.topic AS value FROM record"}}
 
 
 class PatternCase(harness.TestCase):
