@@ -46,8 +46,15 @@ static void add_sub_topology(struct reset_leftovers *leftovers, const struct gra
     AUTO_FREE char *changelog = memory_format("%s-%s-changelog", graph->config->application, name);
     bool loses_offset = false;
     for (size_t i = 0; i < offsets.count; i++) {
-        loses_offset |= names_task(graph, &offsets.items[i], name) &&
-                        graph_find_input(graph, offsets.items[i].topic) != GRAPH_NONE;
+        const char *topic = offsets.items[i].topic;
+        if (!names_task(graph, &offsets.items[i], name)) {
+            continue;
+        }
+        if (graph_find_input(graph, topic) != GRAPH_NONE) {
+            loses_offset = true;
+        } else if (!is_own_repartition(graph, topic)) {
+            return; /* This offset of a source goes on naming the state. */
+        }
     }
     if (!loses_offset || has_topic(graph, changelog)) {
         return;

@@ -30,9 +30,9 @@ static bool is_first_state(const struct assigned_task *assigned)
 }
 
 /* A stateless task of another name may have put the records into a repartition that nobody reads
-   any more. Those must not be skipped, so its offsets explain nothing. */
+   any more. Only --accept-loss skips those, so without it its offsets explain nothing. */
 static enum fate fate_of_input(const struct input *input, const struct commit_marker *marker,
-                               const struct marker_offset *at)
+                               const struct marker_offset *at, bool accepts_loss)
 {
     const struct offset_metadata *metadata = &input->metadata;
     int order = marker_offset_compare(at, input->committed, metadata->done);
@@ -41,7 +41,8 @@ static enum fate fate_of_input(const struct input *input, const struct commit_ma
          (uint64_t)metadata->sequence == marker->sequence)) {
         return FATE_AGREES;
     }
-    bool elsewhere = names_other_task(input) || (metadata->stateless && input_names_task(input));
+    bool elsewhere = names_other_task(input) ||
+                     (metadata->stateless && (accepts_loss || input_names_task(input)));
     return elsewhere && order <= 0 ? FATE_READ_ON : FATE_UNEXPLAINED;
 }
 
@@ -63,14 +64,15 @@ static enum status fate_of_regrouped(const struct assigned_task *assigned,
 
 static enum status find_fate(const struct assigned_task *assigned,
                              const struct commit_marker *marker, const struct marker_offset *at,
-                             struct consumer *consumer, enum fate *fate, struct error *error)
+                             struct consumer *consumer, bool accepts_loss, enum fate *fate,
+                             struct error *error)
 {
     const struct graph *graph = assigned->task->program->graph;
     uint32_t topic = graph_find_input(graph, at->topic);
     bool regrouped = false;
     FOR_EACH_INPUT (input, assigned) {
         if (input->index == topic && input->partition == at->partition) {
-            *fate = fate_of_input(input, marker, at);
+            *fate = fate_of_input(input, marker, at, accepts_loss);
             return STATUS_OK;
         }
         regrouped = regrouped || (input->committed == BROKER_NO_OFFSET &&
@@ -97,7 +99,7 @@ static bool has_foreign_offset(const struct assigned_task *assigned)
 
 enum status file_change_explains(const struct assigned_task *assigned,
                                  const struct commit_marker *marker, struct consumer *consumer,
-                                 bool *explained, struct error *error)
+                                 bool accepts_loss, bool *explained, struct error *error)
 {
     const struct task *task = assigned->task;
     *explained = marker == NULL && is_first_state(assigned);
@@ -112,7 +114,7 @@ enum status file_change_explains(const struct assigned_task *assigned,
     uint32_t counts[FATES] = {0};
     for (uint32_t i = 0; i < marker->offset_count; i++) {
         enum fate fate = FATE_UNEXPLAINED;
-        TRY(find_fate(assigned, marker, &marker->offsets[i], consumer, &fate, error));
+        TRY(find_fate(assigned, marker, &marker->offsets[i], consumer, accepts_loss, &fate, error));
         counts[fate] += 1;
     }
     *explained = counts[FATE_UNEXPLAINED] == 0 && counts[FATE_REMOVED] < marker->offset_count;

@@ -19,6 +19,6 @@
  *  the offset of a regrouped topic is not stable now. */
 enum status file_change_explains(const struct assigned_task *assigned,
                                  const struct commit_marker *marker, struct consumer *consumer,
-                                 bool *explained, struct error *error);
+                                 bool accepts_loss, bool *explained, struct error *error);
 
 #endif
