@@ -124,6 +124,12 @@ class Columns(Case):
         self.job.produce("s", [{"value": {}}])
         self.assertIn("the column n is declared NOT NULL", self.job.run(code=1))
 
+    def test_not_null_fails_a_value_that_is_not_json(self):
+        self.job.write_file("job.sql", "CREATE SOURCE s (n INT NOT NULL); SELECT count(*) AS n FROM s")
+        for line in "oops", '{"n":':
+            done = self.job.call("try", self.job.write_file("in.txt", f'{{"n":1}}\n{line}\n'), code=1)
+            self.assertIn("NOT NULL, but the value is not JSON", done.stderr)
+
     def test_an_edit_of_a_computed_column_makes_its_readers_stale(self):
         sql = "CREATE SOURCE s (n INT, {}); CREATE VIEW v AS SELECT sum(m) AS total FROM s;"
         self.create(sql.format("m AS n * 2"))

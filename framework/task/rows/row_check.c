@@ -197,14 +197,27 @@ static bool check_not_null(struct task *task, struct row_check *check, struct le
     return true;
 }
 
-/* A value that is not JSON stays as it is. It fails in the first node that reads a column. */
+/* A value that is not JSON fails in the first node that reads a column, or here for NOT NULL. */
+static const leat_record *check_other_than_json(struct task *task, const struct row_check *check,
+                                                const leat_record *record)
+{
+    if (check->row->not_null.count == 0) {
+        return record;
+    }
+    (void)task_fail(task, check->node->owner, STATUS_BAD_RECORD, ERROR_OTHER,
+                    "the column %s is declared NOT NULL, but the value is not JSON: %s",
+                    check->row->not_null.items[0].name,
+                    leat_utf8_excerpt(record->value.data, record->value.size).text);
+    return NULL;
+}
+
 static const leat_record *check_fields(struct task *task, struct row_check *check,
                                        const leat_record *record, leat_bytes value)
 {
     struct leat_picks *picks = check->source != NULL ? &task->shared.picks : &check->own_picks;
     check->own_picks.scanned = NULL;
     if (!leat_picks_scan(picks, value)) {
-        return record;
+        return check_other_than_json(task, check, record);
     }
     if (!check_not_null(task, check, picks, value) || !check_objects(task, check, picks, value) ||
         (check->watched.name.data != NULL && !check_whole_ms(task, check, picks, value))) {
@@ -272,7 +285,7 @@ check_fully(struct task *task, const struct graph_output *output, const leat_rec
     if (is_json) {
         refuse_shape(task, node, value);
     }
-    return is_json ? NULL : record;
+    return is_json ? NULL : check_other_than_json(task, check, record);
 }
 
 /* Most rows have no ROW within a ROW, and need no other check. */
