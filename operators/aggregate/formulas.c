@@ -4,6 +4,8 @@
 #include "aggregate/functions/functions.h"
 #include "base/try.h"
 #include "parameters.h"
+#include "record/extensions/parts.h"
+#include "record/extensions/wording.h"
 #include "sql_base/expressions.h"
 #include "syntax.h"
 
@@ -175,6 +177,9 @@ static char *sql_of(const struct formulas *formulas, struct formula *formula)
         (void)fwrite(rest.data, 1, between(rest.data, call.data).size, stream);
         if (expressions_is_sql(column->call)) {
             (void)fputs(column->call, stream);
+        } else if (*end_of(call) == '[' && (column->function->traits & LISTS) != 0) {
+            /* The index of a field would count from 0. */
+            (void)fprintf(stream, "array_slice(value.\"%s\", 1, -1)", column->member);
         } else {
             (void)fprintf(stream, "value.\"%s\"", column->member);
         }
@@ -215,6 +220,11 @@ leat_status formulas_compile(struct formulas *formulas, leat_context *ctx,
     }
     free(texts);
     free(list);
+    for (size_t i = 0; status == LEAT_OK && i < formulas->count; i++) {
+        if (expressions_write_group(formulas->expressions, i) && !leat_is_view(ctx)) {
+            leat_declare_parts(ctx, LEAT_PARTS_WRITES_ITEM, 0);
+        }
+    }
     return status;
 }
 

@@ -34,7 +34,8 @@ struct clause {
         bool is_settled; /* It had a value, or the node has warned of it. */
         char form[KEY_FORM_ITEM_SIZE];
     } * by;
-    bool is_read_back; /* `select` writes the item, with the kind that its key suggests. */
+    const char
+        *reader; /* This clause takes the item with the kind that its key suggests. NULL = none. */
     bool has_condition;
     char *columns; /* The text of `select`. NULL = none. */
     struct group *group;
@@ -206,12 +207,39 @@ static leat_status read_later_select(struct clause *clause, leat_context *ctx)
 {
     leat_status status = open_columns(clause, ctx, "group_select");
     clause->database.dry_run = true;
-    clause->is_read_back = status == LEAT_OK &&
-                           statement_prepare_columns(&clause->select, &clause->database, ctx,
-                                                     "select", clause->columns) == LEAT_OK &&
-                           clause->select.writes_group;
+    if (status == LEAT_OK &&
+        statement_prepare_columns(&clause->select, &clause->database, ctx, "select",
+                                  clause->columns) == LEAT_OK &&
+        clause->select.writes_group) {
+        clause->reader = "select";
+    }
     close_columns(clause);
     return status;
+}
+
+static leat_status read_later_having(struct clause *clause, leat_context *ctx)
+{
+    TRY(open_group(clause, ctx));
+    const struct expression having = {"having", leat_param_string(ctx, "group_having"),
+                                      EXPRESSION_TRUTH, .dry_run = true, .group = clause->group};
+    struct expressions *compiled = NULL;
+    if (expressions_compile(ctx, &having, 1, &compiled) == LEAT_OK &&
+        expressions_write_group(compiled, 0)) {
+        clause->reader = "having";
+    }
+    expressions_free(compiled);
+    free(clause->group);
+    clause->database.group = clause->group = NULL;
+    return LEAT_OK;
+}
+
+static leat_status find_reader(struct clause *clause, leat_context *ctx)
+{
+    clause->reader = leat_param_bool(ctx, "group_formula") ? "columns" : NULL;
+    if (leat_param_given(ctx, "group_having") && !leat_is_view(ctx)) {
+        TRY(read_later_having(clause, ctx));
+    }
+    return leat_param_given(ctx, "group_select") ? read_later_select(clause, ctx) : LEAT_OK;
 }
 
 static leat_status open_select(struct clause *clause, leat_context *ctx)
@@ -258,9 +286,8 @@ static leat_status clause_init(leat_context *ctx, void **self)
     leat_status status = clause->routes ? open_route(clause, ctx) : open_expressions(clause, ctx);
     if (status == LEAT_OK && selects) {
         status = open_select(clause, ctx);
-    } else if (status == LEAT_OK && clause->by_count == 1 &&
-               leat_param_given(ctx, "group_select")) {
-        status = read_later_select(clause, ctx);
+    } else if (status == LEAT_OK && clause->by_count == 1) {
+        status = find_reader(clause, ctx);
     }
     if (status != LEAT_OK) {
         clause_close(clause);
@@ -315,15 +342,15 @@ static leat_status refuse_null(const struct clause *clause, leat_context *ctx, s
                              : "coalesce(x, ''), and run topology reset");
 }
 
-static leat_status refuse_kind(leat_context *ctx, leat_bytes item, bool is_text)
+static leat_status refuse_kind(const char *reader, leat_context *ctx, leat_bytes item, bool is_text)
 {
     const char *by = leat_param_item(ctx, "by", 0), *quote = is_text ? "\"" : "";
     return leat_fail(ctx, LEAT_ERR_RECORD,
-                     "select: %.100s is %s%s%s, but a key has no type, so the result would have "
-                     "%s; write %s(%.100s)::text%s for it in select, which keeps the state",
-                     by, quote, leat_utf8_excerpt(item.data, item.size).text, quote,
+                     "%s: %.100s is %s%s%s, but a key has no type, so the result would have "
+                     "%s; write %s(%.100s)::text%s for it in %s, which keeps the state",
+                     reader, by, quote, leat_utf8_excerpt(item.data, item.size).text, quote,
                      is_text ? "it without quotes" : "it as a text", is_text ? "" : "json(", by,
-                     is_text ? "" : ")");
+                     is_text ? "" : ")", reader);
 }
 
 /* Where NULL is a key, the text null gets quotes, as do the texts that this would give. */
@@ -336,9 +363,9 @@ static leat_status single_key(const struct clause *clause, leat_context *ctx, le
         char *quoted = memset(leat_scratch(ctx, item.size + 2), '"', item.size + 2);
         memcpy(quoted + 1, item.data, item.size);
         *key = (leat_bytes){quoted, item.size + 2};
-    } else if (clause->is_read_back &&
+    } else if (clause->reader != NULL &&
                group_key_is_text(item) != expressions_gave_text(clause->expressions, 0)) {
-        return refuse_kind(ctx, item, !group_key_is_text(item));
+        return refuse_kind(clause->reader, ctx, item, !group_key_is_text(item));
     }
     return LEAT_OK;
 }
@@ -470,6 +497,8 @@ static const leat_param params[] = {
     {"group_columns", LEAT_PARAM_LIST, "", "the name and the SQL of each of its columns"},
     {"group_suffix", LEAT_PARAM_LIST, "", "the byte at which a suffix of its keys begins"},
     {"group_select", LEAT_PARAM_LIST, "", "the select of the aggregate whose by this is"},
+    {"group_having", LEAT_PARAM_STRING, "", "the having of that aggregate"},
+    {"group_formula", LEAT_PARAM_BOOL, "false", "one of its columns writes the item of by"},
     {"topic_by", LEAT_PARAM_STRING, "", "the expression that sets the last header, leat.topic"},
     {"table", LEAT_PARAM_BOOL, "false", "a row that fails the condition becomes a tombstone"},
     {"join", LEAT_PARAM_BOOL, "false", "a NULL in by gives a null key"},

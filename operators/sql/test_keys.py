@@ -82,6 +82,20 @@ class Keys(harness.TestCase):
         self.expect_warning(None, ["10115"], select="n")
         self.expect_warning(None, ["a", 7, 1.5, True, None], select="x, n")
 
+    def test_so_it_does_for_a_formula_and_for_having(self):
+        def counts(x="x", column="count(*)", having="true"):
+            node = {"use": "aggregate", "by": "x", "params": {"columns": [column.format(x) + " AS n"]}, "having": having.format(x)}
+            return [value["n"] for _, value in self.attempt([{"x": "123"}], n=node)[0]]
+
+        for label, given, expected in [("columns", {"column": "json_object('x', {}, 'n', count(*))"}, [{"x": "123", "n": 1}]),
+                                       ("columns", {"column": "CASE WHEN count(*) > 0 THEN {} END"}, ["123"]),
+                                       ("having", {"having": "{} < '20'"}, [1])]:
+            with self.subTest(given):
+                with self.assertRaisesRegex(AssertionError, rf"write \(x\)::text for it in {label}"):
+                    counts(**given)
+                self.assertEqual(counts("(x)::text", **given), expected)
+        self.assertEqual(counts(column="x || count(*)", having="x > 20 AND x = '123' AND x IN ('123', 'a')"), ["1231"])
+
     def test_two_forms_of_one_key_fail_where_they_cannot_be_made_one(self):
         times = ["2024-05-01T10:00:00Z", "2024-05-01 11:00:00"]
         self.expect_warning(None, times, by="date_trunc('day', x)::timestamptz")

@@ -235,6 +235,11 @@ leat_status expressions_get(struct expressions *expressions, size_t index, leat_
     return status == LEAT_NOT_FOUND ? LEAT_OK : status;
 }
 
+bool expressions_write_group(const struct expressions *expressions, size_t index)
+{
+    return expressions->items[index].statement.writes_group;
+}
+
 bool expressions_gave_text(const struct expressions *expressions, size_t index)
 {
     return expressions->items[index].gave_text;

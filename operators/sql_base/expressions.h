@@ -75,6 +75,8 @@ int expressions_count_unchanged(const struct expressions *expressions, size_t in
 const struct node *expressions_node(const struct expressions *expressions, size_t index);
 /** The flags of `enum uses` for one expression. A field or member has none. */
 unsigned expressions_uses(const struct expressions *expressions, size_t index);
+/** Whether the result depends on the kind with which an item of the group is read from its key. */
+bool expressions_write_group(const struct expressions *expressions, size_t index);
 /** Whether a condition is a field, or is never true for a tombstone. */
 bool expressions_drop_tombstones(const struct expressions *expressions, size_t index);
 /** Whether the expression reads nothing of the record but its key, such as `key` or `key.id`. */

@@ -57,6 +57,8 @@ enum {
     LEAT_PARTS_ASKS_HISTORY = 1 << 16,
     /* With "table": true, it may turn a row into a tombstone. */
     LEAT_PARTS_MAY_DELETE = 1 << 17,
+    /* It writes the single item of `by` with the kind that its key suggests. */
+    LEAT_PARTS_WRITES_ITEM = 1 << 18,
     /* Its key is an identity, so a record fails if `by` gives NULL. That holds for each keyed
      * operator. */
     LEAT_PARTS_NEEDS_KEY = 1 << 24

@@ -315,6 +315,7 @@ static enum status add_parts(const struct loading *loading, struct error *error)
             TRY(check_parameters(loading->program, i, error));
             TRY(collect_declarations(loading, i, error));
         }
+        plan_complete_parts(config, &config->operators[i], &loading->declared[i]);
     }
     return load_nodes(loading, count, config->operator_count, error);
 }

@@ -462,9 +462,37 @@ static void rewrite(struct tree *tree, struct node *node,
     step(tree, node);
 }
 
+/* As a number, the key 123 comes after '20', and as a text before it. */
+static bool orders_item_as_text(const struct node *node)
+{
+    bool has_less = (node->operation & OUTCOME_LESS) != 0,
+         has_greater = (node->operation & OUTCOME_GREATER) != 0;
+    bool orders =
+        node->type == NODE_BETWEEN || (node->type == NODE_COMPARE && has_less != has_greater);
+    bool has_item = false, has_text = false;
+    for (int i = 0; orders && i < node->count; i++) {
+        const struct node *operand = node->children[i];
+        has_item |= operand->type == NODE_FIELD && operand->operation == FIELD_OF_GROUP;
+        has_text |= operand->kinds == KINDS_TEXT;
+    }
+    return has_item && has_text;
+}
+
+static bool passes_on_item(const struct node *node)
+{
+    bool found = node->type == NODE_FIELD && node->operation == FIELD_OF_GROUP;
+    for (int i = 0; !found && i < node->count; i++) {
+        found = origins_passes_on(node, i) && passes_on_item(node->children[i]);
+    }
+    return found;
+}
+
 void carry_values(struct statement *statement)
 {
     struct tree *tree = statement->tree;
+    statement->writes_group = node_contains(tree->query, orders_item_as_text) ||
+                              (statement->database->of_formulas &&
+                               passes_on_item(tree->select->columns.items->expression));
     origins_find(statement);
     for (int i = 0; i < statement->column_count; i++) {
         write_result(statement, i);
