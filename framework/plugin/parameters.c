@@ -63,6 +63,18 @@ static enum status refuse(const struct check *check, const struct place *place, 
     return status;
 }
 
+/* Periods are counted from 1970-01-01, which was a Thursday. */
+static void advise_on_weeks(struct buffer *text, const char *given)
+{
+    size_t digits = strspn(given, "0123456789");
+    if (digits > 0 && digits < 6 && given[digits] == 'w') {
+        buffer_format(text,
+                      "; write \"%ldd\", and set \"offset\" to \"4d\" for windows that begin on "
+                      "Monday and not on Thursday",
+                      strtol(given, NULL, 10) * 7);
+    }
+}
+
 static enum status refuse_value(const struct check *check, const leat_param *param,
                                 const struct named_value *given)
 {
@@ -70,6 +82,9 @@ static enum status refuse_value(const struct check *check, const leat_param *par
     buffer_append_text(&text, "expected ");
     parameter_expectation(param, &text);
     append_found(&text, given);
+    if (param->type == LEAT_PARAM_PERIOD && given->value.kind == VALUE_STRING && !given->secret) {
+        advise_on_weeks(&text, given->value.text);
+    }
     if (param->type == LEAT_PARAM_ENUM && given->value.kind == VALUE_STRING && !given->secret) {
         size_t count = 0;
         const char **choices = parameter_choices(param, &count);

@@ -119,6 +119,11 @@ Test(sql_fields, mistakes_are_refused_in_the_users_words)
     const char *const cases[][2] = {
         {"SELECT a FROM record WHERE status = \"in progress\"",
          "column 37; a text is written 'in progress', and a field value.\"in progress\""},
+        {"SELECT a !~~* 'x' AS b FROM record", "write LIKE for ~~"},
+        {"SELECT (a::double[])[1] AS b FROM record", "ARRAY<double>"},
+        {"SELECT p[2] AS b FROM (SELECT split(a, ',') AS p FROM record)", "item_at(p, n)"},
+        {"SELECT s.p[2] AS b FROM (SELECT split(a, ',') AS p FROM record) s", "item_at(s.p, n)"},
+        {"SELECT a::double > 'M' AS b FROM record", "write ::text after the other operand"},
         {"SELECT a FROM record WHERE tags IN ['x']", "a list is written"},
         {"SELECT price * 2 AS price FROM record WHERE price > 5",
          "write value.price for the field"},

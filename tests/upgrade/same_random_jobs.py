@@ -64,6 +64,7 @@ def with_old_meanings(node, places):
     """The longest place comes first, since it may contain others."""
     text = json.dumps(node, ensure_ascii=False)
     for sql, advice in sorted(set(places), key=lambda place: -len(place[0])):
+        advice = re.sub(r"(, unless| if) .*", "", advice)  # The jobs meet these conditions.
         if advice in FORMER:
             text = re.sub(rf"(?<![\w.]){re.escape(sql)}(?![\w.])", lambda found, spell=FORMER[advice]: spell(found[0]), text)
     return json.loads(text)

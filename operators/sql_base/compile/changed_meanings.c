@@ -284,10 +284,15 @@ static const struct row {
          "an index that is 1 higher", is_index_of_array},
     [CHANGED_JSON_BOOLEAN] = {"a computed boolean is now true or false, and not 1 or 0", "(x)::int",
                               writes_boolean},
-    [CHANGED_LIKE] = {"LIKE now respects case", "ILIKE", is_like},
+    [CHANGED_LIKE] =
+        {"LIKE now respects case",
+         "ILIKE, unless the pattern has letters beyond ASCII, whose case ILIKE ignores too",
+         is_like},
     [CHANGED_CASE] = {"all letters now change their case, and not only those of ASCII", NULL,
                       is_case},
-    [CHANGED_SUBSTRING] = {"a negative start now counts from the end", NULL, is_substring_from_end},
+    [CHANGED_SUBSTRING] = {"a negative start now counts from the end",
+                           "1 as the start, and a length that ends at the same place",
+                           is_substring_from_end},
     [CHANGED_PATTERN] = {"a dot now matches one character but no line break, and | takes the "
                          "first alternative that matches",
                          "(?s) at the start of the pattern, and the longer alternative first"},
@@ -314,7 +319,9 @@ static const struct row {
     [CHANGED_NESTED_VALUE] =
         {"values are now compared and grouped by their fields and items, and not by their texts"},
     [CHANGED_QUOTIENT] = {"/ now keeps the fraction of whole numbers that have no declared type",
-                          "// in place of /", is_quotient},
+                          "// in place of / if both operands are always whole, else iif(typeof(x + "
+                          "y) = 'integer', x // y, x / y)",
+                          is_quotient},
     [CHANGED_PRECEDENCE] = {"|| now joins after arithmetic and arrows",
                             "brackets around || and its operands", joins_after_arithmetic},
     [CHANGED_JOINED_ARRAYS] = {"|| now makes one array of two", "concat(x, y)", may_join_arrays},
@@ -339,7 +346,9 @@ const char *changed_meaning_describe(struct tree *tree, enum changed_meaning mea
 {
     const struct row *row = &rows[meaning];
     return tree_format(tree, "in %s, %s%s%s", sql, row->meaning,
-                       row->former == NULL ? "" : "; for the old meaning write ",
+                       row->former == NULL ? "; the old meaning has no spelling, so stored groups "
+                                             "can split unless the job is reset"
+                                           : "; for the old meaning write ",
                        row->former == NULL ? "" : row->former);
 }
 

@@ -4,6 +4,7 @@
 #include "kinds.h"
 #include "record/json/json_escape.h"
 #include "record/json/similar.h"
+#include "sql_base/aggregate_table.h"
 #include "sql_base/functions/table.h"
 
 #include <string.h>
@@ -130,6 +131,15 @@ _Noreturn static void refuse_unknown(struct tree *tree, const struct node *node,
                 tree_format(tree, "no such column: %s", sql_quote(node->text).text), advice);
 }
 
+const char *names_advise_on_index(struct tree *tree, const char *column, const char *end)
+{
+    int size = (int)(end - column);
+    return tree_format(tree,
+                       "for an item of a column write item_at(%.*s, n), which counts from 1; %.*s "
+                       "->> n counts from 0",
+                       size, column, size, column);
+}
+
 /* `rest` is the end of the table's name, and `second` the end of the next step. */
 _Noreturn static void refuse_field_of_table(struct tree *tree, const struct node *node,
                                             const struct node *table,
@@ -142,6 +152,9 @@ _Noreturn static void refuse_field_of_table(struct tree *tree, const struct node
         refuse_unknown(tree, node, table, "write a field without record in front");
     }
     struct step last = token_last_step(token);
+    if (column != NULL && *second == '[') {
+        refuse_unknown(tree, node, table, names_advise_on_index(tree, token.at, second));
+    }
     const char *from = column != NULL ? second : rest;
     bool is_one_name = second == end && !last.is_index && last.quote == 0;
     const char *path =
@@ -207,9 +220,11 @@ static void check_field_name(struct tree *tree, const struct node *node)
 {
     struct step name = token_first_step(node->token);
     if (name.quote == '"') {
-        refuse_unknown(tree, node, node->table,
-                       tree_format(tree, "a text is written '%.*s', and a field value.\"%.*s\"",
-                                   name.size, name.at, name.size, name.at));
+        refuse_unknown(
+            tree, node, node->table,
+            tree_format(
+                tree, "a text is written '%.*s', and a field value.\"%.*s\", with value. in front",
+                name.size, name.at, name.size, name.at));
     }
 }
 
@@ -311,6 +326,15 @@ static bool gives_boolean(const struct node *node)
            (function != NULL && function->result == KINDS_BOOLEAN);
 }
 
+static bool aggregates_to_array(const struct node *node)
+{
+    const struct aggregate_function *function =
+        node->type == NODE_CALL && node->count > 0 ? aggregate_table_find(node->name) : NULL;
+    return function != NULL &&
+           (function->result == AGGREGATE_GIVES_LIST ||
+            (function->result == AGGREGATE_GIVES_ARGUMENT && node_gives_array(node->children[0])));
+}
+
 /* A key has 1 or 0 for a computed boolean, so the node becomes a cast of its field. */
 static void restore_boolean(struct tree *tree, struct node *node)
 {
@@ -338,6 +362,7 @@ bool names_resolve_in_group(struct tree *tree, struct database *database, const 
                              : node->type == NODE_CALL && scope->select == tree->select;
     for (size_t i = 0; may_be_column && i < group->column_count; i++) {
         if (is_written_as(node, group->columns[i].sql)) {
+            node->is_array = aggregates_to_array(node);
             node->table = scope_find_record(tree, scope, node);
             make_field(tree, database, node, FIELD_OF_VALUE,
                        tree_format(tree, "%s", group->columns[i].name));
@@ -350,6 +375,7 @@ bool names_resolve_in_group(struct tree *tree, struct database *database, const 
             /* A single key has lost its kind, so a text is asked for by a cast. */
             node->as_bytes = cast->type == NODE_CAST && sql_cast_kinds(cast->cast) == KINDS_TEXT;
             node->table = scope_find_record(tree, scope, node);
+            node->is_array = node_gives_array(node);
             bool is_boolean = gives_boolean(node);
             make_field(tree, database, node, FIELD_OF_GROUP, tree_format(tree, "[%zu]", i));
             if (is_boolean) {

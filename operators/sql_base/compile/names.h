@@ -12,5 +12,7 @@ struct node *names_resolve(struct tree *tree, struct database *database, const s
  *  database's group (group.h). Returns whether it did. */
 bool names_resolve_in_group(struct tree *tree, struct database *database, const struct scope *scope,
                             struct node *node);
+/** Returns the fix for an index after the name of a column, which ends at `end`. */
+const char *names_advise_on_index(struct tree *tree, const char *column, const char *end);
 
 #endif

@@ -231,9 +231,15 @@ void resolve_statement(struct tree *tree, struct database *database)
     struct resolver resolver = {tree, database};
     resolve_query(&resolver, NULL, tree->query);
     if (resolver.orphan != NULL) {
-        tree_refuse(tree, resolver.orphan->text.data,
-                    tree_format(tree, "no such column: %s", sql_quote(resolver.orphan->text).text),
-                    "a field needs record itself in the FROM of its query; select it there, or "
-                    "read a column of a subquery with ->>");
+        struct token token = resolver.orphan->token;
+        const char *end = NULL;
+        bool has_index =
+            token.kind == TOKEN_PATH && token_step(token, &end, &(struct step){0}) && *end == '[';
+        tree_refuse(
+            tree, resolver.orphan->text.data,
+            tree_format(tree, "no such column: %s", sql_quote(resolver.orphan->text).text),
+            has_index ? names_advise_on_index(tree, token.at, end)
+                      : "a field needs record itself in the FROM of its query; select it there, or "
+                        "read a column of a subquery with ->>");
     }
 }

@@ -242,6 +242,12 @@ static bool report_mismatch(struct sql_call *call, const struct sql_value *a,
     bool first_is_wrong = sql_is(b, KINDS_TEMPORAL) ||
                           (!sql_is(a, KINDS_TEMPORAL) && storage_class(a) > storage_class(b));
     const struct sql_value *wrong = first_is_wrong ? a : b, *other = first_is_wrong ? b : a;
+    if (wrong->kind == KIND_TEXT && sql_is(other, KINDS_NUMBER)) {
+        return sql_call_mismatch(
+            call, wrong,
+            "is not a number; to compare texts write ::text after the other operand, or to get "
+            "NULL for this one write TRY_CAST(x AS DOUBLE)");
+    }
     return sql_call_mismatch(call, wrong, sql_argument_problem(demand_of(other), wrong));
 }
 

@@ -60,6 +60,14 @@ void parse_type(struct parser *parser, struct node *node, bool any_words)
             parser_expect(parser, ")");
         }
     }
+    if (strncmp(parser->token.at, "[]", 2) == 0) {
+        tree_refuse(
+            tree, start, "a type with [] is not supported",
+            tree_format(tree,
+                        "declare a column as ARRAY<%s>; in an expression leave out the cast, and "
+                        "read an item with item_at(x, n), which counts from 1",
+                        sql_quote((leat_bytes){start, (size_t)(parser->token.at - start)}).text));
+    }
     cast->target = sql_cast_target(type);
     if (cast->target == CAST_UNKNOWN) {
         tree_refuse(tree, start, tree_format(tree, "unknown type \"%s\"", type),

@@ -412,6 +412,11 @@ static void parse_pattern(struct parser *parser, struct node *node)
 {
     struct token symbol = parser->previous;
     node->negated |= *symbol.at == '!';
+    if (token_is(symbol, "~ !~") && parser->token.at == symbol.at + symbol.size &&
+        *parser->token.at == '~') {
+        tree_refuse(parser->tree, symbol.at, "the operator ~~ is not supported",
+                    "write LIKE for ~~, ILIKE for ~~*, and NOT LIKE or NOT ILIKE for those with !");
+    }
     if (token_is(symbol, "similar")) {
         parser_expect(parser, "TO");
     }

@@ -253,7 +253,8 @@ bool node_gives_array(const struct node *node)
             return true;
         }
     }
-    return !token_is(node->token, "json_build_array") && node_calls(node, ARRAY_FUNCTIONS);
+    return node->is_array ||
+           (!token_is(node->token, "json_build_array") && node_calls(node, ARRAY_FUNCTIONS));
 }
 
 bool node_is_row(const struct node *node)

@@ -167,6 +167,7 @@ struct node {
     struct sql_places places; /* meanings.c writes this, and what the site says of numbers. */
     bool may_be_state;        /* A text is ordered as a number if it is one. */
     bool collects;            /* It is a call that collect.c computes. */
+    bool is_array;            /* It is a field of a group that stands for an array of SQL. */
 
     bool as_bytes; /* A field gives its JSON text, or the bytes of its string. */
 
