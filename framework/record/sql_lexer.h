@@ -10,6 +10,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <string.h>
 
 enum sql_dialect { SQL_POSTGRESQL, SQL_MYSQL, SQL_SQLITE };
 
@@ -41,6 +42,12 @@ bool leat_sql_is_among(const char *text, const char *words);
 /** Copies what stands between quotes, in which the closing `quote` is doubled. Free the copy. NULL
  *  if memory is short. */
 char *leat_sql_unquote(const char *text, size_t size, char quote);
+
+/** Whether the token is only the start of an array that has brackets within it. */
+static inline bool leat_sql_opens_nested(struct sql_token token)
+{
+    return *token.text == '[' && memchr(token.text + 1, '[', token.size - 1) != NULL;
+}
 
 /** Whether the byte is an ASCII letter, a digit or an underscore. */
 static inline bool leat_sql_is_name(char c)

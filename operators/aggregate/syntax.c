@@ -28,7 +28,8 @@ struct sql_token syntax_token(const char *at)
     if (name > 0) {
         return (struct sql_token){SQL_NAME, at, name};
     }
-    bool open = *at == '"' || token.unclosed || (token.kind == SQL_SPACE && at[token.size] == 0);
+    bool open = *at == '"' || token.unclosed || leat_sql_opens_nested(token) ||
+                (token.kind == SQL_SPACE && at[token.size] == 0);
     return open ? (struct sql_token){SQL_SYMBOL, at, 1} : token;
 }
 

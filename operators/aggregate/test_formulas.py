@@ -55,15 +55,18 @@ class Columns(harness.TestCase):
         })
 
     def test_an_array_counts_from_1(self):
-        self.check({"list(DISTINCT qty ORDER BY qty)[1]": 3, "set(item)[1]": "tea", "top(price, 2)[2]": 20, "array_agg(qty)[-2]": 3,
+        self.check({"list(DISTINCT qty ORDER BY qty)[1]": 3, "set(item)[1]": "tea", "top(price, 2)[2]": 20,
+                    "array_agg(qty)[-2]": 3, "sum(ARRAY[1, (ARRAY[qty, 0][2])][2])": 0,
                     "(list(price) FILTER (WHERE qty = 7))[1]": 60, "first(split(item, 'e'))[1]": "t",
-                    "first(json_array(qty, 1))[0]": 7, "list(order)[1]": "a"}, [row | {"order": row["item"] and row["item"][-1]} for row in SALES])
+                    "first(json_array(qty, 1))[0]": 7, "list(order)[1]": "a"},
+                   [row | {"order": row["item"] and row["item"][-1]} for row in SALES])
 
     def test_the_index_0_and_weeks_are_refused(self):
         for params, words in (({"columns": ["list(qty)[0] AS c"]}, "from 1"),
                               ({"columns": ["count(*) AS c"], **WINDOW, "size": "2w"}, 'write "14d", and set "offset" to "4d"')):
-            self.job.write({"application": "t", "sources": {"in": {"topic": "in"}}, "sinks": {"out": {"topic": "out", "from": "n"}},
-                            "operators": {"n": {"use": "aggregate", "from": "in", "params": params}}})
+            self.job.write({"application": "t", "sources": {"in": {"topic": "in"}},
+                            "operators": {"n": {"use": "aggregate", "from": "in", "params": params}},
+                            "sinks": {"out": {"topic": "out", "from": "n"}}})
             self.assertIn(words, self.job.call("check", code=2).stderr)
 
     def test_a_division_by_0_gives_null(self):

@@ -63,7 +63,7 @@ static leat_status read_expression(struct reader *reader, char **expression)
     const char *comma = first + expressions_item_size(first);
     int depth = 0;
     for (struct sql_token token; (token = leat_sql_next(end, SQL_SQLITE)).text < comma;
-         end = token.text + token.size) {
+         end = token.text + (leat_sql_opens_nested(token) ? 1 : token.size)) {
         depth += (*token.text == '(') - (*token.text == ')');
         if (depth < 0) {
             break;

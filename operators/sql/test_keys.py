@@ -73,7 +73,8 @@ class Keys(harness.TestCase):
                          {"null": {"x": None, "n": 1}, '"null"': {"x": "null", "n": 1}, '""null""': {"x": '"null"', "n": 1}})
 
     def test_a_record_fails_if_select_would_lose_the_kind_of_its_item(self):
-        for text, select, advice in [('"10115"', "{} AS x", "(x)::text"), ('"true"', "json_object('x', {}) AS value", "(x)::text"),
+        for text, select, advice in [('"10115"', "{} AS x", "(x)::text"),
+                                     ('"true"', "json_object('x', {}) AS value", "(x)::text"),
                                      (str(2**64 - 1), "{} AS x", "json((x)::text)"), ('{"a":1}', "{} AS x", "json((x)::text)")]:
             with self.subTest(text):
                 with self.assertRaisesRegex(AssertionError, re.escape(f"x is {text}") + ".*write " + re.escape(advice)):
@@ -84,7 +85,8 @@ class Keys(harness.TestCase):
 
     def test_so_it_does_for_a_formula_and_for_having(self):
         def counts(x="x", column="count(*)", having="true"):
-            node = {"use": "aggregate", "by": "x", "params": {"columns": [column.format(x) + " AS n"]}, "having": having.format(x)}
+            node = {"use": "aggregate", "by": "x", "params": {"columns": [column.format(x) + " AS n"]},
+                    "having": having.format(x)}
             return [value["n"] for _, value in self.attempt([{"x": "123"}], n=node)[0]]
 
         for label, given, expected in [("columns", {"column": "json_object('x', {}, 'n', count(*))"}, [{"x": "123", "n": 1}]),

@@ -725,6 +725,9 @@ static unsigned compare_options_of(const struct node *node, const struct node *a
     options |= node_is_constant(a) ? COMPARE_FIRST_CONSTANT : 0;
     options |= node_is_constant(b) ? COMPARE_SECOND_CONSTANT : 0;
     options |= node_is_clock(a) || node_is_clock(b) ? COMPARE_AS_CLOCK : 0;
+    bool are_computed_texts =
+        (a->kinds | b->kinds) == KINDS_TEXT && !node_is_constant(a) && !node_is_constant(b);
+    options |= are_computed_texts ? COMPARE_ANY_TEXTS : 0;
     bool chooses = node->may_be_state && node_calls(node, "min max greatest least");
     bool has_text = a->is_text || b->is_text;
     if (chooses || (orders && (a->may_be_state || b->may_be_state) && !has_text)) {

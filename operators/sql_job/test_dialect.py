@@ -23,7 +23,7 @@ MEANINGS = {
     "2 * ((price + 1) % 5)": 7, "n % 2": 0, "floor(x) % 2": 0, "hex(n + 15)": "11", "hex(absent)": None, "CAST(x AS INT)": 2,
     "CAST(t AS TEXT)": "2024-01-31 10:00:00", "'T' || t": "T2024-01-31 10:00:00", "CAST(paid AS VARCHAR)": "true",
     "CAST(round(x) AS TEXT)": "3.0", "CAST(tags AS TEXT)": "[a, b, c]", "CAST(doc AS TEXT)": '{"l":[7,8]}',
-    "'n=' || n + 1": "n=3",
+    "'n=' || n + 1": "n=3", "nullif(city, '') > left(CAST(t AS TEXT), 19)": True,
     "EXTRACT(SECOND FROM fine) / 2": 2, "json_array(n > 1)::text": "[true]", "CAST('1.25' AS DECIMAL(3,1))": 1.3,
     "fine > now()": True, "'/*+ NO_HINT */'": "/*+ NO_HINT */",
 }

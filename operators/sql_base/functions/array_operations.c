@@ -235,7 +235,7 @@ static bool call_remove(struct sql_call *call)
         const struct sql_value *value = &items.all[i].value;
         int order = value->kind != unwanted->kind;
         if (value->kind != KIND_NULL && unwanted->kind != KIND_NULL &&
-            !sql_compare(call, value, unwanted, COMPARE_ITEMS, &order)) {
+            !sql_compare(call, value, unwanted, COMPARE_ANY_TEXTS, &order)) {
             return false;
         }
         if (order == 0 && !sql_argument_require_digits(call, value)) {
@@ -329,7 +329,7 @@ static bool call_any_or_all(struct sql_call *call)
             continue;
         }
         if (!sql_compare(call, call->arguments, &items.all[i].value,
-                         COMPARE_ITEMS | (orders ? COMPARE_ORDER : 0), &order)) {
+                         COMPARE_ANY_TEXTS | (orders ? COMPARE_ORDER : 0), &order)) {
             return false;
         }
         if (order == 0 && !sql_argument_require_digits(call, &items.all[i].value)) {

@@ -183,7 +183,7 @@ static bool order_of_texts(struct sql_call *call, const struct sql_value *a,
         sql_parse_text(call->context, &y, KINDS_NUMBER)) {
         *order = order_of_numbers(&x, &y);
     }
-    return (options & COMPARE_ITEMS) != 0 || check_text_beside_time(call, a, b, options);
+    return (options & COMPARE_ANY_TEXTS) != 0 || check_text_beside_time(call, a, b, options);
 }
 
 /* Converts a text, and then a number beside a time. */

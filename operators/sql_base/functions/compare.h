@@ -13,7 +13,7 @@ enum compare_option {
     COMPARE_SECOND_CONSTANT = 8,
     COMPARE_AS_NUMBER = 16, /* An operand may be a state, so two numeric texts convert too. */
     COMPARE_AS_CLOCK = 32,  /* An operand is cast to TIME. */
-    COMPARE_ITEMS = 64      /* Items of an array cannot be cast, so a time meets any other text. */
+    COMPARE_ANY_TEXTS = 64  /* A time may meet any other text, as among items or computed texts. */
 };
 
 /** Sets `*order` below, at or above 0. Neither value is NULL. Returns false after a mismatch. */

@@ -124,7 +124,7 @@ static bool call_array_position(struct sql_call *call)
         int order = 1;
         if (!sql_value_of_json(call->context, &item, false, &value) ||
             (value.kind != KIND_NULL &&
-             !sql_compare(call, &value, &call->given[1], COMPARE_ITEMS, &order))) {
+             !sql_compare(call, &value, &call->given[1], COMPARE_ANY_TEXTS, &order))) {
             return false;
         }
         if (order == 0) {
@@ -152,7 +152,7 @@ static bool find_extreme(struct sql_call *call, int direction)
         }
         if (!sql_value_of_json(call->context, &item, false, &value) ||
             (call->result->kind != KIND_NULL &&
-             !sql_compare(call, &value, call->result, COMPARE_ORDER | COMPARE_ITEMS, &order))) {
+             !sql_compare(call, &value, call->result, COMPARE_ORDER | COMPARE_ANY_TEXTS, &order))) {
             return false;
         }
         if (order == 0) {
