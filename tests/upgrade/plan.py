@@ -343,6 +343,15 @@ class FormerWarnings(PlanCase):
         self.follow(job({"a": {}, "b": {}}, broadcast, p=lookup), 'mark that input "first"',
                     {"operators.p.use": str(PLUGINS / "listing_first.so")})
 
+    def test_a_broadcast_without_rows(self):
+        self.begin(job(p=node(PLUGINS / "fraud_rules.so", {"payments": "a"})), {"a": [record("card", amount=5)]})
+        self.refused('connect the input "rules"')
+        self.edit("sources.b", {"topic": "b"})
+        self.edit("operators.p.from.rules", "b")
+        self.job.create_topics("b")
+        self.go_on(b=[record("large", minutes=10, most=8)], a=[record("card", 2, amount=5)])
+        self.assertEqual(self.values(), [{"rule": "large", "spent": 10}])
+
     def test_a_table_for_all_keys_that_is_not_broadcast(self):
         self.follow(job(p=node(PLUGINS / "declaring.so", "a", {"input_flags": 32})), '"per_partition": true on "p"',
                     {"operators.p.per_partition": True})
