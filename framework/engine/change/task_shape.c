@@ -375,8 +375,8 @@ enum status task_shape_store_kept(struct assigned_task *assigned, struct error *
 {
     const struct task_shape *own = assigned->shape;
     const struct graph *graph = own->env->graph;
-    for (const struct node_entry *entry = own->entries; entry < own->entries + own->entry_count;
-         entry++) {
+    for (size_t i = 0; i < own->entry_count; i++) {
+        const struct node_entry *entry = &own->entries[i];
         const struct graph_node *node =
             shape_find_node(graph, assigned->task->sub, entry->name_hash);
         if (node != NULL && is_kept(own, node, entry->signature)) {
