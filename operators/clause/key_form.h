@@ -33,10 +33,11 @@ enum leat_stored_key key_form_examine(const char *form, leat_bytes key);
 /** Returns whether the key of an item can differ from its plain form. */
 static inline bool key_form_concerns(const char *form, leat_bytes json)
 {
-    const char *at = json.data, *end = at + json.size;
-    if (*form == FORM_KEPT || *form == FORM_BARE_KEY || at == end || *at == '"') {
+    const char *at = json.data;
+    if (*form == FORM_KEPT || *form == FORM_BARE_KEY || json.size == 0 || *at == '"') {
         return false;
     }
+    const char *end = at + json.size;
     while (at < end && (unsigned)(*at - '0') < 10) {
         at++;
     }

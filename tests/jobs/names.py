@@ -50,8 +50,8 @@ class Names(harness.TestCase):
                 [{"zip": "10115", "paid": True, "n": 2}, {"zip": "01067", "paid": None, "n": 1}],
             ),
             "single": (
-                aggregate("zip", select="zip, zip::text AS t"),
-                [{"zip": 10115, "t": "10115"}, {"zip": "01067", "t": "01067"}],
+                aggregate("zip", select="zip::text AS t"),
+                [{"t": "10115"}, {"t": "01067"}],
             ),
             "computed": (
                 aggregate("CAST(at AS DATE)", "sum(price) AS s", select="cast(at as date) + 1 AS d, sum(price) * 2 AS s"),
@@ -86,10 +86,13 @@ class Names(harness.TestCase):
         self.job.write({"application": "t", "sources": {"in": {"topic": "in"}}, "sinks": {"out": {"topic": "out", "from": "n"}},
                         "operators": {"n": {"use": "aggregate", "from": "in", "by": "id", "select": "id",
                                             "params": {"columns": ["count(*) AS n"]}}}})
-        read = {"1.1": 1.1, "-5.0": -5.0, "0.00001": 0.00001, "9007199254740993": 9007199254740993,
+        read = {"1.1": 1.1, "-5": -5, "9007199254740993": 9007199254740993,
                 **{text: text for text in ("1.10", "-0", "89014103211118510720", "0.1234567890123456789")}}
         self.job.test([step for key, value in read.items()
-                       for step in (harness.to("in", None, {"id": key}), harness.out(key, {"id": value}))])
+                       for step in (harness.to("in", None, {"id": value}), harness.out(key, {"id": value}))])
+        for text in "1.1", "-5.0", "0.00001":
+            failed = self.job.test([harness.to("in", None, {"id": text})], code=4)
+            self.assertIn("write (id)::text", failed.stdout + failed.stderr)
 
     def test_check_refuses_a_field_that_cannot_exist(self):
         join = {"use": "join_streams", "from": {"left": "in", "right": "in"}, "params": {"before": "1s", "after": "1s"}}
