@@ -166,7 +166,9 @@ static void finish_call(struct parser *parser, struct node **arguments, struct w
     if (arguments[OFFSET] != NULL) {
         read_offset(tree, arguments[OFFSET], window);
     }
-    begin_on_monday(arguments[window->kind == WINDOW_HOP ? STEP : SIZE], window);
+    begin_on_monday(window->kind == WINDOW_HOP && arguments[STEP] != NULL ? arguments[STEP]
+                                                                          : arguments[SIZE],
+                    window);
     if (arguments[ZONE] != NULL) {
         read_zone(tree, arguments[ZONE], window);
     }

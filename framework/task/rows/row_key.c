@@ -166,7 +166,8 @@ __attribute__((cold)) static char *describe(const struct row_key *check, leat_by
 static bool has_prefix(const struct row_key *check, leat_bytes key, const leat_json_field *field)
 {
     size_t size = field->text.size;
-    if (check->columns->count > 1 || is_missing(field) || size == 0 || key.size <= size) {
+    if (check->columns->count > 1 || is_missing(field) || size == 0 || key.data == NULL ||
+        key.size <= size) {
         return false;
     }
     const char *end = (const char *)key.data + key.size - size;

@@ -165,8 +165,8 @@ struct graph_table_wait flow_table_wait(const struct planning *planning, uint32_
             wait.waits |= fires || node->waiting.sorter;
             from_windows |= at_close;
             from_lagging_join |= node->waiting.table.while_idle && node->waiting.table.lag_ms > 0;
-            wait.for_holds |= history && (graph_releases(node) || (graph_orders_timers(node) &&
-                                                                   graph_has_result_timers(node)));
+            bool may_release = graph_orders_timers(node) && graph_has_result_timers(node);
+            wait.for_holds |= history && (graph_releases(node) || may_release);
         }
         if (history && (sides & FLOW_TO_STREAM) != 0) {
             fires |= graph_orders_timers(node) && !node->time_use.expires;

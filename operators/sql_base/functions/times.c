@@ -412,7 +412,7 @@ static bool call_date_diff(struct sql_call *call)
             call, sql_integer(months_of(end) / unit->months - months_of(start) / unit->months));
     }
     /* DuckDB counts a week for each seven midnights. */
-    int64_t step = unit->days != 0 ? SQL_DAY_US : unit->us;
+    int64_t step = unit->us == 0 ? SQL_DAY_US : unit->us;
     int64_t count = calendar_divide(end, step) - calendar_divide(start, step);
     return sql_return(call, sql_integer(unit->days != 0 ? count / unit->days : count));
 }
