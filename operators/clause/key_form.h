@@ -34,7 +34,8 @@ enum leat_stored_key key_form_examine(const char *form, leat_bytes key);
 static inline bool key_form_concerns(const char *form, leat_bytes json)
 {
     const char *at = json.data;
-    if (*form == FORM_KEPT || *form == FORM_BARE_KEY || json.size == 0 || *at == '"') {
+    if (*form == FORM_KEPT || *form == FORM_BARE_KEY || at == NULL || json.size == 0 ||
+        *at == '"') {
         return false;
     }
     const char *end = at + json.size;
