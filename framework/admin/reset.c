@@ -3,7 +3,6 @@
 
 #include "admin/empty_group.h"
 #include "admin/online_check.h"
-#include "admin/reset_leftovers.h"
 #include "admin/reset_warnings.h"
 #include "base/clock.h"
 #include "base/try.h"
@@ -75,12 +74,22 @@ static enum status check_next_run(struct reset *reset, struct error *error)
                : error_prefix(error, "nothing was reset, since the job could not start afterwards");
 }
 
+static enum status find_leftovers(struct reset *reset, struct error *error)
+{
+    const struct admin admin = {reset->positions.program, reset->positions.broker, clock_system()};
+    reset_leftovers_finish(&reset->leftovers);
+    return reset->to.sink == NULL && reset->positions.count > 0
+               ? reset_leftovers_find(&reset->leftovers, &admin, error)
+               : STATUS_OK;
+}
+
 enum status reset_plan(struct reset *reset, const struct program *program, struct broker *broker,
                        struct reset_target to, struct error *error)
 {
     *reset = (struct reset){.to = to, .warnings = json_array()};
     TRY(stand_ins_check_counts(program->config, broker, error));
     TRY(reset_find_moves(reset, program, broker, error));
+    TRY(find_leftovers(reset, error));
     reset_warn_of_losses(reset);
     return to.sink == NULL ? check_next_run(reset, error) : STATUS_OK;
 }
@@ -109,6 +118,17 @@ static enum status create_topics(struct reset *reset, struct error *error)
     reset_finish(reset);
     *reset = planned;
     return STATUS_OK;
+}
+
+/* This comes before the new offsets, since only the old ones name the leftovers. */
+static enum status delete_leftovers(struct reset *reset, struct error *error)
+{
+    const struct admin admin = {reset->positions.program, reset->positions.broker, clock_system()};
+    TRY(find_leftovers(reset, error));
+    return reset_leftovers_delete(&reset->leftovers, &admin, error) == STATUS_OK
+               ? STATUS_OK
+               : error_prefix(error, "nothing was reset, since the state of an earlier file could "
+                                     "not be deleted");
 }
 
 /* Gives the new offsets of a sink their metadata. */
@@ -156,11 +176,8 @@ static enum status commit_offsets(void *self, struct error *error)
         TRY(keep_versions(positions, offsets, count, error));
     }
     log_check_note_offsets(positions->broker, offsets, count);
-    const struct admin admin = {positions->program, positions->broker, clock_system()};
-    AUTO(reset_leftovers_finish) struct reset_leftovers leftovers = {0};
-    TRY(reset->to.sink == NULL ? reset_leftovers_find(&leftovers, &admin, error) : STATUS_OK);
-    TRY(broker_set_offsets(positions->broker, positions->group, offsets, count, error));
-    return reset_leftovers_delete(&leftovers, &admin, error);
+    TRY(delete_leftovers(reset, error));
+    return broker_set_offsets(positions->broker, positions->group, offsets, count, error);
 }
 
 enum status reset_execute(struct reset *reset, struct error *error)

@@ -3,7 +3,8 @@
  * Reset: lets an application start again with empty state. One OffsetCommit request sets the
  * offsets of the sources to the target, and those of the repartitions to their ends, with the
  * offset metadata METADATA_RESET. The next start empties the state of each task that finds this
- * mark. So a reset is never half done, and nothing is left to do on other machines.
+ * mark. So all offsets move or none, and nothing is left to do on other machines. Only the state
+ * of earlier files is deleted before that request (reset_leftovers.h).
  *
  * The plan makes the checks of the next run, and warns of what is lost (reset_warnings.h).
  *

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/reset_leftovers.h"
 
-#include "base/log.h"
 #include "engine/change/shape.h"
 #include "state/directory.h"
 
@@ -60,7 +59,7 @@ static void add_sub_topology(struct reset_leftovers *leftovers, const struct gra
         return;
     }
     text_list_add(&leftovers->sub_topologies, memory_text(name));
-    struct text_list *topics = &leftovers->repartitions;
+    struct text_list *topics = &leftovers->topics;
     for (size_t i = 0; i < offsets.count; i++) {
         const char *topic = offsets.items[i].topic;
         if (names_task(graph, &offsets.items[i], name) && is_own_repartition(graph, topic) &&
@@ -69,6 +68,7 @@ static void add_sub_topology(struct reset_leftovers *leftovers, const struct gra
             text_list_add(topics, memory_text(topic));
         }
     }
+    text_list_add(topics, memory_text(changelog));
 }
 
 enum status reset_leftovers_find(struct reset_leftovers *leftovers, const struct admin *admin,
@@ -89,8 +89,8 @@ enum status reset_leftovers_find(struct reset_leftovers *leftovers, const struct
     return STATUS_OK;
 }
 
-static enum status delete_state(const struct admin *admin, const char *sub_topology,
-                                struct error *error)
+static enum status delete_stores(const struct admin *admin, const char *sub_topology,
+                                 struct error *error)
 {
     const struct config *config = admin->program->config;
     AUTO_FREE char *changelog = memory_format("%s-%s-changelog", config->application, sub_topology);
@@ -108,18 +108,17 @@ static enum status delete_state(const struct admin *admin, const char *sub_topol
             TRY(status);
         }
     }
-    log_info("reset", "deleting the state of an earlier file topic=%s", changelog);
-    return admin_delete_topic(admin, changelog, error);
+    return STATUS_OK;
 }
 
 enum status reset_leftovers_delete(const struct reset_leftovers *leftovers,
                                    const struct admin *admin, struct error *error)
 {
     for (size_t i = 0; i < leftovers->sub_topologies.count; i++) {
-        TRY_PATIENTLY(admin, delete_state(admin, leftovers->sub_topologies.items[i], error));
+        TRY_PATIENTLY(admin, delete_stores(admin, leftovers->sub_topologies.items[i], error));
     }
-    for (size_t i = 0; i < leftovers->repartitions.count; i++) {
-        TRY_PATIENTLY(admin, admin_delete_topic(admin, leftovers->repartitions.items[i], error));
+    for (size_t i = 0; i < leftovers->topics.count; i++) {
+        TRY_PATIENTLY(admin, admin_delete_topic(admin, leftovers->topics.items[i], error));
     }
     return STATUS_OK;
 }
@@ -127,5 +126,5 @@ enum status reset_leftovers_delete(const struct reset_leftovers *leftovers,
 void reset_leftovers_finish(struct reset_leftovers *leftovers)
 {
     text_list_finish(&leftovers->sub_topologies);
-    text_list_finish(&leftovers->repartitions);
+    text_list_finish(&leftovers->topics);
 }

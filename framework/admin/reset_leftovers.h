@@ -12,13 +12,13 @@
 /** It begins as {0}. */
 struct reset_leftovers {
     struct text_list sub_topologies; /* These have a changelog, which the file lacks. */
-    struct text_list repartitions;   /* Their tasks have read these topics, which it lacks too. */
+    struct text_list topics;         /* The repartitions of each one precede its changelog. */
 };
 
 /** Call this before the offsets are replaced. It changes nothing. */
 enum status reset_leftovers_find(struct reset_leftovers *leftovers, const struct admin *admin,
                                  struct error *error);
-/** Deletes the topics, and the stores of this instance. */
+/** Deletes this instance's stores, and then the topics. What a death leaves is found again. */
 enum status reset_leftovers_delete(const struct reset_leftovers *leftovers,
                                    const struct admin *admin, struct error *error);
 void reset_leftovers_finish(struct reset_leftovers *leftovers);

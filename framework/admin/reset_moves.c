@@ -87,6 +87,7 @@ void reset_finish(struct reset *reset)
 {
     positions_close(&reset->positions);
     free(reset->moves);
+    reset_leftovers_finish(&reset->leftovers);
     json_decref(reset->warnings);
 }
 

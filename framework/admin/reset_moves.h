@@ -7,6 +7,7 @@
 #define LEAT_ADMIN_RESET_MOVES_H
 
 #include "admin/positions.h"
+#include "admin/reset_leftovers.h"
 
 #include <jansson.h>
 
@@ -30,8 +31,9 @@ struct reset {
     struct reset_target to;
     struct positions positions;
     struct reset_move *moves; /* by position */
-    json_t *warnings;         /* An array of the texts that were logged. */
-    struct error loss;        /* It is set if the reset gives up state that cannot be rebuilt. */
+    struct reset_leftovers leftovers;
+    json_t *warnings;  /* An array of the texts that were logged. */
+    struct error loss; /* It is set if the reset gives up state that cannot be rebuilt. */
 };
 
 /** Fills `positions` and `moves` by `to`. reset_finish is due in any case. */

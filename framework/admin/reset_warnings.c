@@ -118,18 +118,18 @@ static struct loss count_loss(const struct reset *reset, size_t first, size_t af
     return loss;
 }
 
-/* `kind` is "table" or "state". */
+/* `kind` is "table" or "state", and `owner` the words for its node. */
 static void note_gone(struct reset *reset, const struct loss *loss, const char *kind,
-                      const char *node)
+                      const char *owner)
 {
-    if (node == NULL || loss->gone == 0) {
+    if (loss->gone == 0) {
         return;
     }
     AUTO_FREE char *text = memory_format(
         "the %s of %s cannot be rebuilt in full: topic %s no longer has up to %" PRId64
         " record%s that the job has read, as after its retention. What those have added is lost "
         "with the reset, and later results lack it",
-        kind, wording_name(node).text, loss->topic, loss->gone, plural(loss->gone));
+        kind, owner, loss->topic, loss->gone, plural(loss->gone));
     reset_warn(reset, "%s", text);
     if (loss->is_unasked && reset->loss.status == STATUS_OK) {
         (void)error_set(&reset->loss, STATUS_FATAL, ERROR_MISMATCH,
@@ -182,13 +182,21 @@ static void warn_of_source(struct reset *reset, size_t first, size_t after, bool
 {
     const struct position *position = &reset->positions.items[first];
     struct source_use use = source_use_find(reset->positions.program, position->topic->node);
-    if (use.table_node == NULL && use.state_node == NULL) {
+    bool has_leftovers = reset->leftovers.topics.count > 0;
+    if (use.table_node == NULL && use.state_node == NULL && !has_leftovers) {
         return;
     }
     struct loss loss = count_loss(reset, first, after, without_offsets);
     warn_of_unknown_past(reset, &loss, use.state_node);
-    note_gone(reset, &loss, "table", use.table_node);
-    note_gone(reset, &loss, "state", use.state_node);
+    if (use.table_node != NULL) {
+        note_gone(reset, &loss, "table", wording_name(use.table_node).text);
+    }
+    if (use.state_node != NULL) {
+        note_gone(reset, &loss, "state", wording_name(use.state_node).text);
+    }
+    if (has_leftovers) {
+        note_gone(reset, &loss, "state", "an earlier file");
+    }
     warn_of_passed(reset, &loss, position->node, use);
     if (reset->moves[first].compacted && use.state_node != NULL &&
         loss.read > loss.gone + loss.passed) {

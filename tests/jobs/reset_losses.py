@@ -131,6 +131,21 @@ class Retention(Case):
         self.tool("delete", self.topic("sales"), 0, 2)
         self.assertIn("the results of the remaining records", self.reset("beginning"))
 
+    def test_the_state_of_an_earlier_file_is_listed_and_deleted(self):
+        self.begin(SUM)
+        changelog = f"{self.name}-sales-changelog"
+        self.write(None)
+        self.assertEqual(json.loads(self.job.call("reset", "--to", "end", "--json").stdout)["topics"], [changelog])
+        self.assertIn(changelog, self.internal_topics())
+        self.assertIn(f"{changelog} of an earlier file is deleted", self.reset("beginning"))
+        harness.wait_until(lambda: changelog not in self.internal_topics(), self.internal_topics)
+
+    def test_the_state_of_an_earlier_file_whose_input_is_gone_is_counted(self):
+        self.begin(SUM)
+        self.tool("delete", self.topic("sales"), 0, 2)
+        self.write(None)
+        self.reset("beginning", "state of an earlier file cannot be rebuilt in full: .* up to 2 records", loses=True)
+
     def test_a_job_that_has_never_run_loses_none(self):
         self.create(SUM)
         self.send("sales", ("a", 1), ("a", 2))

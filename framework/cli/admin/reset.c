@@ -166,6 +166,18 @@ static void tell_state(struct report *report)
                                         "store_size", (json_int_t)size));
 }
 
+static void tell_leftovers(struct report *report)
+{
+    const struct text_list *topics = &report->reset->leftovers.topics;
+    json_t *names = json_array();
+    for (size_t i = 0; i < topics->count; i++) {
+        buffer_format(&report->text, "  %-11s  %s of an earlier file is deleted\n", "topic",
+                      topics->items[i]);
+        (void)json_array_append_new(names, json_string(topics->items[i]));
+    }
+    (void)json_object_set_new(report->json, "topics", names);
+}
+
 /* Whether the rows of a table give results by themselves at this sink, as after join_tables. */
 static bool gets_whole_table(const struct reset *reset, uint32_t sink)
 {
@@ -279,6 +291,7 @@ static void tell_application(struct report *report, bool executed)
                   application);
     tell_inputs(report, TOPIC_SOURCE, tell_source);
     tell_state(report);
+    tell_leftovers(report);
     tell_inputs(report, TOPIC_REPARTITION, tell_repartition);
     tell_outputs(report);
     tell_outlets(report);

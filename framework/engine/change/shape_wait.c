@@ -236,6 +236,20 @@ static enum status try_start(struct wait_state *waiting, struct error *error)
     return prepare_create(wait->program, wait->broker, wait->until_end, topics, error);
 }
 
+/* The recovery of a task then knows that the refusal has named one of its nodes. */
+static void mark_accepted_losses(const struct graph *graph, struct prepared_topics *topics)
+{
+    for (size_t i = 0; i < topics->compatibility.change_count; i++) {
+        const struct node_change *change = &topics->compatibility.changes[i];
+        for (uint32_t s = 0; change->loss_fix != NULL && s < graph->sub_topology_count; s++) {
+            const struct graph_sub_topology *sub = &graph->sub_topologies[s];
+            if (shape_find_node(graph, sub, change->name_hash) != NULL) {
+                topics->items[sub->changelog_topic].has_accepted_loss = true;
+            }
+        }
+    }
+}
+
 /* Repeats try_start after temporary errors, up to the connect timeout. A broker that has just come
    up does not know all of its topics at once. */
 enum status shape_wait_and_prepare(const struct shape_wait *wait, struct prepared_topics *topics,
@@ -261,6 +275,7 @@ enum status shape_wait_and_prepare(const struct shape_wait *wait, struct prepare
     }
     if (status == STATUS_OK) {
         compatibility_warn(&topics->compatibility, wait->continuation);
+        mark_accepted_losses(wait->program->graph, topics);
         if (continuation_keeps_state(wait->continuation) && !topics->uses_keep_state) {
             log_warn("recovery",
                      "--keep-state has had no effect, since there is nothing to accept. "

@@ -344,10 +344,10 @@ enum status reconciler_check_state(struct reconciler *reconciler, struct consume
     bool mismatch = check.torn || differs(&check, check.present, check.why);
     bool explained = false;
     if (mismatch && !check.torn && check.from != CONTINUE_EMPTY && check.from != CONTINUE_STATE) {
-        TRY(file_change_explains(
-            reconciler->assigned, check.present, consumer,
-            !started && continuation_accepts_loss(reconciler->env->options.continuation),
-            &explained, error));
+        const struct topic_facts *changelog =
+            &reconciler->env->options.topics[task->sub->changelog_topic];
+        TRY(file_change_explains(reconciler->assigned, check.present, consumer,
+                                 !started && changelog->has_accepted_loss, &explained, error));
     }
     if (replacement_open(reconciler->env, task, directory, &check.kept, error) != STATUS_OK) {
         if (error->code != ERROR_CORRUPT) {
