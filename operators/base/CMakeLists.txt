@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # What the shipped operators share.
-add_library(operators_base STATIC decimal.c expiry.c fields.c joined.c key_times.c matching.c outline.c rewrite.c stored.c unchanged.c)
+add_library(operators_base STATIC decimal.c expiry.c fields.c joined.c key_times.c matching.c outline.c plain_number.c rewrite.c stored.c unchanged.c)
 set_target_properties(operators_base PROPERTIES POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden)
 target_include_directories(operators_base PUBLIC "${PROJECT_SOURCE_DIR}/operators")
 target_link_libraries(operators_base PUBLIC leat::json PRIVATE leat_flags)

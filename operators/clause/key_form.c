@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "key_form.h"
 
+#include "base/plain_number.h"
 #include "base/scratch.h"
 #include "record/bytes.h"
 #include "record/json/json.h"
@@ -71,9 +72,6 @@ void key_form_of(const struct node *item, bool is_view, char form[KEY_FORM_ITEM_
 
 /* ---- The plain form ---- */
 
-/* A number is written without an exponent if that takes at most so many zeros. */
-enum { ZERO_LIMIT = 40, EXPONENT_DIGITS = 9 };
-
 struct output {
     char *data;
     size_t size, room;
@@ -101,57 +99,10 @@ static void add(struct output *output, const void *bytes, size_t size)
     }
 }
 
-/* The number is 0.DIGITS times ten to the power of `point`. Returns its end. */
-static char *place_point(char *digits, size_t count, long point)
-{
-    if (point - (long)count > ZERO_LIMIT || point < -ZERO_LIMIT) {
-        char *end = place_point(digits, count, 1);
-        return end + snprintf(end, ZERO_LIMIT, "e%+ld", point - 1);
-    }
-    if (point >= (long)count) {
-        memset(digits + count, '0', (size_t)point - count);
-        return digits + point;
-    }
-    size_t before = point > 0 ? (size_t)point : 0, added = point > 0 ? 1 : 2 + (size_t)-point;
-    memmove(digits + before + added, digits + before, count - before);
-    memset(digits + before, '0', added);
-    digits[point > 0 ? before : 1] = '.';
-    return digits + count + added;
-}
-
 static void add_number(struct output *output, leat_bytes number)
 {
-    const char *at = number.data, *end = at + number.size;
-    char *begin = reserve(output, number.size + ZERO_LIMIT + sizeof "0.");
-    if (begin == NULL) {
-        return;
-    }
-    char *digits = begin + (*at == '-'), *to = digits;
-    long point = 0, exponent = 0;
-    bool in_fraction = false;
-    *begin = '-';
-    for (at += *at == '-'; at < end && *at != 'e' && *at != 'E'; at++) {
-        in_fraction |= *at == '.';
-        if (*at != '.' && (*at != '0' || to > digits)) {
-            *to++ = *at;
-            point += !in_fraction;
-        } else if (*at == '0') {
-            point -= in_fraction;
-        }
-    }
-    if (to == digits || end - at > EXPONENT_DIGITS) {
-        add(output, to == digits ? "0" : number.data, to == digits ? 1 : number.size);
-        return;
-    }
-    bool is_negative = at < end && at[1] == '-';
-    for (; at < end; at++) {
-        exponent = *at >= '0' && *at <= '9' ? 10 * exponent + (*at - '0') : 0;
-    }
-    while (to[-1] == '0') {
-        to--;
-    }
-    point += is_negative ? -exponent : exponent;
-    output->size += (size_t)(place_point(digits, (size_t)(to - digits), point) - begin);
+    char *to = reserve(output, number.size + PLAIN_NUMBER_GROWTH);
+    output->size += to == NULL ? 0 : plain_number_write(number, to);
 }
 
 /* A string gets the escapes that list_key gives it, which are never longer. */

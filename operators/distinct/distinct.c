@@ -6,8 +6,10 @@
  * bucket is over at once, and one timer removes it. That may lag, since lookups compare times.
  */
 #include "base/fields.h"
+#include "base/plain_number.h"
 #include "base/stored.h"
 #include "base/try.h"
+#include "record/bytes.h"
 #include "record/extensions/fields.h"
 #include "record/extensions/notes.h"
 #include "record/extensions/parts.h"
@@ -156,9 +158,11 @@ static leat_status distinct_init(leat_context *ctx, void **self)
     return LEAT_OK;
 }
 
-/* What two records must share to be the same. */
+/* What two records must share to be the same. A number such as 21.0 is stored as 21, but the store
+   may have its `spelling` too, from a string or from 0.6.0. That is null for any other id. */
 static leat_status identity_of(struct distinct *distinct, leat_context *ctx,
-                               const leat_record *record, leat_bytes *identity)
+                               const leat_record *record, leat_bytes *identity,
+                               leat_bytes *spelling)
 {
     *identity = record->key;
     leat_json_field field = distinct->field;
@@ -166,6 +170,11 @@ static leat_status identity_of(struct distinct *distinct, leat_context *ctx,
     if (by_field) {
         TRY(fields_require(ctx, record, record->value, &field, &distinct->watch, 1));
         *identity = leat_json_bytes(ctx, &field);
+    }
+    if (by_field && field.kind == LEAT_JSON_NUMBER && field.text.size <= KEY_LIMIT - TIME_SIZE) {
+        char *plain = leat_scratch(ctx, field.text.size + PLAIN_NUMBER_GROWTH);
+        *identity = (leat_bytes){plain, plain_number_write(field.text, plain)};
+        *spelling = leat_bytes_equal(*identity, field.text) ? (leat_bytes){0} : field.text;
     }
     const char *what = by_field ? "the field" : "the key";
     if (identity->data == NULL) {
@@ -246,7 +255,7 @@ static int64_t event_time(leat_context *ctx, const leat_record *record)
 }
 
 static leat_status pass_recent(struct distinct *distinct, leat_context *ctx,
-                               const leat_record *record, leat_bytes identity)
+                               const leat_record *record, leat_bytes identity, leat_bytes spelling)
 {
     if (record->timestamp_ms < 0) {
         return leat_fail(ctx, LEAT_ERR_RECORD, "the record has no timestamp; a ttl needs one");
@@ -254,11 +263,15 @@ static leat_status pass_recent(struct distinct *distinct, leat_context *ctx,
     const uint64_t ttl = (uint64_t)distinct->ttl, now = (uint64_t)event_time(ctx, record);
     const uint64_t bucket = (now + ttl - 1) / ttl * ttl;
     size_t size = TIME_SIZE + identity.size;
-    unsigned char *key = leat_scratch(ctx, size), value[2 * TIME_SIZE];
+    unsigned char *key = leat_scratch(ctx, size + spelling.size), value[2 * TIME_SIZE];
     leat_bytes rest = {0};
     bool found = false;
+    if (spelling.data != NULL) {
+        memcpy(key + TIME_SIZE, spelling.data, spelling.size);
+        TRY(find_recent(distinct, bucket, now, key, TIME_SIZE + spelling.size, &found, &rest));
+    }
     memcpy(key + TIME_SIZE, identity.data, identity.size);
-    TRY(find_recent(distinct, bucket, now, key, size, &found, &rest));
+    TRY(found ? LEAT_OK : find_recent(distinct, bucket, now, key, size, &found, &rest));
     if (found) {
         return drop(ctx, record, rest);
     }
@@ -299,15 +312,17 @@ static leat_status distinct_timer(void *self, leat_context *ctx, const leat_time
 static leat_status distinct_process(void *self, leat_context *ctx, const leat_record *record)
 {
     struct distinct *distinct = self;
-    leat_bytes identity;
+    leat_bytes identity, spelling = {0};
     leat_bytes before;
-    TRY(identity_of(distinct, ctx, record, &identity));
+    TRY(identity_of(distinct, ctx, record, &identity, &spelling));
     leat_report_key(ctx, identity, LEAT_KEY_STATE);
     if (distinct->ttl > 0) {
-        return pass_recent(distinct, ctx, record, identity);
+        return pass_recent(distinct, ctx, record, identity, spelling);
     }
     identity = stored_key_of(identity);
-    leat_status status = leat_get(distinct->seen, identity, &before);
+    leat_status status =
+        spelling.data == NULL ? LEAT_NOT_FOUND : leat_get(distinct->seen, spelling, &before);
+    status = status == LEAT_NOT_FOUND ? leat_get(distinct->seen, identity, &before) : status;
     if (status != LEAT_NOT_FOUND) {
         return status == LEAT_OK ? drop(ctx, record, before) : status;
     }

@@ -40,6 +40,22 @@ Test(distinct, tells_records_by_a_field_whatever_their_key)
     leat_driver_destroy(driver);
 }
 
+Test(distinct, takes_equal_numbers_for_one_id)
+{
+    for (int has_ttl = 0; has_ttl < 2; has_ttl++) {
+        leat_driver *driver = open_driver(PARAMS("field", "id", "ttl", has_ttl ? "1h" : "0ms"));
+        const char *const values[] = {"{\"id\":21.0}", "{\"id\":21}", "{\"id\":2.1e1}",
+                                      "{\"id\":\"1.50\"}", "{\"id\":1.50}"};
+        for (size_t i = 0; i < sizeof values / sizeof *values; i++) {
+            cr_assert_eq(leat_driver_send_text(driver, NULL, "a", values[i], 5), LEAT_OK);
+        }
+        expect_output(driver, "a", values[0]);
+        expect_output(driver, "a", values[3]);
+        expect_nothing(driver);
+        leat_driver_destroy(driver);
+    }
+}
+
 Test(distinct, refuses_records_without_an_identity)
 {
     leat_driver *driver = open_driver(NULL);

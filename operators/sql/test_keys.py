@@ -91,7 +91,10 @@ class Keys(harness.TestCase):
 
         for label, given, expected in [("columns", {"column": "json_object('x', {}, 'n', count(*))"}, [{"x": "123", "n": 1}]),
                                        ("columns", {"column": "CASE WHEN count(*) > 0 THEN {} END"}, ["123"]),
-                                       ("having", {"having": "{} < '20'"}, [1])]:
+                                       ("having", {"having": "{} < '20'"}, [1]),
+                                       ("having", {"having": "{} <> '0123'"}, [1]),
+                                       ("having", {"having": "{} IN ('a', '123.0')"}, []),
+                                       ("having", {"having": "nullif({}, '0123') IS NULL"}, [])]:
             with self.subTest(given):
                 with self.assertRaisesRegex(AssertionError, rf"write \(x\)::text for it in {label}"):
                     counts(**given)

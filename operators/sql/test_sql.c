@@ -106,6 +106,16 @@ Test(sql, fails_a_timestamp_that_looks_like_seconds)
                  1700000005);
 }
 
+Test(sql, fails_a_record_whose_headers_are_not_all_texts)
+{
+    leat_driver *driver = open_select("SELECT headers() AS value FROM record");
+    const leat_header headers[] = {{"trace", {"\xff", 1}}};
+    leat_record record = {.headers = headers, .header_count = 1, .timestamp_ms = 1};
+    cr_assert_eq(leat_driver_send(driver, NULL, &record), LEAT_ERR_RECORD);
+    cr_assert_not_null(strstr(leat_driver_error(driver), "\"trace\" is not text"));
+    leat_driver_destroy(driver);
+}
+
 Test(sql, replaces_and_removes_headers)
 {
     leat_driver *driver =

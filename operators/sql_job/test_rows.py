@@ -123,6 +123,12 @@ class Keys(Case):
                 self.assertEqual(rows, [] if code else [[1]])
                 self.assertEqual("is not its PRIMARY KEY" in self.log, key != "7")
 
+    def test_keys_with_two_prefixes_fail_if_a_node_stores_the_table(self):
+        sql = "CREATE SOURCE s (id TEXT PRIMARY KEY); CREATE VIEW v AS SELECT count(*) AS n FROM s;" + SINK
+        self.assertEqual(self.tried(sql, [("c-1", {"id": "1"}), ("c-2", {"id": "2"})]), [[2]])
+        self.tried(sql, [("c-1", {"id": "1"}), ("d-1", {"id": "1"})], code=1)
+        self.assertIn('has the key "d-1", which is not its PRIMARY KEY', self.log)
+
     def test_a_key_that_is_a_json_string_has_no_quotes_in_its_column(self):
         sql = """CREATE SOURCE s (id TEXT PRIMARY KEY, n INT);
                  CREATE VIEW t AS SELECT id, sum(n) AS total FROM s GROUP BY id;

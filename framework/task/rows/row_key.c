@@ -20,6 +20,7 @@ struct row_key {
     enum graph_rows_use use;
     bool has_warned;
     char *problem;
+    struct buffer prefix; /* That of the first key which had one. */
     leat_zone *utc;
     struct leat_picks picks; /* They scan the keys. */
     struct {
@@ -52,6 +53,7 @@ void row_key_destroy(struct row_key *check)
         leat_zone_close(check->utc);
         leat_picks_clear(&check->picks);
         free(check->problem);
+        buffer_finish(&check->prefix);
         free(check);
     }
 }
@@ -162,8 +164,9 @@ __attribute__((cold)) static char *describe(const struct row_key *check, leat_by
                          buffer_text(&names), buffer_text(&names));
 }
 
-/* Whether the key ends with the only column, after a sign such as that of order-7. */
-static bool has_prefix(const struct row_key *check, leat_bytes key, const leat_json_field *field)
+/* Whether the key ends with the only column, after a sign such as that of order-7. With two
+   prefixes, one row could have two keys. */
+static bool has_prefix(struct row_key *check, leat_bytes key, const leat_json_field *field)
 {
     size_t size = field->text.size;
     if (check->columns->count > 1 || is_missing(field) || size == 0 || key.data == NULL ||
@@ -171,7 +174,14 @@ static bool has_prefix(const struct row_key *check, leat_bytes key, const leat_j
         return false;
     }
     const char *end = (const char *)key.data + key.size - size;
-    return ispunct((unsigned char)end[-1]) && memcmp(end, field->text.data, size) == 0;
+    if (!ispunct((unsigned char)end[-1]) || memcmp(end, field->text.data, size) != 0) {
+        return false;
+    }
+    const leat_bytes prefix = {key.data, key.size - size};
+    if (check->prefix.size == 0) {
+        buffer_append(&check->prefix, prefix.data, prefix.size);
+    }
+    return leat_bytes_equal(prefix, (leat_bytes){check->prefix.data, check->prefix.size});
 }
 
 static leat_json_field read_bare(leat_bytes key)

@@ -2,6 +2,7 @@
 #include "carry.h"
 
 #include "origins.h"
+#include "record/bytes.h"
 #include "scopes.h"
 #include "sql_base/functions/table.h"
 
@@ -462,18 +463,29 @@ static void rewrite(struct tree *tree, struct node *node,
     step(tree, node);
 }
 
-/* As a number, the key 123 comes after '20', and as a text before it. */
-static bool orders_item_as_text(const struct node *node)
+/* Returns whether the text may equal a number whose key is another text, as '007' does. */
+static bool may_respell_number(const struct node *text)
+{
+    leat_bytes value = text->value.text;
+    return !node_is_constant(text) ||
+           (value.size > 0 && strchr(" +-.0123456789", *(const char *)value.data) != NULL &&
+            (group_key_is_text(value) || leat_bytes_contain(value, ".")));
+}
+
+/* As a number, the key 123 comes after '20' and equals '0123'. As a text, it does neither. */
+static bool compares_item_as_text(const struct node *node)
 {
     bool has_less = (node->operation & OUTCOME_LESS) != 0,
          has_greater = (node->operation & OUTCOME_GREATER) != 0;
     bool orders =
         node->type == NODE_BETWEEN || (node->type == NODE_COMPARE && has_less != has_greater);
     bool has_item = false, has_text = false;
-    for (int i = 0; orders && i < node->count; i++) {
+    bool compares =
+        (node->type >= NODE_COMPARE && node->type <= NODE_MATCH) || node_calls(node, "nullif");
+    for (int i = 0; compares && i < node->count; i++) {
         const struct node *operand = node->children[i];
         has_item |= operand->type == NODE_FIELD && operand->operation == FIELD_OF_GROUP;
-        has_text |= operand->kinds == KINDS_TEXT;
+        has_text |= operand->kinds == KINDS_TEXT && (orders || may_respell_number(operand));
     }
     return has_item && has_text;
 }
@@ -490,7 +502,7 @@ static bool passes_on_item(const struct node *node)
 void carry_values(struct statement *statement)
 {
     struct tree *tree = statement->tree;
-    statement->writes_group = node_contains(tree->query, orders_item_as_text) ||
+    statement->writes_group = node_contains(tree->query, compares_item_as_text) ||
                               (statement->database->of_formulas &&
                                passes_on_item(tree->select->columns.items->expression));
     origins_find(statement);

@@ -54,13 +54,12 @@ bool sql_call_headers(struct sql_call *call)
     pairs.count = 0;
     for (uint32_t i = 0; record != NULL && i < record->header_count; i++) {
         const leat_bytes name = {record->headers[i].name, strlen(record->headers[i].name)};
-        leat_bytes value = record->headers[i].value;
+        const leat_bytes value = record->headers[i].value;
         if (value.data != NULL && !leat_utf8_is_text(value.data, value.size)) {
-            leat_warn_once(call->context->row->ctx, "binary_header",
-                           "the header \"%.200s\" is not text, so headers() has null for it; read "
-                           "it with hex(header(name))",
-                           record->headers[i].name);
-            value = (leat_bytes){0};
+            return sql_call_fail(call,
+                                 "the header \"%.200s\" is not text; read each header by its "
+                                 "name, and this one with hex(header(name))",
+                                 record->headers[i].name);
         }
         if (!put_pair(call, &pairs, name, value)) {
             return false;

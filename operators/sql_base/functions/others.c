@@ -295,7 +295,7 @@ const struct sql_function sql_other_functions[] = {
     {"header", "s", KINDS_TEXT | KINDS_BYTES, FUNCTION_READS_RECORD, call_header, "header(name)",
      "Gives the record's last header of that name, or NULL.", "header('absent')", "null"},
     {"headers", "", KINDS_JSON, FUNCTION_READS_RECORD, sql_call_headers, "headers()",
-     "Gives all headers as an object. One that is not text is null there, with a warning.",
+     "Gives all headers as an object. One that is not text fails the record.",
      "headers() ->> 'absent'", "null"},
     {"hash", "x", KINDS_INTEGER, 0, call_hash, "hash(x)",
      "Gives murmur2 without its sign, by which Kafka finds the partition of a key.",
