@@ -20,8 +20,8 @@ enum status release_run(struct environment *env, struct error_policy *policy, st
     if (on_error == CONFIG_ON_ERROR_FAIL) {
         return failures_explain_stop(env->config, failed, place, &why, error);
     }
-    error_policy_report(policy, on_error, task_failed_node(task), place, why.text, env->now_us,
-                        env_wall_ms(env));
+    error_policy_report(policy, on_error, task_failed_node(task), place, true, why.text,
+                        env->now_us, env_wall_ms(env));
     if (on_error == CONFIG_ON_ERROR_DEAD_LETTER) {
         const struct failed_work letter = {
             .node = task_failed_node(task), .why = &why, .attempts = 1};

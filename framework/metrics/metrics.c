@@ -153,7 +153,7 @@ static void merge_error(struct recent_error *errors, size_t *count, const struct
 static struct recent_error make_error(enum recent_kind kind, uint32_t node, int64_t wall_ms,
                                       const char *text)
 {
-    struct recent_error error = {kind, node, wall_ms, 1, ""};
+    struct recent_error error = {kind, node, wall_ms, 1, "", ""};
     (void)snprintf(error.text, sizeof error.text, "%s", text);
     log_clean(error.text);
     return error;
@@ -162,7 +162,14 @@ static struct recent_error make_error(enum recent_kind kind, uint32_t node, int6
 void recorder_error(struct recorder *recorder, enum recent_kind kind, uint32_t node,
                     int64_t wall_ms, const char *text)
 {
-    const struct recent_error error = make_error(kind, node, wall_ms, text);
+    recorder_failed_record(recorder, kind, node, wall_ms, text, "");
+}
+
+void recorder_failed_record(struct recorder *recorder, enum recent_kind kind, uint32_t node,
+                            int64_t wall_ms, const char *text, const char *place)
+{
+    struct recent_error error = make_error(kind, node, wall_ms, text);
+    (void)snprintf(error.place, sizeof error.place, "%s", place);
     ensure(pthread_mutex_lock(&recorder->lock) == 0);
     merge_error(recorder->errors, &recorder->error_count, &error);
     ensure(pthread_mutex_unlock(&recorder->lock) == 0);

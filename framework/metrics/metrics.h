@@ -117,6 +117,7 @@ struct recent_error {
     uint32_t node; /* or GRAPH_NONE */
     int64_t time_ms, count;
     char text[512];
+    char place[320]; /* Where the failed record is, without any of its data. It may be empty. */
 };
 
 /** `sink` is the node of a sink writer, or GRAPH_NONE for a worker. */
@@ -131,6 +132,9 @@ void recorder_count(struct recorder *recorder, uint32_t node, enum meter meter, 
 void recorder_count_name(struct recorder *recorder, const char *name, int64_t delta);
 void recorder_error(struct recorder *recorder, enum recent_kind kind, uint32_t node,
                     int64_t wall_ms, const char *text);
+/** The same for a failed record, with the `place` of struct recent_error. */
+void recorder_failed_record(struct recorder *recorder, enum recent_kind kind, uint32_t node,
+                            int64_t wall_ms, const char *text, const char *place);
 
 /** Shows that the thread's loop turns. `now_us` is monotonic; 0 means that the loop has ended. */
 void recorder_heartbeat(struct recorder *recorder, int64_t now_us);

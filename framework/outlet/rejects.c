@@ -161,7 +161,7 @@ enum status rejects_handle(struct rejects *rejects, const leat_record *record,
     }
     struct error named = *why;
     (void)error_prefix(&named, "sink \"%s\"", config->name);
-    error_policy_report(rejects->policy, config->on_error, options->outlet->node, place, named.text,
-                        now_us, clock_wall_ms(options->clock));
+    error_policy_report(rejects->policy, config->on_error, options->outlet->node, place, false,
+                        named.text, now_us, clock_wall_ms(options->clock));
     return STATUS_OK;
 }

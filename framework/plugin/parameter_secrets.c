@@ -3,7 +3,6 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
-#include "record/net/url_token.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -58,17 +57,15 @@ static void hide_user(struct search *search, const char *text, bool whole)
     }
 }
 
+/* Many webhooks have their token in the path, and it may look like any word. */
 static void hide_path(struct search *search, const char *text)
 {
     const char *slashes = strstr(text, "://");
     const char *at = slashes == NULL ? text : slashes + 3;
     at = at < search->rest ? search->rest : at;
-    for (at += strcspn(at, "/?#"); *at == '/';) {
-        const char *segment = at + 1;
-        at = segment + strcspn(segment, "/?#");
-        if (leat_url_is_token(segment, (size_t)(at - segment))) {
-            hide(search, segment, at);
-        }
+    at += strcspn(at, "/?#");
+    if (*at == '/') {
+        hide(search, at + 1, at + strcspn(at, "?#"));
     }
 }
 

@@ -3,7 +3,7 @@
  * Secrets inside ordinary parameters. The parameter's name decides, so plugins of any release and
  * any author are covered:
  *
- *   url         the user part, segments of the path that look like a token, and the query's values
+ *   url         the user part, the path, and the query's values
  *   headers     the value of each item
  *   connection  a password, in the user part of an address or as a setting
  *   user        what follows a colon, as curl takes a password

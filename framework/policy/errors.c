@@ -28,15 +28,16 @@ struct error_policy *error_policy_create(const char *component, struct recorder 
 /* The log is the only trace of a skipped record, so each gets a line. A dead letter carries its own
    reason, so one line per second is enough. */
 void error_policy_report(struct error_policy *policy, enum config_on_error on_error, uint32_t node,
-                         const char *place, const char *why, int64_t now_us, int64_t wall_ms)
+                         const char *place, bool place_has_data, const char *why, int64_t now_us,
+                         int64_t wall_ms)
 {
     ensure(on_error != CONFIG_ON_ERROR_FAIL);
     bool skip = on_error == CONFIG_ON_ERROR_SKIP;
     char text[1024];
     (void)snprintf(text, sizeof text, "%s: %s", place, why);
     recorder_count(policy->recorder, node, skip ? METER_SKIPPED : METER_LETTERS, 1);
-    recorder_error(policy->recorder, skip ? RECENT_SKIPPED : RECENT_DEAD_LETTER, node, wall_ms,
-                   text);
+    recorder_failed_record(policy->recorder, skip ? RECENT_SKIPPED : RECENT_DEAD_LETTER, node,
+                           wall_ms, text, place_has_data ? "" : place);
     if (skip) {
         log_warn(policy->component, "skipped %s", text);
         return;

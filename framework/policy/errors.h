@@ -21,9 +21,11 @@ struct error_policy;
 struct error_policy *error_policy_create(const char *component, struct recorder *recorder);
 
 /** Counts and logs a record that is skipped or becomes a dead letter. `place` says where the
- * record is, such as "topic T partition 0 offset 7". */
+ * record is, such as "topic T partition 0 offset 7". `place_has_data` says that it quotes a
+ * key. */
 void error_policy_report(struct error_policy *policy, enum config_on_error on_error, uint32_t node,
-                         const char *place, const char *why, int64_t now_us, int64_t wall_ms);
+                         const char *place, bool place_has_data, const char *why, int64_t now_us,
+                         int64_t wall_ms);
 
 /** Parts that a dead letter goes without, because the broker has refused them. */
 enum { OMIT_VALUE = 1, OMIT_TIMESTAMP = 2 };

@@ -63,10 +63,13 @@ static void answer_text(struct answer *answer, unsigned status, const char *text
     buffer_format(&answer->body, "%s\n", text);
 }
 
-static void answer_path(struct answer *answer, struct watch *watch, const char *path)
+static void answer_path(struct answer *answer, struct watch *watch, const char *path, bool trusted)
 {
     struct view view;
     view_take(&view, watch);
+    if (!trusted) {
+        view_withhold(&view);
+    }
     answer->status = OK;
     if (strcmp(path, "/") == 0) {
         answer->type = "text/html; charset=utf-8";
@@ -195,7 +198,10 @@ static enum MHD_Result answer_request(void *opaque, struct MHD_Connection *conne
     } else if (request != NULL && queries_has_route(request->target)) {
         answer_query(&answer, http, connection, request->target);
     } else {
-        answer_path(&answer, http->watch, path != NULL ? path : ""); /* It is NULL for %00. */
+        bool trusted = http->loopback ||
+                       queries_has_token(http->queries, find_header(connection, "Authorization"));
+        /* The path is NULL for %00. */
+        answer_path(&answer, http->watch, path != NULL ? path : "", trusted);
     }
     if (request != NULL) {
         request->answer_size = answer.body.size;
@@ -360,10 +366,12 @@ enum status http_open(const struct value_address *address, struct watch *watch,
     }
     const struct config *config = watch->program->config;
     bool reads = config->queries.nodes.count > 0;
-    if (reads && !loopback && config->queries.token == NULL) {
+    bool chose_tls = config->http_tls.off || config->http_tls.certificate != NULL;
+    if (reads && !loopback && (config->queries.token == NULL || !chose_tls)) {
         (void)close(fd);
-        return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
-                         "http: %s is not a loopback address here, so queries needs a token", name);
+        return error_set(
+            error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+            "http: %s is not a loopback address here, so queries needs a token and http_tls", name);
     }
     struct http *http = memory_allocate(sizeof *http);
     *http = (struct http){.watch = watch,

@@ -377,6 +377,12 @@ static unsigned route(struct queries *queries, const struct query_request *reque
     return refuse(body, NO_NODE, "this node is not in queries.nodes; " ROUTE " lists them");
 }
 
+bool queries_has_token(const struct queries *queries, const char *authorization)
+{
+    const char *token = queries == NULL ? NULL : queries->config->queries.token;
+    return token != NULL && is_authorized(token, authorization);
+}
+
 bool queries_has_route(const char *target)
 {
     size_t size = strcspn(target + (*target != 0), "/?") + 1;

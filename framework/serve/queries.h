@@ -22,6 +22,8 @@ struct queries *queries_create(struct watch *watch, struct open_stores *stores);
 /** Takes NULL. */
 void queries_destroy(struct queries *queries);
 
+/** Whether the header Authorization has the file's token. Both arguments may be NULL. */
+bool queries_has_token(const struct queries *queries, const char *authorization);
 /** Whether the target is /state or lies under it. */
 bool queries_has_route(const char *target);
 /** Writes JSON to the empty `body`, and returns the HTTP status. No snapshot is held afterwards. */

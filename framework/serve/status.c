@@ -6,7 +6,9 @@
 
 #include <inttypes.h>
 #include <math.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 static void put_text(struct buffer *out, const char *key, const char *text)
 {
@@ -267,6 +269,10 @@ static void put_errors(struct buffer *out, const struct view *view)
                  all[i].node == GRAPH_NONE ? "" : nodes[nodes[all[i].node].owner].name);
         buffer_format(out, ",\"what\":\"%s\",\"count\":%" PRId64 ",", kinds[all[i].kind],
                       all[i].count);
+        if (view->withholds) {
+            (void)snprintf(all[i].text, sizeof all[i].text, "%s%s" VIEW_WITHHELD, all[i].place,
+                           *all[i].place == 0 ? "" : ": ");
+        }
         put_text(out, "text", all[i].text);
         buffer_append_text(out, "}");
     }
@@ -288,10 +294,20 @@ static void put_warning(void *opaque, const char *node, const char *id, const ch
     buffer_append_text(out, "}");
 }
 
+/* What an id has after its kind, as in "digits:price", may come from a record too. */
+static void put_withheld_warning(void *opaque, const char *node, const char *id, const char *text)
+{
+    (void)text;
+    char *kind = memory_format("%.*s", (int)strcspn(id, ": "), id);
+    put_warning(opaque, node, kind, VIEW_WITHHELD);
+    free(kind);
+}
+
 static void put_warnings(struct buffer *out, const struct view *view)
 {
     buffer_append_text(out, ",\"warnings\":[");
-    warnings_each(view->program->warnings, put_warning, out);
+    warnings_each(view->program->warnings, view->withholds ? put_withheld_warning : put_warning,
+                  out);
     buffer_append_text(out, "]");
 }
 

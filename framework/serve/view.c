@@ -6,6 +6,7 @@
 #include "metrics/no_output.h"
 
 #include <math.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -257,6 +258,15 @@ void view_take(struct view *view, struct watch *watch)
     if (had_time) {
         (void)no_output_explain(&view->report, &view->no_output);
     }
+    view_sum_up(view);
+}
+
+void view_withhold(struct view *view)
+{
+    view->withholds = true;
+    (void)snprintf(view->process.failure, sizeof view->process.failure, VIEW_WITHHELD);
+    (void)snprintf(view->stopped_text, sizeof view->stopped_text, VIEW_WITHHELD);
+    (void)snprintf(view->awaited, sizeof view->awaited, "a schema from the registry");
     view_sum_up(view);
 }
 

@@ -98,12 +98,17 @@ struct view {
     char awaited[WAIT_TEXT_SIZE];
     const struct partition_metrics *blocked; /* An open transaction holds it back; or NULL. */
 
+    bool withholds; /* The reader must get no text that may quote a record. */
     enum view_state state;
     char summary[1280];
 };
 
 /** Finish it. Any thread. */
 void view_take(struct view *view, struct watch *watch);
+/** Prepares the view for a reader on another machine who has no token. Errors and warnings quote
+ * records, so he gets VIEW_WITHHELD in place of their texts. */
+void view_withhold(struct view *view);
+#define VIEW_WITHHELD "the text is only in the log"
 void view_finish(struct view *view);
 /** Whether each worker's loop turns. A broker that is away and a restore do not stop it. */
 bool view_alive(const struct watch *watch);

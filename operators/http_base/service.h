@@ -37,9 +37,6 @@ struct web_options {
     bool for_operator;       /* The host knows that directory. */
     const char *aws_service; /* such as "s3"; NULL if the plugin lacks WEB_AWS_PARAMS */
     bool templates;          /* `url` and `headers` may hold :key and the other parameters. */
-    /** Secrets in `url`, and in an Authorization header for http://, only cause warnings. That is
-     * for `http`, which was released so. */
-    bool lenient;
 };
 
 /** Other files only read the fields. The strings live as long as the plugin's parameters. */

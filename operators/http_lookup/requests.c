@@ -80,14 +80,10 @@ static void give_failure(struct batch *batch, struct slot *slot, leat_status sta
 static void expect_find(struct lookup *lookup, leat_context *ctx, bool found)
 {
     if (!found) { /* The query and the path may hold a token. */
-        size_t size = strcspn(lookup->service.url, "?");
-        char *url = leat_scratch(ctx, size + 1);
-        *(char *)mempcpy(url, lookup->service.url, size) = 0;
-        web_service_hide(&lookup->service, ctx, url);
         leat_expect_text(ctx, "not_found",
-                         "%s has answered each request with 404, so \"right\" is always null; "
+                         "%.*s has answered each request with 404, so \"right\" is always null; "
                          "check \"url\"",
-                         url);
+                         (int)template_origin_size(lookup->service.url), lookup->service.url);
     }
     lookup->expects_find = leat_expect(ctx, "not_found", found);
 }

@@ -147,7 +147,7 @@ class Answers(Case):
         self.service.reply = lambda request: Reply(404)
         self.write(url=self.service.url + "/wrong/:key?token=hush")
         done = self.job.test([to("in", "k", "1"), out("k", {"left": 1, "right": None})])
-        self.assertIn("/wrong/:key has answered each request with 404", done.stdout + done.stderr)
+        self.assertRegex(done.stdout + done.stderr, r"http://[\d.:]+ has answered each request with 404")
         self.assertNotIn("hush", done.stdout + done.stderr)
 
     def test_a_record_of_a_timer_has_no_topic(self):

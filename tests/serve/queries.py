@@ -230,6 +230,8 @@ class TheFile(harness.TestCase):
         other = {**self.good["operators"], "copy": {"use": "filter", "from": "last", "params": {"field": "a", "equals": "b"}}}
         for keys, text in (({"http": "off"}, '$.queries: expected the key "http"'),
                            ({"http": "*:8080", "queries": {"nodes": ["last"]}}, '$.queries: expected the key "token"'),
+                           ({"http": "*:8080"}, 'write "http_tls": "off"'),
+                           ({"http_tls": "on"}, 'an object or "off"'),
                            ({"queries": {"nodes": ["last"], "token": {"env": "SHORT"}}}, "a token of at least 16 bytes"),
                            ({"queries": {"nodes": ["last"], "token": TOKEN}}, "expected a secret"),
                            ({"queries": {}}, 'expected the key "nodes"'),
@@ -245,6 +247,15 @@ class TheFile(harness.TestCase):
         self.job.write({**self.good, "queries": {"nodes": ["last"]}})
         self.job.check()
         self.assertIn('expected the key "token"', self.job.run("--http", "*:1", code=2))
+
+    def test_the_state_travels_unencrypted_only_if_the_file_says_so(self):
+        self.job.write(self.good)
+        self.assertIn("http_tls", self.job.run("--http", "*:1", code=2))
+        self.job.write({**self.good, "http": "*:8080"})
+        self.job.check("--strict", "--set", "http_tls=off")
+        self.job.write({**self.good, "http": "*:8080", "http_tls": "off"})
+        self.job.check("--strict")
+        self.job.check("--set", "http_tls.certificate=a.pem", "--set", "http_tls.key=a.key")
 
     def test_an_instance_that_has_no_broker_is_not_ready_to_be_read(self):
         with socket.create_server(("127.0.0.1", 0)) as silent:

@@ -92,12 +92,21 @@ class Secrets(harness.TestCase):
         self.job.write(topology({"hook": sink("http", url=f"http://{self.serve()}/hooks/path{MARK}")}))
         self.shown("topics create")
         self.job.produce("in", [{"key": "a", "value": "308"}])
-        self.assertRegex(self.shown("run --until-end"), r"308 to http://\S+/hooks/\*+/moved")
+        self.assertRegex(self.shown("run --until-end"), r"308 to http://[\d.:]+/\*+/moved")
+
+    def test_a_path_that_looks_like_words(self):
+        self.job.environment["HOOK"] = token = "correcthorsebatterystaplex"
+        self.job.write(topology({"hook": sink("http", url=f"http://{self.serve()}/hook/${{HOOK}}")}))
+        self.shown("topics create")
+        self.job.produce("in", [{"key": "a", "value": "422"}])
+        text = self.shown("describe", "describe --json", "check", "check --online", "run --until-end")
+        self.assertIn("HTTP status 422", text)
+        self.assertNotIn(token, text)
 
     def test_a_running_job_and_every_command(self):
         host, closed = self.serve(), free_port()
         self.job.write(topology({
-            "address": sink("http", url=f"http://ann:user{MARK}@{host}/in?token=query{MARK}&${{SECRET}}"),
+            "address": sink("http", url=f"http://{host}/in?token=query{MARK}&${{SECRET}}"),
             "header": sink("http", url=f"http://{host}/in", headers=["Authorization: ApiKey ${SECRET}", f"X-Key: header{MARK}"]),
             "bearer": sink("http", url=f"http://{host}/v1/hooks/path{MARK}/orders-2024", password=f"bearer{MARK}"),
             "basic": sink("http", url=f"http://{host}/in", user="ann", password=f"basic{MARK}"),
@@ -130,8 +139,8 @@ class Secrets(harness.TestCase):
         self.expect_hidden(log_text())
 
         text = self.shown("describe", "describe --json", code=0)
-        self.assertIn(f'url = "http://(secret)@{host}/in?token=(secret)&(secret)"', text)
-        self.assertIn(f'url = "http://{host}/v1/hooks/(secret)/orders-2024"', text)
+        self.assertIn(f'url = "http://{host}/(secret)?token=(secret)&(secret)"', text)
+        self.assertIn(f'url = "http://{host}/(secret)"', text)
         self.assertIn('headers = ["Authorization: (secret)", "X-Key: (secret)"]', text)
         self.assertIn("HTTP status 422", self.shown("consume failed --until-end --format json"))
         self.job.write_file("case.jsonl", harness.json_lines([harness.to("in", "a", "1")]))
@@ -177,6 +186,7 @@ class Secrets(harness.TestCase):
             sink("redis", connection=f"redis://:g{MARK}@localhost", write="return"),
             sink("redis", connection=f"redis://localhost/0?password=h{MARK}", write="return"),
             sink("http", url=f"https://ann:i/{MARK}@localhost/"),
+            sink("http", url=f"https://ann:user{MARK}@localhost/"),
             sink("http", url="https://localhost/", headers=[f"X-Key j{MARK}"]),
             sink("http", url="https://localhost/", headers=[f"X-Key=k{MARK}\n"]),
             sink("http", url="https://localhost/", user=f"ann:l{MARK}"),

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What the summary says of a topic that is not read here, by the answers of the group. */
-#include "serve/view.h"
+#include "serve/answers.h"
 
 #include <criterion/criterion.h>
 #include <string.h>
@@ -108,6 +108,26 @@ Test(watch, names_a_topic_without_a_reader_at_the_first_look)
 {
     look_at_group(1);
     expect_summary("Running, but topic users is assigned to no instance.");
+}
+
+Test(watch, withholds_each_text_that_may_quote_a_record)
+{
+    struct recorder *recorder = metrics_recorder(metrics, 0);
+    recorder_failed_record(recorder, RECENT_SKIPPED, 0, 1, "card 4111", "topic orders offset 7");
+    recorder_error(recorder, RECENT_ABORTED, GRAPH_NONE, 1, "card 4111");
+    warnings_once(program->warnings, "a", "odd:card", "card 4111");
+    metrics_fail(metrics, "card 4111");
+    struct view view;
+    view_take(&view, &watch);
+    cr_expect_not_null(strstr(view.summary, "4111"));
+    view_withhold(&view);
+    AUTO(buffer_finish) struct buffer out = {0};
+    answer_status(&view, &out);
+    answer_metrics(&view, &out);
+    view_finish(&view);
+    cr_expect_null(strstr(buffer_text(&out), "card"), "%s", buffer_text(&out));
+    cr_expect_not_null(strstr(buffer_text(&out), "topic orders offset 7"));
+    cr_expect_not_null(strstr(buffer_text(&out), "\"id\":\"odd\""));
 }
 
 static void look_later(int64_t end)

@@ -213,13 +213,13 @@ static const struct config_key http_tls_keys[] = {
     {.name = "certificate",
      .type = KEY_PATH,
      .required = true,
-     MEMBER(struct config, http_tls.certificate),
+     MEMBER(struct config_tls, certificate),
      .summary =
          "PEM file of the port's certificate, followed by those of its intermediate authorities"},
     {.name = "key",
      .type = KEY_PATH,
      .required = true,
-     MEMBER(struct config, http_tls.key),
+     MEMBER(struct config_tls, key),
      .summary = "PEM file of its unencrypted private key"},
     {0}};
 
@@ -826,8 +826,11 @@ const struct config_key config_keys[] = {
                 "`HOST:PORT`, or `*:PORT` = every address"},
     {.name = "http_tls",
      .type = KEY_OBJECT,
+     .takes_off = true,
      .keys = http_tls_keys,
-     .summary = "makes the port of `http` speak only HTTPS"},
+     MEMBER(struct config, http_tls),
+     .summary = "makes the port of `http` speak only HTTPS. `queries` on another address than "
+                "loopback needs it, or the word `off`"},
     {.name = "queries",
      .type = KEY_OBJECT,
      .keys = queries_keys,

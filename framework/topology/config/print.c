@@ -112,7 +112,9 @@ static void print_keys(const struct printer *printer, const char *prefix,
         ensure(path != NULL);
         if (key->type == KEY_OBJECT) {
             char *below = memory_format("%s.", path);
-            print_keys(printer, below, key->keys);
+            struct printer inner = *printer;
+            inner.base = (const uint8_t *)printer->base + key->offset;
+            print_keys(&inner, below, key->keys);
             free(below);
         } else if (key->type == KEY_PROPERTIES || key->type == KEY_SETTINGS) {
             print_properties(printer, path, key);

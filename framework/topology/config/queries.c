@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Config queries: the token, and where the port must be for it. The plan checks the nodes. */
+#include "base/wording.h"
 #include "record/net/loopback.h"
 #include "topology/config/read.h"
 
@@ -49,11 +50,24 @@ enum status config_check_port(const struct config *config, const struct value_ad
         return place_error(config->queries.place, error,
                            "expected the key \"http\" with a port beside \"queries\", found none");
     }
-    if (config->queries.token == NULL && !leat_is_loopback(http->host, strlen(http->host))) {
+    if (leat_is_loopback(http->host, strlen(http->host))) {
+        return STATUS_OK;
+    }
+    if (config->queries.token == NULL) {
         return place_error(config->queries.place, error,
                            "expected the key \"token\" with %s, found none, but other machines "
                            "reach the address of \"http\"",
                            CONFIG_SECRET_FORMS);
+    }
+    if (config->http_tls.certificate == NULL && !config->http_tls.off) {
+        return place_error(
+            config->queries.place, error,
+            "other machines reach the address of \"http\", and the token and the "
+            "rows would travel unencrypted; %s if a proxy or the network encrypts them",
+            wording_either("give \"http_tls\" a \"certificate\" and a \"key\", or "
+                           "write \"http_tls\": \"off\"",
+                           "set http_tls.certificate and http_tls.key, or write "
+                           "SET http_tls = 'off'"));
     }
     return STATUS_OK;
 }

@@ -232,8 +232,14 @@ static enum status read_object(const struct config_reader *reader, const struct 
     if (key->takes_text && node->kind == NODE_TEXT) {
         return read_choice(reader, node, &key->keys[0], base, error);
     }
-    enum status status = config_expect(
-        reader, node, NODE_OBJECT, key->takes_text ? "a string or an object" : "an object", error);
+    if (key->takes_off && node->kind == NODE_TEXT && strcmp(node->text, "off") == 0) {
+        *(bool *)base = true;
+        return STATUS_OK;
+    }
+    const char *expected = key->takes_text  ? "a string or an object"
+                           : key->takes_off ? "an object or \"off\""
+                                            : "an object";
+    enum status status = config_expect(reader, node, NODE_OBJECT, expected, error);
     return status != STATUS_OK ? status : config_read_keys(reader, node, key->keys, base, error);
 }
 

@@ -192,6 +192,9 @@ static json_t *key_schema(const struct config_key *key)
     case KEY_STRINGS:
         return list_schema(json_pack("{s:s}", "type", "string"), 1);
     case KEY_OBJECT:
+        if (key->takes_off) {
+            return either(string_with("pattern", "^off$"), object_schema(key->keys));
+        }
         return key->takes_text ? either(choice_schema(&key->keys[0]), object_schema(key->keys))
                                : object_schema(key->keys);
     case KEY_ENTRIES:

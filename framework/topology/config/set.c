@@ -223,6 +223,9 @@ static enum status set_path(const struct set *set)
         if (key.takes_text && node->kind == NODE_TEXT) {
             spell_out(set, node, &key);
         }
+        if (key.takes_off && node->kind == NODE_TEXT) {
+            node->kind = NODE_OBJECT;
+        }
         enum status status = config_expect(set->reader, node, NODE_OBJECT, "an object", set->error);
         if (status == STATUS_OK && key.type > KEY_ENTRIES) {
             return set_named(set, node, key.type, &set->names[i], set->count - i);
@@ -246,7 +249,8 @@ static enum status set_path(const struct set *set)
             return set_clause(set, node, &key, &set->names[i + 1], set->count - i - 1);
         }
     }
-    return put_value(set, node, key.takes_text && *set->value != '{' ? KEY_TEXT : key.type);
+    return put_value(set, node,
+                     (key.takes_text || key.takes_off) && *set->value != '{' ? KEY_TEXT : key.type);
 }
 
 static enum status set_broker(const struct config_reader *reader, const char *text,

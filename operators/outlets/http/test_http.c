@@ -345,10 +345,10 @@ Test(http, keeps_passwords_out_of_its_messages)
     char with_user[100];
     (void)snprintf(with_user, sizeof with_user, "http://ann:hunter2@%s", url + strlen("http://"));
     trial_expect_refused(&trial, PARAMS("headers", "X-Token hunter2"), "found \"X-Token ...\"");
-    open_it(PARAMS("url", with_user));
-    answers[0] = 301;
-    write_three(STATUS_FATAL);
-    trial_expect_text(&trial, "HTTP status 301 to http://127.0.0.1:");
+    trial_expect_refused(&trial, PARAMS("url", with_user), "holds a user or a password");
+    trial_expect_refused(&trial,
+                         PARAMS("url", "http://a.invalid", "headers", "authorization: hunter2"),
+                         "Authorization would go over the network unencrypted");
 }
 
 Test(http, takes_the_meaning_of_a_status_from_the_user)

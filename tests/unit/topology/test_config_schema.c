@@ -158,6 +158,7 @@ Test(config_schema, what_it_says_of_every_key_is_what_the_reader_does)
     int count = check_table(NULL, config_keys, all);
     for (const struct config_key *key = config_keys; key->name != NULL; key++) {
         const json_t *said = json_object_get(properties, key->name);
+        said = key->takes_off ? json_array_get(json_object_get(said, "anyOf"), 1) : said;
         if (key->type == KEY_OBJECT) {
             count += check_table(key->name, key->keys, said);
         } else if (key->type == KEY_ENTRIES) {
