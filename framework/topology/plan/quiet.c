@@ -29,17 +29,6 @@ static bool reads_source(const struct planning *planning, uint32_t index)
     return reads;
 }
 
-/* Whether a node with state reads the tombstones that this one sends for its `ttl`. */
-static bool expires_for_state(const struct graph *graph, uint32_t index)
-{
-    bool does = false;
-    for (uint32_t i = 0; i < graph->node_count && graph->nodes[index].expires_rows; i++) {
-        does |= graph->nodes[i].has_store && graph->nodes[i].owner != index &&
-                graph_reaches(graph, index, i, GRAPH_ANYWHERE);
-    }
-    return does;
-}
-
 /* Notes results and periodic timers that go by the time of one partition. */
 static void note_own_partition(struct planning *planning, uint32_t index)
 {
@@ -47,7 +36,7 @@ static void note_own_partition(struct planning *planning, uint32_t index)
     const struct declared *declared = planning_declared(planning, index);
     bool schedules = node->time_use.schedules;
     bool may_expire = has_undeclared_timers(node) && !schedules;
-    bool keeps = graph_releases(node) || may_expire || expires_for_state(planning->graph, index);
+    bool keeps = graph_releases(node) || may_expire || node->expires_rows;
     if (!(keeps || schedules) || !reads_source(planning, index)) {
         return;
     }
