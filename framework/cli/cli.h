@@ -47,10 +47,10 @@ struct command {
     const char *actions; /* "a,b,c" when the word behind FILE is one of these; or NULL */
 };
 
-extern const struct command command_run, command_try, command_check, command_describe,
-    command_compile, command_operators, command_test, command_topics, command_produce,
-    command_consume, command_state, command_lag, command_reset, command_export, command_import,
-    command_verify, command_new, command_schema, command_version;
+extern const struct command command_run, command_try, command_declare, command_check,
+    command_describe, command_compile, command_operators, command_test, command_topics,
+    command_produce, command_consume, command_state, command_lag, command_reset, command_export,
+    command_import, command_verify, command_new, command_schema, command_version;
 
 /** Positional argument, NULL beyond the last. */
 const char *command_argument(const struct command_line *line, size_t index);

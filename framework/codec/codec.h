@@ -55,6 +55,8 @@ struct codec {
     struct codec_state *states;
     struct change change; /* Its operation is 0 unless the last record was a change event. */
     bool warned_of_keyless;
+    const struct type *decoded;   /* The last key or value had this type. It may be NULL. */
+    const struct type *described; /* It is only compared, and may be gone. */
 };
 
 /** Begins a walk, and refuses an input past the limit. */

@@ -139,6 +139,7 @@ enum status connect_apply_name(struct type *type, const leat_json_field *name,
         type->logical = complete(type, known->logical, parameters) ? known->logical : LOGICAL_NONE;
     }
     type->of_database = true;
+    type->connect_name = known->name;
     return STATUS_OK;
 }
 

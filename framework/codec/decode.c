@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "base/wording.h"
 #include "codec/codec.h"
+#include "codec/describe.h"
 #include "record/schema_header.h"
 #include "record/utf8.h"
 
@@ -65,16 +66,22 @@ static const char *take_id(struct wire *frame, bool in_header, struct schema_id 
     return magic == 0 && id->bytes[0] >= 0x80 ? "its schema id is negative" : NULL;
 }
 
-bool format_needs_schema(const struct format *format, const leat_record *record, bool key,
-                         struct schema_id *id)
+bool record_find_frame(const leat_record *record, bool key, struct schema_id *id)
 {
     leat_bytes data = key ? record->key : record->value;
-    if (format == NULL || data.data == NULL || !is_framed(format) || !needs_schema(format)) {
+    if (data.data == NULL) {
         return false;
     }
     const leat_header *header = find_id_header(record, key);
     struct wire frame = wire_of(header == NULL ? data : header->value);
     return take_id(&frame, header != NULL, id) == NULL;
+}
+
+bool format_needs_schema(const struct format *format, const leat_record *record, bool key,
+                         struct schema_id *id)
+{
+    return format != NULL && is_framed(format) && needs_schema(format) &&
+           record_find_frame(record, key, id);
 }
 
 /* Leaves the data without its frame, and gives the type that it was written with. */
@@ -139,6 +146,7 @@ bool decode_part(struct codec *codec, const struct format *format, const struct 
         (is_framed(format) && !take_frame(walk, format, schema, header, data, &type))) {
         return false;
     }
+    codec->decoded = type;
     if (format->kind->decode != NULL) {
         if (!format->kind->decode(codec, format, type, *data) || !walk_fits(walk)) {
             return false;

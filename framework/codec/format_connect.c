@@ -74,6 +74,7 @@ static bool decode(struct codec *codec, const struct format *format, const struc
         return walk_expected(walk, "an object in \"schema\"", &members[0]);
     }
     const struct schema *schema = connect_schema(codec, format, members[0].text);
+    codec->decoded = schema == NULL ? NULL : schema->root;
     return schema != NULL && connect_decode(walk, schema->root, &members[1], format->options.named);
 }
 

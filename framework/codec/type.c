@@ -49,7 +49,7 @@ enum status schema_compile(const struct schema_source *source, struct schema **c
     }
     struct schema *schema = schema_create(source->language);
     enum status status = STATUS_OK;
-    leat_json_field ignored;
+    leat_json_field value = {0};
     if (source->language == SCHEMA_AVRO) {
         status = avro_compile(schema, source, error);
     } else if (source->language == SCHEMA_PROTOBUF) {
@@ -57,7 +57,8 @@ enum status schema_compile(const struct schema_source *source, struct schema **c
     } else if (source->language == SCHEMA_CONNECT) {
         status = connect_compile(schema, source->text, error);
     } else {
-        status = schema_open_json(schema, source->text, &ignored, error);
+        status = schema_open_json(schema, source->text, &value, error);
+        schema->text = value.kind == LEAT_JSON_OBJECT ? value.text : (leat_bytes){0};
     }
     if (status != STATUS_OK) {
         schema_destroy(schema);

@@ -93,6 +93,7 @@ struct type {
     const struct type_field **by_json_name; /* The fields whose json_name is not their name. */
     size_t json_name_count;
     enum type_input input;
+    const char *connect_name;    /* The logical name of Connect or Debezium, if it is known. */
     const struct schema *schema; /* It is set once a Protobuf message is ready for use. */
 };
 
@@ -100,7 +101,7 @@ struct schema {
     enum schema_language language;
     struct arena arena;
     const struct type *root; /* For Protobuf, its children are the messages of the file. */
-    leat_bytes text;         /* A Connect schema without white space. */
+    leat_bytes text;         /* A JSON Schema, or a Connect schema without white space. */
     struct type **names;     /* A hash table. */
     size_t name_count, name_capacity;
 };

@@ -40,6 +40,7 @@ struct lookup {
     const char *url;
     enum lookup_kind kind;
     enum schema_language language;
+    bool takes_any;
     struct arena arena;
     const char *subject;
     const char *wanted; /* For messages, such as "schema 7". */
@@ -135,6 +136,7 @@ struct lookup *lookup_start(struct transport *transport, struct clock *clock, co
     lookup->url = url;
     lookup->kind = question->kind;
     lookup->language = question->language;
+    lookup->takes_any = question->takes_any;
     arena_init(&lookup->arena, 0);
     lookup->subject = arena_copy(&lookup->arena, question->subject, strlen(question->subject) + 1);
     lookup->subject_query = question_query(lookup, question);
@@ -304,8 +306,8 @@ static bool read_id(const leat_json_field *member, int32_t *id)
 
 static bool is_compiled(const struct lookup *lookup)
 {
-    return lookup->result.language == lookup->language && lookup->language != SCHEMA_JSON &&
-           lookup->kind != LOOKUP_RULES;
+    return lookup->takes_any || (lookup->result.language == lookup->language &&
+                                 lookup->language != SCHEMA_JSON && lookup->kind != LOOKUP_RULES);
 }
 
 /* Returns STATUS_RETRY if the answer is nonsense. */
@@ -400,8 +402,10 @@ static enum status take_refusal(struct lookup *lookup, const struct transport_re
     }
     struct document *document = &lookup->documents[lookup->fetched];
     bool absent = response->status == 404;
-    if (lookup->kind == LOOKUP_RULES ||
-        (absent && lookup->kind == LOOKUP_TEXT && code / 100 == 404)) {
+    bool may_lack_subject =
+        lookup->kind == LOOKUP_TEXT ||
+        (lookup->takes_any && lookup->kind == LOOKUP_VERSION && lookup->fetched == 0);
+    if (lookup->kind == LOOKUP_RULES || (absent && may_lack_subject && code / 100 == 404)) {
         return STATUS_NOT_FOUND;
     }
     /* Old records still need a reference that was soft-deleted. */
@@ -478,7 +482,7 @@ static enum status finish(struct lookup *lookup, struct lookup_result *result, s
         return STATUS_OK;
     }
     struct schema_reference references[SCHEMA_REFERENCE_LIMIT];
-    struct schema_source source = {lookup->language, lookup->documents[0].text, references};
+    struct schema_source source = {result->language, lookup->documents[0].text, references};
     order(lookup, &lookup->documents[0], references, &source.reference_count);
     if (schema_compile(&source, &result->schema, error) != STATUS_OK) {
         (void)error_prefix(error, "it does not compile");

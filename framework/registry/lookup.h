@@ -26,6 +26,7 @@ struct question {
     struct schema_id id;
     const char *version;
     struct bytes text;
+    bool takes_any; /* A schema of any language is compiled, and a missing subject is no failure. */
 };
 
 struct lookup_result {

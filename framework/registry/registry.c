@@ -208,6 +208,23 @@ static enum status await(struct registry *registry, struct registry_patience pat
     return status;
 }
 
+enum status registry_await_any(struct registry *registry, struct registry_patience patience,
+                               const char *topic, bool key, const struct schema_id *id,
+                               struct schema **schema, struct error *error)
+{
+    char subject[SUBJECT_SIZE];
+    name_subject(subject, topic, key);
+    const struct question question = {.kind = id == NULL ? LOOKUP_VERSION : LOOKUP_ID,
+                                      .subject = subject,
+                                      .id = id == NULL ? (struct schema_id){0} : *id,
+                                      .version = "latest",
+                                      .takes_any = true};
+    struct lookup_result result = {0};
+    TRY(await(registry, patience, &question, &result, error));
+    *schema = result.schema;
+    return STATUS_OK;
+}
+
 /* ---- Schemas to write with ---- */
 
 static enum status refuse_encryption(const char *subject, const struct rules *rules,

@@ -43,6 +43,11 @@ enum status registry_await_schemas(struct registry *registry, struct registry_pa
                                    struct formats formats, const char *topic,
                                    const leat_record *record, struct writer_schemas *schemas,
                                    struct error *error);
+/** Gives the schema of an id, or with NULL the latest one of the topic's subject, in any language.
+ *  The caller owns it. STATUS_NOT_FOUND: the registry has none. */
+enum status registry_await_any(struct registry *registry, struct registry_patience patience,
+                               const char *topic, bool key, const struct schema_id *id,
+                               struct schema **schema, struct error *error);
 /** Finds the schema that a format writes to `topic` with, and binds the format to it. No other
  *  thread may use the format yet. Returns STATUS_NOT_FOUND if the schema has to be registered, and
  *  the file allows that but `may_register` does not. A subject whose rule encrypts is refused. */

@@ -83,10 +83,13 @@ static enum status parse(struct config_reader *reader, const char *text, size_t 
 {
     reader->root = config_node_add(reader->arena, NULL, NULL);
     const char *json = NULL;
+    struct bytes sql = {text, size};
+    if (mode == TRY_MODE_CONNECT && config_is_sql(reader->file)) {
+        sql = config_keep_sql_connections(reader->arena, sql);
+    }
     enum status status =
         config_is_sql(reader->file)
-            ? config_read_sql(reader, (struct bytes){(const uint8_t *)text, size},
-                              mode != TRY_MODE_NONE, &json, &config->sql, error)
+            ? config_read_sql(reader, sql, mode != TRY_MODE_NONE, &json, &config->sql, error)
             : config_read_json(reader, text, size, reader->file, reader->root, error);
     if (status == STATUS_NOT_FOUND) {
         return status;

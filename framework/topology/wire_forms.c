@@ -164,8 +164,9 @@ struct leat_words wire_forms_advise(const struct graph *graph, uint32_t node,
                    : wording_format("that is the record's key, so write the records with their "
                                     "PRIMARY KEY as the key, or declare that column as TEXT");
     }
-    if (misfit->text.data == NULL && has_type(&column, "date timestamp timestamptz")) {
-        return advise_on_count(source, &column, misfit->number);
-    }
-    return advise_on_value(source, &column, misfit->text);
+    const struct leat_words advice =
+        misfit->text.data == NULL && has_type(&column, "date timestamp timestamptz")
+            ? advise_on_count(source, &column, misfit->number)
+            : advise_on_value(source, &column, misfit->text);
+    return source == NULL ? advice : wording_format("%s" WIRE_FORMS_SEE_DECLARE, advice.text);
 }

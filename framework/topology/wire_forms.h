@@ -10,6 +10,9 @@
 #include "base/wording.h"
 #include "topology/graph.h"
 
+/** It ends the advice on a value that does not fit the declaration of its source. */
+#define WIRE_FORMS_SEE_DECLARE "; topology declare proposes the types"
+
 /** Implements `advise_on_column` of record/extensions/wording.h. */
 struct leat_words wire_forms_advise(const struct graph *graph, uint32_t node,
                                     const struct leat_misfit *misfit);

@@ -88,7 +88,7 @@ class Advice(unittest.TestCase):
     def test_a_time_of_another_form_gets_the_format(self):
         sql = "CREATE SOURCE s (delivered_at TIMESTAMP) {}; CREATE VIEW v AS SELECT max(delivered_at) AS t FROM s;"
         values = [{"delivered_at": "01.05.2024 09:00"}]
-        option = self.advice(r"give the source a (\w+) for all its times; to go on", sql.format(""), values, 1)
+        option = self.advice(r"give the source a (\w+) for all its times; topology declare", sql.format(""), values, 1)
         self.expect(sql.format(f"WITH ({option} = '%d.%m.%Y %H:%M')"), values, [["2024-05-01T09:00:00"]])
 
     def test_disorder_names_the_watermark_and_its_source(self):

@@ -431,6 +431,11 @@ static struct column *find_column(const struct csv *csv, const char *name)
    with a text, which the other can still convert. */
 static void find_declared(struct csv *csv)
 {
+    static const struct declared_cell any = {.is_boolean = true};
+    for (size_t i = 0; csv->options.types.declares_all && i < csv->column_count; i++) {
+        csv->columns[i].declared = &any;
+        csv->columns[i].declared_name = memory_text(csv->columns[i].name);
+    }
     for (size_t i = 0; i < csv->options.types.declared_count; i++) {
         const struct declared_cell *declared = &csv->options.types.declared[i];
         csv->scratch.size = 0;

@@ -18,6 +18,7 @@ struct cell_types {
     const struct declared_cell *declared;
     size_t declared_count;
     bool ignores_others; /* The job reads only the declared columns. */
+    bool declares_all;   /* Each column counts as declared, and as one that is not text. */
 };
 
 struct csv_options {

@@ -44,6 +44,18 @@ int input_options_parse(const struct command_line *line, struct input_options *o
     return parse_separator(line, &reading->separator);
 }
 
+int input_options_parse_files(const struct command_line *line, struct input_options *options)
+{
+    struct reader_options *shared = &options->shared;
+    const char *separator = command_option(line, "key-separator");
+    shared->format = (enum record_format)command_choice(line, "format");
+    shared->key_separator = separator == NULL ? "\t" : separator;
+    options->by_ending = command_option(line, "format") == NULL;
+    return separator != NULL && shared->format != RECORD_KEY_VALUE
+               ? command_usage(line, "--key-separator is for --format key-value")
+               : input_options_parse(line, options);
+}
+
 struct reader_options input_options_for(struct input_options *options, const char *path)
 {
     struct file_kind kind = file_kind_of(path == NULL ? "" : path);

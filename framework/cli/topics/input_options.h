@@ -32,6 +32,8 @@ struct input_options {
 
 /** Checks what the caller has set, and adds --separator and --encoding. Returns an exit code. */
 int input_options_parse(const struct command_line *line, struct input_options *options);
+/** Sets all options, for a command whose --json is about its output. Returns an exit code. */
+int input_options_parse_files(const struct command_line *line, struct input_options *options);
 /** How this file is read. NULL is standard input that the command line does not name. */
 struct reader_options input_options_for(struct input_options *options, const char *path);
 /** Follows the last file, and refuses an option that had no effect. Returns an exit code. */

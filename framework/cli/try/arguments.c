@@ -134,20 +134,6 @@ static int set_key(struct arguments *arguments, const char *given)
     return EXIT_DONE;
 }
 
-/* Unlike in `produce`, --json is about the output. */
-static int read_layout(struct arguments *arguments)
-{
-    const struct command_line *line = arguments->line;
-    struct reader_options *shared = &arguments->reading.shared;
-    const char *separator = command_option(line, "key-separator");
-    shared->format = (enum record_format)command_choice(line, "format");
-    shared->key_separator = separator == NULL ? "\t" : separator;
-    arguments->reading.by_ending = command_option(line, "format") == NULL;
-    return separator != NULL && shared->format != RECORD_KEY_VALUE
-               ? command_usage(line, "--key-separator is for --format key-value")
-               : input_options_parse(line, &arguments->reading);
-}
-
 static int read_last(const struct arguments *arguments)
 {
     const char *last = command_option(arguments->line, "last");
@@ -176,7 +162,7 @@ int arguments_read_sample(const struct command_line *line, const struct config *
         buffer_format(&arguments.names, "%s%s", i == 0 ? "" : ", ", config->sources[i].name);
     }
     sample->keep_order = command_flag(line, "keep-order");
-    int code = read_layout(&arguments);
+    int code = input_options_parse_files(line, &arguments.reading);
     code = code == EXIT_DONE ? add_files(&arguments) : code;
     for (size_t i = 0; code == EXIT_DONE && command_option_at(line, "key", i) != NULL; i++) {
         code = set_key(&arguments, command_option_at(line, "key", i));

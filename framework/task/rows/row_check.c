@@ -7,6 +7,7 @@
 #include "task/rows/row_objects.h"
 #include "task/rows/row_times.h"
 #include "task/work.h"
+#include "topology/wire_forms.h"
 
 #include <stdlib.h>
 
@@ -130,9 +131,9 @@ static bool check_objects(struct task *task, struct row_check *check, struct lea
             (void)task_fail(
                 task, check->node->owner, STATUS_BAD_RECORD, ERROR_OTHER,
                 "the column %.100s is a ROW or MAP, and so a JSON object, but %s is %s; to read "
-                "JSON in a string, declare it as TEXT, and write x::json->>'field'",
+                "JSON in a string, declare it as TEXT, and write x::json->>'field'%s",
                 check->row->objects[i], leat_utf8_excerpt(other.text.data, other.text.size).text,
-                name_of_kind(other.kind));
+                name_of_kind(other.kind), check->source == NULL ? "" : WIRE_FORMS_SEE_DECLARE);
             return false;
         }
     }
@@ -235,7 +236,8 @@ static const leat_record *check_fields(struct task *task, struct row_check *chec
         check->times == NULL ? NULL : row_times_convert(check->times, picks, value, &check->edits);
     if (wrong != NULL) {
         (void)row_edits_apply(&check->edits, value); /* The next record begins without edits. */
-        (void)task_fail(task, check->node->owner, STATUS_BAD_RECORD, ERROR_OTHER, "%s", wrong);
+        (void)task_fail(task, check->node->owner, STATUS_BAD_RECORD, ERROR_OTHER,
+                        "%s" WIRE_FORMS_SEE_DECLARE, wrong);
         return NULL;
     }
     if (check->has_cells) {

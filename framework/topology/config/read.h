@@ -68,6 +68,9 @@ enum status config_apply(const struct config_reader *reader,
  *  --set is still to come. */
 void config_prune_for_try(const struct config_reader *reader, enum config_try_mode mode,
                           bool overridden);
+/** Returns a job in SQL whose statements are blanks, except those that TRY_MODE_CONNECT keeps. Its
+ *  views may then read sources that it has yet to get. */
+struct bytes config_keep_sql_connections(struct arena *arena, struct bytes sql);
 
 /* config/rules.c */
 /** Fills the defaults that depend on other keys, then checks the rules that join several keys.

@@ -3,6 +3,7 @@
 
 #include "record/ascii.h"
 #include "record/sql_lexer.h"
+#include "record/sql_reserved.h"
 
 #include <sqlite3.h>
 #include <string.h>
@@ -101,13 +102,7 @@ bool token_is(struct token token, const char *words)
 bool token_is_reserved(struct token token)
 {
     return token.kind == TOKEN_NAME && sqlite3_keyword_check(token.at, token.size) != 0 &&
-           token_is(token,
-                    "from as and or where when then else add all alter autoincrement between "
-                    "case check collate commit constraint create default deferrable delete "
-                    "distinct drop escape except exists foreign group having in index insert "
-                    "intersect into is isnull join limit not nothing notnull null on order "
-                    "primary references returning select set table to transaction union "
-                    "unique update using values");
+           token_is(token, SQL_RESERVED_WORDS);
 }
 
 static struct token token_of(enum token_kind kind, const char *at, const char *end)
