@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The format csv: one row with named columns. */
-#include "base/log.h"
 #include "base/wording.h"
 #include "codec/columns.h"
 #include "codec/csv_rows.h"
@@ -11,9 +10,8 @@
 /* How the numbers of a column are written. */
 enum notation {
     NOTATION_POINT,
-    NOTATION_EITHER, /* A point or a comma is the decimal sign, and 1.300 has been warned of. */
-    NOTATION_UNWARNED,
-    NOTATION_COMMA /* Points group thousands. */
+    NOTATION_EITHER, /* A point or a comma is the decimal sign, so 1.300 fails. */
+    NOTATION_COMMA   /* Points group thousands. */
 };
 
 struct reader {
@@ -47,7 +45,7 @@ static enum notation notation_of(const struct format *format, const struct type_
     if (options->decimal == DECIMAL_COMMA) {
         return NOTATION_COMMA;
     }
-    return options->separator == ';' ? NOTATION_UNWARNED : NOTATION_POINT;
+    return options->separator == ';' ? NOTATION_EITHER : NOTATION_POINT;
 }
 
 static struct reader *open_reader(struct codec *codec, const struct format *format)
@@ -81,44 +79,31 @@ static bool print_with_comma(struct walk *walk, const struct type_field *column,
     return true;
 }
 
-/* Three points are more likely an IP address. */
-static bool warn_of_thousands(const struct type_field *column, leat_bytes cell)
-{
-    size_t points = csv_thousands_points((struct bytes){cell.data, cell.size});
-    if (points == 0 || points > 2) {
-        return false;
-    }
-    log_warn(
-        "format",
-        "column \"%.100s\" has %s, whose point may group thousands, but is read as %s; %s",
-        (const char *)column->name.data, leat_utf8_excerpt(cell.data, cell.size).text,
-        leat_json_is_number(cell) ? "the decimal sign" : "text",
-        wording_either(
-            "set \"decimal\" in the source's format to \"comma\" if it does, and else to \"point\"",
-            "give the source format.decimal = 'comma' if it does, and else 'point'"));
-    return true;
-}
-
-/* This spares most cells the call. */
+/* The first two tests spare most cells the call. Three points are more likely an IP address. */
 static bool may_have_thousands(leat_bytes cell)
 {
-    return cell.size > 4 && *(const uint8_t *)cell.data <= '9';
+    size_t points = cell.size > 4 && *(const uint8_t *)cell.data <= '9'
+                        ? csv_thousands_points((struct bytes){cell.data, cell.size})
+                        : 0;
+    return points > 0 && points < 3;
 }
 
 static bool print_column(struct walk *walk, const struct type_field *column, leat_bytes cell,
-                         enum notation *notation)
+                         enum notation notation)
 {
-    if (*notation == NOTATION_POINT) {
-        return print_cell(walk, column, cell, false);
-    }
-    if (*notation == NOTATION_COMMA) {
+    if (notation == NOTATION_COMMA) {
         return print_with_comma(walk, column, cell);
     }
-    if (*notation == NOTATION_UNWARNED && may_have_thousands(cell) &&
-        warn_of_thousands(column, cell)) {
-        *notation = NOTATION_EITHER;
+    if (notation == NOTATION_EITHER && may_have_thousands(cell)) {
+        return walk_fail(
+            walk, "the point of %s may group thousands; %s",
+            leat_utf8_excerpt(cell.data, cell.size).text,
+            wording_either(
+                "set \"decimal\" in the source's format to \"comma\" if it does, and else to "
+                "\"point\"",
+                "give the source format.decimal = 'comma' if it does, and else 'point'"));
     }
-    return print_cell(walk, column, cell, true);
+    return print_cell(walk, column, cell, notation == NOTATION_EITHER);
 }
 
 static bool decode(struct codec *codec, const struct format *format, const struct type *columns,
@@ -149,7 +134,7 @@ static bool decode(struct codec *codec, const struct format *format, const struc
     for (size_t i = 0; i < row.count; i++) {
         put_label(walk, &columns->fields[i], i == 0);
         if (!print_column(walk, &columns->fields[i], cell_text(walk, &row, i),
-                          &reader->notations[i])) {
+                          reader->notations[i])) {
             return walk_in_field(walk, columns->fields[i].name);
         }
     }

@@ -30,7 +30,14 @@ struct sql_dependent {
     size_t count;
 };
 
+/** A TEXT column of a source that the job casts to a number. */
+struct sql_cast_text {
+    const struct sql_cast_text *next;
+    const char *source, *column;
+};
+
 struct sql_facts {
+    const struct sql_cast_text *cast_texts;
     const struct sql_dependent *dependents;
     const struct sql_spelling *spellings;
     const struct leat_former_sql *former_sql;

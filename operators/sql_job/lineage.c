@@ -74,12 +74,47 @@ static uint32_t add_spelling(const struct scope *scope, struct lineage *result,
     return hash;
 }
 
+static void tell_cast(struct job *job, struct lineage *lineage)
+{
+    if (lineage == NULL || lineage->is_cast) {
+        return;
+    }
+    lineage->is_cast = true;
+    if (lineage->table != NULL) {
+        job->host->tell_cast_text(job->host, lineage->table, lineage->column);
+    }
+    for (int i = 0; lineage->is_copy && i < lineage->inputs.count; i++) {
+        tell_cast(job, lineage->inputs.items[i]);
+    }
+}
+
+/* Tells the host which declared columns reach a cast with their commas and points, so that it can
+   refuse a file with decimal commas. */
+static void find_cast_columns(const struct scope *scope, const struct node *node)
+{
+    const struct column *column = scope_column(scope, node);
+    if (column == NULL && node->type == NODE_NAME && !names_is_boolean(node)) {
+        column = names_require(scope->job, scope->columns, node).column;
+    }
+    if (column != NULL) {
+        tell_cast(scope->job, column->lineage);
+    } else if (node->type == NODE_CASE || node->type == NODE_CASE_OF || node->type == NODE_CAST ||
+               node_calls(node, "trim ltrim rtrim btrim nullif coalesce ifnull lower upper")) {
+        for (int i = 0; i < node->count; i++) {
+            find_cast_columns(scope, node->children[i]);
+        }
+    }
+}
+
 static uint32_t add_node(const struct scope *scope, struct lineage *result, const struct node *node)
 {
     const struct column *column = scope_column(scope, node);
     if (column != NULL) {
         row_fields_note_use(scope->job, column->lineage, "");
         return add_column(scope->job, result, column);
+    }
+    if (node->type == NODE_CAST && type_is_number(type_of_cast(node->cast))) {
+        find_cast_columns(scope, node->children[0]);
     }
     uint32_t hash = 0;
     if (node->type == NODE_NAME && !names_is_boolean(node)) {
@@ -244,6 +279,8 @@ void lineage_declare(struct job *job, struct definition *definition)
             add_type(name, column->type) +
             (type_is_time(column->type) || column->meaning.is_time ? time_form : 0) +
             hash_own_form(column->declaration);
+        column->lineage->table = statement->name;
+        column->lineage->column = column->name;
         column->lineage->has_no_zone = column->zone == NULL;
         if (column->meaning.is_time && statement->kind == STATEMENT_SOURCE) {
             column->lineage->source = declared_rows_node(job, definition);

@@ -52,9 +52,11 @@ struct lineage {
     LIST(struct lineage *) inputs;
     bool is_copy; /* The value is that of an input, unchanged. */
     struct row_use row;
-    bool has_no_zone;     /* The value is a declared column that no zone has moved. */
-    struct entry *source; /* The value is the time column of this source, or this is NULL. */
-    bool is_truncated;    /* precision.c has found a node that ignores its microseconds. */
+    bool has_no_zone;           /* The value is a declared column that no zone has moved. */
+    struct entry *source;       /* The value is the time column of this source, or this is NULL. */
+    bool is_truncated;          /* precision.c has found a node that ignores its microseconds. */
+    const char *table, *column; /* The value is this declared column, or they are NULL. */
+    bool is_cast;               /* The job casts the value to a number. */
 };
 
 struct column {

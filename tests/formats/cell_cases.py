@@ -91,14 +91,12 @@ class Schemas(Case):
 
 
 class Numbers(Case):
-    def test_a_point_that_may_group_thousands_is_warned_of_once(self):
+    def test_a_point_that_may_group_thousands_fails_its_record(self):
         self.create()
-        self.load("1.300;12,5;0.125;10.200.100.100\n2.400;1.234,5;1.5;1234.567\n")
-        warnings = [line for line in self.job.run().splitlines() if "level=warn" in line]
-        self.assertEqual(len(warnings), 2, warnings)
-        self.assertRegex(warnings[0], r"code.* has 1\.300.*the decimal sign.*decimal.*comma")
-        self.assertRegex(warnings[1], r"note.* has 1\.234,5.*as text")
-        self.assertEqual(self.cells(), [[1.3, 12.5, 0.125, "10.200.100.100"], [2.4, "1.234,5", 1.5, 1234.567]])
+        self.load("1234.567;12,5;0.125;10.200.100.100\n2.400;1;1;1\n1;1.234,5;1;1\n")
+        self.assertRegex(self.job.run(code=1), r"offset 1.*code: the point of 2\.400 may group thousands.*decimal.*comma")
+        self.assertRegex(self.job.run("--set", "on_error=skip"), r"offset 2.*note: the point of 1\.234,5")
+        self.assertEqual(self.cells(), [[1234.567, 12.5, 0.125, "10.200.100.100"]])
 
     def test_the_key_decimal_settles_it(self):
         self.create({"decimal": "comma", "text": ["count"]})
@@ -111,10 +109,36 @@ class Numbers(Case):
         self.assertEqual((done.stderr, last["code"], last["note"]), ("", 2, "0,5"))
         self.assertIn('"text" names of "columns", found "x"', self.job.check("--set", 'sources.in.format.text=["x"]', code=2))
 
-    def test_produce_warns_of_points_that_all_may_group_thousands(self):
-        self.create(None)
-        said = self.job.call("produce", "in", "--format", "csv", given="a;b\n1.000;1.125\n950;1.5\n").stderr
-        self.assertEqual((said.count("three digits after each point"), said.count("level=warn")), (1, 1), said)
+    def test_a_text_that_the_job_casts_needs_its_decimal_sign(self):
+        self.job.write_file("in.csv", "Net Weight;item\n1,50;a\nn/a;a\n1.002,25;a\n")
+        source = "CREATE SOURCE s (item TEXT, net_weight TEXT{});\n"
+        for sql in (source.format("") + "SELECT sum(TRY_CAST(net_weight AS DOUBLE)) AS kg FROM s;",
+                    source.format(", w AS TRY_CAST(net_weight AS DECIMAL(9,2))") + "SELECT sum(w) AS kg FROM s;",
+                    source.format("") + "CREATE VIEW v AS SELECT net_weight AS w FROM s;\n"
+                    "SELECT sum(nullif(trim(w), 'n/a')::double) AS kg FROM v;"):
+            self.job.file = self.job.write_file("job.sql", sql)
+            self.assertRegex(self.job.call("try", "in.csv", code=1).stderr, 'column "Net Weight" has "1,50".*TEXT.*--decimal')
+            self.assertIn("1003.75", self.job.call("try", "in.csv", "--decimal", "comma").stdout)
+        self.job.write_file("job.sql", source.format("") +
+                            "SELECT sum(TRY_CAST(replace(replace(net_weight, '.', ''), ',', '.') AS DOUBLE)) AS kg FROM s;")
+        self.assertIn("1003.75", self.job.call("try", "in.csv").stdout)
+
+
+class Headers(harness.TestCase):
+    def rows(self, text, *options, code=0):
+        self.job.file = self.job.write_file("job.sql", "CREATE SOURCE s (änderung TEXT, unit_price INT);\nSELECT * FROM s;")
+        done = self.job.call("try", self.job.write_file("in.csv", text), "--output", "csv", *options, code=code)
+        return done.stderr if code else done.stdout.splitlines()[1:]
+
+    def test_a_name_finds_its_column_whatever_its_case_blanks_and_dashes(self):
+        for name in ("Unit Price", "UNIT-PRICE", "unitPrice"):
+            self.assertEqual(self.rows(f"{name},Änderung\n5,a\n", "--key", name), ["5,a,5"])
+        self.assertEqual(self.rows("Unit Price,unit_price,änderung\n4,5,a\n"), [",a,5"])
+        self.assertIn('both "Unit Price" and "unit-price"', self.rows("Unit Price,unit-price\n4,5\n", code=1))
+
+    def test_a_first_row_without_a_declared_name_is_no_header(self):
+        self.assertIn("--header no", self.rows("a,x\nb,7\n", code=1))
+        self.assertEqual(self.rows("a,5\nb,7\n", "--header", "no"), [",a,5", ",b,7"])
 
 
 if __name__ == "__main__":

@@ -200,7 +200,7 @@ class Outputs(TryCase):
         advised = re.findall(r"write (.*) in SQL", self.call("in.csv").stderr)
         columns = ", ".join(f"{sql} AS c{i}" for i, sql in enumerate(advised))
         self.define(fixed={"use": "sql", "from": "in", "params": {"select": f"SELECT {columns} FROM record"}})
-        self.assertEqual([list(value.values()) for _, value in self.rows("in.csv")], [["012", 1, True], ["123", None, False]])
+        self.assertEqual([list(value.values()) for _, value in self.rows("in.csv")], [[1, True], [None, False]])
 
     def test_any_output_can_be_shown(self):
         self.define(windows=WINDOWS | {"select": "k, n"})

@@ -7,37 +7,23 @@
 #include "base/text.h"
 #include "base/try.h"
 #include "cli/input/csv_layout.h"
-#include "codec/csv_rows.h"
+#include "cli/input/csv_names.h"
 #include "leat/json.h"
-#include "record/ascii.h"
 #include "record/utf8.h"
 
-#include <ctype.h>
 #include <stdlib.h>
-#include <strings.h>
 
 struct column {
-    char *name;       /* as a JSON string, with its quotes */
-    size_t name_size; /* 0 = the header's cell is blank */
-    enum cell_type type;
-    const struct declared_cell *declared; /* It may be NULL, and then so is the next. */
-    char *declared_name;                  /* as a JSON string */
-    /* The first lines with numbers like 12,5 and like 1.234; 0 = none so far. */
-    uint64_t comma_line, point_line;
-    bool has_fraction;     /* One of those points cannot group thousands. */
-    uint64_t grouped_line; /* the first with text like 1,234.50 */
-    bool has_number, warned_grouped;
-    const char *missing; /* the first cell like NA; NULL = none */
-    uint64_t missing_line;
-    bool warned_missing;
-    uint64_t code_line; /* the first with a number like 0E8 */
-    uint64_t zero_line; /* the first of those that is 0 with an exponent, as no number is written */
-    bool has_text, warned_code;
-    /* Bit N says that there is a number of N digits, or a text of N digits like 00501. */
-    uint32_t number_widths, padded_widths;
-    bool warned_widths;
-    uint64_t truth_line; /* the first with true or false */
-    bool has_other;      /* A filled cell is neither of the two. */
+    char *name;                           /* as a JSON string, with its quotes */
+    size_t name_size;                     /* 0 = the header's cell is blank */
+    char *written;                        /* the name without quotes and escapes */
+    enum cell_type header_type;           /* what the format makes of a field with that name */
+    const struct declared_cell *declared; /* It may be NULL. */
+    char *label;                          /* the name in the record, with its colon */
+    enum column_use use;
+    bool trims; /* It is declared, and no text, so its cells lose their blanks. */
+    enum notation notation;
+    unsigned numbers; /* the numerals that become numbers */
 };
 
 struct csv {
@@ -47,27 +33,36 @@ struct csv {
     struct csv_rows *rows;  /* NULL until the layout is known */
     size_t titles;          /* skipped so far */
     size_t head_size;       /* bytes of the rows up to the header */
-    struct column *columns; /* NULL until the header is read */
+    struct column *columns; /* NULL until the names are known */
     size_t column_count, unnamed_count;
+    bool has_head;
     struct buffer header; /* as it was written */
     bool padded;          /* The header has blanks after its separators, as in "a, b". */
-    bool warned_padded, warned_repeated;
-    uint64_t total_line; /* of the latest row if it looks like a sum of the others; else 0 */
-    struct csv_row row;  /* the latest */
-    bool is_untyped;     /* csv_untyped reads that row again, without warnings. */
+    struct csv_survey *survey, own_survey;
+    struct csv_row row; /* the latest */
+    bool is_skipped, has_doubt, has_given_row;
+    struct error doubt;
     struct buffer object, untyped, scratch;
 };
 
 #define warn(csv, line, format, ...)                                                               \
-    ((csv)->options.name == NULL || (csv)->is_untyped                                              \
+    ((csv)->options.name == NULL ? (void)0                                                         \
+                                 : log_warn("produce", "%s: line %" PRIu64 ": " format,            \
+                                            (csv)->options.name, (line), __VA_ARGS__))
+
+/* Notes the first reason why only the user can tell how the row is read. */
+#define doubt(csv, line, ...)                                                                      \
+    ((csv)->has_doubt                                                                              \
          ? (void)0                                                                                 \
-         : log_warn("produce", "%s: line %" PRIu64 ": " format, (csv)->options.name, (line),       \
-                    __VA_ARGS__))
+         : ((csv)->has_doubt = true, (void)line_error(&(csv)->doubt, (line), __VA_ARGS__)))
 
 struct csv *csv_create(const struct csv_options *options)
 {
     struct csv *csv = memory_allocate(sizeof *csv);
     csv->options = *options;
+    csv->options.choices.decimal =
+        options->choices.has_decimal ? options->choices.decimal : NOTATION_UNKNOWN;
+    csv->survey = options->survey != NULL ? options->survey : &csv->own_survey;
     return csv;
 }
 
@@ -78,8 +73,10 @@ void csv_destroy(struct csv *csv)
     }
     for (size_t i = 0; i < csv->column_count; i++) {
         free(csv->columns[i].name);
-        free(csv->columns[i].declared_name);
+        free(csv->columns[i].written);
+        free(csv->columns[i].label);
     }
+    free(csv->own_survey.columns);
     free(csv->columns);
     csv_rows_destroy(csv->rows);
     buffer_finish(&csv->header);
@@ -91,270 +88,145 @@ void csv_destroy(struct csv *csv)
 
 /* ---- Cells ---- */
 
-static bool is_number(struct bytes text)
-{
-    return leat_json_is_number((leat_bytes){text.data, text.size});
-}
-
 static void append_string(struct csv *csv, const struct csv_cell *cell, struct bytes text,
                           struct buffer *out)
 {
     text_print_json(out, csv_cell_unquoted(cell, text, &csv->scratch));
 }
 
-static bool is_ignored(const struct csv *csv, const struct column *column)
+/* A text loses its blanks only if the header shows that they belong to the separator. */
+static struct bytes cell_text(const struct csv *csv, const struct csv_row *row, size_t index,
+                              bool trims)
 {
-    return column->declared == NULL && csv->options.types.ignores_others;
+    const struct csv_cell *cell = &row->cells[index];
+    return !cell->quoted && (csv->padded || trims)
+               ? csv_cell_trimmed(row, index)
+               : (struct bytes){row->text + cell->begin, cell->size};
 }
 
-/* Where the comma is the decimal sign, the point groups thousands, so 1.234 may mean 1234. */
-static void note_decimal_sign(struct csv *csv, struct column *column, uint64_t *first,
-                              uint64_t line)
+static void decide_notation(const struct csv *csv, struct column *column)
 {
-    if (*first != 0 || csv->is_untyped || is_ignored(csv, column)) {
+    const struct column_survey *survey = &csv->survey->columns[column - csv->columns];
+    column->notation = column_survey_decide(survey, column->use, csv->options.choices.decimal,
+                                            csv->layout.separator);
+    column->numbers =
+        notation_numerals(column->notation == NOTATION_UNKNOWN ? NOTATION_PLAIN : column->notation);
+    /* Among other text, 192.168.100.200 is an address and 555 123 456 a telephone number. */
+    if (survey->has_text && column->use <= USE_IGNORED) {
+        column->numbers &= ~(unsigned)NUMERALS_OF_GROUPS;
+    }
+}
+
+/* Without a complete survey, a cell may show that the records before it were wrong. */
+static void learn_from_cell(struct csv *csv, struct column *column, struct bytes text,
+                            enum numeral kind)
+{
+    struct column_survey *survey = &csv->survey->columns[column - csv->columns];
+    unsigned given = survey->numerals & column->numbers;
+    bool had_comma = column->notation == NOTATION_COMMA;
+    column_survey_note(survey, text, kind, csv->row.line);
+    decide_notation(csv, column);
+    bool changes = column->notation == NOTATION_TEXT
+                       ? given != 0
+                       : column->notation != NOTATION_UNKNOWN &&
+                             (given & NUMERALS_AMBIGUOUS) != 0 &&
+                             had_comma != (column->notation == NOTATION_COMMA);
+    if (changes && column->use != USE_IGNORED) {
+        doubt(csv, csv->row.line,
+              "column %.80s has \"%s\", which gives its earlier numbers another meaning; name the "
+              "file, or - for standard input, so that all of it is read first",
+              column->name, leat_utf8_excerpt(text.data, text.size).text);
+    }
+}
+
+static void doubt_numeral(struct csv *csv, const struct column *column, struct bytes text)
+{
+    doubt(csv, csv->row.line,
+          "column %.80s has \"%s\", %s; give --decimal comma for numbers like 1.300,5, --decimal "
+          "point "
+          "for 1,300.5, or --decimal plain to leave commas and groups as they are",
+          column->name, leat_utf8_excerpt(text.data, text.size).text,
+          column->use == USE_CAST ? "which is declared as TEXT and cast to a number"
+                                  : "and its other cells do not tell what that means");
+}
+
+static void append_value(struct csv *csv, size_t index)
+{
+    struct column *column = &csv->columns[index];
+    const struct bytes text = cell_text(csv, &csv->row, index, column->trims);
+    if (text.size == 0) {
+        buffer_append_text(&csv->object, "null");
         return;
     }
-    *first = line;
-    if (column->comma_line != 0 && column->point_line != 0) {
-        warn(csv, line,
-             "column %.80s has a decimal comma on line %" PRIu64 " and a point on line %" PRIu64
-             "; both are read as the decimal sign, so remove points that group thousands",
-             column->name, column->comma_line, column->point_line);
+    enum numeral kind = column->use == USE_TEXT ? NUMERAL_NONE : numeral_of(text);
+    if (!csv->survey->is_complete && column->use != USE_TEXT) {
+        learn_from_cell(csv, column, text, kind);
+    }
+    if (column->notation == NOTATION_UNKNOWN && !csv->is_skipped &&
+        (kind & ~(unsigned)(NUMERAL_WHOLE | NUMERAL_POINT)) != 0) {
+        doubt_numeral(csv, column, text);
+    }
+    bool is_boolean = column->use == USE_TYPED && column->declared != NULL &&
+                      column->header_type == CELL_ANY && column->declared->is_boolean;
+    if ((kind & column->numbers) != 0) {
+        size_t quotes = column->use == USE_CAST;
+        buffer_append(&csv->object, "\"", quotes);
+        numeral_append(text, kind, column->notation, &csv->object);
+        buffer_append(&csv->object, "\"", quotes);
+    } else if (is_boolean && (csv_is_word(text, "true") || csv_is_word(text, "false"))) {
+        buffer_append_text(&csv->object, csv_is_word(text, "true") ? "true" : "false");
+    } else {
+        append_string(csv, &csv->row.cells[index], text, &csv->object);
     }
 }
 
-/* Appends the cell if it is a number. */
-static bool append_number(struct csv *csv, struct column *column, struct bytes text, uint64_t line)
+/* Only a single comma in a file with semicolons is read as a decimal sign here. */
+static void append_untyped(struct csv *csv, size_t index)
 {
-    bool semicolons = csv->layout.separator == ';';
-    if (is_number(text)) {
-        if (semicolons && memchr(text.data, '.', text.size) != NULL) {
-            note_decimal_sign(csv, column, &column->point_line, line);
-            column->has_fraction = column->has_fraction || csv_thousands_points(text) == 0;
-        }
-        buffer_append(&csv->object, text.data, text.size);
-        return true;
-    }
-    const char *comma = semicolons ? memchr(text.data, ',', text.size) : NULL;
-    if (comma == NULL) {
-        return false;
-    }
-    uint8_t *copy = memcpy(buffer_extend(&csv->object, text.size), text.data, text.size);
-    copy[comma - (const char *)text.data] = '.';
-    if (!is_number((struct bytes){copy, text.size})) {
-        csv->object.size -= text.size;
-        return false;
-    }
-    note_decimal_sign(csv, column, &column->comma_line, line);
-    return true;
-}
-
-/* Whether the text begins like 1,234 or 1.234 or 1 234, and has only digits and such signs. */
-static bool is_grouped(struct bytes text)
-{
-    const char *at = text.data;
-    const char *end = at + text.size;
-    at += *at == '-' ? 1 : 0;
-    for (size_t group = 0;; group++) {
-        size_t digits = ascii_count_digits(at, end);
-        if (digits == 0 || (group == 0 && digits > 3) || (group == 1 && digits != 3)) {
-            return false;
-        }
-        at += digits;
-        if (at == end) {
-            return group > 0;
-        }
-        bool no_break_space = end - at >= 2 && memcmp(at, "\xc2\xa0", 2) == 0;
-        if (!no_break_space && *at != ',' && *at != '.' && *at != ' ' && *at != '\'') {
-            return false;
-        }
-        at += no_break_space ? 2 : 1;
-    }
-}
-
-/* A spreadsheet that groups thousands turns only the large numbers of a column into text. */
-static void note_grouping(struct csv *csv, struct column *column, struct bytes text, bool number,
-                          uint64_t line)
-{
-    column->has_number = column->has_number || number;
-    if (!number && column->grouped_line == 0 && is_grouped(text)) {
-        column->grouped_line = line;
-    }
-    if (column->has_number && column->grouped_line != 0 && !column->warned_grouped) {
-        column->warned_grouped = true;
-        warn(csv, column->grouped_line,
-             "column %.80s has numbers, but those with grouped thousands stay text; save the file "
-             "without the grouping",
-             column->name);
-    }
-}
-
-/* R, pandas and spreadsheets write these for a missing number. SQL takes any text for larger than
-   every number, so a filter would pass such rows. */
-static const char *missing_mark(struct bytes text)
-{
-    static const char *const marks[] = {"NA", "N/A", "n/a", "#N/A", "NaN", "nan", "NULL", "\\N"};
-    for (size_t i = 0; text.size <= 4 && i < sizeof marks / sizeof *marks; i++) {
-        if (bytes_equal(text, bytes_of(marks[i]))) {
-            return marks[i];
-        }
-    }
-    return NULL;
-}
-
-static void note_missing(struct csv *csv, struct column *column, struct bytes text, uint64_t line)
-{
-    if (column->missing == NULL && text.size > 0) {
-        column->missing = missing_mark(text);
-        column->missing_line = line;
-    }
-    if (column->has_number && column->missing != NULL && !column->warned_missing) {
-        column->warned_missing = true;
-        warn(csv, column->missing_line,
-             "column %.80s has numbers, but \"%s\" stays text; if it means a missing value, empty "
-             "those cells, or write nullif(value.%.80s, '%s') in SQL",
-             column->name, column->missing, column->name, column->missing);
-    }
-}
-
-/* Among text, a cell like 0E8 is more likely a code than a number with an exponent. */
-static void note_code(struct csv *csv, struct column *column, struct bytes text, bool number,
-                      uint64_t line)
-{
-    const char *at = text.data;
-    size_t digits = number ? ascii_count_digits(at, at + text.size) : 0;
-    bool code = digits > 0 && digits < text.size && tolower(at[digits]) == 'e' &&
-                isdigit((unsigned char)at[digits + 1]) != 0;
-    column->has_text =
-        column->has_text || (!number && missing_mark(text) == NULL && !is_grouped(text));
-    if (code && column->code_line == 0) {
-        column->code_line = line;
-    }
-    if (code && column->zero_line == 0 && at[0] == '0' && at[text.size - 1] != '0') {
-        column->zero_line = line;
-    }
-    if (column->has_text && column->code_line != 0 && !column->warned_code) {
-        column->warned_code = true;
-        warn(csv, column->code_line,
-             "column %.80s has text, but a cell like 0E8 becomes a number; if it is a code, load "
-             "the data as JSON",
-             column->name);
-    }
-}
-
-/* Of codes with a fixed width, such as ZIP codes, only those that begin with 0 stay text. */
-static void note_width(struct csv *csv, struct column *column, struct bytes text, bool number,
-                       uint64_t line)
-{
-    const char *at = text.data;
-    if (column->warned_widths || text.size >= 32 ||
-        ascii_count_digits(at, at + text.size) != text.size) {
+    const struct csv_cell *cell = &csv->row.cells[index];
+    struct buffer *out = &csv->untyped;
+    enum cell_type type = csv->columns[index].header_type;
+    const struct bytes bare = cell_text(csv, &csv->row, index, false);
+    if (bare.size == 0) {
+        buffer_append_text(out, "null");
         return;
     }
-    *(number ? &column->number_widths : &column->padded_widths) |= UINT32_C(1) << text.size;
-    if ((column->number_widths & column->padded_widths) != 0) {
-        column->warned_widths = true;
-        warn(csv, line,
-             "column %.80s has codes that stay text because they begin with 0, and others that "
-             "become numbers; to make all of them text, write value.%.80s::text in SQL",
-             column->name, column->name);
+    uint8_t *copy = memcpy(buffer_extend(out, bare.size), bare.data, bare.size);
+    uint8_t *comma = csv->layout.separator == ';' ? memchr(copy, ',', bare.size) : NULL;
+    if (comma != NULL) {
+        *comma = '.';
+    }
+    if (type == CELL_TEXT || !leat_json_is_number((leat_bytes){copy, bare.size})) {
+        out->size -= bare.size;
+        append_string(
+            csv, cell,
+            type == CELL_CONVERTED ? bare : (struct bytes){csv->row.text + cell->begin, cell->size},
+            out);
     }
 }
 
-static bool is_word(struct bytes text, const char *word)
-{
-    return text.size == strlen(word) && strncasecmp(text.data, word, text.size) == 0;
-}
-
-/* Notes a column of true and false, since results would have them as strings. */
-static void note_truth(struct column *column, struct bytes text, uint64_t line)
-{
-    column->has_other = column->has_other || !(is_word(text, "true") || is_word(text, "false"));
-    if (!column->has_other && column->truth_line == 0) {
-        column->truth_line = line;
-    }
-}
-
-/* What can be told only when all rows are read. */
+/* Both are hints: the cells are passed on as they are written. */
 static void warn_at_end(const struct csv *csv)
 {
     for (size_t i = 0; i < csv->column_count; i++) {
         const struct column *column = &csv->columns[i];
-        if (column->zero_line != 0 && !column->warned_code) {
-            warn(csv, column->zero_line,
-                 "column %.80s has a cell like 0E8, which becomes the number 0; if it is a code, "
-                 "load the data as JSON",
-                 column->name);
+        const struct column_survey *survey = &csv->survey->columns[i];
+        if (column->use == USE_ANY && (survey->numerals & column->numbers) != 0 &&
+            survey->missing != NULL) {
+            warn(csv, survey->missing_line,
+                 "column %.80s has numbers, but \"%s\" stays text; if it means a missing value, "
+                 "empty "
+                 "those cells, or write nullif(value.%.80s, '%s') in SQL",
+                 column->name, survey->missing, column->name, survey->missing);
         }
-        if (column->point_line != 0 && column->comma_line == 0 && !column->has_fraction) {
-            warn(csv, column->point_line,
-                 "column %.80s has three digits after each point, as in 1.300; the point is read "
-                 "as the decimal sign, so remove points that group thousands",
-                 column->name);
-        }
-        if (column->truth_line != 0 && !column->has_other) {
-            warn(csv, column->truth_line,
+        if (column->use == USE_ANY && survey->truth_line != 0 && !survey->has_other_words &&
+            survey->numerals == 0 && survey->missing == NULL) {
+            warn(csv, survey->truth_line,
                  "column %.80s has only true and false, which stay text; they work as a "
                  "condition, and for a JSON boolean write value.%.80s::boolean in SQL",
                  column->name, column->name);
         }
     }
-    if (csv->total_line != 0) {
-        warn(csv, csv->total_line, "%s",
-             "the last row looks like a total and becomes a record; remove it if it is one");
-    }
-}
-
-/* A text loses its blanks only if the header shows that they belong to the separator. */
-static void append_declared(struct csv *csv, const struct csv_row *row, size_t index)
-{
-    const struct csv_cell *cell = &row->cells[index];
-    struct column *column = &csv->columns[index];
-    bool is_text = column->type == CELL_ANY ? column->declared->is_text : column->type == CELL_TEXT;
-    struct bytes text = !cell->quoted && (csv->padded || !is_text)
-                            ? csv_cell_trimmed(row, index)
-                            : (struct bytes){row->text + cell->begin, cell->size};
-    bool is_boolean = column->type == CELL_ANY && column->declared->is_boolean;
-    if (text.size == 0) {
-        buffer_append_text(&csv->object, "null");
-    } else if (is_boolean && (is_word(text, "true") || is_word(text, "false"))) {
-        buffer_append_text(&csv->object, is_word(text, "true") ? "true" : "false");
-    } else if (is_text || !append_number(csv, column, text, row->line)) {
-        append_string(csv, cell, text, &csv->object);
-    }
-}
-
-static void append_value(struct csv *csv, const struct csv_row *row, size_t index)
-{
-    const struct csv_cell *cell = &row->cells[index];
-    struct bytes text = {row->text + cell->begin, cell->size};
-    struct bytes bare = csv->padded && !cell->quoted ? csv_cell_trimmed(row, index) : text;
-    if (bare.size == 0) {
-        buffer_append_text(&csv->object, "null");
-        return;
-    }
-    struct column *column = &csv->columns[index];
-    bool number = column->type != CELL_TEXT && append_number(csv, column, bare, row->line);
-    bool warns = !csv->is_untyped && !is_ignored(csv, column);
-    if (column->type == CELL_ANY && warns) {
-        note_grouping(csv, column, bare, number, row->line);
-        note_code(csv, column, bare, number, row->line);
-        note_width(csv, column, bare, number, row->line);
-        note_truth(column, bare, row->line);
-        note_missing(csv, column, number ? (struct bytes){0} : bare, row->line);
-    }
-    text = column->type == CELL_CONVERTED ? bare : text;
-    if (number) {
-        return;
-    }
-    if (bare.size != text.size && warns && !csv->warned_padded) {
-        csv->warned_padded = true;
-        warn(csv, row->line,
-             "the blanks around \"%s\" stay part of the text, as in all such cells; remove them or "
-             "put the text in quotes",
-             leat_utf8_excerpt(bare.data, bare.size).text);
-    }
-    append_string(csv, cell, text, &csv->object);
 }
 
 /* ---- The header ---- */
@@ -373,7 +245,7 @@ static enum status check_names(const struct csv *csv, uint64_t line, struct erro
         if (sorted[i].name_size > 0 && compare_names(&sorted[i - 1], &sorted[i]) == 0) {
             status = line_error(error, line,
                                 "the header has the name %s twice; rename one of the columns, or "
-                                "add a header if this row is data",
+                                "give the names with --header a,b,c if this row is data",
                                 leat_utf8_excerpt(sorted[i].name, strlen(sorted[i].name)).text);
         }
     }
@@ -381,108 +253,222 @@ static enum status check_names(const struct csv *csv, uint64_t line, struct erro
     return status;
 }
 
-/* Years are common names of later columns, so only some numbers raise the suspicion. */
-static bool looks_like_data(const struct csv_row *row)
+static enum cell_type type_of_field(const struct csv *csv, struct bytes name, bool is_as_topic)
 {
-    for (size_t i = 0; i < row->count; i++) {
-        struct bytes name = csv_cell_trimmed(row, i);
-        if (is_number(name) && (i == 0 || memchr(name.data, '.', name.size) != NULL)) {
+    const struct format *format = csv->options.types.format;
+    enum cell_type type =
+        format == NULL ? CELL_ANY : format_cell_type(format, (leat_bytes){name.data, name.size});
+    /* With semicolons the file writes numbers as the topic does. */
+    return type != CELL_DECIMAL_COMMA                    ? type
+           : is_as_topic && csv->layout.separator == ';' ? CELL_TEXT
+                                                         : CELL_ANY;
+}
+
+static char *json_name(struct bytes name, const char *after)
+{
+    AUTO(buffer_finish) struct buffer text = {0};
+    text_print_json(&text, name);
+    return memory_format("%s%s", buffer_text(&text), after);
+}
+
+static void add_column(struct csv *csv, struct bytes name)
+{
+    csv->columns[csv->column_count++] =
+        (struct column){json_name(name, ""), name.size,
+                        memory_format("%.*s", (int)name.size, (const char *)name.data),
+                        type_of_field(csv, name, true)};
+    csv->unnamed_count += name.size == 0 ? 1 : 0;
+}
+
+/* Of two sources that declare a column, the one with a text counts, which the other can still
+   convert. Returns whether the header has the name. */
+static bool declare_exactly(struct csv *csv, const struct declared_cell *declared)
+{
+    for (struct column *column = csv->columns; column < csv->columns + csv->column_count;
+         column++) {
+        if (strcmp(column->written, declared->name) == 0) {
+            const struct declared_cell *other = column->declared;
+            column->declared =
+                other == NULL || (declared->is_text && !other->is_cast) ? declared : other;
             return true;
         }
     }
     return false;
 }
 
-static enum cell_type type_of_column(struct csv *csv, const struct csv_cell *cell,
-                                     struct bytes name)
+/* `folded` has the folded name of each column, or NULL if its own name has a meaning. */
+static enum status declare_loosely(struct csv *csv, const struct declared_cell *declared,
+                                   char *const *folded, uint64_t line, struct error *error)
 {
-    if (csv->options.types.format == NULL) {
-        return CELL_ANY;
-    }
-    name = csv_cell_unquoted(cell, name, &csv->scratch);
-    enum cell_type type =
-        format_cell_type(csv->options.types.format, (leat_bytes){name.data, name.size});
-    if (type ==
-        CELL_DECIMAL_COMMA) { /* With semicolons the file writes numbers as the topic does. */
-        return csv->layout.separator == ';' ? CELL_TEXT : CELL_ANY;
-    }
-    return type;
-}
-
-/* Returns the column of this name, or else the only one that differs from it in case, or NULL. */
-static struct column *find_column(const struct csv *csv, const char *name)
-{
-    struct column *similar = NULL;
-    size_t count = 0;
-    for (struct column *column = csv->columns; column < csv->columns + csv->column_count;
-         column++) {
-        if (strcmp(column->name, name) == 0) {
-            return column;
-        }
-        if (strcasecmp(column->name, name) == 0) {
-            similar = column;
-            count += 1;
-        }
-    }
-    return count == 1 ? similar : NULL;
-}
-
-/* Of two sources that declare a column, the one with the header's spelling counts, and then the one
-   with a text, which the other can still convert. */
-static void find_declared(struct csv *csv)
-{
-    static const struct declared_cell any = {.is_boolean = true};
-    for (size_t i = 0; csv->options.types.declares_all && i < csv->column_count; i++) {
-        csv->columns[i].declared = &any;
-        csv->columns[i].declared_name = memory_text(csv->columns[i].name);
-    }
-    for (size_t i = 0; i < csv->options.types.declared_count; i++) {
-        const struct declared_cell *declared = &csv->options.types.declared[i];
-        csv->scratch.size = 0;
-        text_print_json(&csv->scratch, bytes_of(declared->name));
-        const char *name = buffer_text(&csv->scratch);
-        struct column *column = find_column(csv, name);
-        if (column == NULL) {
+    AUTO_FREE char *wanted = csv_fold_name(declared->name);
+    struct column *found = NULL;
+    for (size_t i = 0; i < csv->column_count; i++) {
+        if (folded[i] == NULL || strcmp(folded[i], wanted) != 0) {
             continue;
         }
-        bool is_exact = strcmp(column->name, name) == 0;
-        if (column->declared == NULL                   ? is_exact || column->type == CELL_ANY
-            : strcmp(column->declared_name, name) == 0 ? declared->is_text
-                                                       : is_exact) {
-            free(column->declared_name);
-            column->declared_name = memory_text(name);
-            column->declared = declared;
+        if (found != NULL) {
+            return line_error(
+                error, line,
+                "both %.80s and %.80s of the header fit the column \"%.80s\"; declare "
+                "it as the header spells it",
+                found->name, csv->columns[i].name, declared->name);
         }
+        found = &csv->columns[i];
+    }
+    if (found != NULL &&
+        (found->declared == NULL ||
+         (declared->is_text && strcmp(found->declared->name, declared->name) == 0))) {
+        found->declared = declared;
+    }
+    return STATUS_OK;
+}
+
+static enum status find_declared(struct csv *csv, uint64_t line, struct error *error)
+{
+    const struct cell_types *types = &csv->options.types;
+    AUTO_FREE bool *is_exact = memory_allocate((types->declared_count + 1) * sizeof *is_exact);
+    for (size_t i = 0; i < types->declared_count; i++) {
+        is_exact[i] = declare_exactly(csv, &types->declared[i]);
+    }
+    AUTO_FREE char **folded = memory_allocate(csv->column_count * sizeof *folded);
+    for (size_t i = 0; types->declared_count > 0 && i < csv->column_count; i++) {
+        const struct column *column = &csv->columns[i];
+        bool is_known = column->declared != NULL ||
+                        type_of_field(csv, bytes_of(column->written), false) != CELL_ANY;
+        folded[i] = is_known || column->name_size == 0 ? NULL : csv_fold_name(column->written);
+    }
+    enum status status = STATUS_OK;
+    for (size_t i = 0; i < types->declared_count && status == STATUS_OK; i++) {
+        status = is_exact[i] ? STATUS_OK
+                             : declare_loosely(csv, &types->declared[i], folded, line, error);
+    }
+    for (size_t i = 0; i < csv->column_count; i++) {
+        free(folded[i]);
+    }
+    return status;
+}
+
+static void find_use(const struct csv *csv, struct column *column)
+{
+    const struct declared_cell *declared = column->declared;
+    const struct bytes name = bytes_of(declared != NULL ? declared->name : column->written);
+    enum cell_type type = type_of_field(csv, name, false);
+    bool is_as_written = type == CELL_TEXT || (!csv->options.choices.has_decimal &&
+                                               type_of_field(csv, name, true) == CELL_TEXT);
+    column->label = declared != NULL ? json_name(name, ":") : memory_format("%s:", column->name);
+    if (declared != NULL && declared->is_cast && type != CELL_CONVERTED) {
+        column->use = USE_CAST;
+    } else if (is_as_written || (type == CELL_ANY && declared != NULL && declared->is_text)) {
+        column->use = USE_TEXT;
+    } else if (declared != NULL || type == CELL_CONVERTED) {
+        column->use = USE_TYPED;
+    } else {
+        column->use = csv->options.types.ignores_others ? USE_IGNORED : USE_ANY;
+    }
+    column->trims = column->use == USE_TYPED && declared != NULL;
+}
+
+static bool has_own_header(const struct csv *csv)
+{
+    return csv->options.choices.header == NULL || strcmp(csv->options.choices.header, "yes") == 0;
+}
+
+/* Takes the names of --header. With "no" they are those that the job declares. */
+static enum status add_given_columns(struct csv *csv, uint64_t line, struct error *error)
+{
+    const struct cell_types *types = &csv->options.types;
+    const char *names = csv->options.choices.header;
+    csv->columns =
+        memory_allocate((types->declared_count + strlen(names) + 1) * sizeof *csv->columns);
+    if (strcmp(names, "no") != 0) {
+        for (const char *at = names; at != NULL; at = *at == 0 ? NULL : at + 1) {
+            at += strspn(at, " ");
+            add_column(csv, (struct bytes){at, strcspn(at, ",")});
+            at += strcspn(at, ",");
+        }
+        return STATUS_OK;
+    }
+    for (size_t i = 0; i < types->declared_count; i++) {
+        if (!declare_exactly(csv, &types->declared[i])) {
+            add_column(csv, bytes_of(types->declared[i].name));
+        }
+    }
+    return csv->column_count > 0
+               ? STATUS_OK
+               : line_error(error, line,
+                            "--header no takes the columns that the job declares, but it declares "
+                            "none; give their names, as in --header a,b,c");
+}
+
+static void doubt_header(struct csv *csv, const struct csv_row *row)
+{
+    size_t declared = 0;
+    for (size_t i = 0; i < csv->column_count; i++) {
+        declared += csv->columns[i].declared != NULL;
+    }
+    const struct cell_types *types = &csv->options.types;
+    if (csv->options.choices.header != NULL || declared > 0) {
+        return;
+    }
+    if (types->ignores_others) {
+        doubt(csv, row->line,
+              "\"%s\" names no declared column, such as \"%.80s\"; if this row is data, give "
+              "--header "
+              "no, or the names as in --header a,b,c. If it is the header, declare its names",
+              leat_utf8_excerpt(row->text, row->size).text, types->declared[0].name);
+    } else if (csv_looks_like_data(row)) {
+        doubt(csv, row->line,
+              "\"%s\" looks like data; if the file has no header, give the names as in --header "
+              "a,b,c, and else --header yes",
+              leat_utf8_excerpt(row->text, row->size).text);
     }
 }
 
+/* `row` is the header, or else the first row. */
 static enum status read_header(struct csv *csv, const struct csv_row *row, struct error *error)
 {
-    csv->columns = memory_allocate(row->count * sizeof *csv->columns);
-    csv->column_count = row->count;
-    for (size_t i = 0; i < row->count; i++) {
-        struct bytes name = csv_cell_trimmed(row, i);
-        csv->object.size = 0;
-        append_string(csv, &row->cells[i], name, &csv->object);
-        csv->columns[i].name = memory_text(buffer_text(&csv->object));
-        csv->columns[i].name_size = name.size;
-        csv->columns[i].type = type_of_column(csv, &row->cells[i], name);
-        csv->unnamed_count += name.size == 0 ? 1 : 0;
-        size_t begin = i == 0 ? 0 : row->cells[i].begin - (row->cells[i].quoted ? 2 : 0);
-        csv->padded = csv->padded || (i > 0 && name.size > 0 && row->text[begin] == ' ');
+    if (has_own_header(csv)) {
+        csv->columns = memory_allocate(row->count * sizeof *csv->columns);
+        for (size_t i = 0; i < row->count; i++) {
+            add_column(csv,
+                       csv_cell_unquoted(&row->cells[i], csv_cell_trimmed(row, i), &csv->scratch));
+        }
+        buffer_append(&csv->header, row->text, row->size);
     }
-    find_declared(csv);
-    buffer_append(&csv->header, row->text, row->size);
+    for (size_t i = 1; i < row->count; i++) {
+        size_t begin = row->cells[i].begin - (row->cells[i].quoted ? 2 : 0);
+        csv->padded = csv->padded || (csv_cell_trimmed(row, i).size > 0 && row->text[begin] == ' ');
+    }
     if (csv->layout.rival != 0) {
         warn(csv, row->line, "the separator is taken to be %s; if it is %s, give --separator",
              csv_separator_name(csv->layout.separator).text,
              csv_separator_name(csv->layout.rival).text);
     }
-    if (looks_like_data(row)) {
-        warn(csv, row->line, "\"%s\" is taken as the header; if it is data, add a header above it",
-             leat_utf8_excerpt(row->text, row->size).text);
+    TRY(check_names(csv, row->line, error));
+    TRY(find_declared(csv, row->line, error));
+    if (csv->survey->columns == NULL) {
+        csv->survey->columns = memory_allocate(csv->column_count * sizeof *csv->survey->columns);
+        csv->survey->count = csv->column_count;
     }
-    return check_names(csv, row->line, error);
+    if (csv->survey->count != csv->column_count) {
+        return line_error(error, row->line, "the header changed after it was checked");
+    }
+    for (size_t i = 0; i < csv->column_count; i++) {
+        find_use(csv, &csv->columns[i]);
+        decide_notation(csv, &csv->columns[i]);
+    }
+    doubt_header(csv, row);
+    return STATUS_OK;
+}
+
+const char *csv_declared_name(const struct csv *csv, const char *name)
+{
+    for (size_t i = 0; i < csv->column_count; i++) {
+        if (csv->columns[i].declared != NULL && strcmp(csv->columns[i].written, name) == 0) {
+            return csv->columns[i].declared->name;
+        }
+    }
+    return NULL;
 }
 
 /* ---- Rows ---- */
@@ -492,7 +478,7 @@ static enum status check_encoding(const struct csv *csv, const struct csv_row *r
 {
     size_t good = leat_utf8_prefix(row->text, row->size);
     /* UTF-16 without a mark passes as UTF-8 with a NUL in every other byte. */
-    if (csv->columns == NULL && memchr(row->text, 0, good) != NULL) {
+    if (!csv->has_head && memchr(row->text, 0, good) != NULL) {
         return line_error(error, row->line,
                           "the text has NUL bytes; name its encoding with --encoding, as in "
                           "--encoding UTF-16LE");
@@ -507,59 +493,150 @@ static enum status check_encoding(const struct csv *csv, const struct csv_row *r
                       leat_utf8_excerpt(row->text + good, row->size - good).text);
 }
 
-static enum status read_object(struct csv *csv, const struct csv_row *row, struct error *error)
+/* Spreadsheets add empty columns without a name; pandas adds one for its index. */
+static bool is_left_out(const struct csv *csv, size_t index)
 {
+    return csv->columns[index].name_size == 0 && csv_cell_trimmed(&csv->row, index).size == 0;
+}
+
+static enum status check_cells(const struct csv *csv, struct error *error)
+{
+    const struct csv_row *row = &csv->row;
     if (row->count != csv->column_count) {
         return line_error(error, row->line,
-                          "the row has %zu cell%s, but the header has %zu; the separator is %s "
+                          "the row has %zu cell%s, but %s has %zu; the separator is %s "
                           "(--separator), and a cell that holds it needs quotes",
-                          row->count, row->count == 1 ? "" : "s", csv->column_count,
+                          row->count, row->count == 1 ? "" : "s",
+                          has_own_header(csv) ? "the header" : "--header", csv->column_count,
                           csv_separator_name(csv->layout.separator).text);
     }
-    csv->object.size = 0;
-    for (size_t i = 0; i < row->count; i++) {
-        const struct column *column = &csv->columns[i];
-        /* Spreadsheets add empty columns without a name; pandas adds one for its index. */
-        if (column->name_size == 0 && csv_cell_trimmed(row, i).size == 0) {
-            continue;
-        }
-        if (column->name_size == 0 && csv->unnamed_count > 1) {
+    for (size_t i = 0; csv->unnamed_count > 1 && i < row->count; i++) {
+        if (csv->columns[i].name_size == 0 && !is_left_out(csv, i)) {
             return line_error(error, row->line,
                               "cell %zu is filled, but the header gives its column no name", i + 1);
         }
-        buffer_append(&csv->object, csv->object.size == 0 ? "{" : ",", 1);
-        bool is_declared = column->declared != NULL && !csv->is_untyped;
-        buffer_append_text(&csv->object, is_declared ? column->declared_name : column->name);
-        buffer_append(&csv->object, ":", 1);
-        (is_declared ? append_declared : append_value)(csv, row, i);
     }
-    buffer_append(&csv->object, "}", 1);
     return STATUS_OK;
 }
 
-static void warn_if_header(struct csv *csv, const struct csv_row *row)
+static void survey_row(struct csv *csv)
 {
-    size_t mark = mark_size(row->text, row->size);
-    if (!csv->warned_repeated && csv->column_count > 1 &&
-        bytes_equal((struct bytes){row->text + mark, row->size - mark},
-                    (struct bytes){csv->header.data, csv->header.size})) {
-        csv->warned_repeated = true;
-        warn(csv, row->line, "%s",
-             "the row repeats the header and becomes a record; give joined files one by one");
+    for (size_t i = 0; !csv->is_skipped && i < csv->column_count; i++) {
+        const struct column *column = &csv->columns[i];
+        const struct bytes text = cell_text(csv, &csv->row, i, column->trims);
+        if (text.size > 0 && column->use != USE_TEXT) {
+            column_survey_note(&csv->survey->columns[i], text, numeral_of(text), csv->row.line);
+        }
     }
 }
 
-static bool looks_like_total(const struct csv_row *row)
+static struct bytes make_object(struct csv *csv)
 {
-    static const char *const words[] = {"total", "totals", "grand total", "sum", "summe", "gesamt"};
-    struct bytes cell = csv_cell_trimmed(row, 0);
-    for (size_t i = 0; i < sizeof words / sizeof *words && row->count > 1; i++) {
-        if (is_word(cell, words[i])) {
-            return true;
+    csv->object.size = 0;
+    for (size_t i = 0; i < csv->column_count; i++) {
+        if (!is_left_out(csv, i)) {
+            buffer_append(&csv->object, csv->object.size == 0 ? "{" : ",", 1);
+            buffer_append_text(&csv->object, csv->columns[i].label);
+            append_value(csv, i);
         }
     }
-    return false;
+    buffer_append(&csv->object, "}", 1);
+    return (struct bytes){csv->object.data, csv->object.size};
 }
+
+struct bytes csv_untyped(struct csv *csv)
+{
+    csv->untyped.size = 0;
+    for (size_t i = 0; i < csv->column_count; i++) {
+        if (!is_left_out(csv, i)) {
+            buffer_append(&csv->untyped, csv->untyped.size == 0 ? "{" : ",", 1);
+            buffer_append_text(&csv->untyped, csv->columns[i].name);
+            buffer_append(&csv->untyped, ":", 1);
+            append_untyped(csv, i);
+        }
+    }
+    buffer_append(&csv->untyped, "}", 1);
+    return (struct bytes){csv->untyped.data, csv->untyped.size};
+}
+
+/* ---- Rows that are no records ---- */
+
+/* Files that were joined repeat the header, perhaps after a byte order mark or with other quotes.
+   With one column, the row may as well be a value. */
+static bool repeats_header(const struct csv *csv, const struct csv_row *row)
+{
+    size_t mark = mark_size(row->text, row->size);
+    if (csv->column_count == 1 || csv->header.size == 0 || row->count != csv->column_count) {
+        return false;
+    }
+    if (bytes_equal((struct bytes){row->text + mark, row->size - mark},
+                    (struct bytes){csv->header.data, csv->header.size})) {
+        return true;
+    }
+    for (size_t i = 0; i < row->count; i++) {
+        struct bytes name = csv_cell_trimmed(row, i);
+        mark = mark_size(name.data, name.size);
+        if (name.size - mark != csv->columns[i].name_size ||
+            strncmp((const char *)name.data + mark, csv->columns[i].written, name.size - mark) !=
+                0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Looks ahead, past rows that fill at most their first cell, for the end or a repeated header.
+   STATUS_NOT_FOUND: more data follows. */
+static enum status find_end_of_table(const struct csv *csv, struct window rest)
+{
+    struct csv_rows *rows = csv_rows_create(csv->layout.separator);
+    struct csv_row row;
+    rest.ended = rest.ended && rest.size <= CSV_HEADER_MOST;
+    bool is_full = rest.size > CSV_HEADER_MOST;
+    rest.size = is_full ? CSV_HEADER_MOST : rest.size;
+    enum status status = STATUS_OK;
+    do {
+        status = csv_rows_next(rows, &rest, &row, &(struct error){0});
+    } while (status == STATUS_OK && row.filled <= 1);
+    bool ends = status == STATUS_NOT_FOUND || (status == STATUS_OK && repeats_header(csv, &row));
+    csv_rows_destroy(rows);
+    return ends ? STATUS_OK : status == STATUS_RETRY && !is_full ? STATUS_RETRY : STATUS_NOT_FOUND;
+}
+
+/* Puts a row that has just been taken back into the window. */
+static void put_back(struct window *window, const struct csv_row *row)
+{
+    window->size += (size_t)(window->text - row->text);
+    window->text = row->text;
+    window->line = row->line;
+}
+
+/* Sets `is_skipped` for the latest row. */
+static enum status find_role(struct csv *csv, struct window *window)
+{
+    const struct csv_row *row = &csv->row;
+    csv->is_skipped = repeats_header(csv, row);
+    if (csv->is_skipped || csv->options.choices.total == TOTAL_KEEP || csv->column_count == 1 ||
+        !csv_looks_like_total(row)) {
+        return STATUS_OK;
+    }
+    enum status status = find_end_of_table(csv, *window);
+    if (status == STATUS_RETRY) {
+        put_back(window, row);
+        return status;
+    }
+    csv->is_skipped = status == STATUS_OK;
+    if (csv->is_skipped && csv->options.choices.total == TOTAL_UNKNOWN) {
+        doubt(
+            csv, row->line,
+            "the last row \"%s\" looks like a total; give --total skip to leave it out, or --total "
+            "keep if it is data",
+            leat_utf8_excerpt(row->text, row->size).text);
+    }
+    return STATUS_OK;
+}
+
+/* ---- The input ---- */
 
 /* The attempts are spaced by doubling, so a text that trickles in costs linear time. */
 static enum status find_layout(struct csv *csv, const struct window *window, struct error *error)
@@ -581,7 +658,7 @@ static enum status find_layout(struct csv *csv, const struct window *window, str
  * layout was found within that much text. */
 static enum status read_head(struct csv *csv, struct window *window, struct error *error)
 {
-    while (csv->columns == NULL) {
+    while (!csv->has_head) {
         struct csv_row row;
         size_t before = window->size;
         enum status status = csv_rows_next(csv->rows, window, &row, error);
@@ -596,7 +673,14 @@ static enum status read_head(struct csv *csv, struct window *window, struct erro
             return status;
         }
         TRY(check_encoding(csv, &row, error));
-        if (row.filled > 0 && csv->titles == csv->layout.titles) {
+        bool is_data = !has_own_header(csv);
+        TRY(is_data && csv->columns == NULL ? add_given_columns(csv, row.line, error) : STATUS_OK);
+        csv->has_head =
+            row.filled > 0 && (csv->titles == csv->layout.titles || row.count == csv->column_count);
+        if (csv->has_head && is_data) {
+            put_back(window, &row);
+        }
+        if (csv->has_head) {
             return read_header(csv, &row, error);
         }
         if (row.filled > 0) {
@@ -615,39 +699,62 @@ static bool is_blank(const struct csv *csv, const struct csv_row *row)
     return row->filled == 0 && !(csv->column_count == 1 && row->count == 1 && row->cells[0].quoted);
 }
 
+static enum status refuse_doubt(const struct csv *csv, struct error *error)
+{
+    *error = csv->doubt;
+    return STATUS_BAD_RECORD;
+}
+
+/* Reads the next row that is not blank, and is a record unless all rows are wanted. A total with
+   another count of cells is none of those either. */
+static enum status read_row(struct csv *csv, struct window *window, struct error *error)
+{
+    bool gives_all = csv->options.gives_all_rows;
+    for (;;) {
+        TRY(csv_rows_next(csv->rows, window, &csv->row, error));
+        if (is_blank(csv, &csv->row)) {
+            continue;
+        }
+        TRY(check_encoding(csv, &csv->row, error));
+        TRY(find_role(csv, window));
+        if (csv->has_doubt && !gives_all) {
+            return refuse_doubt(csv, error);
+        }
+        if (!csv->is_skipped || (gives_all && csv->row.count == csv->column_count)) {
+            return check_cells(csv, error);
+        }
+    }
+}
+
 enum status csv_next(struct csv *csv, struct window *window, struct parsed *object,
                      struct error *error)
 {
     TRY(csv->rows == NULL ? find_layout(csv, window, error) : STATUS_OK);
     TRY(read_head(csv, window, error));
-    struct csv_row row;
-    enum status status = STATUS_OK;
-    do {
-        status = csv_rows_next(csv->rows, window, &row, error);
-        if (status == STATUS_NOT_FOUND) {
-            warn_at_end(csv);
-        }
-        if (status != STATUS_OK) {
-            return status;
-        }
-    } while (is_blank(csv, &row));
-    TRY(check_encoding(csv, &row, error));
-    csv->row = row;
-    warn_if_header(csv, &row);
-    csv->total_line = looks_like_total(&row) ? row.line : 0;
-    status = read_object(csv, &row, error);
-    *object = (struct parsed){{csv->object.data, csv->object.size}, row.line};
-    return status;
+    bool surveys = csv->options.survey != NULL && !csv->survey->is_complete;
+    /* A doubt about the header lasts until a row is given with it. */
+    csv->has_doubt = csv->has_doubt && !csv->has_given_row;
+    csv->has_given_row = false;
+    enum status status = read_row(csv, window, error);
+    for (; surveys && status == STATUS_OK; status = read_row(csv, window, error)) {
+        survey_row(csv);
+    }
+    if (status == STATUS_NOT_FOUND) {
+        warn_at_end(csv);
+        return csv->has_doubt && !surveys ? refuse_doubt(csv, error) : status;
+    }
+    TRY(status);
+    *object = (struct parsed){make_object(csv), csv->row.line};
+    csv->has_given_row = true;
+    return csv->has_doubt && !csv->options.gives_all_rows ? refuse_doubt(csv, error) : STATUS_OK;
 }
 
-struct bytes csv_untyped(struct csv *csv)
+bool csv_is_skipped(const struct csv *csv)
 {
-    const struct buffer typed = csv->object;
-    csv->object = csv->untyped;
-    csv->is_untyped = true;
-    ensure(read_object(csv, &csv->row, &(struct error){0}) == STATUS_OK);
-    csv->is_untyped = false;
-    csv->untyped = csv->object;
-    csv->object = typed;
-    return (struct bytes){csv->untyped.data, csv->untyped.size};
+    return csv->is_skipped;
+}
+
+const struct error *csv_doubt(const struct csv *csv)
+{
+    return csv->has_doubt ? &csv->doubt : NULL;
 }

@@ -3,6 +3,7 @@
 #ifndef LEAT_CLI_INPUT_CSV_H
 #define LEAT_CLI_INPUT_CSV_H
 
+#include "cli/input/csv_survey.h"
 #include "codec/format.h"
 #include "codec/window.h"
 
@@ -10,6 +11,7 @@
 struct declared_cell {
     const char *name;
     bool is_text, is_boolean;
+    bool is_cast; /* The job casts this text to a number. */
 };
 
 /** What decides the types of the cells. With all zero, their text does. */
@@ -21,11 +23,26 @@ struct cell_types {
     bool declares_all;   /* Each column counts as declared, and as one that is not text. */
 };
 
+enum csv_total { TOTAL_UNKNOWN, TOTAL_SKIP, TOTAL_KEEP };
+
+/** The user's answers where a file has two readings. With all zero, such a file is refused. */
+struct csv_choices {
+    bool has_decimal;
+    enum notation decimal;
+    const char *header; /* "yes", "no", or the names with commas between them */
+    enum csv_total total;
+};
+
 struct csv_options {
     const char *name;   /* of the input, for warnings; NULL = they were given before */
     char separator;     /* 0 = find it */
     bool tabs_expected; /* the file's name ends in .tsv */
     struct cell_types types;
+    struct csv_choices choices;
+    /* Without a survey, each row is read by the cells so far, and is refused if it gives earlier
+     * ones another meaning. If the survey is not complete, this pass fills it and gives no rows. */
+    struct csv_survey *survey;
+    bool gives_all_rows; /* csv_next also gives those that it would skip or refuse for a doubt. */
 };
 
 struct csv;
@@ -34,7 +51,14 @@ struct csv *csv_create(const struct csv_options *options);
 void csv_destroy(struct csv *csv);
 enum status csv_next(struct csv *csv, struct window *window, struct parsed *object,
                      struct error *error);
-/** Returns the last row as an object without the declared types. It lasts as that of csv_next. */
+/** Returns the last row as an object that depends on no other row, no choice of --decimal and no
+ *  declaration. Checksums of it are stored, so it must never change. It lasts as that of csv_next. */
 struct bytes csv_untyped(struct csv *csv);
+/** With `gives_all_rows`: whether the last row is a repeated header or a total, and no record. */
+bool csv_is_skipped(const struct csv *csv);
+/** With `gives_all_rows`: why the last row would be refused, or NULL. */
+const struct error *csv_doubt(const struct csv *csv);
+/** Returns the declared name of the column that the header calls `name`, or NULL. */
+const char *csv_declared_name(const struct csv *csv, const char *name);
 
 #endif

@@ -26,6 +26,7 @@ struct reader {
     struct lines *lines;
     struct arena arena;
     struct bytes text;
+    const char *key_field; /* --key may have the spelling of the header, and this is the job's. */
     bool warned_null_key;
 };
 
@@ -47,8 +48,9 @@ struct reader *reader_open(int file, const struct reader_options *options)
     reader->stream = stream_open(file, &options->stream, &reader->window);
     arena_init(&reader->arena, ARENA_KEEP);
     if (options->format == RECORD_CSV) {
-        reader->csv = csv_create(&(struct csv_options){options->name, options->separator,
-                                                       options->tabs_expected, options->types});
+        reader->csv = csv_create(&(struct csv_options){
+            options->name, options->separator, options->tabs_expected, options->types,
+            options->choices, options->survey, options->gives_all_rows});
     } else if (options->format == RECORD_OBJECTS) {
         reader->objects = objects_create();
     } else {
@@ -83,6 +85,16 @@ bool reader_lacks_newline(const struct reader *reader)
     const struct window *window = &reader->window;
     return reader->text.size > 0 && reader->objects == NULL && window->ended && window->size == 0 &&
            window->text[-1] != '\n' && window->text[-1] != '\r';
+}
+
+bool reader_is_skipped(const struct reader *reader)
+{
+    return reader->csv != NULL && csv_is_skipped(reader->csv);
+}
+
+const struct error *reader_doubt(const struct reader *reader)
+{
+    return reader->csv == NULL ? NULL : csv_doubt(reader->csv);
 }
 
 /* ---- --key ---- */
@@ -121,7 +133,7 @@ static struct value_hint field_hint(struct reader *reader, leat_bytes value)
 static enum status take_key(struct reader *reader, struct record_input *record, uint64_t line,
                             struct error *error)
 {
-    leat_json_field field = {.name = reader->options.key_field};
+    leat_json_field field = {.name = reader->key_field};
     leat_bytes value = {record->value.data, record->value.size};
     if (value.data == NULL) {
         return line_error(error, line, "--key: the value is null, so it has no field \"%.100s\"",
@@ -206,19 +218,19 @@ enum status reader_next(struct reader *reader, int timeout_ms, struct record_inp
     if (status != STATUS_OK) {
         return error_prefix(error, "line %" PRIu64, parsed.line);
     }
-    status = reader->options.key_field == NULL ? STATUS_OK
-                                               : take_key(reader, record, parsed.line, error);
-    if (status != STATUS_OK && reader->csv != NULL) { /* --key may have the header's spelling. */
-        record->key = reader_untyped(reader, record).key;
-        return record->key.data != NULL ? STATUS_OK : status;
+    const char *key_field = reader->options.key_field;
+    if (key_field != NULL && reader->key_field == NULL) {
+        const char *declared =
+            reader->csv == NULL ? NULL : csv_declared_name(reader->csv, key_field);
+        reader->key_field = declared != NULL ? declared : key_field;
     }
-    return status;
+    return key_field == NULL ? STATUS_OK : take_key(reader, record, parsed.line, error);
 }
 
 struct record_input reader_untyped(struct reader *reader, const struct record_input *record)
 {
     struct record_input untyped = *record;
-    if (reader->csv == NULL || reader->options.types.declared_count == 0) {
+    if (reader->csv == NULL) {
         return untyped;
     }
     untyped.value = csv_untyped(reader->csv);

@@ -16,8 +16,13 @@ struct reader_options {
     bool tabs_expected;        /* the file's name ends in .tsv */
     const char *key_field;     /* of the value; NULL = the key is what the format gives */
     bool never_pauses;         /* Nobody waits for a record, so a slow pipe reads as a file does. */
+    bool is_finished;          /* --resume may take a last line without a newline. */
     struct stream_options stream;
-    struct cell_types types; /* of RECORD_CSV */
+    /* The rest is for RECORD_CSV, as in struct csv_options. */
+    struct cell_types types;
+    struct csv_choices choices;
+    struct csv_survey *survey;
+    bool gives_all_rows;
 };
 
 struct reader;
@@ -30,9 +35,12 @@ void reader_close(struct reader *reader);
  * STATUS_BAD_RECORD names the line. STATUS_FATAL: I/O. */
 enum status reader_next(struct reader *reader, int timeout_ms, struct record_input *record,
                         uint64_t *line, struct error *error);
-/** Returns the last record as it is without the columns that a job declares. Stored checksums are
- *  made of this, so that an edit of the job leaves them valid. */
+/** Returns the last record as csv_untyped has it. Stored checksums are made of this, so that an edit
+ *  of the job and a later row leave them valid. */
 struct record_input reader_untyped(struct reader *reader, const struct record_input *record);
+/** These two are as csv_is_skipped and csv_doubt, for any format. */
+bool reader_is_skipped(const struct reader *reader);
+const struct error *reader_doubt(const struct reader *reader);
 /** The text that the last reader_next took, even if it was no valid record; else null. */
 struct bytes reader_text(const struct reader *reader);
 /** Whether that text is a last line without a newline, which may have been cut off. */

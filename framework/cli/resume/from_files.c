@@ -3,12 +3,15 @@
  * Loads files in two passes. The first checks each file, and finds the stored positions
  * (file_position.h) that it begins with. succession.c then chooses the one that the file continues.
  * The second pass writes the records after that position.
+ *
+ * A position also counts the rows of CSV that are skipped, such as a repeated header.
  */
 #include "cli/resume/from_files.h"
 
 #include "base/log.h"
 #include "cli/resume/succession.h"
 #include "cli/stop.h"
+#include "leat/json.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -28,8 +31,37 @@ static void mark(const struct files *files, const struct file *file, struct pref
 
 /* ---- Passes ---- */
 
+/* A part of an object or of an array is not JSON, while a part of a number or of a row is one too. */
+static bool is_whole_json(const struct file *file, struct bytes value)
+{
+    const char *text = value.data;
+    bool is_closed = value.size > 0 && strchr("}]\"", text[value.size - 1]) != NULL;
+    return file->options.format == RECORD_JSON ||
+           (file->options.format != RECORD_CSV && is_closed &&
+            leat_json_scan((leat_bytes){text, value.size}, NULL, 0, &(size_t){0}) == NULL);
+}
+
+/* Returns whether the last record needs an option, and notes why. */
+static bool note_doubt(struct file *file, const struct reader *reader, struct bytes value,
+                       uint64_t line)
+{
+    if (reader_doubt(reader) != NULL) {
+        file->doubt = *reader_doubt(reader);
+    } else if (!file->options.is_finished && reader_lacks_newline(reader) &&
+               !is_whole_json(file, value)) {
+        (void)line_error(&file->doubt, line,
+                         "it has no newline, so it may be half written; call again when it is "
+                         "complete, or give --finished if nothing writes the files");
+    } else {
+        return false;
+    }
+    file->doubted = file->read.count;
+    return true;
+}
+
 static enum status check_record(const struct files *files, struct file *file,
-                                struct record_input *record, uint64_t line, struct error *error)
+                                const struct reader *reader, struct record_input *record,
+                                uint64_t line, struct error *error)
 {
     const struct produce_target *target = loader_target(files->loader);
     succession_match(&files->succession, file);
@@ -38,6 +70,9 @@ static enum status check_record(const struct files *files, struct file *file,
     }
     bool written = file->read.count <= file->stored.prefix.count &&
                    strcmp(file->identity, file->stored.identity) == 0;
+    if (note_doubt(file, reader, record->value, line) || reader_is_skipped(reader)) {
+        return STATUS_OK;
+    }
     if (!written && (produce_target_encode(target, record, error) != STATUS_OK ||
                      produce_target_check(target, record, error) != STATUS_OK)) {
         return error_prefix(error, "%s: line %" PRIu64, file->options.name, line);
@@ -46,15 +81,15 @@ static enum status check_record(const struct files *files, struct file *file,
 }
 
 static enum status write_record(const struct files *files, const struct file *file,
-                                const struct record_input *record, uint64_t line,
-                                struct error *error)
+                                const struct reader *reader, const struct record_input *record,
+                                uint64_t line, struct error *error)
 {
     const struct prefix *start = &file->start.prefix;
     if (file->read.count == start->count && file->read.checksum != start->checksum) {
         return error_set(error, STATUS_FATAL, ERROR_IO, "%s: it changed after it was checked",
                          file->options.name);
     }
-    if (file->read.count <= start->count) {
+    if (file->read.count <= start->count || reader_is_skipped(reader)) {
         return STATUS_OK;
     }
     TRY(loader_add(files->loader, *record, file->options.name, line, error));
@@ -96,14 +131,8 @@ static enum status read_records(const struct files *files, struct file *file, en
         if (pass == PASS_ONLY && file->read.count == file->start.prefix.count) {
             return STATUS_OK;
         }
-        if (writing && reader_lacks_newline(reader)) {
-            log_warn("produce",
-                     "%s: line %" PRIu64
-                     " has no newline and is taken as complete; give --resume only finished files",
-                     name, line);
-        }
-        TRY(writing              ? write_record(files, file, &record, line, error)
-            : pass == PASS_CHECK ? check_record(files, file, &record, line, error)
+        TRY(writing              ? write_record(files, file, reader, &record, line, error)
+            : pass == PASS_CHECK ? check_record(files, file, reader, &record, line, error)
                                  : STATUS_OK);
     }
 }
@@ -115,6 +144,9 @@ static enum status read_file(const struct files *files, struct file *file, enum 
     struct cell_types cells = {0};
     if (file->options.format == RECORD_CSV && format != NULL) {
         TRY(topic_format_take_cells(format, &cells, error));
+    }
+    if (pass == PASS_CHECK && produce_input_survey(file->passes, cells, error) != STATUS_OK) {
+        return error_prefix(error, "%s", file->options.name);
     }
     struct reader *reader = NULL;
     file->read = (struct prefix){0};
@@ -185,7 +217,15 @@ static enum status check_files(const struct files *files, struct error *error)
         return error_set(error, status, cause.code, "%s%s", cause.text,
                          untouched ? " (nothing was written)" : "");
     }
-    return succession_decide(succession, untouched ? "; nothing was written" : "", error);
+    TRY(succession_decide(succession, untouched ? "; nothing was written" : "", error));
+    for (size_t i = 0; i < succession->file_count; i++) {
+        const struct file *file = &succession->files[i];
+        if (file->doubted > file->start.prefix.count) {
+            return error_set(error, STATUS_BAD_RECORD, ERROR_OTHER, "%s: %s%s", file->options.name,
+                             file->doubt.text, untouched ? " (nothing was written)" : "");
+        }
+    }
+    return STATUS_OK;
 }
 
 /* Moves the positions of renamed and rotated files, so that a new file under an old path starts at
@@ -249,6 +289,7 @@ enum status from_files(struct loader *loader, const struct reader_options *input
                           {.files = items, .file_count = count, .probe = probe, .self = &files}};
     for (size_t i = 0; i < count; i++) {
         items[i].options = inputs[i];
+        items[i].options.gives_all_rows = true;
     }
     succession_load(&files.succession, loader_positions(loader), loader_target(loader)->name);
     enum status status = check_files(&files, error);

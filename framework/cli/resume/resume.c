@@ -52,6 +52,9 @@ int resume_check_usage(const struct command_line *line, size_t first_input)
 {
     const char *name = command_option(line, "resume");
     bool has_command = command_option(line, "command") != NULL;
+    if (command_flag(line, "finished") && (name == NULL || has_command)) {
+        return command_usage(line, "--finished is for --resume with files");
+    }
     if (name == NULL) {
         return has_command ? command_usage(line, "--command needs --resume NAME") : EXIT_DONE;
     }

@@ -15,6 +15,8 @@ struct file {
     struct position stored;  /* under this path; its count is 0 if there is none */
     struct prefix read;      /* in the current pass */
     uint32_t first_checksum; /* of the first record */
+    uint64_t doubted;        /* the number of the last record that needs an option; 0 = none */
+    struct error doubt;      /* It counts only if that record is not written yet. */
 
     struct position start;       /* what the file continues; its count is 0 for a new file */
     bool has_moved;              /* `start` belongs to another path, which is to lose it. */

@@ -3,8 +3,20 @@
 
 #include "base/text.h"
 #include "leat/json.h"
+#include "topology/sql_facts.h"
 
 #include <string.h>
+
+static bool is_cast(const struct sql_facts *facts, const char *source, const char *column)
+{
+    for (const struct sql_cast_text *cast = facts == NULL ? NULL : facts->cast_texts; cast != NULL;
+         cast = cast->next) {
+        if (strcmp(cast->source, source) == 0 && strcmp(cast->column, column) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
 
 void declared_input_add(struct declared_input *input, const struct config *config,
                         const struct config_source *source)
@@ -12,8 +24,9 @@ void declared_input_add(struct declared_input *input, const struct config *confi
     const struct config_row *row = &source->row;
     for (size_t i = 0; i < row->columns.count; i++) {
         const struct config_column *column = &row->columns.items[i];
-        const struct declared_cell cell = {column->name, column->kind == COLUMN_TEXT,
-                                           column->kind == COLUMN_BOOLEAN};
+        const struct declared_cell cell = {
+            column->name, column->kind == COLUMN_TEXT, column->kind == COLUMN_BOOLEAN,
+            column->kind == COLUMN_TEXT && is_cast(config->sql, source->name, column->name)};
         buffer_append(&input->cells, &cell, sizeof cell);
     }
     input->has_other_readers |= row->columns.count == 0 || row->except_count > 0;

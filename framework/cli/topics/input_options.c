@@ -2,6 +2,7 @@
 #include "cli/topics/input_options.h"
 
 #include "cli/topics/produce_input.h"
+#include "record/utf8.h"
 
 static int parse_separator(const struct command_line *line, char *separator)
 {
@@ -41,6 +42,16 @@ int input_options_parse(const struct command_line *line, struct input_options *o
         return command_usage(line, "--raw keeps lines as they are, and --format %s rewrites them",
                              command_option(line, "format"));
     }
+    reading->choices = (struct csv_choices){
+        command_option(line, "decimal") != NULL, (enum notation)command_choice(line, "decimal"),
+        command_option(line, "header"),
+        command_option(line, "total") == NULL
+            ? TOTAL_UNKNOWN
+            : (enum csv_total)(TOTAL_SKIP + command_choice(line, "total"))};
+    const char *names = reading->choices.header;
+    if (names != NULL && (*names == 0 || leat_utf8_prefix(names, strlen(names)) != strlen(names))) {
+        return command_usage(line, "--header expects yes, no, or names in UTF-8 as in a,b,c");
+    }
     return parse_separator(line, &reading->separator);
 }
 
@@ -72,7 +83,11 @@ struct reader_options input_options_for(struct input_options *options, const cha
 
 int input_options_check_use(const struct command_line *line, const struct input_options *options)
 {
-    return options->shared.separator != 0 && !options->any_csv
-               ? command_usage(line, "--separator is for --format csv")
-               : EXIT_DONE;
+    static const char *const names[] = {"separator", "decimal", "header", "total"};
+    for (size_t i = 0; !options->any_csv && i < sizeof names / sizeof *names; i++) {
+        if (command_option(line, names[i]) != NULL) {
+            return command_usage(line, "--%s is for --format csv", names[i]);
+        }
+    }
+    return EXIT_DONE;
 }

@@ -19,6 +19,16 @@
     {"key-separator", "TEXT", "what is between key and value (default TAB)", NULL},                \
         {"separator", "CHARACTER", "of csv, or the word tab (default: found among , ; tab and |)", \
          NULL},                                                                                    \
+        {"decimal", "SIGN",                                                                        \
+         "of csv: numbers are like 1,300.5 or like 1.300,5, or only those of JSON count "          \
+         "(default: by the cells of each column)",                                                 \
+         "point,comma,plain"},                                                                     \
+        {"header", "NAMES",                                                                        \
+         "of csv: yes if the first row is the header; else the names, as in a,b,c, or no for the " \
+         "declared columns",                                                                       \
+         NULL},                                                                                    \
+        {"total", "ACTION", "of csv: what becomes of a last row that looks like a total",          \
+         "skip,keep"},                                                                             \
     {                                                                                              \
         "encoding", "NAME",                                                                        \
             "of input without a byte order mark, as iconv names it (default UTF-8)", NULL          \
@@ -30,7 +40,7 @@ struct input_options {
     bool any_csv;
 };
 
-/** Checks what the caller has set, and adds --separator and --encoding. Returns an exit code. */
+/** Checks what the caller has set, and adds the other options of the layout. Returns an exit code. */
 int input_options_parse(const struct command_line *line, struct input_options *options);
 /** Sets all options, for a command whose --json is about its output. Returns an exit code. */
 int input_options_parse_files(const struct command_line *line, struct input_options *options);

@@ -49,6 +49,8 @@ static const struct option_spec options[] = {
      NULL},
     {"command", "COMMAND", "with --resume: read records and positions from this shell command",
      NULL},
+    {"finished", NULL, "with --resume: nothing writes the files, so a last line needs no newline",
+     NULL},
     {0}};
 
 struct input {
@@ -79,6 +81,7 @@ static int parse_reading(const struct command_line *line, struct input_options *
         return code;
     }
     shared->key_field = command_option(line, "key");
+    shared->is_finished = command_flag(line, "finished");
     shared->stream.raw = command_flag(line, "raw");
     reading->by_ending =
         command_option(line, "format") == NULL && !command_json(line) && !shared->stream.raw;
@@ -258,6 +261,7 @@ static enum status read_input(struct produce *produce, enum pass pass, const str
         topic_format_take_cells(produce->target.format, &types, error) != STATUS_OK) {
         return error->status;
     }
+    TRY(pass == PASS_WRITE ? STATUS_OK : produce_input_survey(input->passes, types, error));
     enum status status = produce_input_begin(input->passes, pass, types, &reader, error);
     if (status == STATUS_OK) {
         status = take_records(produce, pass, input, reader, error);

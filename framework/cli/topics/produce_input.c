@@ -4,6 +4,7 @@
 #include "base/try.h"
 #include "cli/progress_bar.h"
 #include "cli/spool/spool.h"
+#include "cli/stop.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -12,13 +13,17 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+enum { WAIT_MS = 100 };
+
 struct produce_input {
     const char *path; /* NULL = standard input */
     struct reader_options options;
     struct reader *reader; /* during a pass */
     int file;              /* the named file, during a pass; else -1 */
     int copy;              /* what the first pass read, if the input is no regular file; else -1 */
-    bool checked, defers_warnings;
+    bool checked;          /* A pass or the survey has read the input. */
+    bool has_had_pass, defers_warnings;
+    struct csv_survey survey;
     uint64_t checked_size;
     struct stat checked_file;
 };
@@ -65,6 +70,7 @@ void produce_input_destroy(struct produce_input *input)
     if (input->copy >= 0) {
         (void)close(input->copy);
     }
+    free(input->survey.columns);
     free(input);
 }
 
@@ -123,21 +129,53 @@ static enum status open_pass(struct produce_input *input, enum pass pass, int *f
     return pass == PASS_CHECK && !repeatable ? temporary_file_open(&input->copy, error) : STATUS_OK;
 }
 
+static enum status open_reader(struct produce_input *input, enum pass pass,
+                               struct reader_options options, struct error *error)
+{
+    ensure(input->reader == NULL);
+    int file = -1;
+    TRY(open_pass(input, pass, &file, error));
+    options.never_pauses = pass != PASS_WRITE;
+    options.stream.size = input->checked ? input->checked_size : UINT64_MAX;
+    options.stream.copy = pass == PASS_CHECK && !input->checked ? input->copy : -1;
+    input->reader = reader_open(file, &options);
+    return STATUS_OK;
+}
+
+enum status produce_input_survey(struct produce_input *input, struct cell_types types,
+                                 struct error *error)
+{
+    if (input->options.format != RECORD_CSV || input->checked) {
+        return STATUS_OK;
+    }
+    struct reader_options options = input->options;
+    options.name = NULL;
+    options.types = types;
+    options.survey = &input->survey;
+    enum status status = open_reader(input, PASS_CHECK, options, error);
+    while (status == STATUS_OK || status == STATUS_RETRY) {
+        produce_input_show(input, "reading");
+        status = stop_asked()
+                     ? error_set(error, STATUS_FATAL, ERROR_STOPPED, "stopped before the end")
+                     : reader_next(input->reader, WAIT_MS, &(struct record_input){0},
+                                   &(uint64_t){0}, error);
+    }
+    produce_input_end(input);
+    input->survey.is_complete = status == STATUS_NOT_FOUND;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
 enum status produce_input_begin(struct produce_input *input, enum pass pass,
                                 struct cell_types types, struct reader **reader,
                                 struct error *error)
 {
-    ensure(input->reader == NULL && (pass == PASS_WRITE || !input->checked));
-    int file = -1;
-    TRY(open_pass(input, pass, &file, error));
+    ensure(pass == PASS_WRITE || !input->has_had_pass);
     struct reader_options options = input->options;
     options.types = types;
-    options.never_pauses = pass != PASS_WRITE;
-    bool warns = input->defers_warnings ? input->checked : !input->checked;
-    options.name = warns ? options.name : NULL;
-    options.stream.size = input->checked ? input->checked_size : UINT64_MAX;
-    options.stream.copy = pass == PASS_CHECK ? input->copy : -1;
-    input->reader = reader_open(file, &options);
+    options.name = input->defers_warnings == input->has_had_pass ? options.name : NULL;
+    options.survey = input->survey.is_complete ? &input->survey : NULL;
+    input->has_had_pass = true;
+    TRY(open_reader(input, pass, options, error));
     *reader = input->reader;
     return STATUS_OK;
 }

@@ -28,6 +28,10 @@ struct produce_input *produce_input_create(const char *path, const struct reader
 void produce_input_destroy(struct produce_input *input);
 /** Moves the warnings about the content from the first pass to the second, which may never come. */
 void produce_input_defer_warnings(struct produce_input *input);
+/** Reads a CSV input once more before its first pass, so that each column is typed by all its
+ *  cells (csv_survey.h). It does nothing for other formats, or a second time. */
+enum status produce_input_survey(struct produce_input *input, struct cell_types types,
+                                 struct error *error);
 /** Begins a pass; PASS_CHECK may be left out.
  *  The reader lives until produce_input_end. */
 enum status produce_input_begin(struct produce_input *input, enum pass pass,

@@ -150,7 +150,9 @@ static enum status read_file(struct filling *filling, const struct sample_file *
     }
     struct produce_input *input = produce_input_create(file->path, &file->reading);
     struct reader *reader = NULL;
-    enum status status = produce_input_begin(input, PASS_ONLY, types, &reader, error);
+    enum status status = produce_input_survey(input, types, error);
+    status =
+        status == STATUS_OK ? produce_input_begin(input, PASS_ONLY, types, &reader, error) : status;
     if (status == STATUS_OK) {
         status = read_records(filling, input, reader, blank, name, error);
     }

@@ -90,6 +90,8 @@ struct leat_sql_job {
     void (*tell_changed_meaning)(struct leat_sql_job *job, size_t offset, const char *text);
     /** Takes what 0.6.0 has generated in place of a piece of SQL. */
     void (*spell_former)(struct leat_sql_job *job, const char *generated, const char *former);
+    /** Takes a TEXT column of a source that is cast to a number. */
+    void (*tell_cast_text)(struct leat_sql_job *job, const char *source, const char *column);
 };
 
 typedef void leat_sql_job_compile(struct leat_sql_job *job);

@@ -171,6 +171,16 @@ static void spell_former(struct leat_sql_job *job, const char *generated, const 
     compilation->facts->former_sql = arena_copy(arena, &piece, sizeof piece);
 }
 
+static void tell_cast_text(struct leat_sql_job *job, const char *source, const char *column)
+{
+    const struct compilation *compilation = (struct compilation *)job;
+    struct arena *arena = compilation->reader->arena;
+    const struct sql_cast_text cast = {compilation->facts->cast_texts,
+                                       config_copy(arena, source, strlen(source)),
+                                       config_copy(arena, column, strlen(column))};
+    compilation->facts->cast_texts = arena_copy(arena, &cast, sizeof cast);
+}
+
 static void add_message(const struct compilation *compilation, struct sql_message **link,
                         size_t offset, bool is_warning, const char *statement, const char *text)
 {
@@ -383,7 +393,7 @@ enum status config_read_sql(const struct config_reader *reader, struct bytes sql
          add_directory, load_functions, .refuse = refuse, .add_line = add_line, .expand = expand,
          .add_dependencies = add_dependencies, .spell = spell, .tell = tell,
          .show = is_try ? show : NULL, .tell_changed_meaning = tell_changed_meaning,
-         .spell_former = spell_former},
+         .spell_former = spell_former, .tell_cast_text = tell_cast_text},
         reader,
         .facts = *facts,
         .positions = list_positions(text + skipped, sql.size - skipped)};

@@ -54,7 +54,7 @@ class Csv(Case):
     def test_separators_and_line_ends(self):
         for separator, end in zip(",;\t|", ("\n", "\r\n", "\r", "\n\n"), strict=True):
             self.reads("t.csv", end.join(["a,b", "1,x", "2.5,ü"]).replace(",", separator), TABLE)
-        self.reads("t.TSV", "a,c\tb\n1,2\tx\n", ['{"a,c":"1,2","b":"x"}'])
+        self.reads("t.TSV", "a,c\tb\np,q\tx\n", ['{"a,c":"p,q","b":"x"}'])
         self.reads("t.tsv", "name\nDoe, Jane\nRoe, Tim\n", ['{"name":"Doe, Jane"}', '{"name":"Roe, Tim"}'])
         self.reads("t.txt", "a:b\n1:x\n2.5:ü\n", TABLE, "--format", "csv", "--separator", ":")
         self.reads(None, "a\tb\n1\tx\n2.5\tü\n", TABLE, "--format", "csv", "--separator", "tab")
@@ -89,38 +89,84 @@ class Csv(Case):
         self.reads("t.csv", "", [])
 
     def test_cells(self):
-        cells = {"007": '"007"', '"12"': "12", "-0": "-0", "1.50": "1.50", "1E400": "1E400", "+1": '"+1"', "1.": '"1."',
+        cells = {'"12"': "12", "-0": "-0", "1.50": "1.50", "1E+400": "1E+400", "+1": '"+1"', "1.": '"1."',
                  ".5": '".5"', "true": '"true"', "null": '"null"', "": "null", '""': "null", " 1": '" 1"', '"12,5"': '"12,5"',
                  "123456789012345678901234567890": "123456789012345678901234567890", '5" nail': r'"5\" nail"',
                  '"say ""hi"",\r\nthen go"': r'"say \"hi\",\r\nthen go"', "a\\b\0": r'"a\\b\u0000"', ' "q" ': '"q"'}
-        self.reads("t.csv", "k,v\n" + "".join(f"k,{cell}\n" for cell in cells), [f'{{"k":"k","v":{v}}}' for v in cells.values()],
-                   warns=["a cell like 0E8"])
+        self.reads("t.csv", "k,v\n" + "".join(f"k,{cell}\n" for cell in cells), [f'{{"k":"k","v":{v}}}' for v in cells.values()])
 
-    def test_what_may_be_misread_is_warned_of(self):
-        self.reads("t.csv", "a;b\n12,5;1.5\n1.234;07,5\n1,5;1,2,3\n",
-                   ['{"a":12.5,"b":1.5}', '{"a":1.234,"b":"07,5"}', '{"a":1.5,"b":"1,2,3"}'],
-                   warns=["decimal comma on line 2 and a point on line 3"])
-        self.reads("t.csv", 'a,b\n"1,234.5",10.100.1.1\n7,\n', ['{"a":"1,234.5","b":"10.100.1.1"}', '{"a":7,"b":null}'],
-                   warns=["grouped thousands"])
+    def column(self, separator, cells, values, *options):
+        """`values` is None if the column is refused."""
+        content = f"k{separator}n\n" + "".join(f'k{separator}"{cell}"\n' for cell in cells.split("|"))
+        if values is None:
+            self.refuses("t.csv", content, ['column "n"', "--decimal"], *options)
+        else:
+            self.reads("t.csv", content, [f'{{"k":"k","n":{value}}}' for value in values.split("|")], *options)
+
+    def test_all_cells_of_a_column_decide_its_decimal_sign(self):
+        self.column(";", "1.300|12,5|-2.450.000|1.000,25|1 300|1,300", "1300|12.5|-2450000|1000.25|1300|1.300")
+        self.column(";", "1.300|12.5|1,300.5|1'000", "1.300|12.5|1300.5|1000")
+        self.column(";", "1.5|12,5", "1.5|12.5")
+        self.column(";", "192.168.100.200|10.0.0.1|1,5", '"192.168.100.200"|"10.0.0.1"|1.5')
+        self.column(",", "1.300|7", "1.300|7")
+        self.column(",", "1,300|1,234.5", "1300|1234.5")
+        self.column(",", "1,2|3,4,5|100,200", '"1,2"|"3,4,5"|"100,200"')
+        for separator, cells in ((";", "7|1.300"), (";", "1.300|1.5|1,5"), (";", "1.300,5|1.5|1,300"), (";", "1.300.000|7"),
+                                 (",", "1,300|7"), ("\t", "1.300|12,5"), (",", "1\u00a0300|7")):
+            self.column(separator, cells, None)
+        self.assert_nothing_written()
+
+    def test_the_option_decimal(self):
+        self.column(";", "7|1.300", "7|1300", "--decimal", "comma")
+        self.column(";", "7|1.300|1,300", "7|1.300|1300", "--decimal", "point")
+        self.column(",", "1.300|12,5", "1300|12.5", "--decimal", "comma")
+        self.column(",", "1,300|7", '"1,300"|7', "--decimal", "plain")
+        self.column(";", "52.130|52.13", "52.130|52.13", "--decimal", "comma")
+
+    def test_a_code_makes_its_column_text(self):
+        self.column(",", "10001|00501", '"10001"|"00501"')
+        self.column(",", "12|0E8", '"12"|"0E8"')
+        self.column(",", "12|3E8|SFO", '"12"|"3E8"|"SFO"')
+        self.column(",", "0|0.50|0e0|1e5", "0|0.50|0e0|1e5")
+
+    def test_input_that_is_read_once_is_refused_where_a_cell_changes_the_meaning_of_earlier_ones(self):
+        self.reads(None, "a;b\n007;1,5\n12;1.300\n", ['{"a":"007","b":1.5}', '{"a":"12","b":1300}'], "--format", "csv")
+        self.reads(None, "a;b\n12;1.300\n007;1,5\n", ['{"a":"12","b":1300}', '{"a":"007","b":1.5}'], "--format", "csv", "-")
+        for content, options, part in (("a;b\n12;x\n007;y\n", [], "- for standard input"), ("a;b\n1;x\n1.300;y\n", [], "--decimal"),
+                                       ("a;b\n52.130;x\n52.13;y\n", ["--decimal", "comma"], "- for standard input"),
+                                       ("a;b\nx;1\nTotal;1\n", [], "--total")):
+            done = self.broker.load("--format", "csv", *options, stdin=content)
+            self.assertEqual((done.returncode, len(self.broker.values())), (1, 1), done.stderr)
+            self.assertIn(part, done.stderr)
+
+    def test_joined_files_and_blanks_after_separators(self):
+        self.reads("t.csv", 'a, b\n1, x\n\ufeffa, b\n"a","b"\n2.5, ü\n', TABLE)
+        self.reads("t.csv", 'a, b, c\n1, , " x, y"\n', ['{"a":1,"b":null,"c":" x, y"}'])
+        self.reads("t.csv", "a\nb\na\n", ['{"a":"b"}', '{"a":"a"}'])
+
+    def test_a_total(self):
+        for total in ("Total,3\n", "\r\n,SUMME:\r\n\r\n", "total\n"):
+            self.refuses("t.csv", "a,b\n1,x\n2.5,ü\n" + total, ["looks like a total", "--total"])
+            self.reads("t.csv", f"a,b\n1,x\n{total}a,b\n2.5,ü\n{total}", TABLE, "--total", "skip")
+        self.reads("t.csv", "a,b\nsum,1\n", ['{"a":"sum","b":1}'], "--total", "keep")
+        self.reads("t.csv", "a,b\nsum,1\nmax,2\n", ['{"a":"sum","b":1}', '{"a":"max","b":2}'], "--total", "skip")
+
+    def test_a_file_without_a_header(self):
+        for first in ("1,x", "x,5", "x;y;1,5", "x,2024-05-01", "x,00501", "x,2024"):
+            self.refuses("t.csv", f"{first}\n", ["line 1", "--header"])
+        self.reads("t.csv", "1,x\r\n2.5,ü\r\n", TABLE, "--header", "a, b")
+        self.reads("t.csv", "1,\n2,y\n", ['{"a":1,"b":null}', '{"a":2,"b":"y"}'], "--header", "a,b")
+        self.reads("t.csv", "1,x\n2,y\n", ['{"1":2,"x":"y"}'], "--header", "yes")
+        self.reads("t.csv", "land,2020,2025\nx,1,2\n", ['{"land":"x","2020":1,"2025":2}'])
+        self.refuses("t.csv", "1,x\n", ["line 1", "--header has 3"], "--header", "a,b,c")
+        self.refuses("t.csv", "1,x\n", ["declares none"], "--header", "no")
+
+    def test_marks_and_truth_values_stay_text_with_a_hint(self):
         self.reads("t.csv", "a,b\nNA,NA\n7,EU\nNA,\n", ['{"a":"NA","b":"NA"}', '{"a":7,"b":"EU"}', '{"a":"NA","b":null}'],
                    warns=['line 2: column "a" has numbers, but "NA" stays text'])
-        self.reads("t.csv", "a,b\n0E8,1e5\nSFO,2\n", ['{"a":0E8,"b":1e5}', '{"a":"SFO","b":2}'],
-                   warns=['line 2: column "a" has text, but a cell like 0E8'])
-        self.reads("t.csv", "a,b\n12,1\n3E8,1e5\nSFO,NA\n", ['{"a":12,"b":1}', '{"a":3E8,"b":1e5}', '{"a":"SFO","b":"NA"}'],
-                   warns=['line 3: column "a" has text, but a cell like 0E8', '"NA" stays text'])
-        self.reads("t.csv", "a,b\n12,0e0\n0E8,3E8\n", ['{"a":12,"b":0e0}', '{"a":0E8,"b":3E8}'],
-                   warns=['line 3: column "a" has a cell like 0E8'])
-        self.reads("t.csv", "a,b,c\n10001,007,0.50\n00501,12,0123\n",
-                   ['{"a":10001,"b":"007","c":0.50}', '{"a":"00501","b":12,"c":"0123"}'],
-                   warns=['line 3: column "a" has codes'])
         self.reads("t.csv", "a,b\n,true\nTRUE,maybe\nfalse,\n",
                    ['{"a":null,"b":"true"}', '{"a":"TRUE","b":"maybe"}', '{"a":"false","b":null}'],
                    warns=['line 3: column "a" has only true and false'])
-        self.reads("t.csv", 'a, b, c\n1, 2, "x, y"\n3, , z\n', ['{"a":1,"b":2,"c":"x, y"}', '{"a":3,"b":null,"c":" z"}'],
-                   warns=["line 3: the blanks around"])
-        self.reads("t.csv", "1,x\n2,y\n", ['{"1":2,"x":"y"}'], warns=["is taken as the header"])
-        self.reads("t.csv", "a,b\nsum,1\na,b\nTotal,1\n", ['{"a":"sum","b":1}', '{"a":"a","b":"b"}', '{"a":"Total","b":1}'],
-                   warns=["line 3: the row repeats the header", "line 4: the last row looks like a total"])
 
     def test_mistakes_name_their_line(self):
         self.refuses("t.csv", 'a,b\r\n1,"x\r\ny"\r\n\r\n1,2,3\r\n', ["line 5: the row has 3 cells, but the header has 2"])
@@ -307,7 +353,8 @@ class Inputs(Case):
 
     def test_wrong_usage(self):
         for words in (["--separator", ";"], ["t.csv", "--separator", ";;"], ["--encoding", "none"], ["--key", ""],
-                      ["--encoding", "latin1//IGNORE"], ["--raw", "--encoding", "latin1"], ["--raw", "--format", "csv"]):
+                      ["--encoding", "latin1//IGNORE"], ["--raw", "--encoding", "latin1"], ["--raw", "--format", "csv"],
+                      ["--decimal", "comma"], ["t.csv", "--header", ""], ["t.csv", "--total", "drop"], ["--finished"]):
             self.assertEqual(self.broker.load(*words).returncode, 2, words)
 
 

@@ -13,6 +13,7 @@ sys.dont_write_bytecode = True
 from broker import Broker
 
 NUMBER = re.compile(r"-?(0|[1-9][0-9]*)(\.[0-9]+)?([eE][-+]?[0-9]+)?")
+OTHER_NUMERAL = re.compile(r"-?((0|[1-9]\d*),\d+([eE][-+]?\d+)?|[1-9]\d{0,2}([., ']\d{3})+([.,]\d+)?)")
 PIECES = [*"abcxyz019", *",;|\t\"'\\ \n\r.-+e=@{}[]:", "\r\n", '""', "ü", "€", "語", "😀", "\x01", "\u2028"]
 FILES = 8  # of each seed
 
@@ -69,9 +70,13 @@ def saved(rng, broker, name, text):
     return broker.write_file(name + ".gz", gzip.compress(data)) if rng.random() < 0.3 else broker.write_file(name, data)
 
 
-def cell_value(cell, separator):
-    number = cell.replace(",", ".") if separator == ";" else cell
-    return Number(number) if NUMBER.fullmatch(number) else cell or None
+def column_values(cells):
+    """What `--decimal plain` makes of the cells of one column."""
+    words = [cell for cell in cells if cell and not NUMBER.fullmatch(cell)]
+    has_code = any(re.fullmatch(r"0\d+|0e\d*[1-9]", cell) for cell in cells)
+    has_exponent = any(re.fullmatch(r"\d+e\d+", cell) and NUMBER.fullmatch(cell) for cell in cells)
+    is_text = has_code or (has_exponent and any(not OTHER_NUMERAL.fullmatch(word) for word in words))
+    return [Number(cell) if NUMBER.fullmatch(cell) and not is_text else cell or None for cell in cells]
 
 
 def csv_file(rng):
@@ -87,7 +92,8 @@ def csv_file(rng):
     text = text.rstrip("\r\n") if rng.random() < 0.3 else text
     rows = [row for row in csv.reader(io.StringIO(text, newline=""), delimiter=separator, strict=True)
             if "".join(row).strip(" \t")]
-    objects = [tuple((name, cell_value(cell, separator)) for name, cell in zip(rows[0], row, strict=True)) for row in rows[1:]]
+    columns = [column_values(cells) for cells in zip(*rows[1:], strict=True)]
+    objects = [tuple(zip(rows[0], row, strict=True)) for row in zip(*columns, strict=True)]
     return rng.choice(["", "", "\n", "Report\n\n", f"Report{separator * (len(names) - 1)}\n"]) + text, objects
 
 
@@ -99,9 +105,23 @@ def json_file(rng):
     return f"[{','.join(items)}]" if rng.random() < 0.5 else "".join(items), [parse(item) for item in items]
 
 
-def check_reading(rng, broker, make, ending):
+def local_csv_file(rng):
+    """Each column has the numbers of another country, and one of its cells shows the decimal sign."""
+    columns = []
+    for _ in range(3):
+        group, sign = rng.choice([".,", ",.", " ,", "'.", "\u00a0,"])
+        numbers = [(rng.randrange(-10 ** 7, 10 ** 7) // 10 ** rng.randrange(7), rng.choice(["", "", ".5", ".125"])) for _ in range(20)]
+        numbers.insert(rng.randrange(20), (1234, ".25"))
+        columns.append([(f"{whole:,}{fraction}".translate({ord(","): group, ord("."): sign}), Number(f"{whole}{fraction}"))
+                        for whole, fraction in numbers])
+    rows = list(zip(*columns, strict=True))
+    return ("a;b;c\n" + "".join(";".join(cell for cell, _ in row) + "\n" for row in rows),
+            [tuple(zip("abc", (number for _, number in row), strict=True)) for row in rows])
+
+
+def check_reading(rng, broker, make, ending, *options):
     files = [make(rng) for _ in range(FILES)]
-    done = broker.load(*[saved(rng, broker, f"{i}{ending}", text) for i, (text, _) in enumerate(files)])
+    done = broker.load(*[saved(rng, broker, f"{i}{ending}", text) for i, (text, _) in enumerate(files)], *options)
     assert done.returncode == 0, done.stderr
     expected = [item for _, objects in files for item in objects]
     for value, item in zip(broker.values(), expected, strict=True):
@@ -146,7 +166,8 @@ def main():
     for seed in range(first, first + count):
         rng = random.Random(seed)
         try:
-            check_reading(rng, broker, csv_file, ".csv")
+            check_reading(rng, broker, csv_file, ".csv", "--decimal", "plain")
+            check_reading(rng, broker, local_csv_file, ".csv")
             check_reading(rng, broker, json_file, ".json")
             check_damaged_json(rng, broker)
             check_writing(rng, broker)

@@ -56,6 +56,23 @@ class Files(Case):
         self.assertEqual(log.count('column "m" has numbers'), 1)
         self.assertIn("1 new record was written", log)
 
+    def test_a_last_line_without_its_newline_must_be_whole(self):
+        for name, half in (("a", "1\n2"), ("b", '1\n{"n":2'), ("c.csv", "n,m\n1,2")):
+            self.assertRegex(self.load(self.job.write_file(name, half), code=1), "line 2: it has no newline.*--finished.*nothing was")
+        self.load(self.job.write_file("b", '1\n{"n":2}'))
+        self.load("a", "--finished")
+        self.load("a", "b")
+        self.assertEqual(self.values(), '1{"n":2}12')
+
+    def test_later_rows_leave_the_position_valid(self):
+        self.load(self.job.write_file("a.csv", "k;n\n10;1.300\nk;n\n"), "--decimal", "comma")
+        self.load(self.job.write_file("a.csv", "k;n\n10;1.300\nk;n\n07;5\n"))
+        self.job.write_file("a.csv", "k;n\n10;1.300\nk;n\n07;5\n11;2.000\nTotal;3.305\n")
+        self.assertIn("--total", self.load("a.csv", "--decimal", "comma", code=1))
+        self.assertIn("--decimal", self.load("a.csv", "--total", "skip", code=1))
+        self.load("a.csv", "--total", "skip", "--decimal", "comma")
+        self.assertEqual(self.values(), '{"k":10,"n":1300}{"k":"07","n":5}{"k":"11","n":2000}')
+
     def test_a_rotated_file_goes_on(self):
         self.load(self.job.write_file("log", "a\n"))
         self.job.write_file("log", "a\nb\n")
@@ -173,7 +190,7 @@ class Files(Case):
         self.assertEqual((self.values(), self.values("out")), ("xx", "x"))
 
     def test_a_changed_or_broken_file_stops_all_files(self):
-        self.assertIn("a: line 2 has no newline", self.load(self.job.write_file("a", "1\n2")))
+        self.load(self.job.write_file("a", "1\n2"), "--finished")
         self.job.write_file("new", "n\n")
         for text in ("1\n", "1\n23\n"):
             self.assertIn("a: its first 2 records are not those that were written; nothing was written. If it was rotated",
