@@ -43,42 +43,51 @@ size_t template_origin_size(const char *url)
 /* ---- Reading ---- */
 
 /* Other tools write a parameter as {key}. Outside a path, braces may also be JSON or GraphQL. */
-static void warn_of_braces(leat_context *ctx, const char *label, const char *at, bool in_path)
+static leat_status check_braces(leat_context *ctx, const char *label, const char *at, bool in_path)
 {
     int size = (int)strcspn(at + 1, "{}/?& ");
     bool known = query_is_parameter(at);
     if (ascii_is_letter(at[1]) && at[1 + size] == '}' && (known || in_path)) {
-        leat_warn_once(ctx, label,
-                       "\"%s\" has {%.*s}, which is sent as it stands; a parameter is written "
-                       ":%s%.*s",
-                       label, size, at + 1, known ? "" : "value.", size, at + 1);
+        return leat_fail(
+            ctx, LEAT_ERR_FATAL,
+            "\"%s\" has {%.*s}, which would be sent as it stands; a parameter is written "
+            ":%s%.*s",
+            label, size, at + 1, known ? "" : "value.", size, at + 1);
     }
+    return LEAT_OK;
 }
 
-/* Whether the colon at `at` begins a parameter. It warns if that was probably meant. */
-static bool is_parameter(const struct template *template, leat_context *ctx, size_t at)
+/* Sets whether the colon at `at` begins a parameter, and refuses one that was probably meant to. */
+static leat_status read_colon(const struct template *template, leat_context *ctx, size_t at,
+                              bool *is_parameter)
 {
-    const char *label = template->rules->label;
+    const struct template_rules *rules = template->rules;
     const char *colon = template->text + at;
     const struct slot *last = template->count == 0 ? NULL : &template->slots[template->count - 1];
-    bool follows =
-        template->rules->kind == TEMPLATE_NAME && last != NULL && last->start + last->size == at;
+    bool follows = rules->kind == TEMPLATE_NAME && last != NULL && last->start + last->size == at;
     /* A colon inside a word is text, as in /things:batchCreate or urn:topic:orders. But
        /user:key and /v:value.id were probably meant as parameters. */
     bool in_word = at > 0 && is_letter_or_digit(colon[-1]) && !follows;
     bool known = query_is_parameter(colon);
-    int size = (int)strcspn(colon + 1, "/?&:; ");
-    if (in_word && known && strchr("kvh", colon[1]) != NULL) {
-        leat_warn_once(ctx, label,
-                       "\"%s\" has :%.*s directly after a letter or digit, so it is not a "
-                       "parameter and is sent as it stands",
-                       label, size, colon + 1);
-    } else if (!in_word && !known) {
-        leat_warn_once(ctx, label,
-                       "\"%s\" has :%.*s, which is not a parameter and is sent as it stands", label,
-                       size, colon + 1);
+    *is_parameter = known && !in_word;
+    if (in_word ? !known || strchr("kvh", colon[1]) == NULL : known) {
+        return LEAT_OK;
     }
-    return known && !in_word;
+    /* A header has no other way to hold such a text, and its text may be a token. */
+    if (rules->kind == TEMPLATE_HEADER) {
+        leat_warn_once(ctx, rules->label,
+                       "the header %.*s has a colon and a word that are sent as they stand; a "
+                       "parameter is written like :key or :value.id, after no letter or digit",
+                       (int)strcspn(template->text, ":"), template->text);
+        return LEAT_OK;
+    }
+    int size = (int)strcspn(colon + 1, "/?&:; ");
+    return leat_fail(
+        ctx, LEAT_ERR_FATAL, "\"%s\" has :%.*s, which is not a parameter%s%.*s%s", rules->label,
+        size, colon + 1,
+        in_word ? " directly after a letter or digit; put a sign between them, as in -:"
+                : "; a field is written :value.",
+        size, colon + 1, rules->kind == TEMPLATE_URL ? ". Write %3A for a colon that is text" : "");
 }
 
 static leat_status read_code(struct template *template, leat_context *ctx, struct slot *slot)
@@ -111,11 +120,15 @@ leat_status template_read(leat_context *ctx, const struct template_rules *rules,
     for (; at < template->size; at++) {
         in_path = in_path && text[at] != '?';
         if (text[at] == '{') {
-            warn_of_braces(ctx, rules->label, text + at, in_path || rules->kind == TEMPLATE_NAME);
+            TRY(check_braces(ctx, rules->label, text + at,
+                             in_path || rules->kind == TEMPLATE_NAME));
         }
         bool code = rules->dated && text[at] == '%';
-        if (!code && (text[at] != ':' || !ascii_is_letter(text[at + 1]) ||
-                      !is_parameter(template, ctx, at))) {
+        bool is_parameter = false;
+        if (text[at] == ':' && ascii_is_letter(text[at + 1])) {
+            TRY(read_colon(template, ctx, at, &is_parameter));
+        }
+        if (!code && !is_parameter) {
             continue;
         }
         struct slot slot = {.start = at, .value = query->count, .in_path = in_path};

@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """A header with a schema's id stays only with the key or value that it describes."""
-import re
 import unittest
 
 import harness
@@ -22,8 +21,8 @@ class Headers(harness.TestCase):
             "summed": (total, [KEY, OTHER]),
             "grouped": ({**total, "by": "shop"}, [OTHER]),
             "renamed": (sql("shop AS town"), [KEY, OTHER]),
-            "narrowed": (sql("shop"), [KEY, OTHER, VALUE]),
-            "widened": (sql("1 AS n, amount, shop"), [KEY, OTHER, VALUE]),
+            "narrowed": (sql("shop"), [KEY, OTHER]),
+            "widened": (sql("1 AS n, amount, shop"), [KEY, OTHER]),
             "insisted": (sql(f"shop AS town, header('{VALUE}') AS \"header.{VALUE}\""), [KEY, OTHER, VALUE]),
             "joined": ({"use": "join_streams", "from": {"left": "in", "right": "later"},
                         "params": {"before": "1s", "after": "1s"}}, [KEY, OTHER]),
@@ -39,7 +38,7 @@ class Headers(harness.TestCase):
         log = self.job.run("--close-windows")
         found = {name: [[header["name"] for header in record["headers"]] for record in self.job.consume(name)] for name in cases}
         self.assertEqual(found, {name: [headers] for name, (_, headers) in cases.items()})
-        self.assertEqual(set(re.findall(rf'"(\w+)": .*{VALUE}', log)), {"later", "narrowed", "widened"})
+        self.assertNotIn(VALUE, log)
 
 
 if __name__ == "__main__":

@@ -244,7 +244,7 @@ static enum status record_take(struct consume *consume, int32_t partition,
         return consume->stopped ? STATUS_OK : error->status;
     }
     if (consume->csv != NULL) {
-        csv_output_print(consume->csv, partition, &record, &consume->text);
+        TRY(csv_output_print(consume->csv, partition, &record, &consume->text, error));
     } else {
         record_print(consume->format, consume->separator, consume->topic, partition, &record,
                      &consume->text);

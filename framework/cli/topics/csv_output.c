@@ -11,14 +11,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { OTHER_FIELDS_MOST = 20, NO_COLUMN = -1 };
-
 struct csv_output {
     const char *name;
     bool of_node;
-    json_t *indexes; /* the column of each name; NO_COLUMN for a name that was warned of */
+    json_t *indexes; /* the column of each name */
     leat_json_field *cells;
-    size_t column_count, other_count;
+    size_t column_count;
     uint64_t skipped;
     struct buffer scratch;
 };
@@ -145,20 +143,15 @@ static void take_columns(struct csv_output *output, leat_bytes object)
     buffer_finish(&cells);
 }
 
-static void warn_of_field(struct csv_output *output, int32_t partition, int64_t offset,
-                          struct bytes name)
+static enum status refuse_field(const struct csv_output *output, int32_t partition, int64_t offset,
+                                struct bytes name, struct error *error)
 {
-    if (output->other_count == OTHER_FIELDS_MOST) {
-        return;
-    }
-    output->other_count++;
-    set_index(output, name, NO_COLUMN);
     AUTO_FREE char *place = place_of(output, partition, offset);
-    log_warn(command_of(output),
-             "%s: the field \"%s\" is left out, because the first object "
-             "gave the columns; %s prints all fields%s",
-             place, leat_utf8_excerpt(name.data, name.size).text, cure_of(output),
-             output->other_count == OTHER_FIELDS_MOST ? "; further fields are not named" : "");
+    return error_set(
+        error, STATUS_FATAL, ERROR_OTHER,
+        "%s: the field \"%s\" has no column in the CSV, because the first object gave the "
+        "header; %s prints all fields, or give each record the same fields with a SELECT",
+        place, leat_utf8_excerpt(name.data, name.size).text, cure_of(output));
 }
 
 static bool is_object(leat_bytes value)
@@ -181,8 +174,9 @@ static void skip(struct csv_output *output, int32_t partition, const struct brok
              place, leat_utf8_excerpt(value.data, value.size).text, cure_of(output));
 }
 
-void csv_output_print(struct csv_output *output, int32_t partition,
-                      const struct broker_record *record, struct buffer *text)
+enum status csv_output_print(struct csv_output *output, int32_t partition,
+                             const struct broker_record *record, struct buffer *text,
+                             struct error *error)
 {
     leat_bytes object = {record->value.data, record->value.size};
     bool good = is_object(object);
@@ -195,7 +189,7 @@ void csv_output_print(struct csv_output *output, int32_t partition,
     }
     if (!good) {
         skip(output, partition, record);
-        return;
+        return STATUS_OK;
     }
     memset(output->cells, 0, output->column_count * sizeof *output->cells);
     leat_json_field name;
@@ -203,14 +197,18 @@ void csv_output_print(struct csv_output *output, int32_t partition,
     for (size_t at = 0; leat_json_next(object, &at, &name, &value);) {
         struct bytes key = text_of(output, &name);
         const json_t *known = json_object_getn(output->indexes, key.data, key.size);
-        json_int_t index = known == NULL ? NO_COLUMN : json_integer_value(known);
-        if (known == NULL) {
-            warn_of_field(output, partition, record->offset, key);
+        if (known == NULL && value.kind == LEAT_JSON_NULL) {
+            continue;
         }
+        if (known == NULL) {
+            return refuse_field(output, partition, record->offset, key, error);
+        }
+        json_int_t index = json_integer_value(known);
         /* Of a name that occurs twice the first counts, as in the operators. */
-        if (index != NO_COLUMN && output->cells[index].kind == LEAT_JSON_ABSENT) {
+        if (output->cells[index].kind == LEAT_JSON_ABSENT) {
             output->cells[index] = value;
         }
     }
     append_row(output, record->key, text);
+    return STATUS_OK;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Writes JSON objects as rows of CSV (RFC 4180, with LF). The first object gives the header. What
- * does not fit that header is left out with a warning.
+ * Writes JSON objects as rows of CSV (RFC 4180, with LF). The first object gives the header. A
+ * value that is no object is left out with a warning.
  */
 #ifndef LEAT_CLI_CSV_OUTPUT_H
 #define LEAT_CLI_CSV_OUTPUT_H
@@ -17,8 +17,10 @@ enum csv_rows { CSV_OF_TOPIC, CSV_OF_NODE };
 struct csv_output *csv_output_create(const char *name, enum csv_rows rows);
 /** Warns with the count of the records that were left out. Takes NULL. */
 void csv_output_destroy(struct csv_output *output);
-/** Appends the row of a record's value, and the header before the first row. */
-void csv_output_print(struct csv_output *output, int32_t partition,
-                      const struct broker_record *record, struct buffer *text);
+/** Appends the row of a record's value, and the header before the first row. A field that the
+ *  header lacks is an error, unless it is null. */
+enum status csv_output_print(struct csv_output *output, int32_t partition,
+                             const struct broker_record *record, struct buffer *text,
+                             struct error *error);
 
 #endif

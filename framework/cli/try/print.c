@@ -81,7 +81,7 @@ static enum status print_record(void *self, const struct record_input *record, c
                      printer->node);
         }
         const struct broker_record row = {record->key, record->value, .offset = printer->count};
-        csv_output_print(printer->csv, 0, &row, &printer->text);
+        TRY(csv_output_print(printer->csv, 0, &row, &printer->text, error));
     } else {
         append_json(printer->node, record, topic, &printer->text);
     }

@@ -359,7 +359,7 @@ static leat_status host_forward(leat_context *context, uint32_t output, const le
         passed.timestamp_ms = instance->time_ms;
     }
     if (passed.header_count > 0 && task->work->input != NULL) {
-        schema_headers_update(task, instance->node, task->work->input, &passed);
+        schema_headers_update(task, task->work->input, &passed);
     }
     passed.flags = 0;
     passed.topic = NULL;

@@ -8,10 +8,8 @@
 
 #include "task/task.h"
 
-/** Removes from `result` the schema headers that it has inherited from `input`, if `node` has
- *  replaced their data. A value that is only edited may still fit its schema, and its readers need
- *  the header, so that gives a warning instead. The new headers lie in the task's arena. */
-void schema_headers_update(struct task *task, uint32_t node, const leat_record *input,
-                           leat_record *result);
+/** Removes from `result` the schema headers that it has inherited from `input`, if their data
+ *  has changed. The new headers lie in the task's arena. */
+void schema_headers_update(struct task *task, const leat_record *input, leat_record *result);
 
 #endif

@@ -64,7 +64,7 @@ const leat_record *source_fields_reduce(struct task *task, uint32_t node, const 
         (void)task_fail(task, node, error.status, error.code, "%s", error.text);
         return NULL;
     }
-    schema_headers_update(task, node, record, reduced);
+    schema_headers_update(task, record, reduced);
     task->shared.value = reduced->value;
     return reduced;
 }

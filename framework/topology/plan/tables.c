@@ -349,7 +349,7 @@ void plan_note_appending_sink(struct plan *plan, struct graph *graph, uint32_t s
     uint32_t table = plan->nodes[sink].table_by;
     if (table != GRAPH_NONE) {
         findings_add(&planning, PLAN_WARNING, sink, "appends_updates",
-                     "it writes each update of a row from %s as a new row and skips tombstones, so "
+                     "it writes each update of a row from %s as a new row and deletes none, so "
                      "its rows list the updates and are not the table; let readers take the newest "
                      "row of each key, or write the table into a database",
                      findings_words(&planning, table).text);

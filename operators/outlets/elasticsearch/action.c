@@ -4,6 +4,7 @@
 #include "base/try.h"
 #include "http_base/line.h"
 #include "http_base/record_id.h"
+#include "outlets/tombstones.h"
 #include "record/json/json_escape.h"
 #include "record/json/print.h"
 #include "record/topic_name.h"
@@ -81,18 +82,19 @@ leat_status action_rules_init(struct action_rules *rules, leat_context *ctx)
     TRY(read_optional(rules, ctx, &routing_rules, &rules->routing));
     TRY(read_version(rules, ctx));
     if (rules->id != NULL && template_is_constant(rules->id)) {
-        leat_warn_once(ctx, "constant_id",
-                       "\"id\" has no parameter such as :key, so all records replace one document");
+        return leat_fail(ctx, LEAT_ERR_FATAL,
+                         "\"id\" has no parameter, so all records would replace one document; "
+                         "write one such as :key, or :value.id for a field");
     }
     const char *tombstones = leat_param_string(ctx, "tombstones");
-    rules->skips_tombstones = rules->id == NULL || strcmp(tombstones, "skip") == 0;
+    rules->skips_tombstones = tombstones_are_skipped(ctx);
     rules->writes_tombstones = strcmp(tombstones, "write") == 0;
     rules->needs_value = template_is_dated(rules->index);
     for (size_t i = 0; i < rules->query.count; i++) {
         rules->needs_value |= rules->query.parameters[i].part == QUERY_VALUE;
     }
     rules->binds_object = query_reads_object(&rules->query);
-    /* As a parameter, the value gets the warning of columns that Debezium has left out. */
+    /* As a parameter, the value fails if Debezium has left out a column. */
     size_t size = 0;
     leat_status status = query_add(&rules->query, ctx, "index", ":value", &size);
     rules->values = calloc(rules->query.count + 1, sizeof *rules->values);
@@ -194,6 +196,9 @@ leat_status action_make(const struct action_rules *rules, leat_context *ctx,
         .version = (batch->version << OFFSET_BITS) - (batch->to.offset - record->offset)};
     if (tombstone && rules->skips_tombstones) {
         return LEAT_OK;
+    }
+    if (tombstone && rules->id == NULL) {
+        return tombstones_fail(ctx, "without \"id\" it has no document to delete", "");
     }
     if (tombstone && rules->needs_value) {
         return leat_fail(

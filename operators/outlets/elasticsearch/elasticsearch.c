@@ -13,6 +13,7 @@
 #include "outlets/elasticsearch/blame.h"
 #include "outlets/elasticsearch/names.h"
 #include "outlets/plugin.h"
+#include "outlets/tombstones.h"
 
 #include <poll.h>
 
@@ -134,14 +135,15 @@ static leat_status enqueue(struct attempt *attempt, const struct action *action)
         TRY(names_resolve(&outlet->names, ctx, &outlet->transfer, action->index.data,
                           attempt->deadline_ms));
     }
-    if (name->is_stream && (action->source.data == NULL || outlet->rules.has_version)) {
-        leat_warn_once(ctx, "data_stream",
-                       "%s is a data stream, which only takes new documents, so \"version\" has no "
-                       "effect there and tombstones delete nothing",
-                       name->text);
+    if (name->is_stream && outlet->rules.has_version) {
+        return leat_fail(ctx, LEAT_ERR_FATAL,
+                         "%s is a data stream, which only takes new documents, so the highest "
+                         "\"version\" would not win; write to an index, or remove \"version\"",
+                         name->text);
     }
     if (name->is_stream && action->source.data == NULL) {
-        return LEAT_OK;
+        (void)tombstones_fail(ctx, "a data stream only takes new documents", "");
+        return leat_outlet_reject(ctx, attempt->next, NULL);
     }
     size_t before = outlet->queue.size;
     if (!action_write(action, name->is_stream, &outlet->queue)) {

@@ -125,11 +125,12 @@ static leat_status judge(const struct names *names, leat_context *ctx,
             text, found->kind == KIND_STREAM ? "a data stream" : "an alias of several indices");
     }
     if (found->kind == KIND_SEVERAL && names->replaces) {
-        leat_warn_once(ctx, "alias",
-                       "%s is an alias of several indices, as after a rollover; a record replaces "
-                       "or deletes only a document "
-                       "of the write index, so an id can have several. Write to an index",
-                       text);
+        return leat_fail(
+            ctx, LEAT_ERR_FATAL,
+            "%s is an alias of several indices, as after a rollover, where a record replaces "
+            "or deletes only a document of the write index; write to an index, or remove \"id\" if "
+            "each record is a new document",
+            text);
     }
     return LEAT_OK;
 }

@@ -265,19 +265,42 @@ Test(server, a_higher_version_of_another_writer_is_counted_and_warns)
     cr_assert_not_null(strstr(warning("superseded"), "another writer holds a higher version"));
 }
 
-Test(server, at_least_once_writes_to_a_data_stream_and_to_an_alias)
+Test(server, a_data_stream_takes_neither_a_tombstone_nor_a_version)
 {
     static const char value[] = "{\"@timestamp\":\"2024-05-01T00:00:00Z\"}";
     trial.delivery = CONFIG_AT_LEAST_ONCE;
-    for (int stream = 0; stream < 2; stream++) {
-        create(stream ? "stream" : "alias");
-        reopen(NULL);
-        trial_add(&trial, "a", value);
-        trial_add(&trial, "b", NULL);
-        expect_write(STATUS_OK);
-        expect_documents("{\"a\":{\"@timestamp\":\"2024-05-01T00:00:00Z\"}}");
-        cr_assert_eq(warning("data_stream") != NULL, stream);
-    }
+    create("stream");
+    reopen(NULL);
+    trial_add(&trial, "b", NULL);
+    expect_write(STATUS_OK);
+    cr_assert_not_null(strstr(trial.rejected, "is a tombstone, but a data stream"));
+    reopen(PARAMS("version", ":offset"));
+    trial_add(&trial, "a", value);
+    expect_write(STATUS_FATAL);
+    trial_expect_text(&trial, "remove \"version\"");
+    reopen(PARAMS("tombstones", "skip"));
+    trial_add(&trial, "a", value);
+    trial_add(&trial, "b", NULL);
+    expect_write(STATUS_OK);
+    expect_documents("{\"a\":{\"@timestamp\":\"2024-05-01T00:00:00Z\"}}");
+}
+
+Test(server, at_least_once_writes_to_an_alias_of_several_indices_only_without_an_id)
+{
+    trial.delivery = CONFIG_AT_LEAST_ONCE;
+    create("alias");
+    reopen(NULL);
+    trial_add(&trial, "a", "{}");
+    expect_write(STATUS_FATAL);
+    trial_expect_text(&trial, "is an alias of several indices");
+    reopen(PARAMS("id", ""));
+    trial_add(&trial, "a", "{}");
+    expect_write(STATUS_OK);
+    trial_add(&trial, "a", NULL);
+    expect_write(STATUS_OK);
+    cr_assert_not_null(strstr(trial.rejected, "has no document to delete"));
+    trial_close(&trial);
+    trial_expect_refused(&trial, PARAMS("id", "id"), "\"id\" has no parameter");
 }
 
 Test(server, a_name_that_the_first_write_makes_a_data_stream_is_resolved_again)

@@ -54,7 +54,9 @@ class Elasticsearch(web_mock.TestCase):
         self.roll_over(["i-1", "i-2"])
         self.assertIn("alias of several indices", self.job.run(code=1))
         self.write({"id": ":key"}, delivery="at_least_once")
-        self.assertIn("alias of several indices", self.job.run())
+        self.assertIn('remove "id"', self.job.run(code=1))
+        self.write({}, delivery="at_least_once")
+        self.job.run()
 
     def test_a_record_that_a_pipeline_refuses_is_a_failed_record(self):
         self.write({"url": "?pipeline=p&token=t"})

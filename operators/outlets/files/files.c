@@ -4,10 +4,12 @@
  * holds the end and the version of its batch, and a file that exists is never replaced. So a batch
  * that comes again changes nothing.
  */
+#include "base/try.h"
 #include "outlets/files/bucket.h"
 #include "outlets/files/content.h"
 #include "outlets/files/folder.h"
 #include "outlets/plugin.h"
+#include "outlets/tombstones.h"
 #include "record/extensions/sink_pattern.h"
 
 #include <stdlib.h>
@@ -80,6 +82,7 @@ static leat_status open_outlet(leat_context *ctx, void **self)
     outlet->timeout_ms = leat_param_int(ctx, "timeout");
     leat_status status = content_init(&outlet->content, ctx);
     outlet->layout.values = outlet->content.values;
+    outlet->layout.skips_tombstones = tombstones_are_skipped(ctx);
     outlet->layout.suffix = outlet->content.suffix;
     outlet->layout.schema = &outlet->content.schema;
     if (outlet->content.schema.count > 0) {
@@ -101,6 +104,22 @@ static leat_status open_outlet(leat_context *ctx, void **self)
 
 /* ---- A batch ---- */
 
+/* A file that exists at the first try is another sink's. The next run repeats the batch, and would
+   take the file for its own, so a folder gets a mark. */
+static leat_status check_owner(const struct outlet *outlet, leat_context *ctx,
+                               const leat_batch *batch, const char *name)
+{
+    if (batch->repeated &&
+        (outlet->folder == NULL || !folder_is_marked(outlet->folder, ctx, name))) {
+        return LEAT_OK;
+    }
+    TRY(outlet->folder == NULL ? LEAT_OK : folder_mark(outlet->folder, ctx, name));
+    return leat_fail(ctx, LEAT_ERR_FATAL,
+                     "a file of a new batch exists already, so another sink writes to the same "
+                     "place; give this sink its own %s before it runs again. The file is %s",
+                     leat_words_either(ctx, "\"path\"", "params.path"), name);
+}
+
 static leat_status write_file(struct outlet *outlet, leat_context *ctx, leat_batch *batch,
                               const struct file *file, int64_t deadline_ms)
 {
@@ -115,13 +134,8 @@ static leat_status write_file(struct outlet *outlet, leat_context *ctx, leat_bat
     }
     if (status == LEAT_OK && !existed) {
         leat_count(ctx, "files", 1);
-    } else if (status == LEAT_OK && !batch->repeated) {
-        leat_warn_once(ctx, "exists",
-                       "a file of a new batch exists already, and is left as it is; if two sinks "
-                       "share a \"path\", records are missing, so give each its own: %s",
-                       file->name);
     }
-    return status;
+    return status == LEAT_OK && existed ? check_owner(outlet, ctx, batch, file->name) : status;
 }
 
 static leat_status write_batch(void *self, leat_context *ctx, leat_batch *batch)
@@ -164,6 +178,7 @@ static const leat_param params[] = {
      "write Parquet with these columns, each a field of the value and its type, as in \"id long\""},
     {"compression", LEAT_PARAM_ENUM, "gzip",
      "gzip|zstd|none: how each file is compressed; with \"parquet\" the default is zstd"},
+    TOMBSTONES_PARAM,
     WEB_PARAMS,
     WEB_AWS_PARAMS,
     {0}};

@@ -4,6 +4,7 @@
 #include "base/try.h"
 #include "base/unchanged.h"
 #include "http_base/line.h"
+#include "outlets/tombstones.h"
 #include "record/extensions/sink_revision.h"
 #include "record/extensions/wording.h"
 #include "record/net/percent.h"
@@ -255,7 +256,7 @@ static leat_status find_group(struct division *division, leat_context *ctx,
 }
 
 /* A file has no older row whose value could stay, so a large value that Debezium has left out would
-   read as null. A column of its own fails the record, and JSON that lacks it causes a warning. */
+   read as null. So the record fails if a column or its JSON lacks the value. */
 static leat_status check_unchanged(const struct schema *schema, leat_context *ctx,
                                    const leat_record *record)
 {
@@ -266,30 +267,36 @@ static leat_status check_unchanged(const struct schema *schema, leat_context *ct
     }
     if (json_lacks) {
         leat_bytes note = unchanged_note(record);
-        leat_warn_once(
-            ctx, "unchanged",
-            "the files lack the unchanged large values (TOAST) %.*s, which Debezium left "
+        return leat_fail(
+            ctx, LEAT_ERR_RECORD,
+            "the file would lack the unchanged large values (TOAST) %.*s, which Debezium left "
             "out; for whole rows, set REPLICA IDENTITY FULL on the source table",
             (int)note.size, (const char *)note.data);
     }
     return LEAT_OK;
 }
 
+static leat_status fail_tombstone(const struct layout *layout, leat_context *ctx)
+{
+    char other[sizeof(struct leat_words) + 64];
+    (void)snprintf(
+        other, sizeof other, ", or to keep them, %s%s",
+        leat_words_advise(ctx, "params.lines", "record", "write \"lines\": \"record\"").text,
+        layout->reader == NULL
+            ? ""
+            : leat_words_either(ctx, " in place of \"parquet\"", " in place of params.parquet"));
+    return tombstones_fail(ctx, "a file of values cannot delete a row", other);
+}
+
 static leat_status place(struct division *division, leat_context *ctx, const leat_record *record,
                          struct placement *placement)
 {
     const struct layout *layout = division->layout;
-    if (layout->values && record->value.data == NULL) {
-        if (layout->reader != NULL) {
-            leat_warn_once(
-                ctx, "tombstone",
-                "tombstones are skipped, so deleted rows stay in the files; to keep deletions, %s "
-                "in place of %s",
-                leat_words_advise(ctx, "params.lines", "record", "write \"lines\": \"record\"")
-                    .text,
-                leat_words_either(ctx, "\"parquet\"", "params.parquet"));
-        }
+    if (record->value.data == NULL && layout->skips_tombstones) {
         return LEAT_OK;
+    }
+    if (record->value.data == NULL && layout->values) {
+        return fail_tombstone(layout, ctx);
     }
     if (layout->values && unchanged_note(record).data != NULL) {
         TRY(check_unchanged(layout->schema, ctx, record));

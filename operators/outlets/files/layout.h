@@ -6,10 +6,11 @@
 #include "http_base/template.h"
 #include "outlets/files/parquet/row.h"
 
-/** The plugin sets the first four fields, and leaves the rest zero for layout_open. */
+/** The plugin sets the first five fields, and leaves the rest zero for layout_open. */
 struct layout {
     const struct schema *schema; /* It has no columns for JSON Lines. */
-    bool values; /* The lines are values, so each must be JSON, and tombstones are skipped. */
+    bool values;                 /* The lines are values, so each must be JSON. */
+    bool skips_tombstones;
     const char *suffix; /* of each name */
     size_t prefix_size; /* The destination puts so many bytes before each name. */
     const struct leat_sink_revision *revision;

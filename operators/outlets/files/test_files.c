@@ -195,8 +195,8 @@ static const struct row {
       {NULL, "[]"},
       {"e", ""}},
      "# " NAME "\n{\"n\":  1.50,\"s\":\"\\n\"} \n[]\n",
-     "2: the value is not JSON: \n4: the value is not JSON: \n"},
-    {{NULL}, {{"a", NULL}}, "", ""},
+     "1: the record is a tombstone\n2: the value is not JSON: \n4: the value is not JSON: \n"},
+    {{"tombstones", "skip"}, {{"a", NULL}}, "", ""},
     {{"lines", "record", "compression", "none"},
      {{"\xff", "two\nlines"}, {"b", NULL, -NOON - 1}},
      "# " BASE
@@ -268,14 +268,27 @@ static void run_table(void)
         /* A repetition that has lost its first record replaces nothing. */
         batch.records += batch.count > 1 ? 1 : 0;
         batch.count -= batch.count > 1 ? 1 : 0;
-        for (int repeated = 1; repeated >= 0; repeated--) {
-            batch.repeated = repeated;
-            batch.progress = 0;
-            write_batch(STATUS_OK);
-            cr_assert_eq(has_warned("exists"), !repeated && *row->files != 0);
-        }
+        batch.repeated = true;
+        batch.progress = 0;
+        write_batch(STATUS_OK);
         cr_assert_str_eq(dump(), row->files);
     }
+}
+
+Test(folder, the_file_of_another_sink_stops_each_try_until_the_path_is_changed)
+{
+    open_sink(PARAMS("path", "a"));
+    make_batch(three);
+    write_batch(STATUS_OK);
+    for (int repeated = 0; repeated < 3; repeated++) {
+        make_batch(three);
+        batch.repeated = repeated > 0;
+        write_batch(STATUS_FATAL);
+        trial_expect_text(&trial, "a file of a new batch exists already");
+    }
+    open_sink(PARAMS("path", "b"));
+    write_batch(STATUS_OK);
+    cr_assert_eq(batch.progress, 1);
 }
 
 Test(folder, a_batch_has_the_names_of_the_release_that_fixed_it)
@@ -356,8 +369,7 @@ Test(s3, takes_a_file_so_large_that_curl_asks_before_it_sends)
     for (int i = 0; i < 4; i++) {
         open_sink(PARAMS("compression", compressions[i / 2]));
         make_batch((const struct given[]){{"a", "1"}, {"b", value}, {"c", "2"}, {0}});
-        write_batch(STATUS_OK);
-        cr_assert_eq(has_warned("exists"), i % 2 == 1);
+        write_batch(i % 2 == 1 ? STATUS_FATAL : STATUS_OK);
     }
     char *expected = memory_format("# " BASE "\n1\n%s\n2\n# " NAME "\n1\n%s\n2\n", value, value);
     cr_assert(strcmp(dump(), expected) == 0);

@@ -58,10 +58,17 @@ class Directory(Case):
         self.assert_rows([{"a": '{"x":[1]}', "b": 1, "c": 0.0, "d": 1}])
 
     def test_what_is_not_written_gets_one_warning(self):
-        self.write(["n long", "typo decimal( 4, 1 )"], path="k=:value.k")
+        self.write(["n long", "typo decimal( 4, 1 )"], path="k=:value.k", tombstones="skip")
         log = self.load([*({"n": n, "k": n % 2} for n in range(1001)), None, None, *[{"n": 0, "k": 2, "late": 1}] * 2])
-        self.assertEqual([log.count(word) for word in ("level=warn", '"typo"', 'such as "late";', "tombstones")], [3, 1, 1, 1])
+        self.assertEqual([log.count(word) for word in ("level=warn", '"typo"', 'such as "late";', "tombstones")], [2, 1, 1, 0])
         self.assert_rows([{"n": n, "typo": None} for n in (*range(0, 1001, 2), *range(1, 1001, 2), 0, 0)])
+
+    def test_a_tombstone_fails_and_names_both_ways_on(self):
+        self.write(["n long"])
+        self.assertRegex(self.load([{"n": 1}, None], code=1), 'is a tombstone.*"tombstones": "skip".*"lines": "record"')
+        self.write(["n long"], tombstones="skip")
+        self.load([])
+        self.assert_rows([{"n": 1}])
 
     def test_a_fraction_that_is_rounded_gets_a_warning(self):
         self.write(["x double"])
@@ -78,7 +85,7 @@ class Directory(Case):
         self.assertNotIn("TOAST", self.load([]))
         self.assert_rows([{"n": 1}])
         self.write([], {**keys, "sinks": {"lake": {"from": "in", "use": "files", "params": {"folder": "out"}}}})
-        self.assertIn('the files lack the unchanged large values (TOAST) {"bio":', self.load([update]))
+        self.assertIn('would lack the unchanged large values (TOAST) {"bio":', self.load([update], code=1))
 
     def test_a_directory_keeps_only_the_field_that_it_is_made_of(self):
         self.write(["n long"], path="day=%d/land=:value.country")
@@ -88,9 +95,9 @@ class Directory(Case):
         for window, warns in (({}, True), ({"window": "tumbling", "size": "1h", "emit": "close"}, False)):
             node = {"use": "aggregate", "from": "in", "params": {"columns": ["count(*) AS n"], **window}}
             self.write(["n long"], {"operators": {"count": node}}, "count")
-            self.assertEqual("skips tombstones" in self.job.check(), warns)
+            self.assertEqual("deletes none" in self.job.check(), warns)
         self.write(["n long"], {"sources": {"in": {"topic": "in", "format": {"type": "connect_json", "unwrap": "debezium"}}}})
-        self.assertIn("skips tombstones", self.job.check())
+        self.assertIn("deletes none", self.job.check())
 
     def test_errors_in_the_columns(self):
         for columns, params, message in (

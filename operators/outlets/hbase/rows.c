@@ -38,11 +38,12 @@ leat_status row_rules_init(struct row_rules *rules, leat_context *ctx)
     }
     leat_status status = template_read(ctx, &key_rules, key, &rules->query, &rules->key);
     if (status == LEAT_OK && template_is_constant(rules->key)) {
-        leat_warn_once(ctx, "constant_row",
-                       "\"row\" has no parameter such as :key, so all records go into one row");
+        return leat_fail(ctx, LEAT_ERR_FATAL,
+                         "\"row\" has no parameter, so all records would go into one row; write "
+                         "one such as :key, or :value.id for a field");
     }
     rules->binds_object = query_reads_object(&rules->query);
-    /* As a parameter, the value gets the warning of columns that Debezium has left out. */
+    /* As a parameter, the value fails if Debezium has left out a column. */
     size_t size = 0;
     if (status == LEAT_OK && rules->column.data != NULL) {
         status = query_add(&rules->query, ctx, "column", ":value", &size);

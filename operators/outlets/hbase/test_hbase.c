@@ -368,6 +368,7 @@ Test(wire, mistakes_in_parameters_are_refused)
 {
     trial_expect_refused(&trial, PARAMS("table", "t/schema?"), "\"table\": expected a name");
     trial_expect_refused(&trial, PARAMS("family", "d:a"), "without a colon");
+    trial_expect_refused(&trial, PARAMS("row", "id"), "\"row\" has no parameter");
     trial_expect_refused(&trial, PARAMS("row", ""), "\"row\" is empty");
     expect_log("");
     server_script(200, "<html>");

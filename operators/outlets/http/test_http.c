@@ -234,7 +234,7 @@ Test(http, keeps_a_token_in_plain_text_away_from_the_proxy)
 
 Test(http, encodes_parameters_so_that_they_stay_text)
 {
-    open_it(PARAMS("url", below("/:key/a:key/:other?n=:value.n&at=:partition-:offset"), "headers",
+    open_it(PARAMS("url", below("/:key/a:other?n=:value.n&at=:partition-:offset"), "headers",
                    "X-A: :value.s"));
     trial_add(&trial, "a/../b?c#d %\xc3\xa4",
               "{\"n\":1234567890123456789,\"s\":\" a b\\r\\nX-B: \\u0000%\"}");
@@ -242,27 +242,23 @@ Test(http, encodes_parameters_so_that_they_stay_text)
     trial_add(&trial, "c", "{\"n\":\"\",\"s\":\"\"}");
     trial_expect_written(&trial);
     cr_assert_str_eq(buffer_text(&targets),
-                     "/in/a%2F..%2Fb%3Fc%23d%20%25%C3%A4/a:key/:other?n=1234567890123456789&at=3-0 "
+                     "/in/a%2F..%2Fb%3Fc%23d%20%25%C3%A4/a:other?n=1234567890123456789&at=3-0 "
                      "[%20a b%0D%0AX-B: %00%25]\n"
-                     "/in/.../a:key/:other?n=a%26b%3Dc&at=3-1 [-]\n"
-                     "/in/c/a:key/:other?n=&at=3-2 []\n");
+                     "/in/.../a:other?n=a%26b%3Dc&at=3-1 [-]\n"
+                     "/in/c/a:other?n=&at=3-2 []\n");
 }
 
-Test(http, warns_of_a_parameter_in_braces)
+Test(http, refuses_a_misspelled_parameter)
 {
     static const char *const cases[][2] = {{"/{key}", "is written :key"},
                                            {"/{{id}}", "is written :value.id"},
                                            {"/a?n={value.n}", "is written :value.n"},
-                                           {"/a?query={me}", NULL}};
+                                           {"/user:key", "as in -:key"},
+                                           {"/:id", "is written :value.id"}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        struct trial other = {.warnings = warnings_create()};
-        cr_assert_eq(trial_open(&other, PARAMS("url", below(cases[i][0]))), STATUS_OK);
-        const char *text = warnings_find(other.warnings, "accounts", "url");
-        cr_expect(cases[i][1] == NULL ? text == NULL : text != NULL && strstr(text, cases[i][1]),
-                  "%s", cases[i][0]);
-        trial_close(&other);
-        warnings_destroy(other.warnings);
+        trial_expect_refused(&trial, PARAMS("url", below(cases[i][0])), cases[i][1]);
     }
+    open_it(PARAMS("url", below("/things:create?query={me}")));
 }
 
 Test(http, a_record_that_would_lead_to_another_address_is_bad)

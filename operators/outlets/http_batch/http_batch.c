@@ -8,6 +8,7 @@
 #include "http_base/multi_status.h"
 #include "http_base/verdict.h"
 #include "outlets/plugin.h"
+#include "outlets/tombstones.h"
 
 #include <ctype.h>
 #include <inttypes.h>
@@ -26,7 +27,7 @@ struct outlet {
     struct web_transfer transfer;
     struct verdicts verdicts;
     const char *method;
-    bool array;
+    bool array, skips_tombstones;
     int64_t timeout_ms;
 };
 
@@ -56,25 +57,27 @@ static bool is_batch(const char *colon)
 
 /* A service that gets the same id each time drops all batches but the first. In a path, a colon
    within a word is usual, as in /events:batch. */
-static void warn_of_misspelling(leat_context *ctx, const char *label, const char *from)
+static leat_status check_spelling(leat_context *ctx, const char *label, const char *from)
 {
     const char *path_end = *from == '/' ? from + strcspn(from, "?") : from;
     for (const char *at = from; (at = strpbrk(at, ":{")) != NULL; at++) {
         bool in_word = *at == ':' && isalnum((unsigned char)at[-1]);
         bool is_text = in_word ? at >= path_end : !is_batch(at);
         if (is_text && strncasecmp(at + 1, "batch", strlen("batch")) == 0) {
-            leat_warn_once(ctx, label,
-                           "\"%s\" has %.*s, which is sent as it stands; the batch's id is written "
-                           ":batch, with no letter or digit before or after it",
-                           label, (int)strcspn(at + 1, "/?&:; ") + 1, at);
+            return leat_fail(
+                ctx, LEAT_ERR_FATAL,
+                "\"%s\" has %.*s, which would be sent as it stands; the batch's id is written "
+                ":batch, with no letter or digit before or after it",
+                label, (int)strcspn(at + 1, "/?&:; ") + 1, at);
         }
     }
+    return LEAT_OK;
 }
 
 /* A request holds many records, so a part of one would be sent as plain text. */
 static leat_status check_parameters(leat_context *ctx, const char *label, const char *from)
 {
-    warn_of_misspelling(ctx, label, from);
+    TRY(check_spelling(ctx, label, from));
     for (const char *at = next_colon(from); at != NULL; at = next_colon(at + 1)) {
         if (query_is_parameter(at)) {
             return leat_fail(ctx, LEAT_ERR_FATAL,
@@ -123,6 +126,7 @@ static leat_status configure(struct outlet *outlet, leat_context *ctx)
     }
     outlet->method = leat_param_string(ctx, "method");
     outlet->array = strcmp(leat_param_string(ctx, "body"), "array") == 0;
+    outlet->skips_tombstones = tombstones_are_skipped(ctx);
     outlet->timeout_ms = leat_param_int(ctx, "timeout");
     verdicts_init(&outlet->verdicts, service);
     outlet->verdicts.of[CONFLICT] = VERDICT_TEMPORARY; /* See judge. */
@@ -168,10 +172,11 @@ static leat_status make_body(const struct outlet *outlet, leat_context *ctx,
     to += outlet->array;
     for (size_t i = 0; i < batch->count; i++) {
         const leat_bytes value = batch->records[i].value;
-        if (value.data == NULL) {
+        if (value.data == NULL && outlet->skips_tombstones) {
             continue;
         }
-        if (line_check(ctx, value) != LEAT_OK) {
+        if ((value.data == NULL ? tombstones_fail(ctx, "a request holds only values", "")
+                                : line_check(ctx, value)) != LEAT_OK) {
             TRY(leat_outlet_reject(ctx, i, NULL));
             continue;
         }
@@ -257,6 +262,7 @@ static const leat_param params[] = {
     {"url", LEAT_PARAM_STRING, NULL,
      "where each batch is sent; may hold :batch, the batch's id, as \"headers\" may"},
     WEB_PARAMS,
+    TOMBSTONES_PARAM,
     {"body", LEAT_PARAM_ENUM, "lines", "lines|array: one value a line, or a JSON array of them"},
     {"method", LEAT_PARAM_ENUM, "POST", "POST|PUT|PATCH: the method of each request"},
     {"accepted", LEAT_PARAM_LIST, "", "further statuses that mean success, like \"409\""},

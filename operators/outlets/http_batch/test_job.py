@@ -126,11 +126,11 @@ class HttpBatch(unittest.TestCase):
         for name, exact in ("http_batch", False), ("files", True):
             self.assertIs(json.loads(self.job.execute("operators", name, "--json").stdout)["exactly_once"], exact)
 
-    def test_a_misspelled_id_causes_a_warning(self):
+    def test_a_misspelled_id_is_refused(self):
         """A service that gets the same id each time drops all batches but the first."""
         for path, header in ("/?token=leat:batch", ""), ("/?token=:batchid", ""), ("/{batch}", ""), ("/", "v1:batch"):
             self.write(path, {"headers": [f"X-Batch: {header}"]})
-            self.assertIn("is sent as it stands", self.job.check(), (path, header))
+            self.assertIn("would be sent as it stands", self.job.check(code=2), (path, header))
         self.write("/events:batch?token=leat-:batch&since=12:30&q=a:b", {"headers": ["X-Batch::batch", "Origin: https://shop"]})
         self.assertNotIn("level=warn", self.job.check())
 

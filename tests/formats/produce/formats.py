@@ -367,12 +367,17 @@ class CsvOutput(Case):
                          'a,\'=b,c\n1.50,"x, ""y""\n","{""d"":[1]}"\n\'-1,,-1\n\'=1+1,"\'@x,y",\'+\ntrue,,\n')
         self.assertEqual(done.stderr, "")
 
+    def test_a_new_field_stops_the_output(self):
+        self.broker.load(stdin='{"a":1}\n{"a":1,"b":2}\n')
+        done = self.broker.call("consume", "in", "--until-end", "--format", "csv", given=b"", code=1)
+        self.assertIn('offset 1: the field "b" has no column', done.stderr)
+
     def test_what_is_left_out_is_warned_of(self):
-        self.broker.load(stdin='text\n{"a":null}\n{"a":1,"b":2}\n{"b":3}\n[1]\n')
+        self.broker.load(stdin='text\n{"a":null}\n{"a":1,"b":null}\n{}\n[1]\n')
         done = self.broker.dump("--format", "csv")
         self.assertEqual(done.stdout, b'a\n""\n1\n""\n')
         self.assertRegex(done.stderr,
-                         r"^.*offset 0: the record is left out.*\n.*offset 2: the field \W+b\W.*\n.*2 records in all.*\n$")
+                         r"^.*offset 0: the record is left out.*\n.*2 records in all.*\n$")
 
 
 if __name__ == "__main__":
