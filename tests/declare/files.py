@@ -41,7 +41,7 @@ CELLS = {
     "both": (["13/01/2024", "01/13/2024", ""], "TEXT", '"01/13/2024"', "13/01/2024"),
     "version": (["1.20.10", "1.21.11", ""], "TEXT", "may be numbers", "1.20.10"),
     "missing": (["1.10", "NA", ""], "TEXT", '"NA"', "1.10"),
-    "grouped": (["1,234.50", "5", ""], "TEXT", "may be numbers", "1,234.50"),
+    "grouped": (["1,234.50", "5", ""], "DECIMAL(18, 2)", "", Decimal("1234.5")),
     "seconds": (["1714557600", "1714557601", ""], "BIGINT", "unit = 's'", 1714557600),
     "digits": (["20240501", "20240502", ""], "BIGINT", "'%Y%m%d'", 20240501),
     "empty": (["", "", ""], "TEXT", "no value", None),
@@ -78,6 +78,16 @@ class Files(harness.TestCase):
     def test_decimal_commas_come_from_a_pipe(self):
         statement = self.job.execute("declare", "-", "--format", "csv", given="Ort;Preis\nUlm;12,5\nJena;3,25\n").stdout
         self.assertEqual(columns_of(statement)[0], {"Ort": "TEXT", "Preis": "DECIMAL(18, 2)"})
+
+    def test_all_samples_of_a_column_decide_its_decimal_sign(self):
+        text = "shop;known;open\nUlm;1.300;1.300\nJena;12,5;7\n"
+        statement = self.declare("a.csv", text)
+        types, comments = columns_of(statement)
+        self.assertEqual(types, {"shop": "TEXT", "known": "DECIMAL(18, 1)", "open": "TEXT"})
+        self.assertIn("--decimal", comments["open"])
+        self.assertEqual(self.select(statement, "a.csv")[0], {"shop": "Ulm", "known": 1300, "open": "1.300"})
+        self.assertEqual(columns_of(self.declare("a.csv", text, "--decimal", "comma"))[0]["open"], "BIGINT")
+        self.assertIn("--header", self.job.execute("declare", self.job.write_file("b.csv", "Ulm,5\nJena,7\n"), code=1).stderr)
 
     def test_nested_and_mixed_values(self):
         rows = [{"user": {"id": 1, "seen": "31.05.2024"}, "items": [{"n": 1.5}], "any": 1, "none": [], "sum": "Eg==", "n": "7"},

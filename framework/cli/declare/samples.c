@@ -67,7 +67,9 @@ static enum status read_pass(struct samples *samples, enum pass pass, struct cel
 {
     struct reader *reader = NULL;
     begin(samples);
-    enum status status = produce_input_begin(samples->file, pass, types, &reader, error);
+    enum status status = produce_input_survey(samples->file, types, error);
+    status = status == STATUS_OK ? produce_input_begin(samples->file, pass, types, &reader, error)
+                                 : status;
     status = status == STATUS_OK ? read_records(samples, reader, error) : status;
     produce_input_end(samples->file);
     return status == STATUS_OK ? STATUS_OK : error_prefix(error, "%s", samples->name);
@@ -79,6 +81,9 @@ enum status samples_read_file(struct samples *samples, const char *path,
     samples->file = produce_input_create(path, options);
     samples->are_cells = options->format == RECORD_CSV;
     samples->partition_count = 1;
+    /* A row may be larger than its record, by blanks and quotes. */
+    produce_input_limit_survey(samples->file, (uint64_t)samples->count_most,
+                               2 * samples->size_most);
     return read_pass(samples, samples->are_cells ? PASS_CHECK : PASS_ONLY,
                      (struct cell_types){.declares_all = true}, error);
 }

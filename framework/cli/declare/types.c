@@ -118,18 +118,23 @@ static void remark_on_texts(struct shape *shape, const struct choice *choice)
 {
     const struct texts *texts = &shape->texts;
     const char *example = texts->example.text;
-    const char *comma = strchr(example, ',');
     bool has_numbers = shape->numbers.count > 0;
     if (texts->times > 0) {
         remark(shape, "has times, but \"%s\" is not spelled as those before it", example);
     } else if (texts->padded > 0 && texts->padded + texts->plain == texts->count) {
         remark(shape, "has numbers with a leading zero");
+    } else if (texts->plain == texts->count && choice->context.are_cells) {
+        remark(shape,
+               "has numbers such as \"%s\", whose point may group thousands; give --decimal comma "
+               "if it does, and else --decimal point",
+               example);
     } else if (texts->plain == texts->count) {
         remark(shape, "has numbers in quotes, which a numeric type would read too");
     } else if (texts->padded + texts->plain + texts->formatted == texts->count) {
         remark(shape, "may be numbers, but \"%s\" is not written as one%s", example,
-               choice->context.are_cells && comma != NULL && strchr(comma, '.') == NULL
-                   ? "; for a decimal comma, give --decimal comma"
+               choice->context.are_cells && strpbrk(example, ",.") != NULL
+                   ? "; for a decimal comma, give --decimal comma, and for commas between "
+                     "thousands --decimal point"
                    : "");
     } else if (has_numbers) {
         remark(shape, "has numbers, and texts such as \"%s\", of which TRY_CAST makes NULL",

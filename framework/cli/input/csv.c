@@ -22,6 +22,7 @@ struct column {
     char *label;                          /* the name in the record, with its colon */
     enum column_use use;
     bool trims; /* It is declared, and no text, so its cells lose their blanks. */
+    bool has_booleans;
     enum notation notation;
     unsigned numbers; /* the numerals that become numbers */
 };
@@ -39,6 +40,7 @@ struct csv {
     struct buffer header; /* as it was written */
     bool padded;          /* The header has blanks after its separators, as in "a, b". */
     struct csv_survey *survey, own_survey;
+    uint64_t surveyed_rows, surveyed_size;
     struct csv_row row; /* the latest */
     bool is_skipped, has_doubt, has_given_row;
     struct error doubt;
@@ -112,7 +114,7 @@ static void decide_notation(const struct csv *csv, struct column *column)
     column->numbers =
         notation_numerals(column->notation == NOTATION_UNKNOWN ? NOTATION_PLAIN : column->notation);
     /* Among other text, 192.168.100.200 is an address and 555 123 456 a telephone number. */
-    if (survey->has_text && column->use <= USE_IGNORED) {
+    if (survey->has_text && column->use < USE_TYPED) {
         column->numbers &= ~(unsigned)NUMERALS_OF_GROUPS;
     }
 }
@@ -166,14 +168,12 @@ static void append_value(struct csv *csv, size_t index)
         (kind & ~(unsigned)(NUMERAL_WHOLE | NUMERAL_POINT)) != 0) {
         doubt_numeral(csv, column, text);
     }
-    bool is_boolean = column->use == USE_TYPED && column->declared != NULL &&
-                      column->header_type == CELL_ANY && column->declared->is_boolean;
     if ((kind & column->numbers) != 0) {
         size_t quotes = column->use == USE_CAST;
         buffer_append(&csv->object, "\"", quotes);
         numeral_append(text, kind, column->notation, &csv->object);
         buffer_append(&csv->object, "\"", quotes);
-    } else if (is_boolean && (csv_is_word(text, "true") || csv_is_word(text, "false"))) {
+    } else if (column->has_booleans && (csv_is_word(text, "true") || csv_is_word(text, "false"))) {
         buffer_append_text(&csv->object, csv_is_word(text, "true") ? "true" : "false");
     } else {
         append_string(csv, &csv->row.cells[index], text, &csv->object);
@@ -356,7 +356,9 @@ static void find_use(const struct csv *csv, struct column *column)
     bool is_as_written = type == CELL_TEXT || (!csv->options.choices.has_decimal &&
                                                type_of_field(csv, name, true) == CELL_TEXT);
     column->label = declared != NULL ? json_name(name, ":") : memory_format("%s:", column->name);
-    if (declared != NULL && declared->is_cast && type != CELL_CONVERTED) {
+    if (csv->options.types.declares_all) {
+        column->use = USE_SAMPLED;
+    } else if (declared != NULL && declared->is_cast && type != CELL_CONVERTED) {
         column->use = USE_CAST;
     } else if (is_as_written || (type == CELL_ANY && declared != NULL && declared->is_text)) {
         column->use = USE_TEXT;
@@ -365,7 +367,10 @@ static void find_use(const struct csv *csv, struct column *column)
     } else {
         column->use = csv->options.types.ignores_others ? USE_IGNORED : USE_ANY;
     }
-    column->trims = column->use == USE_TYPED && declared != NULL;
+    bool is_declared = column->use == USE_TYPED && declared != NULL;
+    column->trims = is_declared || column->use == USE_SAMPLED;
+    column->has_booleans =
+        column->use == USE_SAMPLED || (is_declared && type == CELL_ANY && declared->is_boolean);
 }
 
 static bool has_own_header(const struct csv *csv)
@@ -738,6 +743,12 @@ enum status csv_next(struct csv *csv, struct window *window, struct parsed *obje
     enum status status = read_row(csv, window, error);
     for (; surveys && status == STATUS_OK; status = read_row(csv, window, error)) {
         survey_row(csv);
+        csv->surveyed_rows += !csv->is_skipped;
+        csv->surveyed_size += csv->row.size;
+        if (csv->survey->row_most != 0 && (csv->surveyed_rows >= csv->survey->row_most ||
+                                           csv->surveyed_size >= csv->survey->size_most)) {
+            return STATUS_NOT_FOUND;
+        }
     }
     if (status == STATUS_NOT_FOUND) {
         warn_at_end(csv);

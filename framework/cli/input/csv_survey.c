@@ -120,7 +120,7 @@ enum notation column_survey_decide(const struct column_survey *survey, enum colu
 {
     bool is_typed = use == USE_TYPED || use == USE_CAST;
     bool has_codes = survey->has_code || (survey->has_exponent && survey->has_text);
-    if (use == USE_TEXT || (!is_typed && has_codes)) {
+    if (use == USE_TEXT || (use < USE_SAMPLED && has_codes)) {
         return NOTATION_TEXT;
     }
     enum notation notation = decide_numbers(survey, is_typed, chosen, separator);
@@ -129,5 +129,7 @@ enum notation column_survey_decide(const struct column_survey *survey, enum colu
         (survey->numerals & ~(unsigned)NUMERALS_OF_JSON) != 0) {
         return NOTATION_UNKNOWN;
     }
-    return use == USE_IGNORED && notation == NOTATION_UNKNOWN ? NOTATION_TEXT : notation;
+    return (use == USE_IGNORED || use == USE_SAMPLED) && notation == NOTATION_UNKNOWN
+               ? NOTATION_TEXT
+               : notation;
 }

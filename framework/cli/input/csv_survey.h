@@ -23,6 +23,7 @@ struct column_survey {
 struct csv_survey {
     struct column_survey *columns;
     size_t count;
+    uint64_t row_most, size_most; /* It ends at so many rows or bytes, unless the first is 0. */
     bool is_complete;
 };
 
@@ -30,6 +31,7 @@ struct csv_survey {
 enum column_use {
     USE_ANY,     /* Nothing: the cells decide the type. */
     USE_IGNORED, /* The same, and the job does not read the column. */
+    USE_SAMPLED, /* `declare` looks for its type, and takes cells of unknown notation as text. */
     USE_TYPED,   /* A declaration or a schema gives it another type than text. */
     USE_CAST,    /* It is declared as text, and cast to a number. */
     USE_TEXT

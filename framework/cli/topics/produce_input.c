@@ -142,6 +142,12 @@ static enum status open_reader(struct produce_input *input, enum pass pass,
     return STATUS_OK;
 }
 
+void produce_input_limit_survey(struct produce_input *input, uint64_t rows, uint64_t size)
+{
+    input->survey.row_most = rows;
+    input->survey.size_most = size;
+}
+
 enum status produce_input_survey(struct produce_input *input, struct cell_types types,
                                  struct error *error)
 {

@@ -32,6 +32,8 @@ void produce_input_defer_warnings(struct produce_input *input);
  *  cells (csv_survey.h). It does nothing for other formats, or a second time. */
 enum status produce_input_survey(struct produce_input *input, struct cell_types types,
                                  struct error *error);
+/** Ends that survey at so many rows or bytes. The passes must then read fewer. */
+void produce_input_limit_survey(struct produce_input *input, uint64_t rows, uint64_t size);
 /** Begins a pass; PASS_CHECK may be left out.
  *  The reader lives until produce_input_end. */
 enum status produce_input_begin(struct produce_input *input, enum pass pass,
