@@ -299,8 +299,8 @@ Test(server, at_least_once_writes_to_an_alias_of_several_indices_only_without_an
     trial_add(&trial, "a", NULL);
     expect_write(STATUS_OK);
     cr_assert_not_null(strstr(trial.rejected, "has no document to delete"));
-    trial_close(&trial);
-    trial_expect_refused(&trial, PARAMS("id", "id"), "\"id\" has no parameter");
+    trial_expect_refused(&(struct trial){.usual = usual}, PARAMS("id", "id"),
+                         "\"id\" has no parameter");
 }
 
 Test(server, a_name_that_the_first_write_makes_a_data_stream_is_resolved_again)

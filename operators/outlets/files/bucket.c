@@ -154,3 +154,19 @@ leat_status bucket_put(struct bucket *bucket, leat_context *ctx, const char *nam
     status = status == LEAT_OK ? web_send(&bucket->transfer, ctx, &request) : status;
     return status == LEAT_OK ? judge(bucket, ctx, existed) : status;
 }
+
+bool bucket_holds(struct bucket *bucket, leat_context *ctx, const char *name, leat_bytes bytes,
+                  int64_t deadline_ms)
+{
+    struct web_request request;
+    if (web_request_init(&request, &bucket->service, ctx, NULL) != LEAT_OK) {
+        return false;
+    }
+    request.url = address_of(bucket, ctx, name);
+    request.deadline_ms = deadline_ms;
+    request.answer_limit = bytes.size + 1;
+    const struct web_answer *answer = &bucket->transfer.answer;
+    return web_send(&bucket->transfer, ctx, &request) == LEAT_OK && answer->status == 200 &&
+           !answer->cut && answer->body.size == bytes.size &&
+           memcmp(answer->body.data, bytes.data, bytes.size) == 0;
+}

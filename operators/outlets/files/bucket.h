@@ -22,5 +22,8 @@ leat_status bucket_probe(struct bucket *bucket, leat_context *ctx, int64_t deadl
 /** Stores the object, unless it `existed`. No answer is LEAT_ERR_RECORD. */
 leat_status bucket_put(struct bucket *bucket, leat_context *ctx, const char *name, leat_bytes bytes,
                        int64_t deadline_ms, bool *existed);
+/** Whether the object can be read, and has these bytes. */
+bool bucket_holds(struct bucket *bucket, leat_context *ctx, const char *name, leat_bytes bytes,
+                  int64_t deadline_ms);
 
 #endif

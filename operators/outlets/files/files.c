@@ -104,20 +104,31 @@ static leat_status open_outlet(leat_context *ctx, void **self)
 
 /* ---- A batch ---- */
 
-/* A file that exists at the first try is another sink's. The next run repeats the batch, and would
-   take the file for its own, so a folder gets a mark. */
-static leat_status check_owner(const struct outlet *outlet, leat_context *ctx,
-                               const leat_batch *batch, const char *name)
+static bool has_same_bytes(struct outlet *outlet, leat_context *ctx, const char *name,
+                           leat_bytes bytes)
 {
-    if (batch->repeated &&
-        (outlet->folder == NULL || !folder_is_marked(outlet->folder, ctx, name))) {
+    return outlet->folder != NULL ? folder_holds(outlet->folder, ctx, name, bytes)
+                                  : bucket_holds(&outlet->bucket, ctx, name, bytes,
+                                                 network_now_ms() + outlet->timeout_ms / 2);
+}
+
+/* A file that exists at the first try has the same bytes if a writer that took over was faster.
+   Otherwise it is another sink's. The next run repeats the batch, and would take that file for its
+   own, so a folder gets a mark. */
+static leat_status check_owner(struct outlet *outlet, leat_context *ctx, const leat_batch *batch,
+                               const char *name, leat_bytes bytes)
+{
+    if (batch->repeated ? outlet->folder == NULL || !folder_is_marked(outlet->folder, ctx, name)
+                        : has_same_bytes(outlet, ctx, name, bytes)) {
         return LEAT_OK;
     }
     TRY(outlet->folder == NULL ? LEAT_OK : folder_mark(outlet->folder, ctx, name));
-    return leat_fail(ctx, LEAT_ERR_FATAL,
-                     "a file of a new batch exists already, so another sink writes to the same "
-                     "place; give this sink its own %s before it runs again. The file is %s",
-                     leat_words_either(ctx, "\"path\"", "params.path"), name);
+    return leat_fail(
+        ctx, LEAT_ERR_FATAL,
+        "a file of a new batch exists already, and %s; if another sink writes to the same "
+        "place, give this one its own %s before it runs again. The file is %s",
+        outlet->folder != NULL ? "has other records" : "has other records or cannot be read",
+        leat_words_either(ctx, "\"path\"", "params.path"), name);
 }
 
 static leat_status write_file(struct outlet *outlet, leat_context *ctx, leat_batch *batch,
@@ -135,7 +146,8 @@ static leat_status write_file(struct outlet *outlet, leat_context *ctx, leat_bat
     if (status == LEAT_OK && !existed) {
         leat_count(ctx, "files", 1);
     }
-    return status == LEAT_OK && existed ? check_owner(outlet, ctx, batch, file->name) : status;
+    return status == LEAT_OK && existed ? check_owner(outlet, ctx, batch, file->name, bytes)
+                                        : status;
 }
 
 static leat_status write_batch(void *self, leat_context *ctx, leat_batch *batch)

@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -183,6 +184,18 @@ leat_status folder_put(const char *folder, leat_context *ctx, const char *name, 
         return fail(ctx, "remove a temporary file", temporary);
     }
     return status == LEAT_OK ? sync_parents(folder, ctx, path) : status;
+}
+
+bool folder_holds(const char *folder, leat_context *ctx, const char *name, leat_bytes bytes)
+{
+    FILE *file = fopen(join(ctx, folder, name), "rbe");
+    if (file == NULL) {
+        return false;
+    }
+    char *found = leat_scratch(ctx, bytes.size + 1);
+    size_t size = fread(found, 1, bytes.size + 1, file);
+    (void)fclose(file);
+    return size == bytes.size && memcmp(found, bytes.data, size) == 0;
 }
 
 /* The mark is .NAME-shared, which no sweep removes. */

@@ -281,7 +281,7 @@ Test(folder, the_file_of_another_sink_stops_each_try_until_the_path_is_changed)
     make_batch(three);
     write_batch(STATUS_OK);
     for (int repeated = 0; repeated < 3; repeated++) {
-        make_batch(three);
+        make_batch(three + 1);
         batch.repeated = repeated > 0;
         write_batch(STATUS_FATAL);
         trial_expect_text(&trial, "a file of a new batch exists already");
@@ -369,12 +369,22 @@ Test(s3, takes_a_file_so_large_that_curl_asks_before_it_sends)
     for (int i = 0; i < 4; i++) {
         open_sink(PARAMS("compression", compressions[i / 2]));
         make_batch((const struct given[]){{"a", "1"}, {"b", value}, {"c", "2"}, {0}});
-        write_batch(i % 2 == 1 ? STATUS_FATAL : STATUS_OK);
+        write_batch(STATUS_OK);
     }
     char *expected = memory_format("# " BASE "\n1\n%s\n2\n# " NAME "\n1\n%s\n2\n", value, value);
     cr_assert(strcmp(dump(), expected) == 0);
     free(expected);
     free(value);
+}
+
+Test(s3, the_file_of_another_sink_stops_the_run)
+{
+    open_sink(NULL);
+    make_batch(three);
+    write_batch(STATUS_OK);
+    make_batch(three + 1);
+    write_batch(STATUS_FATAL);
+    trial_expect_text(&trial, "a file of a new batch exists already");
 }
 
 Test(s3, stops_the_run_for_a_key_that_it_does_not_know)

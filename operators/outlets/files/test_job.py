@@ -67,12 +67,12 @@ class Files(harness.TestCase):
         self.assertEqual(harness.objects("".join(self.files().values())), [{"t": 1714560102}, {"t": 1714560101000}])
 
     def test_a_check_warns_that_the_topics_of_a_pattern_lose_their_names(self):
-        def check(source, feed, params):
+        def check(source, feed, params, code=0):
             named = {"use": "sql", "from": "in", "params": {"select": 'SELECT value, topic AS "header.topic" FROM record'}}
             sink = {"from": feed, "use": "files", "params": {"folder": "out", **params}}
             self.job.write({"application": "t", "sources": {"in": source}, "operators": {"named": named},
                             "sinks": {"lake": {**sink, "partitions": 1} if "pattern" in source else sink}})
-            return self.job.check()
+            return self.job.check(code=code)
 
         pattern, listed = {"pattern": "in.*"}, {"topics": ["a", "b"]}
         self.assertRegex(check(pattern, "in", {"path": ":topic"}), ":topic gives the sink's internal topic.*header.topic")
@@ -80,7 +80,7 @@ class Files(harness.TestCase):
         self.assertIn("internal topic", check(pattern, "in", {"lines": "record"}))
         self.assertNotIn("internal topic", check(pattern, "named", {"lines": "record", "path": ":header.topic"}))
         self.assertNotIn("internal topic", check(listed, "in", {"lines": "record", "path": ":topic"}))
-        self.assertIn("a parameter is written :value.day", check(listed, "in", {"path": "day={day}"}))
+        self.assertIn("a parameter is written :value.day", check(listed, "in", {"path": "day={day}"}, code=2))
 
     def test_a_check_finds_mistakes_and_creates_no_folder(self):
         self.write({"path": "../up"})

@@ -48,6 +48,14 @@ class HttpBatch(unittest.TestCase):
     def ids(self):
         return [request.headers["Idempotency-Key"] for request in self.requests]
 
+    def test_a_tombstone_fails_unless_it_is_skipped(self):
+        self.write()
+        self.fill("1", None, "2")
+        self.assertRegex(self.job.run(code=1), 'offset 1.*is a tombstone.*"tombstones": "skip"')
+        self.write(params={"tombstones": "skip"})
+        self.assertNotIn("level=warn", self.job.run())
+        self.assertEqual([request.body for request in self.requests], ["1\n2\n"])
+
     def test_a_batch_is_one_request_under_its_id(self):
         self.write("/v1/events:batch/:batch?token=:batch", {"headers": ["X-Batch: leat-:batch"]}, on_error="skip")
         self.fill('{"a":\n1}', None, "1\n2", [2])
