@@ -23,9 +23,11 @@ CELLS = {
     "exponent": (["1.5e3", "1", "2"], "DOUBLE", "", 1500),
     "code": (["0E8", "1E1", "2"], "TEXT", "0E8", "0E8"),
     "paid": (["TRUE", "false", ""], "BOOLEAN", "", True),
+    "agreed": (["Yes", "no", ""], "TEXT", "BOOLEAN", "Yes"),
     "day": (["2024-05-01", "", "0001-01-01"], "DATE", "", "2024-05-01"),
     "local": (["2024-05-01", "2024-05-01 10:00:00.25", ""], "TIMESTAMP", "", "2024-05-01T00:00:00"),
-    "instant": (["2024-05-01T10:00:00+02:00", "2024-05-01T10:00:00Z", ""], "TIMESTAMP WITH TIME ZONE", "", "2024-05-01T08:00:00Z"),
+    "instant": (["2024-05-01T10:00:00+02:00", "2024-05-01T10:00:00Z", ""], "TIMESTAMP WITH TIME ZONE", "",
+                "2024-05-01T08:00:00Z"),
     "nanos": (["2024-05-01T10:00:00.123456789", "", ""], "TIMESTAMP", "nanoseconds", "2024-05-01T10:00:00.123456"),
     "clock": (["09:30:00", "23:59:59.5", ""], "TIME", "", "09:30:00"),
     "german": (["01.05.2024", "31.5.2024", ""], "DATE WITH (format = '%d.%m.%Y')", "", "2024-05-01"),
@@ -37,6 +39,9 @@ CELLS = {
             "2024-05-01T10:00:00Z"),
     "mail": (["Wed, 01 May 2024 12:00:00 GMT", "", ""], "TIMESTAMP WITH TIME ZONE WITH (format = '%a, %d %b %Y %H:%M:%S %z')", "",
              "2024-05-01T12:00:00Z"),
+    "java": (["Wed May 01 12:00:00 UTC 2024", "", ""], "TIMESTAMP WITH TIME ZONE WITH (format = '%a %b %d %H:%M:%S %z %Y')", "",
+             "2024-05-01T12:00:00Z"),
+    "rare": (["2024-05-01T10:00:00+02:00[Europe/Berlin]", "", ""], "TEXT", "", "2024-05-01T10:00:00+02:00[Europe/Berlin]"),
     "open": (["01/02/2024", "03/04/2024", ""], "TEXT", "'%d/%m/%Y') or DATE WITH (format = '%m/%d/%Y')", "01/02/2024"),
     "both": (["13/01/2024", "01/13/2024", ""], "TEXT", '"01/13/2024"', "13/01/2024"),
     "version": (["1.20.10", "1.21.11", ""], "TEXT", "may be numbers", "1.20.10"),
@@ -100,13 +105,15 @@ class Files(harness.TestCase):
         self.assertEqual([name for name in comments if not comments[name]], ["user", "items"])
         self.assertIn("base64", comments["sum"])
         found = self.select(statement, "a.jsonl")
-        self.assertEqual((found[0]["user"], found[1]["any"], found[1]["odd"]), ({"id": 1, "seen": "2024-05-31"}, "x", rows[1]["odd"]))
+        self.assertEqual((found[0]["user"], found[1]["any"], found[1]["odd"]),
+                         ({"id": 1, "seen": "2024-05-31"}, "x", rows[1]["odd"]))
 
     def test_each_proposed_watermark_is_valid_and_covers_the_disorder(self):
         rows = [{"end": f"2024-05-01T10:0{minute}:00Z", "meta": {"sent": f"2024-05-0{day}"}} for minute, day in [(5, 1), (0, 2)]]
         statement = self.declare("a.json", harness.json_lines(rows))
         proposals = re.findall(r"-- (WATERMARK .*?),", statement)
-        self.assertEqual(proposals, ["WATERMARK FOR \"end\" AS \"end\" - INTERVAL '5' MINUTE", "WATERMARK FOR meta.sent AS meta.sent"])
+        self.assertEqual(proposals, ["WATERMARK FOR \"end\" AS \"end\" - INTERVAL '5' MINUTE",
+                                     "WATERMARK FOR meta.sent AS meta.sent"])
         for proposal in proposals:
             self.assertEqual(len(self.select(statement.replace(f"-- {proposal}", proposal), "a.json")), 2)
 
@@ -120,7 +127,8 @@ class Files(harness.TestCase):
         self.assertEqual(self.select(statement, "line\nbreak.json"), [{name: row[name], "t": row["t"]} for row in rows])
 
     def test_sources_are_named_after_their_files(self):
-        names = [self.job.write_file("Käse-2024.v1.csv.gz", gzip.compress(b"a\n1\n")), self.job.write_file("select.tsv", "a\n1\n"),
+        names = [self.job.write_file("Käse-2024.v1.csv.gz", gzip.compress(b"a\n1\n")),
+                 self.job.write_file("select.tsv", "a\n1\n"),
                  self.job.write_file("SELECT.json", '{"a": 1}'), self.job.write_file("2024 (1).csv", "a\n1\n")]
         found = harness.objects(self.job.execute("declare", *names, "--json").stdout)
         self.assertEqual([item["source"] for item in found], ["K_se_2024_v1", "select", "SELECT_2", "2024__1_"])
@@ -135,6 +143,10 @@ class Files(harness.TestCase):
         statement = self.declare("a.csv", csv_text([[f"c{n}" for n in range(402)], range(402)]))
         self.assertEqual(len(columns_of(statement)[0]), 400)
         self.assertIn("Further fields are left out", statement)
+
+    def test_fewer_wide_records_are_read(self):
+        statement = self.declare("a.json", harness.json_lines([{"a": [0] * 300000}] * 3))
+        self.assertIn("the first 2 records", statement)
 
     def test_refusals(self):
         for name, content, words, code, message in [

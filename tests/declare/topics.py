@@ -24,19 +24,21 @@ AVRO = {"type": "record", "name": "Order", "fields": [
     {"name": "either", "type": ["int", "string"]}, {"name": "parent", "type": ["null", "Order"]}]}
 AVRO_TYPES = {"id": "BIGINT", "code": "TEXT", "total": "DECIMAL(9, 2)", "placed": "TIMESTAMP WITH TIME ZONE", "due": "DATE",
               "sizes": "MAP<TEXT, ARRAY<DOUBLE>>", "either": "JSON", "parent": "JSON"}
-ORDER = {"id": 7, "code": "2024-05-01", "total": 12.5, "placed": "2024-05-01T10:00:00.000001Z", "due": None, "sizes": {"a": [1.5]},
-         "either": 1, "parent": None}
+ORDER = {"id": 7, "code": "2024-05-01", "total": 12.5, "placed": "2024-05-01T10:00:00.000001Z", "due": None,
+         "sizes": {"a": [1.5]}, "either": 1, "parent": None}
 PROTOBUF = """syntax = "proto3"; import "google/protobuf/timestamp.proto"; import "google/protobuf/wrappers.proto";
 message Other { bool a = 1; }
 message Visit { uint64 id = 1; google.protobuf.Timestamp at = 2; map<int32, Other> seen = 3; repeated bytes raw = 4;
                 google.protobuf.DoubleValue share = 5; }"""
 JSON_SCHEMA = {"type": "object", "$defs": {"node": {"type": "object", "properties": {"next": {"$ref": "#/$defs/node"}}}},
-               "properties": {"n": {"type": ["number", "null"]}, "day": {"oneOf": [{"type": "null"}, {"type": "string", "format": "date"}]},
+               "properties": {"n": {"type": ["number", "null"]},
+                              "day": {"oneOf": [{"type": "null"}, {"type": "string", "format": "date"}]},
                               "list": {"$ref": "#/$defs/node"}, "unseen": {"type": "boolean"}}}
 
 
 def struct_of(**fields):
-    return {"type": "struct", "optional": True, "fields": [{"field": name, "optional": True, **kind} for name, kind in fields.items()]}
+    return {"type": "struct", "optional": True,
+            "fields": [{"field": name, "optional": True, **kind} for name, kind in fields.items()]}
 
 
 def event(operation, row):
@@ -130,7 +132,8 @@ class Topics(harness.TestCase):
                         took={"type": "int64", "name": "io.debezium.time.MicroTime"})
         schema = struct_of(before=row, after=row, source=struct_of(), op={"type": "string"})
         given = {"id": 1, "shop": "a", "born": -1, "total": "Eg==", "placed": 1, "paid": None, "took": 25 * 3600 * 10**6}
-        self.fill([{"key": {"schema": key, "payload": {"shop": "a", "id": number}}, "value": value and {"schema": schema, "payload": value}}
+        self.fill([{"key": {"schema": key, "payload": {"shop": "a", "id": number}},
+                    "value": value and {"schema": schema, "payload": value}}
                    for number, value in [(1, event("r", given)), (2, event("d", None)), (2, None)]])
         statement = self.declare()
         types, comments = columns_of(statement)
@@ -140,9 +143,11 @@ class Topics(harness.TestCase):
         self.assertIn("\n  PRIMARY KEY (shop, id)\n", statement)
         self.assertEqual(self.select(statement), [{**given, "born": "1969-12-31", "total": Decimal("0.18"),
                                                    "placed": "1970-01-01T00:00:00.000001", "took": "25:00:00.000000"}])
+        self.assertIn("\n  PRIMARY KEY (shop, id)\n", self.declare("--last", 2))  # Only the deletion is left.
 
     def test_debezium_without_schemas_leaves_its_encodings_to_comments(self):
-        self.fill([{"key": {"id": 1}, "value": event("c", {"id": 1, "total": "AeJA", "born": 19844, "placed": 1714557600000000})}])
+        row = {"id": 1, "total": "AeJA", "born": 19844, "placed": 1714557600000000}
+        self.fill([{"key": {"id": 1}, "value": event("c", row)}])
         statement = self.declare()
         self.assertIn("\n  PRIMARY KEY (id)\n) WITH (topic = 'shop.orders', format.unwrap = 'debezium');", statement)
         types, comments = columns_of(statement)
@@ -175,7 +180,8 @@ class Topics(harness.TestCase):
         for name, text in [("shop.sql", "-- a;\nCREATE VIEW v AS SELECT ';' FROM orders; SET operators.v.params.places = 2;"),
                            ("other.sql", self.settings),
                            ("other.json", json.dumps({"application": "shop", "sinks": {"s": {"topic": "${UNSET_NAME}"}}}))]:
-            self.assertEqual(self.job.execute("declare", "shop.orders", "--job", self.job.write_file(name, text)).stdout, statement)
+            self.job.write_file(name, text)
+            self.assertEqual(self.job.execute("declare", "shop.orders", "--job", name).stdout, statement)
         done = self.job.execute("declare", "shop.order", "--job", "shop.sql", code=1)
         self.assertIn('did you mean "shop.orders"', done.stderr)
 

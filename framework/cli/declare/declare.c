@@ -16,7 +16,12 @@
 #include <strings.h>
 #include <sys/stat.h>
 
-enum { DEFAULT_LAST = 10000, DEFAULT_SIZE = 32 << 20, NAME_SIZE_MOST = 80 };
+enum {
+    DEFAULT_LAST = 10000,
+    DEFAULT_SIZE = 32 << 20,
+    DEFAULT_VALUES = 600000,
+    NAME_SIZE_MOST = 80
+};
 
 static const struct option_spec options[] = {
     {"job", "FILE", "a topology file that gives the broker and the registry; it needs no nodes",
@@ -25,8 +30,8 @@ static const struct option_spec options[] = {
     {"set", "PATH=VALUE", "another value for a key of it, as in registry.url=URL; repeatable",
      NULL},
     {"last", "N",
-     "read the newest N records of a topic, and the first N of a file (default 10000, and at most "
-     "32 MiB of a file)",
+     "read the newest N records of a topic, and the first N of a file (default 10000, or fewer "
+     "of a file with large records)",
      NULL},
     INPUT_FORMAT_OPTION,
     INPUT_LAYOUT_OPTIONS,
@@ -164,7 +169,8 @@ static enum status declare_input(struct declaring *declaring, size_t index, stru
     bool states_last = command_option(declaring->line, "last") != NULL;
     AUTO(samples_finish)
     struct samples samples = {strcmp(input, "-") == 0 ? "stdin" : input, declaring->last,
-                              states_last ? UINT64_MAX : DEFAULT_SIZE};
+                              states_last ? UINT64_MAX : DEFAULT_SIZE,
+                              states_last ? UINT64_MAX : DEFAULT_VALUES};
     if (is_file(input)) {
         struct reader_options reading = input_options_for(&declaring->reading, input);
         reading.name = samples.name;

@@ -75,6 +75,9 @@ static void find_parts(const struct keys *keys, const struct shape *row, struct 
 {
     for (size_t i = 0; i < keys->shape->field_count; i++) {
         const struct shape *part = keys->shape->fields[i];
+        if (part->present == 0 && keys->rows > 0) { /* Only the schema has this field. */
+            continue;
+        }
         const struct shape *column =
             shape_find(row, &(leat_json_field){.text = {part->name.data, part->name.size}});
         if (column == NULL || part->present < keys->rows) {

@@ -43,10 +43,22 @@ enum status samples_each(const struct samples *samples, samples_visit *visit, vo
 
 /* ---- Files ---- */
 
+/* Commas within texts make this too large, which a limit on the work can bear. */
+static uint64_t estimate_values(struct bytes json)
+{
+    const char *text = json.data;
+    uint64_t count = 1;
+    for (size_t i = 0; i < json.size; i++) {
+        count += text[i] == ',';
+    }
+    return count;
+}
+
 static enum status read_records(struct samples *samples, struct reader *reader, struct error *error)
 {
     AUTO(buffer_finish) struct buffer scratch = {0};
-    while (samples->count < samples->count_most &&
+    uint64_t values = 0;
+    while (samples->count < samples->count_most && values < samples->values_most &&
            spool_size(samples->spool) < samples->size_most) {
         struct spooled_record sample = {0};
         enum status status = reader_next(reader, WAIT_MS, &sample.record, &sample.line, error);
@@ -55,6 +67,7 @@ static enum status read_records(struct samples *samples, struct reader *reader, 
         }
         if (status != STATUS_RETRY) {
             TRY(status);
+            values += estimate_values(sample.record.value);
             TRY(keep(samples, &sample, &scratch, error));
         }
     }
@@ -93,7 +106,7 @@ enum status samples_read_cells(struct samples *samples, struct cell_types types,
                                struct error *error)
 {
     samples->count_most = samples->count;
-    samples->size_most = UINT64_MAX;
+    samples->size_most = samples->values_most = UINT64_MAX;
     return read_pass(samples, PASS_WRITE, types, error);
 }
 

@@ -7,11 +7,11 @@
 #include "cli/spool/spooled_record.h"
 #include "cli/topics/produce_input.h"
 
-/** The caller sets the first three members, and the others begin as zero. */
+/** The caller sets the first four members, and the others begin as zero. */
 struct samples {
     const char *name; /* of the file or the topic */
     int64_t count_most;
-    uint64_t size_most; /* Only a file has this limit. */
+    uint64_t size_most, values_most; /* Only a file has these limits. */
 
     struct produce_input *file; /* It is NULL for a topic. */
     bool are_cells, is_compacted;
@@ -30,7 +30,7 @@ enum status samples_read_topic(struct samples *samples, struct broker *broker, i
                                struct error *error);
 void samples_finish(struct samples *samples);
 
-/** The record lasts for the call. A status other than STATUS_OK ends the visits, and is returned. */
+/** The record lasts for the call. A status other than STATUS_OK ends it all, and is returned. */
 typedef enum status samples_visit(void *self, const struct spooled_record *sample,
                                   struct error *error);
 enum status samples_each(const struct samples *samples, samples_visit *visit, void *self,

@@ -3,6 +3,7 @@
 
 #include "base/bounds.h"
 #include "record/ascii.h"
+#include "record/sql_lexer.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -148,6 +149,7 @@ void texts_add(struct texts *texts, leat_bytes text)
     } else {
         texts->formatted += is_formatted_number(text);
     }
+    texts->truths += leat_sql_is_one_of(text.data, text.size, "true false t f yes no");
     if (is_short_base64(text)) {
         texts->base64 += 1;
         texts->has_base64_padding |= ((const char *)text.data)[text.size - 1] == '=';

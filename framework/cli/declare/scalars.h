@@ -22,6 +22,7 @@ struct texts {
     uint64_t padded;    /* These are numbers with a leading zero. */
     uint64_t plain;     /* These are other numbers, as JSON writes them. */
     uint64_t formatted; /* These are numbers for people, such as 1,234.50 or $5. */
+    uint64_t truths;    /* These are yes, no, t or f, which a BOOLEAN reads. */
     uint64_t base64;    /* These are short enough for a decimal in base64. */
     bool has_base64_padding;
     uint64_t times; /* So many were times before the last spelling was dropped. */

@@ -50,13 +50,16 @@ static enum status read_row(struct study *study, const struct spooled_record *sa
     return status == STATUS_BAD_RECORD ? STATUS_OK : status;
 }
 
+/* The key of a deletion gives only its schema. */
 static enum status add_key(struct study *study, const struct spooled_record *sample,
                            const leat_json_field *row, struct error *error)
 {
     leat_bytes key = {0};
-    enum status status = decoder_read(&study->key_decoder, sample, NULL, &key, error);
-    keys_add(&study->keys, key, row);
-    study->key_size = sample->record.key.size;
+    enum status status = decoder_read(&study->key_decoder, sample, study->keys.shape, &key, error);
+    if (row->kind != LEAT_JSON_ABSENT) {
+        keys_add(&study->keys, key, row);
+        study->key_size = sample->record.key.size;
+    }
     return status == STATUS_BAD_RECORD ? STATUS_OK : status;
 }
 
@@ -65,10 +68,9 @@ static enum status visit_row(void *self, const struct spooled_record *sample, st
     struct study *study = self;
     leat_json_field row;
     TRY(read_row(study, sample, study->source->row, &row, error));
-    if (row.kind == LEAT_JSON_ABSENT) {
-        return STATUS_OK;
+    if (row.kind != LEAT_JSON_ABSENT) {
+        shape_add(study->source->row, &row, study->source->samples->are_cells);
     }
-    shape_add(study->source->row, &row, study->source->samples->are_cells);
     return add_key(study, sample, &row, error);
 }
 
@@ -76,7 +78,7 @@ static enum status visit_key(void *self, const struct spooled_record *sample, st
 {
     leat_json_field row;
     TRY(read_row(self, sample, NULL, &row, error));
-    return row.kind == LEAT_JSON_ABSENT ? STATUS_OK : add_key(self, sample, &row, error);
+    return add_key(self, sample, &row, error);
 }
 
 static enum status visit_times(void *self, const struct spooled_record *sample, struct error *error)

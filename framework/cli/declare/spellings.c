@@ -4,13 +4,14 @@
 
 #include "record/ascii.h"
 #include "record/bytes.h"
+#include "record/time/time_calendar.h"
 #include "record/time/time_date.h"
 
 #include <stdio.h>
 
 #define COUNT_OF(array) (sizeof(array) / sizeof *(array))
 
-enum { TEXT_MOST = 64 };
+enum { TEXT_MOST = 64, DAY_MS = 86400000 };
 
 static const char *const days[] = {
     "%Y-%m-%d",     "%Y/%m/%d",      "%Y.%m.%d",    "%d.%m.%Y", "%m.%d.%Y",  "%d/%m/%Y",
@@ -20,7 +21,10 @@ static const char *const days[] = {
     "%a, %d %b %Y", "%a, %b %d, %Y", "%a %b %d %Y", "%Y-%b-%d", "%b. %d, %Y"};
 static const char *const separators[] = {" ", ", ", "T", ":"};
 static const char *const clocks[] = {"%H:%M", "%H:%M:%S", "%H:%M:%S.%f", "%I:%M %p", "%I:%M:%S %p"};
-static const char *const zones[] = {"", " %z", " %Z"};
+static const char *const zones[] = {"", " %z"};
+/* C and Java write the year last. */
+static const struct spelling others[] = {{KIND_TIMESTAMP, "%a %b %d %H:%M:%S %Y"},
+                                         {KIND_INSTANT, "%a %b %d %H:%M:%S %z %Y"}};
 
 /* ---- Reading ---- */
 
@@ -34,17 +38,22 @@ static bool read_clock(struct time_text text, struct date *date)
     for (size_t i = strlen("12:00:00.123456"); is_read && text_peek(&text, i) != 0; i++) {
         date->finer_than_us |= text_peek(&text, i) != '0';
     }
-    return is_read && date->second < 60;
+    return is_read;
 }
 
+/* A column without a format is read by a cast, which takes only the usual forms of ISO 8601. */
 static bool read_iso(enum kind kind, struct time_text text, struct date *date)
 {
     if (kind == KIND_CLOCK) {
         return read_clock(text, date);
     }
-    return text_peek(&text, 4) == '-' && text_peek(&text, 7) == '-' &&
-           (kind != KIND_DATE || text_peek(&text, strlen("2024-05-01")) == 0) &&
-           leat_date_read_standard(text, date);
+    bool is_usual = text_peek(&text, 4) == '-' && text_peek(&text, 7) == '-' &&
+                    (text_peek(&text, strlen("2024-05-01")) == 0 ||
+                     (kind != KIND_DATE && text_peek(&text, strlen("2024-05-01T10")) == ':'));
+    for (const char *at = text.at; is_usual && at < text.end; at++) {
+        is_usual = ascii_is_digit(*at) || ascii_is_among(*at, "-+:. TZUC");
+    }
+    return is_usual && leat_date_read_standard(text, date);
 }
 
 /* A pattern also takes fewer digits, and would make a date of the version 1.2.3. */
@@ -70,12 +79,14 @@ static bool read_date(const struct spelling *spelling, leat_bytes text, struct d
     bool is_read = *spelling->format == 0 ? read_iso(spelling->kind, all, date)
                                           : leat_date_read_format(all, spelling->format, date) &&
                                                 has_all_digits(spelling->format, text, date);
-    if (!is_read || date->has_offset != (spelling->kind == KIND_INSTANT) ||
+    if (!is_read || date->second == 60 || date->has_offset != (spelling->kind == KIND_INSTANT) ||
         (!date->has_offset && date->abbreviation.size > 0)) {
         return false;
     }
     date->has_offset = true;
-    return spelling->kind == KIND_CLOCK || leat_date_instant(date, NULL, ms) > 0;
+    return spelling->kind == KIND_CLOCK ||
+           (leat_date_instant(date, NULL, ms) > 0 && *ms >= calendar_day(1, 1, 1) * DAY_MS &&
+            *ms < calendar_day(10000, 1, 1) * DAY_MS);
 }
 
 bool spelling_read(const struct spelling *spelling, leat_bytes text, int64_t *ms)
@@ -123,6 +134,9 @@ static void begin(struct spellings *spellings, leat_bytes text)
     bool is_iso = spellings->count > 0;
     for (size_t i = 0; !is_iso && i < COUNT_OF(days); i++) {
         add_with_day(spellings, days[i], text);
+    }
+    for (size_t i = 0; spellings->count == 0 && i < COUNT_OF(others); i++) {
+        (void)add_if_fits(spellings, &others[i], text);
     }
 }
 

@@ -139,6 +139,8 @@ static void remark_on_texts(struct shape *shape, const struct choice *choice)
     } else if (has_numbers) {
         remark(shape, "has numbers, and texts such as \"%s\", of which TRY_CAST makes NULL",
                example);
+    } else if (texts->truths == texts->count) {
+        remark(shape, "may be a BOOLEAN");
     } else if (texts->base64 == texts->count && !choice->context.are_cells &&
                (texts->has_base64_padding || choice->context.are_changes)) {
         remark(shape, "may be a decimal in base64; if so, let its producer send a schema, or set "

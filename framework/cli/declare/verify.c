@@ -7,6 +7,7 @@
 #include "cli/try/workspace.h"
 #include "engine/runtime.h"
 #include "topology/sql_statements.h"
+#include "topology/wire_forms.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -160,14 +161,25 @@ enum status verify_declaration(const struct verification *verification, struct e
 {
     struct run run = {verification, .now_ms = clock_wall_ms(clock_system()),
                       .shows_warnings = !source_expects_warnings(verification->source)};
+    bool is_quiet = !log_enabled(LOG_WARN, "declare");
+    if (is_quiet) { /* The verdict must not depend on --log-level. */
+        log_set_level(LOG_WARN);
+    }
     log_set_sink(take_log_line, &run);
     enum status status = run_job(&run, error);
     broker_close(run.broker);
     origins_destroy(run.origins);
     try_job_finish(&run.job);
     log_set_sink(NULL, NULL);
+    if (is_quiet) {
+        log_set_level(LOG_ERROR);
+    }
     if (status == STATUS_OK) {
         return STATUS_OK;
+    }
+    char *own_name = strstr(error->text, WIRE_FORMS_SEE_DECLARE);
+    if (own_name != NULL) {
+        *own_name = 0;
     }
     error->status = STATUS_FATAL;
     return error_prefix(error, "%s: the declaration does not read all samples",
