@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "base/try.h"
+#include "cli/input/csv_columns.h"
 #include "cli/input/csv_layout.h"
 #include "cli/input/csv_names.h"
 #include "leat/json.h"
@@ -13,29 +14,14 @@
 
 #include <stdlib.h>
 
-struct column {
-    char *name;                           /* as a JSON string, with its quotes */
-    size_t name_size;                     /* 0 = the header's cell is blank */
-    char *written;                        /* the name without quotes and escapes */
-    enum cell_type header_type;           /* what the format makes of a field with that name */
-    const struct declared_cell *declared; /* It may be NULL. */
-    char *label;                          /* the name in the record, with its colon */
-    enum column_use use;
-    bool trims; /* It is declared, and no text, so its cells lose their blanks. */
-    bool has_booleans;
-    enum notation notation;
-    unsigned numbers; /* the numerals that become numbers */
-};
-
 struct csv {
     struct csv_options options;
     size_t sampled; /* the size of the window in which the layout was last looked for */
     struct csv_layout layout;
-    struct csv_rows *rows;  /* NULL until the layout is known */
-    size_t titles;          /* skipped so far */
-    size_t head_size;       /* bytes of the rows up to the header */
-    struct column *columns; /* NULL until the names are known */
-    size_t column_count, unnamed_count;
+    struct csv_rows *rows; /* NULL until the layout is known */
+    size_t titles;         /* skipped so far */
+    size_t head_size;      /* bytes of the rows up to the header */
+    struct csv_columns columns;
     bool has_head;
     struct buffer header; /* as it was written */
     bool padded;          /* The header has blanks after its separators, as in "a, b". */
@@ -43,6 +29,7 @@ struct csv {
     uint64_t surveyed_rows, surveyed_size;
     struct csv_row row; /* the latest */
     bool is_skipped, has_doubt, has_given_row;
+    bool differs_from_untyped; /* The latest object may, so csv_untyped must make its own. */
     struct error doubt;
     struct buffer object, untyped, scratch;
 };
@@ -73,13 +60,8 @@ void csv_destroy(struct csv *csv)
     if (csv == NULL) {
         return;
     }
-    for (size_t i = 0; i < csv->column_count; i++) {
-        free(csv->columns[i].name);
-        free(csv->columns[i].written);
-        free(csv->columns[i].label);
-    }
     free(csv->own_survey.columns);
-    free(csv->columns);
+    csv_columns_finish(&csv->columns);
     csv_rows_destroy(csv->rows);
     buffer_finish(&csv->header);
     buffer_finish(&csv->object);
@@ -108,7 +90,7 @@ static struct bytes cell_text(const struct csv *csv, const struct csv_row *row, 
 
 static void decide_notation(const struct csv *csv, struct column *column)
 {
-    const struct column_survey *survey = &csv->survey->columns[column - csv->columns];
+    const struct column_survey *survey = &csv->survey->columns[column - csv->columns.items];
     column->notation = column_survey_decide(survey, column->use, csv->options.choices.decimal,
                                             csv->layout.separator);
     column->numbers =
@@ -123,7 +105,7 @@ static void decide_notation(const struct csv *csv, struct column *column)
 static void learn_from_cell(struct csv *csv, struct column *column, struct bytes text,
                             enum numeral kind)
 {
-    struct column_survey *survey = &csv->survey->columns[column - csv->columns];
+    struct column_survey *survey = &csv->survey->columns[column - csv->columns.items];
     unsigned given = survey->numerals & column->numbers;
     bool had_comma = column->notation == NOTATION_COMMA;
     column_survey_note(survey, text, kind, csv->row.line);
@@ -154,8 +136,9 @@ static void doubt_numeral(struct csv *csv, const struct column *column, struct b
 
 static void append_value(struct csv *csv, size_t index)
 {
-    struct column *column = &csv->columns[index];
+    struct column *column = &csv->columns.items[index];
     const struct bytes text = cell_text(csv, &csv->row, index, column->trims);
+    csv->differs_from_untyped |= column->declared != NULL || column->use > USE_IGNORED;
     if (text.size == 0) {
         buffer_append_text(&csv->object, "null");
         return;
@@ -168,6 +151,7 @@ static void append_value(struct csv *csv, size_t index)
         (kind & ~(unsigned)(NUMERAL_WHOLE | NUMERAL_POINT)) != 0) {
         doubt_numeral(csv, column, text);
     }
+    csv->differs_from_untyped |= kind != NUMERAL_NONE && (kind & column->numbers & (NUMERAL_WHOLE | NUMERAL_POINT)) == 0;
     if ((kind & column->numbers) != 0) {
         size_t quotes = column->use == USE_CAST;
         buffer_append(&csv->object, "\"", quotes);
@@ -185,7 +169,7 @@ static void append_untyped(struct csv *csv, size_t index)
 {
     const struct csv_cell *cell = &csv->row.cells[index];
     struct buffer *out = &csv->untyped;
-    enum cell_type type = csv->columns[index].header_type;
+    enum cell_type type = csv->columns.items[index].header_type;
     const struct bytes bare = cell_text(csv, &csv->row, index, false);
     if (bare.size == 0) {
         buffer_append_text(out, "null");
@@ -208,8 +192,8 @@ static void append_untyped(struct csv *csv, size_t index)
 /* Both are hints: the cells are passed on as they are written. */
 static void warn_at_end(const struct csv *csv)
 {
-    for (size_t i = 0; i < csv->column_count; i++) {
-        const struct column *column = &csv->columns[i];
+    for (size_t i = 0; i < csv->columns.count; i++) {
+        const struct column *column = &csv->columns.items[i];
         const struct column_survey *survey = &csv->survey->columns[i];
         if (column->use == USE_ANY && (survey->numerals & column->numbers) != 0 &&
             survey->missing != NULL) {
@@ -231,185 +215,16 @@ static void warn_at_end(const struct csv *csv)
 
 /* ---- The header ---- */
 
-static int compare_names(const void *a, const void *b)
-{
-    return strcmp(((const struct column *)a)->name, ((const struct column *)b)->name);
-}
-
-static enum status check_names(const struct csv *csv, uint64_t line, struct error *error)
-{
-    enum status status = STATUS_OK;
-    struct column *sorted = memory_copy(csv->columns, csv->column_count * sizeof *sorted);
-    qsort(sorted, csv->column_count, sizeof *sorted, compare_names);
-    for (size_t i = 1; i < csv->column_count && status == STATUS_OK; i++) {
-        if (sorted[i].name_size > 0 && compare_names(&sorted[i - 1], &sorted[i]) == 0) {
-            status = line_error(error, line,
-                                "the header has the name %s twice; rename one of the columns, or "
-                                "give the names with --header a,b,c if this row is data",
-                                leat_utf8_excerpt(sorted[i].name, strlen(sorted[i].name)).text);
-        }
-    }
-    free(sorted);
-    return status;
-}
-
-static enum cell_type type_of_field(const struct csv *csv, struct bytes name, bool is_as_topic)
-{
-    const struct format *format = csv->options.types.format;
-    enum cell_type type =
-        format == NULL ? CELL_ANY : format_cell_type(format, (leat_bytes){name.data, name.size});
-    /* With semicolons the file writes numbers as the topic does. */
-    return type != CELL_DECIMAL_COMMA                    ? type
-           : is_as_topic && csv->layout.separator == ';' ? CELL_TEXT
-                                                         : CELL_ANY;
-}
-
-static char *json_name(struct bytes name, const char *after)
-{
-    AUTO(buffer_finish) struct buffer text = {0};
-    text_print_json(&text, name);
-    return memory_format("%s%s", buffer_text(&text), after);
-}
-
-static void add_column(struct csv *csv, struct bytes name)
-{
-    csv->columns[csv->column_count++] =
-        (struct column){json_name(name, ""), name.size,
-                        memory_format("%.*s", (int)name.size, (const char *)name.data),
-                        type_of_field(csv, name, true)};
-    csv->unnamed_count += name.size == 0 ? 1 : 0;
-}
-
-/* Of two sources that declare a column, the one with a text counts, which the other can still
-   convert. Returns whether the header has the name. */
-static bool declare_exactly(struct csv *csv, const struct declared_cell *declared)
-{
-    for (struct column *column = csv->columns; column < csv->columns + csv->column_count;
-         column++) {
-        if (strcmp(column->written, declared->name) == 0) {
-            const struct declared_cell *other = column->declared;
-            column->declared =
-                other == NULL || (declared->is_text && !other->is_cast) ? declared : other;
-            return true;
-        }
-    }
-    return false;
-}
-
-/* `folded` has the folded name of each column, or NULL if its own name has a meaning. */
-static enum status declare_loosely(struct csv *csv, const struct declared_cell *declared,
-                                   char *const *folded, uint64_t line, struct error *error)
-{
-    AUTO_FREE char *wanted = csv_fold_name(declared->name);
-    struct column *found = NULL;
-    for (size_t i = 0; i < csv->column_count; i++) {
-        if (folded[i] == NULL || strcmp(folded[i], wanted) != 0) {
-            continue;
-        }
-        if (found != NULL) {
-            return line_error(
-                error, line,
-                "both %.80s and %.80s of the header fit the column \"%.80s\"; declare "
-                "it as the header spells it",
-                found->name, csv->columns[i].name, declared->name);
-        }
-        found = &csv->columns[i];
-    }
-    if (found != NULL &&
-        (found->declared == NULL ||
-         (declared->is_text && strcmp(found->declared->name, declared->name) == 0))) {
-        found->declared = declared;
-    }
-    return STATUS_OK;
-}
-
-static enum status find_declared(struct csv *csv, uint64_t line, struct error *error)
-{
-    const struct cell_types *types = &csv->options.types;
-    AUTO_FREE bool *is_exact = memory_allocate((types->declared_count + 1) * sizeof *is_exact);
-    for (size_t i = 0; i < types->declared_count; i++) {
-        is_exact[i] = declare_exactly(csv, &types->declared[i]);
-    }
-    AUTO_FREE char **folded = memory_allocate(csv->column_count * sizeof *folded);
-    for (size_t i = 0; types->declared_count > 0 && i < csv->column_count; i++) {
-        const struct column *column = &csv->columns[i];
-        bool is_known = column->declared != NULL ||
-                        type_of_field(csv, bytes_of(column->written), false) != CELL_ANY;
-        folded[i] = is_known || column->name_size == 0 ? NULL : csv_fold_name(column->written);
-    }
-    enum status status = STATUS_OK;
-    for (size_t i = 0; i < types->declared_count && status == STATUS_OK; i++) {
-        status = is_exact[i] ? STATUS_OK
-                             : declare_loosely(csv, &types->declared[i], folded, line, error);
-    }
-    for (size_t i = 0; i < csv->column_count; i++) {
-        free(folded[i]);
-    }
-    return status;
-}
-
-static void find_use(const struct csv *csv, struct column *column)
-{
-    const struct declared_cell *declared = column->declared;
-    const struct bytes name = bytes_of(declared != NULL ? declared->name : column->written);
-    enum cell_type type = type_of_field(csv, name, false);
-    bool is_as_written = type == CELL_TEXT || (!csv->options.choices.has_decimal &&
-                                               type_of_field(csv, name, true) == CELL_TEXT);
-    column->label = declared != NULL ? json_name(name, ":") : memory_format("%s:", column->name);
-    if (csv->options.types.declares_all) {
-        column->use = USE_SAMPLED;
-    } else if (declared != NULL && declared->is_cast && type != CELL_CONVERTED) {
-        column->use = USE_CAST;
-    } else if (is_as_written || (type == CELL_ANY && declared != NULL && declared->is_text)) {
-        column->use = USE_TEXT;
-    } else if (declared != NULL || type == CELL_CONVERTED) {
-        column->use = USE_TYPED;
-    } else {
-        column->use = csv->options.types.ignores_others ? USE_IGNORED : USE_ANY;
-    }
-    bool is_declared = column->use == USE_TYPED && declared != NULL;
-    column->trims = is_declared || column->use == USE_SAMPLED;
-    column->has_booleans =
-        column->use == USE_SAMPLED || (is_declared && type == CELL_ANY && declared->is_boolean);
-}
-
 static bool has_own_header(const struct csv *csv)
 {
     return csv->options.choices.header == NULL || strcmp(csv->options.choices.header, "yes") == 0;
 }
 
-/* Takes the names of --header. With "no" they are those that the job declares. */
-static enum status add_given_columns(struct csv *csv, uint64_t line, struct error *error)
-{
-    const struct cell_types *types = &csv->options.types;
-    const char *names = csv->options.choices.header;
-    csv->columns =
-        memory_allocate((types->declared_count + strlen(names) + 1) * sizeof *csv->columns);
-    if (strcmp(names, "no") != 0) {
-        for (const char *at = names; at != NULL; at = *at == 0 ? NULL : at + 1) {
-            at += strspn(at, " ");
-            add_column(csv, (struct bytes){at, strcspn(at, ",")});
-            at += strcspn(at, ",");
-        }
-        return STATUS_OK;
-    }
-    for (size_t i = 0; i < types->declared_count; i++) {
-        if (!declare_exactly(csv, &types->declared[i])) {
-            add_column(csv, bytes_of(types->declared[i].name));
-        }
-    }
-    return csv->column_count > 0
-               ? STATUS_OK
-               : line_error(error, line,
-                            "--header no takes the columns that the job declares, but it declares "
-                            "none; give their names, as in --header a,b,c");
-}
-
 static void doubt_header(struct csv *csv, const struct csv_row *row)
 {
     size_t declared = 0;
-    for (size_t i = 0; i < csv->column_count; i++) {
-        declared += csv->columns[i].declared != NULL;
+    for (size_t i = 0; i < csv->columns.count; i++) {
+        declared += csv->columns.items[i].declared != NULL;
     }
     const struct cell_types *types = &csv->options.types;
     if (csv->options.choices.header != NULL || declared > 0) {
@@ -433,10 +248,10 @@ static void doubt_header(struct csv *csv, const struct csv_row *row)
 static enum status read_header(struct csv *csv, const struct csv_row *row, struct error *error)
 {
     if (has_own_header(csv)) {
-        csv->columns = memory_allocate(row->count * sizeof *csv->columns);
         for (size_t i = 0; i < row->count; i++) {
-            add_column(csv,
-                       csv_cell_unquoted(&row->cells[i], csv_cell_trimmed(row, i), &csv->scratch));
+            csv_columns_add(
+                &csv->columns,
+                csv_cell_unquoted(&row->cells[i], csv_cell_trimmed(row, i), &csv->scratch));
         }
         buffer_append(&csv->header, row->text, row->size);
     }
@@ -449,18 +264,16 @@ static enum status read_header(struct csv *csv, const struct csv_row *row, struc
              csv_separator_name(csv->layout.separator).text,
              csv_separator_name(csv->layout.rival).text);
     }
-    TRY(check_names(csv, row->line, error));
-    TRY(find_declared(csv, row->line, error));
+    TRY(csv_columns_bind(&csv->columns, row->line, error));
     if (csv->survey->columns == NULL) {
-        csv->survey->columns = memory_allocate(csv->column_count * sizeof *csv->survey->columns);
-        csv->survey->count = csv->column_count;
+        csv->survey->columns = memory_allocate(csv->columns.count * sizeof *csv->survey->columns);
+        csv->survey->count = csv->columns.count;
     }
-    if (csv->survey->count != csv->column_count) {
+    if (csv->survey->count != csv->columns.count) {
         return line_error(error, row->line, "the header changed after it was checked");
     }
-    for (size_t i = 0; i < csv->column_count; i++) {
-        find_use(csv, &csv->columns[i]);
-        decide_notation(csv, &csv->columns[i]);
+    for (size_t i = 0; i < csv->columns.count; i++) {
+        decide_notation(csv, &csv->columns.items[i]);
     }
     doubt_header(csv, row);
     return STATUS_OK;
@@ -468,9 +281,10 @@ static enum status read_header(struct csv *csv, const struct csv_row *row, struc
 
 const char *csv_declared_name(const struct csv *csv, const char *name)
 {
-    for (size_t i = 0; i < csv->column_count; i++) {
-        if (csv->columns[i].declared != NULL && strcmp(csv->columns[i].written, name) == 0) {
-            return csv->columns[i].declared->name;
+    for (size_t i = 0; i < csv->columns.count; i++) {
+        if (csv->columns.items[i].declared != NULL &&
+            strcmp(csv->columns.items[i].written, name) == 0) {
+            return csv->columns.items[i].declared->name;
         }
     }
     return NULL;
@@ -501,22 +315,22 @@ static enum status check_encoding(const struct csv *csv, const struct csv_row *r
 /* Spreadsheets add empty columns without a name; pandas adds one for its index. */
 static bool is_left_out(const struct csv *csv, size_t index)
 {
-    return csv->columns[index].name_size == 0 && csv_cell_trimmed(&csv->row, index).size == 0;
+    return csv->columns.items[index].name_size == 0 && csv_cell_trimmed(&csv->row, index).size == 0;
 }
 
 static enum status check_cells(const struct csv *csv, struct error *error)
 {
     const struct csv_row *row = &csv->row;
-    if (row->count != csv->column_count) {
+    if (row->count != csv->columns.count) {
         return line_error(error, row->line,
                           "the row has %zu cell%s, but %s has %zu; the separator is %s "
                           "(--separator), and a cell that holds it needs quotes",
                           row->count, row->count == 1 ? "" : "s",
-                          has_own_header(csv) ? "the header" : "--header", csv->column_count,
+                          has_own_header(csv) ? "the header" : "--header", csv->columns.count,
                           csv_separator_name(csv->layout.separator).text);
     }
-    for (size_t i = 0; csv->unnamed_count > 1 && i < row->count; i++) {
-        if (csv->columns[i].name_size == 0 && !is_left_out(csv, i)) {
+    for (size_t i = 0; csv->columns.unnamed_count > 1 && i < row->count; i++) {
+        if (csv->columns.items[i].name_size == 0 && !is_left_out(csv, i)) {
             return line_error(error, row->line,
                               "cell %zu is filled, but the header gives its column no name", i + 1);
         }
@@ -526,8 +340,8 @@ static enum status check_cells(const struct csv *csv, struct error *error)
 
 static void survey_row(struct csv *csv)
 {
-    for (size_t i = 0; !csv->is_skipped && i < csv->column_count; i++) {
-        const struct column *column = &csv->columns[i];
+    for (size_t i = 0; !csv->is_skipped && i < csv->columns.count; i++) {
+        const struct column *column = &csv->columns.items[i];
         const struct bytes text = cell_text(csv, &csv->row, i, column->trims);
         if (text.size > 0 && column->use != USE_TEXT) {
             column_survey_note(&csv->survey->columns[i], text, numeral_of(text), csv->row.line);
@@ -538,10 +352,11 @@ static void survey_row(struct csv *csv)
 static struct bytes make_object(struct csv *csv)
 {
     csv->object.size = 0;
-    for (size_t i = 0; i < csv->column_count; i++) {
+    csv->differs_from_untyped = csv->padded;
+    for (size_t i = 0; i < csv->columns.count; i++) {
         if (!is_left_out(csv, i)) {
             buffer_append(&csv->object, csv->object.size == 0 ? "{" : ",", 1);
-            buffer_append_text(&csv->object, csv->columns[i].label);
+            buffer_append_text(&csv->object, csv->columns.items[i].label);
             append_value(csv, i);
         }
     }
@@ -551,11 +366,14 @@ static struct bytes make_object(struct csv *csv)
 
 struct bytes csv_untyped(struct csv *csv)
 {
+    if (!csv->differs_from_untyped) {
+        return (struct bytes){csv->object.data, csv->object.size};
+    }
     csv->untyped.size = 0;
-    for (size_t i = 0; i < csv->column_count; i++) {
+    for (size_t i = 0; i < csv->columns.count; i++) {
         if (!is_left_out(csv, i)) {
             buffer_append(&csv->untyped, csv->untyped.size == 0 ? "{" : ",", 1);
-            buffer_append_text(&csv->untyped, csv->columns[i].name);
+            buffer_append_text(&csv->untyped, csv->columns.items[i].name);
             buffer_append(&csv->untyped, ":", 1);
             append_untyped(csv, i);
         }
@@ -571,7 +389,7 @@ struct bytes csv_untyped(struct csv *csv)
 static bool repeats_header(const struct csv *csv, const struct csv_row *row)
 {
     size_t mark = mark_size(row->text, row->size);
-    if (csv->column_count == 1 || csv->header.size == 0 || row->count != csv->column_count) {
+    if (csv->columns.count == 1 || csv->header.size == 0 || row->count != csv->columns.count) {
         return false;
     }
     if (bytes_equal((struct bytes){row->text + mark, row->size - mark},
@@ -581,9 +399,9 @@ static bool repeats_header(const struct csv *csv, const struct csv_row *row)
     for (size_t i = 0; i < row->count; i++) {
         struct bytes name = csv_cell_trimmed(row, i);
         mark = mark_size(name.data, name.size);
-        if (name.size - mark != csv->columns[i].name_size ||
-            strncmp((const char *)name.data + mark, csv->columns[i].written, name.size - mark) !=
-                0) {
+        if (name.size - mark != csv->columns.items[i].name_size ||
+            strncmp((const char *)name.data + mark, csv->columns.items[i].written,
+                    name.size - mark) != 0) {
             return false;
         }
     }
@@ -621,7 +439,7 @@ static enum status find_role(struct csv *csv, struct window *window)
 {
     const struct csv_row *row = &csv->row;
     csv->is_skipped = repeats_header(csv, row);
-    if (csv->is_skipped || csv->options.choices.total == TOTAL_KEEP || csv->column_count == 1 ||
+    if (csv->is_skipped || csv->options.choices.total == TOTAL_KEEP || csv->columns.count == 1 ||
         !csv_looks_like_total(row)) {
         return STATUS_OK;
     }
@@ -655,6 +473,7 @@ static enum status find_layout(struct csv *csv, const struct window *window, str
                                          &csv->layout, error);
     if (status == STATUS_OK) {
         csv->rows = csv_rows_create(csv->layout.separator);
+        csv->columns = (struct csv_columns){&csv->options, csv->layout.separator};
     }
     return status;
 }
@@ -679,9 +498,11 @@ static enum status read_head(struct csv *csv, struct window *window, struct erro
         }
         TRY(check_encoding(csv, &row, error));
         bool is_data = !has_own_header(csv);
-        TRY(is_data && csv->columns == NULL ? add_given_columns(csv, row.line, error) : STATUS_OK);
-        csv->has_head =
-            row.filled > 0 && (csv->titles == csv->layout.titles || row.count == csv->column_count);
+        TRY(is_data && csv->columns.count == 0
+                ? csv_columns_add_given(&csv->columns, row.line, error)
+                : STATUS_OK);
+        csv->has_head = row.filled > 0 &&
+                        (csv->titles == csv->layout.titles || row.count == csv->columns.count);
         if (csv->has_head && is_data) {
             put_back(window, &row);
         }
@@ -701,7 +522,8 @@ static enum status read_head(struct csv *csv, struct window *window, struct erro
 /* With one column, writers quote an empty cell to tell it from a blank line. */
 static bool is_blank(const struct csv *csv, const struct csv_row *row)
 {
-    return row->filled == 0 && !(csv->column_count == 1 && row->count == 1 && row->cells[0].quoted);
+    return row->filled == 0 &&
+           !(csv->columns.count == 1 && row->count == 1 && row->cells[0].quoted);
 }
 
 static enum status refuse_doubt(const struct csv *csv, struct error *error)
@@ -725,7 +547,7 @@ static enum status read_row(struct csv *csv, struct window *window, struct error
         if (csv->has_doubt && !gives_all) {
             return refuse_doubt(csv, error);
         }
-        if (!csv->is_skipped || (gives_all && csv->row.count == csv->column_count)) {
+        if (!csv->is_skipped || (gives_all && csv->row.count == csv->columns.count)) {
             return check_cells(csv, error);
         }
     }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A *survey* holds what the cells of each column have shown, and that decides the column's notation.
+ * A *survey* holds what the cells of each column have shown, which decides the column's notation.
  * One cell cannot: 1.300 is 1300 beside 12,5 and 1.3 beside 12.5, and 10001 is a code beside 00501.
  * An input that can be read twice is surveyed whole before its first record is made.
  */

@@ -35,8 +35,8 @@ void reader_close(struct reader *reader);
  * STATUS_BAD_RECORD names the line. STATUS_FATAL: I/O. */
 enum status reader_next(struct reader *reader, int timeout_ms, struct record_input *record,
                         uint64_t *line, struct error *error);
-/** Returns the last record as csv_untyped has it. Stored checksums are made of this, so that an edit
- *  of the job and a later row leave them valid. */
+/** Returns the last record as csv_untyped has it. Stored checksums are made of this, so that an
+ *  edit of the job and a later row leave them valid. */
 struct record_input reader_untyped(struct reader *reader, const struct record_input *record);
 /** These two are as csv_is_skipped and csv_doubt, for any format. */
 bool reader_is_skipped(const struct reader *reader);

@@ -31,7 +31,7 @@ static void mark(const struct files *files, const struct file *file, struct pref
 
 /* ---- Passes ---- */
 
-/* A part of an object or of an array is not JSON, while a part of a number or of a row is one too. */
+/* Half an object or array is not JSON, while half a number or a row looks whole. */
 static bool is_whole_json(const struct file *file, struct bytes value)
 {
     const char *text = value.data;

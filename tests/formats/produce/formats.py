@@ -132,7 +132,8 @@ class Csv(Case):
     def test_input_that_is_read_once_is_refused_where_a_cell_changes_the_meaning_of_earlier_ones(self):
         self.reads(None, "a;b\n007;1,5\n12;1.300\n", ['{"a":"007","b":1.5}', '{"a":"12","b":1300}'], "--format", "csv")
         self.reads(None, "a;b\n12;1.300\n007;1,5\n", ['{"a":"12","b":1300}', '{"a":"007","b":1.5}'], "--format", "csv", "-")
-        for content, options, part in (("a;b\n12;x\n007;y\n", [], "- for standard input"), ("a;b\n1;x\n1.300;y\n", [], "--decimal"),
+        for content, options, part in (("a;b\n12;x\n007;y\n", [], "- for standard input"),
+                                       ("a;b\n1;x\n1.300;y\n", [], "--decimal"),
                                        ("a;b\n52.130;x\n52.13;y\n", ["--decimal", "comma"], "- for standard input"),
                                        ("a;b\nx;1\nTotal;1\n", [], "--total")):
             done = self.broker.load("--format", "csv", *options, stdin=content)

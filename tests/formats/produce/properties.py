@@ -110,7 +110,8 @@ def local_csv_file(rng):
     columns = []
     for _ in range(3):
         group, sign = rng.choice([".,", ",.", " ,", "'.", "\u00a0,"])
-        numbers = [(rng.randrange(-10 ** 7, 10 ** 7) // 10 ** rng.randrange(7), rng.choice(["", "", ".5", ".125"])) for _ in range(20)]
+        numbers = [(rng.randrange(-10 ** 7, 10 ** 7) // 10 ** rng.randrange(7), rng.choice(["", "", ".5", ".125"]))
+                   for _ in range(20)]
         numbers.insert(rng.randrange(20), (1234, ".25"))
         columns.append([(f"{whole:,}{fraction}".translate({ord(","): group, ord("."): sign}), Number(f"{whole}{fraction}"))
                         for whole, fraction in numbers])

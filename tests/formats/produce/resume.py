@@ -58,7 +58,8 @@ class Files(Case):
 
     def test_a_last_line_without_its_newline_must_be_whole(self):
         for name, half in (("a", "1\n2"), ("b", '1\n{"n":2'), ("c.csv", "n,m\n1,2")):
-            self.assertRegex(self.load(self.job.write_file(name, half), code=1), "line 2: it has no newline.*--finished.*nothing was")
+            self.assertRegex(self.load(self.job.write_file(name, half), code=1),
+                             "line 2: it has no newline.*--finished.*nothing was")
         self.load(self.job.write_file("b", '1\n{"n":2}'))
         self.load("a", "--finished")
         self.load("a", "b")
