@@ -151,7 +151,8 @@ static void append_value(struct csv *csv, size_t index)
         (kind & ~(unsigned)(NUMERAL_WHOLE | NUMERAL_POINT)) != 0) {
         doubt_numeral(csv, column, text);
     }
-    csv->differs_from_untyped |= kind != NUMERAL_NONE && (kind & column->numbers & (NUMERAL_WHOLE | NUMERAL_POINT)) == 0;
+    csv->differs_from_untyped |=
+        kind != NUMERAL_NONE && (kind & column->numbers & (NUMERAL_WHOLE | NUMERAL_POINT)) == 0;
     if ((kind & column->numbers) != 0) {
         size_t quotes = column->use == USE_CAST;
         buffer_append(&csv->object, "\"", quotes);

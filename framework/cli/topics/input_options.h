@@ -40,7 +40,7 @@ struct input_options {
     bool any_csv;
 };
 
-/** Checks what the caller has set, and adds the other options of the layout. Returns an exit code. */
+/** Checks what the caller has set, and adds the options of the layout. Returns an exit code. */
 int input_options_parse(const struct command_line *line, struct input_options *options);
 /** Sets all options, for a command whose --json is about its output. Returns an exit code. */
 int input_options_parse_files(const struct command_line *line, struct input_options *options);
