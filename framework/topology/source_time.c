@@ -30,6 +30,11 @@ static bool has_digit(leat_bytes text)
     return false;
 }
 
+static const char *see_declare(const struct config_source *source)
+{
+    return source->row.columns.count > 0 ? WIRE_FORMS_SEE_DECLARE : "";
+}
+
 static struct leat_words advise(const struct config_source *source, const leat_json_field *field,
                                 leat_time_result result)
 {
@@ -51,10 +56,11 @@ static struct leat_words advise(const struct config_source *source, const leat_j
     }
     if (source->timestamp_format == NULL && field->kind == LEAT_JSON_STRING &&
         has_digit(field->text)) {
-        return wording_format("; dates of another form need %s",
-                              wording_source_key(source->name, "timestamp_format").text);
+        return wording_format("; dates of another form need %s%s",
+                              wording_source_key(source->name, "timestamp_format").text,
+                              see_declare(source));
     }
-    return (struct leat_words){""};
+    return wording_format("%s", see_declare(source));
 }
 
 static struct leat_words name_time(const struct config_source *source)
@@ -138,9 +144,9 @@ static enum status check_small(const struct config_source *source, struct source
     if (ms >= seconds_from && !reading.has_time) {
         return refuse(
             source, field,
-            wording_format("; that looks like seconds: %s, or %s if it is a time in 1970",
+            wording_format("; that looks like seconds: %s, or %s if it is a time in 1970%s",
                            wording_advise_source(source->name, "timestamp_unit", "s").text,
-                           wording_either("to \"ms\"", "'ms'"))
+                           wording_either("to \"ms\"", "'ms'"), see_declare(source))
                 .text,
             error);
     }

@@ -109,7 +109,7 @@ class Files(harness.TestCase):
                          ({"id": 1, "seen": "2024-05-31"}, "x", rows[1]["odd"]))
 
     def test_each_proposed_watermark_is_valid_and_covers_the_disorder(self):
-        rows = [{"end": f"2024-05-01T10:0{minute}:00Z", "meta": {"sent": f"2024-05-0{day}"}} for minute, day in [(5, 1), (0, 2)]]
+        rows = [{"end": f"2024-05-01T10:0{minute}:00Z", "meta": {"sent": f"2{day}.05.2024"}} for minute, day in [(5, 1), (0, 2)]]
         statement = self.declare("a.json", harness.json_lines(rows))
         proposals = re.findall(r"-- (WATERMARK .*?),", statement)
         self.assertEqual(proposals, ["WATERMARK FOR \"end\" AS \"end\" - INTERVAL '5' MINUTE",
@@ -159,9 +159,11 @@ class Files(harness.TestCase):
                 self.assertIn(message, self.job.execute("declare", self.job.write_file(name, content), *words, code=code).stderr)
 
     def test_a_value_that_does_not_fit_names_the_command(self):
-        self.job.write_file("a.sql", "CREATE SOURCE a (n INT, d DATE); SELECT * FROM a;")
-        for row in ({"n": "NA"}, {"d": "31.05.2024"}, {"d": 20240531}):
-            done = self.job.execute("try", "a.sql", self.job.write_file("a.json", harness.json_lines([row])), code=1)
+        self.job.write_file("a.sql", "CREATE SOURCE a (n INT, d DATE, r ROW<a INT>, t TIMESTAMP, WATERMARK FOR t AS t); "
+                                     "SELECT * FROM a;")
+        for row in ({"n": "NA"}, {"d": "31.05.2024"}, {"d": 20240531}, {"r": 1}, {"t": "31.05.2024"}, {"t": 1714557600}):
+            self.job.write_file("a.json", harness.json_lines([{"t": "2024-05-01", **row}]))
+            done = self.job.execute("try", "a.sql", "a.json", code=1)
             self.assertIn("topology declare", done.stderr)
 
 
