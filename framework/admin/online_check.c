@@ -152,6 +152,9 @@ enum status online_check(const struct program *program, struct error_list *mista
     if (status == STATUS_OK && !topics.begun) {
         status = output_keys_check(program->graph, broker, false, error);
     }
+    if (status == STATUS_OK) {
+        status = prepare_check_creation(program, broker, &topics, error);
+    }
     *compatibility = topics.compatibility;
     topics.compatibility = (struct compatibility){0};
     prepare_finish(&topics);

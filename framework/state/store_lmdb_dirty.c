@@ -58,7 +58,9 @@ void lmdb_dirty_count(struct lmdb_store *store)
     size_t changed = (dirty->marked + dirty->marked / 4 + dirty->unmarked) * now.scale;
     size_t added = now.all > dirty->first_pages ? now.all - dirty->first_pages : 0;
     size_t pages = changed + added + (changed < now.branches ? changed : now.branches);
-    size_t size = (pages < now.all ? pages : now.all) << PAGE_SIZE_BITS;
+    /* A table that becomes empty gives up its page, whose copy stays until the commit. */
+    size_t most = now.all > dirty->marked ? now.all : dirty->marked;
+    size_t size = (pages < most ? pages : most) << PAGE_SIZE_BITS;
     store->base.page_memory = size > store->base.page_memory ? size : store->base.page_memory;
     dirty->size = size;
     dirty->uncounted = 0;

@@ -142,7 +142,7 @@ static const struct refused refused[] = {
     {"fetch.max.bytes", "use \"broker.prefetch\""},
     {"message.max.bytes", "Leat sets it, so that values of 16 MiB fit"},
     {"partition.assignment.strategy", "Leat sets it (range): tasks need their partitions together"},
-    {"group.protocol*", "Leat speaks the classic protocol alone"},
+    {"group.protocol*", "Leat sets it (classic)"},
     {"group.remote.assignor", "Leat speaks the classic protocol alone"},
     {"partitioner", "use \"sinks.NAME.partitioner\", where \"crc32\" is librdkafka's default"},
     {"partitioner_cb", "use \"sinks.NAME.partitioner\" or \"sinks.NAME.partition\""},

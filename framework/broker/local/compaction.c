@@ -13,6 +13,7 @@
 
 enum {
     DIRTY_LEAST = 16 << 20,   /* a pass is not worth less */
+    DIRTY_LEFT = 16 << 20,    /* A process leaves no more in a topic, beside its compacted size. */
     SCAN_SIZE = 1 << 20,      /* read in one step */
     REWRITE_SIZE = 512 << 10, /* rewritten in one write transaction */
     REWRITE_BATCHES = 1024,
@@ -34,7 +35,9 @@ struct local_compaction {
     struct local_environment *environment;
     uint32_t topic;
     int32_t partition;
+    int32_t partition_count;
     int64_t delete_retention_ms;
+    bool is_ending; /* The process ends, so only an overdue pass is made. */
     enum stage stage;
     int64_t next;  /* offset where the stage goes on */
     int64_t until; /* the pass covers the log below it */
@@ -45,15 +48,15 @@ struct local_compaction {
 };
 
 struct local_compaction *local_compaction_create(struct local_environment *environment,
-                                                 uint32_t topic, int32_t partition,
-                                                 int64_t delete_retention_ms)
+                                                 const struct local_topic *topic, int32_t partition)
 {
     ensure(environment != NULL && partition >= 0);
     struct local_compaction *compaction = memory_allocate(sizeof *compaction);
     compaction->environment = environment;
-    compaction->topic = topic;
+    compaction->topic = topic->id;
     compaction->partition = partition;
-    compaction->delete_retention_ms = delete_retention_ms;
+    compaction->partition_count = topic->partition_count;
+    compaction->delete_retention_ms = topic->delete_retention_ms;
     compaction->commits = local_commits(environment) - 1;
     return compaction;
 }
@@ -166,8 +169,11 @@ static enum status idle_step(struct local_compaction *compaction, bool *more, st
                                              compaction->partition, &row, error);
     local_read_end(environment, txn);
     compaction->commits = commits;
-    if (status != STATUS_OK || row.size - row.clean_size < DIRTY_LEAST + row.clean_size / 2) {
-        return status;
+    TRY(status);
+    if (row.size - row.clean_size < (compaction->is_ending
+                                         ? DIRTY_LEFT / compaction->partition_count + row.clean_size
+                                         : DIRTY_LEAST + row.clean_size / 2)) {
+        return STATUS_OK;
     }
     table_resize(compaction, SLOTS_LEAST);
     compaction->next = row.clean_end > row.start ? row.clean_end : row.start;
@@ -438,6 +444,12 @@ static enum status rewrite_step(struct local_compaction *compaction, struct erro
     local_builder_finish(&slice.builder);
     free(slice.bases);
     return status;
+}
+
+void local_compaction_note_end(struct local_compaction *compaction)
+{
+    compaction->is_ending = true;
+    compaction->commits = local_commits(compaction->environment) - 1;
 }
 
 enum status local_compaction_step(struct local_compaction *compaction, bool *more,

@@ -13,15 +13,17 @@
 #ifndef LEAT_BROKER_LOCAL_COMPACTION_H
 #define LEAT_BROKER_LOCAL_COMPACTION_H
 
-#include "broker/local/environment.h"
+#include "broker/local/topic.h"
 
 struct local_compaction;
 
 /** For one partition; costs nothing until the first pass. */
 struct local_compaction *local_compaction_create(struct local_environment *environment,
-                                                 uint32_t topic, int32_t partition,
-                                                 int64_t delete_retention_ms);
+                                                 const struct local_topic *topic,
+                                                 int32_t partition);
 void local_compaction_destroy(struct local_compaction *compaction);
+/** From now on, a pass begins if the next process would otherwise inherit too much. */
+void local_compaction_note_end(struct local_compaction *compaction);
 /** One short step. *more: call again soon. STATUS_NOT_FOUND: the topic is gone. */
 enum status local_compaction_step(struct local_compaction *compaction, bool *more,
                                   struct error *error);

@@ -360,8 +360,7 @@ static void settle(struct local_producer *local)
         ensure(stage->builder.records > 0);
         stage->last_offset = stage->base + stage->builder.records - 1;
         if (target->topic.compacted) {
-            local_upkeep_wrote(local->environment->upkeep, target->topic.id, each->partition,
-                               target->topic.delete_retention_ms);
+            local_upkeep_wrote(local->environment->upkeep, &target->topic, each->partition);
         }
     }
     transaction_clear(local);

@@ -243,21 +243,20 @@ static bool compact(struct local_upkeep *upkeep)
     return any;
 }
 
-void local_upkeep_wrote(struct local_upkeep *upkeep, uint32_t topic, int32_t partition,
-                        int64_t delete_retention_ms)
+void local_upkeep_wrote(struct local_upkeep *upkeep, const struct local_topic *topic,
+                        int32_t partition)
 {
     ensure(partition >= 0);
     ensure(pthread_mutex_lock(&upkeep->mutex) == 0);
     size_t at = 0;
     while (at < upkeep->owned_count &&
-           (upkeep->owned[at].topic != topic || upkeep->owned[at].partition != partition)) {
+           (upkeep->owned[at].topic != topic->id || upkeep->owned[at].partition != partition)) {
         at++;
     }
     if (at == upkeep->owned_count) {
         upkeep->owned = memory_resize(upkeep->owned, (at + 1) * sizeof *upkeep->owned);
         upkeep->owned[at] = (struct owned){
-            topic, partition,
-            local_compaction_create(upkeep->environment, topic, partition, delete_retention_ms)};
+            topic->id, partition, local_compaction_create(upkeep->environment, topic, partition)};
         upkeep->owned_count += 1;
     }
     ensure(pthread_mutex_unlock(&upkeep->mutex) == 0);
@@ -325,6 +324,16 @@ struct local_upkeep *local_upkeep_start(struct local_environment *environment)
     return upkeep;
 }
 
+/* A process of under a second has had no step yet, and neither will the next one. */
+static void compact_last(struct local_upkeep *upkeep)
+{
+    for (size_t i = 0; i < upkeep->owned_count; i++) {
+        local_compaction_note_end(upkeep->owned[i].compaction);
+    }
+    while (!upkeep->environment->temporary && compact(upkeep)) {
+    }
+}
+
 void local_upkeep_stop(struct local_upkeep *upkeep)
 {
     ensure(pthread_mutex_lock(&upkeep->mutex) == 0);
@@ -333,6 +342,7 @@ void local_upkeep_stop(struct local_upkeep *upkeep)
     ensure(pthread_mutex_unlock(&upkeep->mutex) == 0);
     ensure(pthread_join(upkeep->thread, NULL) == 0);
     ensure(upkeep->owned_count == 0 || upkeep->owned != NULL);
+    compact_last(upkeep);
     for (size_t i = 0; i < upkeep->owned_count; i++) {
         local_compaction_destroy(upkeep->owned[i].compaction);
     }

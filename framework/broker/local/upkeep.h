@@ -13,17 +13,18 @@
 #include <stdint.h>
 
 struct local_environment;
+struct local_topic;
 struct local_upkeep;
 
 struct local_upkeep *local_upkeep_start(struct local_environment *environment);
-/** Ends the thread and frees it. Bounded by one step. */
+/** Ends the thread, finishes the compactions that are under way or overdue, and frees it. */
 void local_upkeep_stop(struct local_upkeep *upkeep);
 /** Renews the lease of this member from now on. Any thread, as below. */
 void local_upkeep_enlist(struct local_upkeep *upkeep, const char *group, const char *member,
                          int64_t session_ms);
 void local_upkeep_discharge(struct local_upkeep *upkeep, const char *member);
 /** This process has appended to a compacted partition: it owns the compaction. */
-void local_upkeep_wrote(struct local_upkeep *upkeep, uint32_t topic, int32_t partition,
-                        int64_t delete_retention_ms);
+void local_upkeep_wrote(struct local_upkeep *upkeep, const struct local_topic *topic,
+                        int32_t partition);
 
 #endif

@@ -872,6 +872,17 @@ enum status prepare_survey(const struct program *program, struct broker *broker,
     return status;
 }
 
+enum status prepare_check_creation(const struct program *program, struct broker *broker,
+                                   const struct prepared_topics *topics, struct error *error)
+{
+    for (uint32_t t = 0; t < program->graph->topic_count; t++) {
+        struct internal_topic wanted = {program->config, &program->graph->topics[t],
+                                        topics->items[t].partition_count, .only_checks = true};
+        TRY(topics->items[t].missing ? internal_topic_create(&wanted, broker, error) : STATUS_OK);
+    }
+    return STATUS_OK;
+}
+
 enum status prepare_create(const struct program *program, struct broker *broker, bool ends,
                            struct prepared_topics *topics, struct error *error)
 {

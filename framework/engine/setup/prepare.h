@@ -27,6 +27,9 @@ struct prepared_topics {
 enum status prepare_survey(const struct program *program, struct broker *broker,
                            struct change_options options, struct prepared_topics *topics,
                            struct error *error);
+/** After prepare_survey: asks the broker whether it would create the missing topics. */
+enum status prepare_check_creation(const struct program *program, struct broker *broker,
+                                   const struct prepared_topics *topics, struct error *error);
 /** After prepare_survey: creates the missing topics. With `ends` it notes where the sources end. */
 enum status prepare_create(const struct program *program, struct broker *broker, bool ends,
                            struct prepared_topics *topics, struct error *error);

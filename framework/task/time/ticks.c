@@ -13,6 +13,8 @@
 #define NOT_STARTED INT64_MAX
 
 enum { STORED_SIZE = 21, FLAG_FIXED = 1, FLAG_AWAITED = 2, FLAG_EXCEEDED = 4 };
+/* A wall clock that goes back by more than this has been set. */
+enum { CLOCK_STEP_MS = 1000 };
 
 struct tick {
     leat_time_kind kind;
@@ -283,6 +285,9 @@ struct tick *ticks_next(struct instance *instance, leat_time_kind kind, int64_t 
         }
         if (!tick->fixed) {
             start_tick(instance, tick);
+        }
+        if (kind == LEAT_WALL_TIME && tick->next_ms - now_ms - tick->interval_ms > CLOCK_STEP_MS) {
+            tick->next_ms = one_interval_after(tick, now_ms);
         }
         int64_t own_ms = kind == LEAT_STREAM_TIME ? firing_time(tick, now_ms) : tick->next_ms;
         if (own_ms < *time_ms) {

@@ -3,7 +3,8 @@
  * Keeps the periodic timers (*ticks*) that one operator has set with leat_schedule.
  *
  * A tick of the wall clock is in memory only. It counts from the operator's init, and if several
- * intervals have passed, it fires once, with the newest time.
+ * intervals have passed, it fires once, with the newest time. If the clock is set back, the tick
+ * counts from the new time.
  *
  * A tick of event time counts from the first record, and is stored, so that no restart moves it.
  * Where only the records of one partition move the watermark, it skips missed intervals too. Any
@@ -11,7 +12,8 @@
  *
  * Invariants
  *  - A tick fires only once its first interval has begun.
- *  - Once it has fired, its next time never goes back. Skipping moves it by whole intervals.
+ *  - Once it has fired, its next time goes back only with the clock. Skipping moves it by whole
+ *    intervals.
  */
 #ifndef LEAT_TASK_TICKS_H
 #define LEAT_TASK_TICKS_H

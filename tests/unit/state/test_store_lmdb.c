@@ -506,6 +506,19 @@ Test(store_lmdb, page_memory_follows_the_changed_pages)
     }
 }
 
+Test(store_lmdb, page_memory_counts_the_page_of_each_emptied_table)
+{
+    enum { COUNT = 1000 };
+    const struct bytes key = {"k", 1};
+    ok(store_begin(store, &error));
+    for (int i = 0; i < COUNT; i++) {
+        ok(store_put(table, key, key, &error));
+        ok(store_remove(table, key, &error));
+    }
+    cr_assert_geq(store->page_memory, (size_t)COUNT * PAGE * 3 / 4);
+    ok(store_commit(store, &error));
+}
+
 Test(store_lmdb, tables_scans_and_snapshots_outlast_a_release_of_pages)
 {
     struct store_table *first = NULL;
