@@ -3,7 +3,7 @@ set(shortcuts fetch_queues.c fetch_wait.c pool.c redirect.c store_memory.c table
 list(TRANSFORM shortcuts PREPEND shortcuts/)
 set(kafka broker.c consumer.c counts.c error.c fence.c group.c group_metadata.c handle.c identity.c
     interruptions.c login.c members.c offset_sender.c offsets.c producer.c properties.c queue.c reader.c
-    rebootstrap.c refill.c refusal.c request.c shared.c slots.c token.c topics.c transaction.c ${shortcuts})
+    rebootstrap.c refill.c refusal.c renewal.c request.c shared.c slots.c token.c topics.c transaction.c ${shortcuts})
 list(TRANSFORM kafka PREPEND kafka/)
 set(local assign.c batch.c broker.c compaction.c consumer.c environment.c epoch.c group.c
     group_rows.c lock.c log.c membership.c offset_rows.c opening.c outside.c producer.c relay.c topic.c upkeep.c)

@@ -3,8 +3,8 @@
  * Broker Kafka: opening and closing; everything else is in the other files of this folder.
  *
  * One probe handle a process (read_uncommitted, no group, never creates a topic) asks and
- * administrates; a consumer and a producer have their own handles. Invariants: the probe lives as
- * long as the broker; what `lock` guards is named in handle.h; no librdkafka call is made
+ * administrates; a consumer and a producer have their own handles. Invariants: there is a probe as
+ * long as the broker lives; what `lock` guards is named in handle.h; no librdkafka call is made
  * while it is held.
  */
 #include "base/clock.h"
@@ -58,10 +58,6 @@ static void kafka_close(struct broker *base)
 {
     struct broker_kafka *broker = (struct broker_kafka *)base;
     bool all_closed = kafka_shared_close(broker);
-    if (broker->purged != NULL) {
-        rd_kafka_queue_destroy(broker->purged);
-    }
-    kafka_handle_close(&broker->probe);
     watchdog_stop();
     if (!all_closed || atomic_load(&broker->open_producers) > 0) {
         return; /* The callbacks of that handle may still use the rest. */
@@ -267,7 +263,7 @@ static enum status not_connected(const struct broker_kafka *broker, const char *
 /* Asks for metadata until somebody answers. */
 static enum status wait_connected(struct broker_kafka *broker, struct error *error)
 {
-    ensure(broker->probe.rk != NULL && kafka_bootstrap_servers(broker) != NULL);
+    ensure(broker->has_probe && kafka_bootstrap_servers(broker) != NULL);
     int64_t begun = clock_system_ms();
     bool told = false;
     for (;;) {
@@ -280,13 +276,13 @@ static enum status wait_connected(struct broker_kafka *broker, struct error *err
         }
         int64_t slice = rest < 500 ? rest : 500;
         const struct rd_kafka_metadata *metadata = NULL;
-        rd_kafka_resp_err_t code = rd_kafka_metadata(broker->probe.rk, 0, NULL, &metadata,
+        rd_kafka_resp_err_t code = rd_kafka_metadata(broker->probe->handle.rk, 0, NULL, &metadata,
                                                      kafka_timeout(slice < 1 ? 1 : slice));
         if (code == RD_KAFKA_RESP_ERR_NO_ERROR) {
             rd_kafka_metadata_destroy(metadata);
             return STATUS_OK;
         }
-        (void)rd_kafka_poll(broker->probe.rk, 0); /* It calls on_probe_error. */
+        (void)rd_kafka_poll(broker->probe->handle.rk, 0); /* It calls on_probe_error. */
         if (broker->failure.status != STATUS_OK) {
             *error = broker->failure;
             return error->status;
@@ -313,19 +309,11 @@ static enum status connect_probe(struct broker_kafka *broker,
             kafka_property(broker, KAFKA_PROBE, "sasl.oauthbearer.extensions", NULL);
         TRY(kafka_token_open(settings, extensions, &broker->token, error));
     }
-    /* A topic that has expired from the cache may return with another id. An import waits until
-       a suspended process has lost its session, and by then that has forgotten the old topics.
-       librdkafka asks again for what has expired, so a shorter time would cost requests. An answer
-       that is on its way during the suspension can still damage the cache. */
-    int cache_ms = kafka_timeout(broker->session_timeout_ms * 9 / 10);
-    const struct kafka_use use = {KAFKA_PROBE, .set_callbacks = set_probe_callbacks,
-                                  .cache_ms = kafka_damages_its_cache() ? cache_ms : 0};
-    TRY(kafka_handle_open(&broker->probe, broker, use, error));
+    TRY(kafka_probe_open(broker, set_probe_callbacks, error));
     if (broker->token != NULL) {
-        TRY(kafka_token_supply(broker->token, broker->probe.rk, error));
+        TRY(kafka_token_supply(broker->token, broker->probe->handle.rk, error));
     }
     kafka_refusal_warn(&broker->common);
-    broker->purged = rd_kafka_queue_new(broker->probe.rk);
     return wait_connected(broker, error);
 }
 

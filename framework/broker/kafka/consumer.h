@@ -17,6 +17,9 @@ struct kafka_consumer {
     struct kafka_refill refill; /* of that queue */
     struct kafka_slots slots;
     int64_t reader_partitions; /* The `partition_count` of a plain reader's options. */
+    struct kafka_use member_use;
+    rd_kafka_topic_partition_list_t *subscription; /* of the member */
+    int64_t probed_ms; /* When a new probe was last asked, while a handle was outworn. */
     char *group;
     char *instance_id;  /* or NULL */
     char *member_id;    /* of the last assignment */
@@ -47,9 +50,14 @@ struct kafka_consumer {
     size_t partition_count;
 };
 
+/** Destroys `queue`, and puts another one or NULL in its place. Other threads wake through it. */
+void kafka_consumer_swap_queue(struct kafka_consumer *consumer, rd_kafka_queue_t *queue);
 /** Joins the group in the background; sets `member`. */
 enum status kafka_group_join(struct kafka_consumer *consumer,
                              const struct consumer_options *options, struct error *error);
+/** Takes the next step towards a new `member`. It first loses its assignment, and is replaced when
+ *  the caller has given that back. */
+enum status kafka_group_renew(struct kafka_consumer *consumer, struct error *error);
 /** Assigns the slots that the member reads, each at its next offset. */
 enum status kafka_group_assign(struct kafka_consumer *consumer, struct error *error);
 enum status kafka_group_unassign(struct kafka_consumer *consumer, struct error *error);

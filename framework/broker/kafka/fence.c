@@ -6,13 +6,14 @@
  * length, so that a slow cluster is not asked again and again.
  *
  * A producer uses one handle for all of them. The request of a handle that was given up could
- * arrive after that of its successor, and fence it.
+ * arrive after that of its successor, and fence it. Only an outworn handle is worth that recovery.
  */
 #include "broker/kafka/fence.h"
 
 #include "base/clock.h"
 #include "base/log.h"
 #include "broker/kafka/error.h"
+#include "broker/kafka/shared.h"
 
 enum {
     FIRST_SLICE_MS = 40,
@@ -41,6 +42,10 @@ enum status kafka_fence(struct kafka_handle *handle, struct broker_kafka *broker
             return status != STATUS_RETRY
                        ? status
                        : error_set(error, STATUS_RETRY, ERROR_STOPPED, "fencing was given up");
+        }
+        if (kafka_handle_is_outworn(handle) && kafka_probe_supersedes(handle)) {
+            kafka_handle_close(handle);
+            TRY(kafka_handle_open(handle, broker, use, error));
         }
         int64_t waited_ms = clock_system_ms() - begin;
         if (waited_ms >= warn_ms) {

@@ -60,8 +60,9 @@ static uint32_t topic_hash(struct broker_kafka *broker, const char *name)
         kafka_shared_get_reader(broker, KAFKA_FORGETS_TOPICS, &shared, &ignored) != STATUS_OK) {
         return 0;
     }
-    const struct kafka_handle *handle = shared != NULL ? &shared->handle : &broker->probe;
     int timeout_ms = kafka_patience(broker, DESCRIBE_MS, shared != NULL ? KAFKA_CONNECT_TRIPS : 2);
+    shared = shared != NULL ? shared : kafka_probe_get(broker);
+    const struct kafka_handle *handle = &shared->handle;
     AUTO(kafka_request_finish)
     struct kafka_request request =
         kafka_request_begin_on(handle, RD_KAFKA_ADMIN_OP_ANY, timeout_ms);
@@ -84,12 +85,13 @@ static uint32_t topic_hash(struct broker_kafka *broker, const char *name)
 /* Returns 0 if the id is not told within the time. */
 static uint32_t cluster_hash(struct broker_kafka *broker, int timeout_ms)
 {
-    char *id = rd_kafka_clusterid(broker->probe.rk, timeout_ms);
+    AUTO(kafka_shared_release) struct kafka_shared *probe = kafka_probe_get(broker);
+    char *id = rd_kafka_clusterid(probe->handle.rk, timeout_ms);
     if (id == NULL) {
         return 0;
     }
     uint32_t hash = hash_crc32c(0, id, strlen(id));
-    rd_kafka_mem_free(broker->probe.rk, id);
+    rd_kafka_mem_free(probe->handle.rk, id);
     return hash;
 }
 

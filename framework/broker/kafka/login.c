@@ -21,10 +21,14 @@ void kafka_login_note_failure(struct kafka_login *login, const char *text, int64
     login->last_ms = now_ms;
 }
 
+bool kafka_login_precedes(int key)
+{
+    return key != SASL_HANDSHAKE && key != API_VERSIONS && key != SASL_AUTHENTICATE;
+}
+
 void kafka_login_note_answer(struct kafka_login *login, int key)
 {
-    if (login->first_ms != 0 && key != SASL_HANDSHAKE && key != API_VERSIONS &&
-        key != SASL_AUTHENTICATE) {
+    if (login->first_ms != 0 && kafka_login_precedes(key)) {
         login->first_ms = 0;
     }
 }

@@ -13,6 +13,7 @@
 #include "base/status.h"
 
 #include <stdatomic.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 /** All zero at first. Only login.c writes it. */
@@ -23,6 +24,8 @@ struct kafka_login {
 
 /** Takes librdkafka's text about a connection that has failed, at a monotonic time. */
 void kafka_login_note_failure(struct kafka_login *login, const char *text, int64_t now_ms);
+/** Returns whether a broker answers a request with this API key only after the login. */
+bool kafka_login_precedes(int key);
 /** Takes the API key of a request that a broker has answered. */
 void kafka_login_note_answer(struct kafka_login *login, int key);
 /** STATUS_FATAL with ERROR_DENIED once a series has lasted for a minute. */

@@ -39,11 +39,33 @@ static rd_kafka_resp_err_t ask_offsets(rd_kafka_t *rk, const struct broker_parti
     return code;
 }
 
-/* A new handle gets the time to connect, even if that takes several questions. */
-static void retire_if_lost(struct kafka_shared *shared, rd_kafka_resp_err_t code)
+/* Renews the metadata of all topics that a handle knows. False: no answer came in time. */
+static bool renew_metadata(struct kafka_shared *shared, int64_t answer_ms)
 {
-    if (shared != NULL && kafka_damages_its_cache() && code == RD_KAFKA_RESP_ERR__TIMED_OUT &&
-        clock_system_ms() - shared->opened_ms >= KAFKA_REQUEST_MS) {
+    int timeout_ms = kafka_patience(shared->handle.broker, answer_ms, 2);
+    int64_t begun = clock_system_ms();
+    const struct rd_kafka_metadata *metadata = NULL;
+    if (rd_kafka_metadata(shared->handle.rk, 0, NULL, &metadata, timeout_ms) !=
+        RD_KAFKA_RESP_ERR_NO_ERROR) {
+        return false;
+    }
+    rd_kafka_metadata_destroy(metadata);
+    return clock_system_ms() - begun <= timeout_ms;
+}
+
+/* librdkafka would ask a former leader until its cache expires, for 15 minutes. If a renewal might
+   damage the cache, the handle goes instead. A new one gets the time to connect, even if that takes
+   several questions. */
+static void forget_leaders(struct kafka_shared *shared, rd_kafka_resp_err_t code)
+{
+    enum { RENEWAL_MS = 250, YOUNG_MS = 1000 };
+    if (code == RD_KAFKA_RESP_ERR_NO_ERROR) {
+        return;
+    }
+    if (!kafka_damages_its_cache()) {
+        (void)renew_metadata(shared, RENEWAL_MS);
+    } else if (clock_system_ms() - shared->opened_ms >=
+               (code == RD_KAFKA_RESP_ERR__TIMED_OUT ? KAFKA_REQUEST_MS : YOUNG_MS)) {
         kafka_shared_retire(shared);
     }
 }
@@ -56,11 +78,13 @@ enum status kafka_list_offsets(struct broker_kafka *broker, bool uncommitted,
     if (!uncommitted || kafka_damages_its_cache()) {
         TRY(kafka_shared_get_reader(broker, uncommitted ? KAFKA_SEES_ALL : KAFKA_SEES_COMMITTED,
                                     &shared, error));
+    } else {
+        shared = kafka_probe_get(broker);
     }
     size_t at = 0;
-    rd_kafka_resp_err_t code = ask_offsets(shared != NULL ? shared->handle.rk : broker->probe.rk,
-                                           partitions, count, time, timeout_ms, offsets, &at);
-    retire_if_lost(shared, code);
+    rd_kafka_resp_err_t code =
+        ask_offsets(shared->handle.rk, partitions, count, time, timeout_ms, offsets, &at);
+    forget_leaders(shared, code);
     /* librdkafka also calls a partition missing while its metadata is stale, after an outage. */
     int32_t known = 0;
     for (size_t i = 0; i < count && kafka_error_missing(code); i++) {
@@ -115,7 +139,7 @@ enum status kafka_stable_ends(struct broker *base, const struct broker_partition
     rd_kafka_resp_err_t code =
         ask_offsets(committed->handle.rk, partitions, count, RD_KAFKA_OFFSET_END,
                     kafka_patience(kafka_of(base), KAFKA_FIGURES_MS, 2), ends, &failed);
-    retire_if_lost(committed, code);
+    forget_leaders(committed, code);
     return kafka_status(error, code, NULL, "ends of partitions");
 }
 
@@ -135,27 +159,16 @@ enum status kafka_offset_at(struct broker *base, const char *topic, int32_t part
 /* DeleteRecords looks up uncached leaders on the calling thread, and an answer that arrives just
    then frees the lookup under it. A probe whose cache expires early gets such answers often, so it
    first renews the metadata of all topics that it knows. False: no answer came in time. */
-static bool renew_leaders(struct broker_kafka *broker)
+static bool renew_leaders(struct kafka_shared *probe)
 {
-    if (!kafka_damages_its_cache()) {
-        return true;
-    }
     enum { ANSWER_MS = 1000 };
-    int timeout_ms = kafka_patience(broker, ANSWER_MS, 2);
-    int64_t begun = clock_system_ms();
-    const struct rd_kafka_metadata *metadata = NULL;
-    if (rd_kafka_metadata(broker->probe.rk, 0, NULL, &metadata, timeout_ms) !=
-        RD_KAFKA_RESP_ERR_NO_ERROR) {
-        return false;
-    }
-    rd_kafka_metadata_destroy(metadata);
-    return clock_system_ms() - begun <= timeout_ms;
+    return !kafka_damages_its_cache() || renew_metadata(probe, ANSWER_MS);
 }
 
 /* A leader answers DeleteRecords when all followers have reported the new start of the log. They do
    so with their next fetch, which can take replica.fetch.wait.max.ms (500 ms). */
-static void send_delete(struct broker_kafka *broker, const struct broker_position *positions,
-                        size_t count, rd_kafka_queue_t *answers)
+static void send_delete(rd_kafka_t *rk, const struct broker_position *positions, size_t count,
+                        rd_kafka_queue_t *answers)
 {
     rd_kafka_topic_partition_list_t *list = rd_kafka_topic_partition_list_new((int)count);
     for (size_t i = 0; i < count; i++) {
@@ -164,8 +177,8 @@ static void send_delete(struct broker_kafka *broker, const struct broker_positio
     }
     rd_kafka_DeleteRecords_t *records = rd_kafka_DeleteRecords_new(list);
     rd_kafka_AdminOptions_t *options =
-        kafka_request_options(broker, RD_KAFKA_ADMIN_OP_DELETERECORDS, KAFKA_REQUEST_MS);
-    rd_kafka_DeleteRecords(broker->probe.rk, &records, 1, options, answers);
+        kafka_request_options(rk, RD_KAFKA_ADMIN_OP_DELETERECORDS, KAFKA_REQUEST_MS);
+    rd_kafka_DeleteRecords(rk, &records, 1, options, answers);
     rd_kafka_AdminOptions_destroy(options);
     rd_kafka_DeleteRecords_destroy(records);
     rd_kafka_topic_partition_list_destroy(list);
@@ -190,32 +203,38 @@ static enum status take_deleted(rd_kafka_event_t *answer, struct error *error)
 enum status kafka_delete_records(struct broker *base, const char *topic, int32_t partition,
                                  int64_t before, struct error *error)
 {
-    rd_kafka_queue_t *queue = rd_kafka_queue_new(kafka_of(base)->probe.rk);
-    (void)renew_leaders(kafka_of(base)); /* The request has its own timeout. */
-    send_delete(kafka_of(base), &(struct broker_position){topic, partition, before}, 1, queue);
+    AUTO(kafka_shared_release) struct kafka_shared *probe = kafka_probe_get(kafka_of(base));
+    rd_kafka_queue_t *queue = rd_kafka_queue_new(probe->handle.rk);
+    (void)renew_leaders(probe); /* The request has its own timeout. */
+    send_delete(probe->handle.rk, &(struct broker_position){topic, partition, before}, 1, queue);
     rd_kafka_event_t *answer = rd_kafka_queue_poll(queue, KAFKA_REQUEST_MS + KAFKA_LATE_MS);
     enum status status = answer != NULL ? take_deleted(answer, error)
                                         : kafka_status(error, RD_KAFKA_RESP_ERR__TIMED_OUT, NULL,
                                                        "deleting records of %s", topic);
     rd_kafka_queue_destroy(queue);
+    if (status != STATUS_OK) {
+        (void)renew_metadata(probe, KAFKA_FIGURES_MS);
+    }
     return status;
 }
 
 enum status kafka_purge(struct broker *base, const struct broker_position *positions, size_t count,
                         struct error *error)
 {
+    AUTO(kafka_shared_release) struct kafka_shared *probe = kafka_probe_get(kafka_of(base));
     enum status status = STATUS_OK;
-    for (rd_kafka_event_t *answer;
-         (answer = rd_kafka_queue_poll(kafka_of(base)->purged, 0)) != NULL;) {
+    for (rd_kafka_event_t *answer; (answer = rd_kafka_queue_poll(probe->purged, 0)) != NULL;) {
+        atomic_fetch_sub(&probe->open_purges, 1);
         if (take_deleted(answer, error) != STATUS_OK) {
             status = error->status;
         }
     }
     /* After a long wait, as in a suspended process, an import may have replaced these topics. */
-    if (!renew_leaders(kafka_of(base))) {
+    if (!(status == STATUS_OK ? renew_leaders(probe) : renew_metadata(probe, KAFKA_FIGURES_MS))) {
         return kafka_status(error, RD_KAFKA_RESP_ERR__TIMED_OUT, NULL, "deleting records");
     }
-    send_delete(kafka_of(base), positions, count, kafka_of(base)->purged);
+    atomic_fetch_add(&probe->open_purges, 1);
+    send_delete(probe->handle.rk, positions, count, probe->purged);
     return status;
 }
 

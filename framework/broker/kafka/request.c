@@ -5,8 +5,8 @@
 
 enum { LONGEST_TIMEOUT_MS = 3600000 }; /* that librdkafka accepts */
 
-static rd_kafka_AdminOptions_t *make_options(rd_kafka_t *rk, rd_kafka_admin_op_t op,
-                                             int64_t timeout_ms)
+rd_kafka_AdminOptions_t *kafka_request_options(rd_kafka_t *rk, rd_kafka_admin_op_t op,
+                                               int64_t timeout_ms)
 {
     char words[128];
     rd_kafka_AdminOptions_t *options = rd_kafka_AdminOptions_new(rk, op);
@@ -16,31 +16,31 @@ static rd_kafka_AdminOptions_t *make_options(rd_kafka_t *rk, rd_kafka_admin_op_t
     return options;
 }
 
-rd_kafka_AdminOptions_t *kafka_request_options(struct broker_kafka *broker, rd_kafka_admin_op_t op,
-                                               int64_t timeout_ms)
-{
-    return make_options(broker->probe.rk, op, timeout_ms);
-}
-
 struct kafka_request kafka_request_begin_on(const struct kafka_handle *handle,
                                             rd_kafka_admin_op_t op, int64_t timeout_ms)
 {
-    return (struct kafka_request){.queue = rd_kafka_queue_new(handle->rk),
-                                  .options = make_options(handle->rk, op, timeout_ms),
+    return (struct kafka_request){.rk = handle->rk,
+                                  .queue = rd_kafka_queue_new(handle->rk),
+                                  .options = kafka_request_options(handle->rk, op, timeout_ms),
                                   .wait_ms = kafka_timeout(timeout_ms + KAFKA_LATE_MS)};
 }
 
 struct kafka_request kafka_request_begin(struct broker_kafka *broker, rd_kafka_admin_op_t op,
                                          int64_t timeout_ms)
 {
-    return kafka_request_begin_on(&broker->probe, op, timeout_ms);
+    struct kafka_shared *probe = kafka_probe_get(broker);
+    struct kafka_request request = kafka_request_begin_on(&probe->handle, op, timeout_ms);
+    request.probe = probe;
+    return request;
 }
 
 struct kafka_request kafka_request_begin_unexpiring(const struct kafka_handle *handle,
                                                     rd_kafka_admin_op_t op)
 {
-    return (struct kafka_request){.queue = rd_kafka_queue_new(handle->rk),
-                                  .options = make_options(handle->rk, op, LONGEST_TIMEOUT_MS),
+    return (struct kafka_request){.rk = handle->rk,
+                                  .queue = rd_kafka_queue_new(handle->rk),
+                                  .options =
+                                      kafka_request_options(handle->rk, op, LONGEST_TIMEOUT_MS),
                                   .wait_ms = KAFKA_REQUEST_MS};
 }
 
@@ -62,4 +62,5 @@ void kafka_request_finish(struct kafka_request *request)
     }
     rd_kafka_AdminOptions_destroy(request->options);
     rd_kafka_queue_destroy(request->queue);
+    kafka_shared_release(&request->probe);
 }

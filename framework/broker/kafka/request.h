@@ -5,9 +5,11 @@
 #ifndef LEAT_BROKER_KAFKA_REQUEST_H
 #define LEAT_BROKER_KAFKA_REQUEST_H
 
-#include "broker/kafka/handle.h"
+#include "broker/kafka/shared.h"
 
 struct kafka_request {
+    rd_kafka_t *rk;
+    struct kafka_shared *probe; /* NULL for a request through another handle. */
     rd_kafka_queue_t *queue;
     rd_kafka_AdminOptions_t *options;
     rd_kafka_event_t *answer; /* NULL before kafka_request_wait */
@@ -15,9 +17,9 @@ struct kafka_request {
 };
 
 /** The options alone, for a request whose answer goes elsewhere; destroy them. */
-rd_kafka_AdminOptions_t *kafka_request_options(struct broker_kafka *broker, rd_kafka_admin_op_t op,
+rd_kafka_AdminOptions_t *kafka_request_options(rd_kafka_t *rk, rd_kafka_admin_op_t op,
                                                int64_t timeout_ms);
-/** The caller sends it with `options` and `queue`, waits, and finishes it in any case. librdkafka
+/** The caller sends it with `rk`, `options` and `queue`, waits, and finishes it in any case. librdkafka
  * copies the arguments of a request when it is sent. */
 struct kafka_request kafka_request_begin(struct broker_kafka *broker, rd_kafka_admin_op_t op,
                                          int64_t timeout_ms);

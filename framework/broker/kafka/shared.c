@@ -3,13 +3,14 @@
 
 #include "base/bytes.h"
 #include "base/clock.h"
+#include "base/log.h"
 #include "base/threads.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
-enum { CLOSERS_WAIT_S = 2 };
+enum { CLOSERS_WAIT_S = 2, PURGES_WAIT_MS = 1000, NEW_PROBE_MS = 200 };
 
 static bool same_group(const char *a, const char *b)
 {
@@ -34,7 +35,10 @@ static struct kafka_shared *take(struct broker_kafka *broker, const char *group,
 static enum status get(struct broker_kafka *broker, const char *group, enum kafka_shared_kind kind,
                        struct kafka_shared **out, struct error *error)
 {
-    *out = take(broker, group, kind);
+    while ((*out = take(broker, group, kind)) != NULL && kafka_handle_is_outworn(&(*out)->handle)) {
+        kafka_shared_retire(*out);
+        kafka_shared_release(out);
+    }
     if (*out != NULL) {
         return STATUS_OK;
     }
@@ -81,8 +85,113 @@ bool kafka_damages_its_cache(void)
     return rd_kafka_version() >= 0x02040000 && rd_kafka_version() < 0x020a0000;
 }
 
+/* ---- The probe ---- */
+
+/* A topic that has expired from the cache may return with another id. An import waits until a
+   suspended process has lost its session, and by then that has forgotten the old topics. librdkafka
+   asks again for what has expired, so a shorter time would cost requests. An answer that is on its
+   way during the suspension can still damage the cache. */
+static struct kafka_shared *open_probe(struct broker_kafka *broker,
+                                       void (*set_callbacks)(rd_kafka_conf_t *),
+                                       struct error *error)
+{
+    int cache_ms = kafka_timeout(broker->session_timeout_ms * 9 / 10);
+    const struct kafka_use use = {KAFKA_PROBE, .set_callbacks = set_callbacks,
+                                  .cache_ms = kafka_damages_its_cache() ? cache_ms : 0};
+    struct kafka_shared *probe = memory_allocate(sizeof *probe);
+    if (kafka_handle_open(&probe->handle, broker, use, error) != STATUS_OK) {
+        free(probe);
+        return NULL;
+    }
+    probe->purged = rd_kafka_queue_new(probe->handle.rk);
+    probe->users = 1;
+    return probe;
+}
+
+enum status kafka_probe_open(struct broker_kafka *broker, void (*set_callbacks)(rd_kafka_conf_t *),
+                             struct error *error)
+{
+    broker->probe = open_probe(broker, set_callbacks, error);
+    broker->has_probe = broker->probe != NULL;
+    return broker->has_probe ? STATUS_OK : error->status;
+}
+
+/* Returns the probe with one more user, and whether the caller is to replace it. */
+static struct kafka_shared *take_probe(struct broker_kafka *broker, bool *replaces)
+{
+    ensure(pthread_mutex_lock(&broker->lock) == 0);
+    struct kafka_shared *probe = broker->probe;
+    probe->users++;
+    *replaces = kafka_handle_is_outworn(&probe->handle) &&
+                clock_system_ms() - probe->replaced_ms >= KAFKA_REQUEST_MS;
+    probe->replaced_ms = *replaces ? clock_system_ms() : probe->replaced_ms;
+    ensure(pthread_mutex_unlock(&broker->lock) == 0);
+    return probe;
+}
+
+/* The old one stays if no new one opens, as while a certificate is half written. */
+struct kafka_shared *kafka_probe_get(struct broker_kafka *broker)
+{
+    bool replaces = false;
+    struct error error;
+    struct kafka_shared *probe = take_probe(broker, &replaces);
+    struct kafka_shared *fresh = replaces ? open_probe(broker, NULL, &error) : NULL;
+    if (fresh == NULL) {
+        if (replaces) {
+            log_warn("broker", "%s", error.text);
+        }
+        return probe;
+    }
+    fresh->users++;
+    ensure(pthread_mutex_lock(&broker->lock) == 0);
+    struct kafka_shared *former = broker->probe;
+    broker->probe = fresh;
+    ensure(pthread_mutex_unlock(&broker->lock) == 0);
+    kafka_shared_release(&former);
+    kafka_shared_release(&probe);
+    return fresh;
+}
+
+bool kafka_probe_supersedes(const struct kafka_handle *handle)
+{
+    if (!kafka_handle_is_superseded(handle)) {
+        AUTO(kafka_shared_release) struct kafka_shared *probe = kafka_probe_get(handle->broker);
+        const struct rd_kafka_metadata *metadata = NULL;
+        if (rd_kafka_metadata(probe->handle.rk, 0, NULL, &metadata,
+                              kafka_patience(handle->broker, NEW_PROBE_MS, 1)) ==
+            RD_KAFKA_RESP_ERR_NO_ERROR) {
+            rd_kafka_metadata_destroy(metadata);
+        }
+    }
+    return kafka_handle_is_superseded(handle);
+}
+
+/* The close would drop a request that is not sent yet, and a short run would never purge. */
+static void await_purges(struct kafka_shared *probe)
+{
+    int64_t end_ms = clock_system_ms() + PURGES_WAIT_MS;
+    for (int open = atomic_load(&probe->open_purges); open > 0; open--) {
+        rd_kafka_event_t *answer =
+            rd_kafka_queue_poll(probe->purged, kafka_timeout(end_ms - clock_system_ms()));
+        if (answer != NULL) {
+            rd_kafka_event_destroy(answer);
+        }
+    }
+}
+
+/* ---- Closing ---- */
+
+static void drop_purges(struct kafka_shared *shared)
+{
+    if (shared->purged != NULL) {
+        rd_kafka_queue_destroy(shared->purged);
+        shared->purged = NULL;
+    }
+}
+
 static void destroy(struct kafka_shared *shared)
 {
+    drop_purges(shared);
     kafka_handle_close(&shared->handle);
     free(shared->group);
     free(shared);
@@ -113,6 +222,7 @@ static void join_closers(struct broker_kafka *broker, struct timespec until)
 static void close_in_background(struct kafka_shared *shared)
 {
     struct broker_kafka *broker = shared->handle.broker;
+    drop_purges(shared);
     if (pthread_create(&shared->closer, NULL, run_closer, &shared->handle) != 0) {
         destroy(shared);
         return;
@@ -175,6 +285,10 @@ bool kafka_shared_close(struct broker_kafka *broker)
         struct kafka_shared *next = broker->shared->next;
         destroy(broker->shared);
         broker->shared = next;
+    }
+    if (broker->probe != NULL) {
+        await_purges(broker->probe);
+        destroy(broker->probe);
     }
     join_closers(broker, threads_deadline(CLOCK_REALTIME, CLOSERS_WAIT_S * INT64_C(1000)));
     return broker->closing == NULL;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Kafka shared: handles for questions, which the whole process shares. Whoever needs one first
- * makes it. They are closed with the broker, unless one is retired. Any thread.
+ * makes it. They are closed with the broker, unless one is retired or outworn (renewal.h). The
+ * *probe* is the one that administrates, and always exists. Any thread.
  */
 #ifndef LEAT_BROKER_KAFKA_SHARED_H
 #define LEAT_BROKER_KAFKA_SHARED_H
@@ -20,11 +21,21 @@ struct kafka_shared {
     char *group;  /* or NULL */
     enum kafka_shared_kind kind;
     int64_t opened_ms;
-    pthread_t closer; /* Set while it is in the list `closing`. */
+    int64_t replaced_ms; /* When a successor of the probe was last tried, under the lock. */
+    pthread_t closer;    /* Set while it is in the list `closing`. */
     struct kafka_handle handle;
+    rd_kafka_queue_t *purged; /* Of the probe: it gets the answers to broker_purge. */
+    atomic_int open_purges;
     atomic_bool refused; /* the group refused us since it last answered; librdkafka tells it once */
 };
 
+/** Opens the first probe. */
+enum status kafka_probe_open(struct broker_kafka *broker, void (*set_callbacks)(rd_kafka_conf_t *),
+                             struct error *error);
+/** Returns the probe. Release it after the question. */
+struct kafka_shared *kafka_probe_get(struct broker_kafka *broker);
+/** Returns whether an outworn handle is superseded. It asks a new probe for that. */
+bool kafka_probe_supersedes(const struct kafka_handle *handle);
 /** The handle that sees all records, has this group.id, and never joins the group. Release it
  *  after the question. */
 enum status kafka_shared_get(struct broker_kafka *broker, const char *group,
@@ -37,7 +48,7 @@ enum status kafka_shared_get_reader(struct broker_kafka *broker, enum kafka_shar
                                     struct kafka_shared **out, struct error *error);
 /** Whether this librdkafka damages a handle's cache of metadata when it learns that a cached topic
  *  was created anew (its issue 4964). That handle may crash, or never find the topic's leaders
- *  again. The probe cannot be replaced, so shared handles then ask in its place where they can, and
+ *  again. The probe is seldom replaced, so other handles then ask in its place where they can, and
  *  its own cache expires early. Consumers and producers remain exposed. */
 bool kafka_damages_its_cache(void);
 /** For AUTO. Accepts a pointer to NULL. */

@@ -38,7 +38,7 @@ static enum status describe(struct broker_kafka *broker, rd_kafka_ResourceType_t
         (void)rd_kafka_AdminOptions_set_broker(request.options, node, words, sizeof words);
     }
     rd_kafka_ConfigResource_t *resource = rd_kafka_ConfigResource_new(type, name);
-    rd_kafka_DescribeConfigs(broker->probe.rk, &resource, 1, request.options, request.queue);
+    rd_kafka_DescribeConfigs(request.rk, &resource, 1, request.options, request.queue);
     rd_kafka_ConfigResource_destroy(resource);
     TRY(kafka_request_wait(&request, name, error));
     size_t count = 0;
@@ -81,11 +81,12 @@ static bool lacks_optional_topic(struct broker_kafka *broker, const char *topic,
 static enum status ask_metadata(struct broker_kafka *broker, const char *topic, int timeout_ms,
                                 const struct rd_kafka_metadata **metadata, struct error *error)
 {
-    rd_kafka_topic_t *handle = rd_kafka_topic_new(broker->probe.rk, topic, NULL);
+    AUTO(kafka_shared_release) struct kafka_shared *probe = kafka_probe_get(broker);
+    rd_kafka_topic_t *handle = rd_kafka_topic_new(probe->handle.rk, topic, NULL);
     if (handle == NULL) {
         return kafka_status(error, rd_kafka_last_error(), NULL, "%s", topic);
     }
-    rd_kafka_resp_err_t code = rd_kafka_metadata(broker->probe.rk, 0, handle, metadata, timeout_ms);
+    rd_kafka_resp_err_t code = rd_kafka_metadata(probe->handle.rk, 0, handle, metadata, timeout_ms);
     rd_kafka_topic_destroy(handle);
     TRY(kafka_status(error, code, NULL, "%s", topic));
     ensure((*metadata)->topic_cnt == 1);
@@ -282,8 +283,9 @@ enum status kafka_topic_settings(struct broker *base, const char *name,
 enum status kafka_topic_list(struct broker *base, char ***names, size_t *count, struct error *error)
 {
     const struct rd_kafka_metadata *metadata = NULL;
+    AUTO(kafka_shared_release) struct kafka_shared *probe = kafka_probe_get(kafka_of(base));
     rd_kafka_resp_err_t code =
-        rd_kafka_metadata(kafka_of(base)->probe.rk, 1, NULL, &metadata, KAFKA_REQUEST_MS);
+        rd_kafka_metadata(probe->handle.rk, 1, NULL, &metadata, KAFKA_REQUEST_MS);
     TRY(kafka_status(error, code, NULL, "topics"));
     ensure(metadata->topic_cnt >= 0);
     char **list = memory_allocate(((size_t)metadata->topic_cnt + 1) * sizeof *list);
@@ -307,7 +309,8 @@ enum status kafka_topic_list(struct broker *base, char ***names, size_t *count, 
 static int count_brokers(struct broker_kafka *broker, int32_t *first)
 {
     const struct rd_kafka_metadata *metadata = NULL;
-    if (rd_kafka_metadata(broker->probe.rk, 0, NULL, &metadata, KAFKA_REQUEST_MS) !=
+    AUTO(kafka_shared_release) struct kafka_shared *probe = kafka_probe_get(broker);
+    if (rd_kafka_metadata(probe->handle.rk, 0, NULL, &metadata, KAFKA_REQUEST_MS) !=
         RD_KAFKA_RESP_ERR_NO_ERROR) {
         return 0;
     }
@@ -425,7 +428,7 @@ static enum status create_once(struct broker_kafka *broker, const struct broker_
         kafka_request_begin(broker, RD_KAFKA_ADMIN_OP_CREATETOPICS, KAFKA_REQUEST_MS);
     ensure(rd_kafka_AdminOptions_set_validate_only(request.options, only_validates, words,
                                                    sizeof words) == RD_KAFKA_RESP_ERR_NO_ERROR);
-    rd_kafka_CreateTopics(broker->probe.rk, &topic, 1, request.options, request.queue);
+    rd_kafka_CreateTopics(request.rk, &topic, 1, request.options, request.queue);
     rd_kafka_NewTopic_destroy(topic);
     TRY(kafka_request_wait(&request, name, error));
     size_t answered = 0;
@@ -516,7 +519,7 @@ enum status kafka_topic_delete(struct broker *base, const char *name, struct err
     struct kafka_request request =
         kafka_request_begin(kafka_of(base), RD_KAFKA_ADMIN_OP_DELETETOPICS, KAFKA_REQUEST_MS);
     rd_kafka_DeleteTopic_t *topic = rd_kafka_DeleteTopic_new(name);
-    rd_kafka_DeleteTopics(kafka_of(base)->probe.rk, &topic, 1, request.options, request.queue);
+    rd_kafka_DeleteTopics(request.rk, &topic, 1, request.options, request.queue);
     rd_kafka_DeleteTopic_destroy(topic);
     enum status status = kafka_request_wait(&request, name, error);
     kafka_shared_forget_topics(kafka_of(base)); /* An unanswered request may have deleted it too. */

@@ -97,6 +97,10 @@ enum status kafka_begin(struct producer *base, struct error *error)
     struct kafka_producer *producer = of(base);
     ensure(producer->ready && producer->id != NULL && !producer->committing);
     TRY(check_not_given_up(producer, error));
+    if (kafka_handle_is_superseded(&producer->handle)) {
+        return error_set(error, STATUS_REOPEN, ERROR_NO_BROKER,
+                         "the producer is replaced, since a connection has failed for a minute");
+    }
     TRY(kafka_error_take(error, rd_kafka_begin_transaction(producer->handle.rk), "begin"));
     atomic_store(&producer->handle.added_us, 0);
     atomic_store(&producer->handle.refused, false);
